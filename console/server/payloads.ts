@@ -3,9 +3,9 @@ import { Buffer } from "node:buffer";
 import { bytesCodec, type Codec } from "plexo";
 import { compressedCodec } from "plexo/compressed";
 import type { SchemaText } from "plexo/network";
-import { loadTranscoder } from "plexo/schemas";
+import { loadDecoder, loadTranscoder, payloadFormatOf } from "plexo/schemas";
 import type { Content } from "../api.ts";
-import { partsOf, readCodecName } from "./history/codec-name.ts";
+import { partsOf } from "./history/topic-parts.ts";
 
 /** Loads the check that `plexo send` uses. It has a time limit, because schemas are not trusted. */
 export type SchemaLoader = (
@@ -69,9 +69,9 @@ interface Layers {
 
 function layersOf(topic: string): Layers {
   const { namespace, name, codec } = partsOf(topic);
-  const { inner, compression } = readCodecName(codec);
+  const { codecName, compression } = payloadFormatOf(codec);
   const packing = compression === undefined ? bytesCodec : compressedCodec(bytesCodec, compression);
-  return { innerTopic: `${namespace}.${name}.${inner}`, codecName: inner, packing };
+  return { innerTopic: `${namespace}.${name}.${codecName}`, codecName, packing };
 }
 
 async function payloadOf(
@@ -107,8 +107,7 @@ export async function contentOf(
 ): Promise<Content> {
   const byteCount = payload.length;
   try {
-    const { innerTopic, packing } = layersOf(topic);
-    const json = (await loadTranscoder(innerTopic, schema)).toJson(packing.decode(payload));
+    const json = (await loadDecoder(topic, schema)).toJson(payload);
     if (json.length <= shownCharactersMax) return { kind: "json", json, byteCount };
     return { kind: "huge", start: json.slice(0, startLength), byteCount };
   } catch (error) {

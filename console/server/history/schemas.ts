@@ -1,7 +1,6 @@
 /** Stores each announced schema once, and loads one decoder for each codec and schema. */
 import type { SchemaText } from "plexo/network";
-import { readFields, type SchemaField } from "plexo/schemas";
-import type { CodecName } from "./codec-name.ts";
+import { type PayloadFormat, readFields, type SchemaField } from "plexo/schemas";
 import { Decoding } from "./decoding.ts";
 
 export interface KnownSchema {
@@ -40,15 +39,15 @@ export class Schemas {
   }
 
   /** Returns undefined if the codec is encrypted, or needs a schema and there is none. */
-  decodingOf(codec: CodecName, schema: KnownSchema | undefined): Decoding | undefined {
+  decodingOf(codec: PayloadFormat, schema: KnownSchema | undefined): Decoding | undefined {
     if (codec.isEncrypted || (codec.needsSchema && schema === undefined)) return undefined;
     const needed = codec.needsSchema ? schema : undefined;
     const byCodec = this.#decodings.get(needed) ?? new Map<string, Decoding>();
     this.#decodings.set(needed, byCodec);
-    const name = `${codec.inner} ${codec.compression}`;
+    const name = codec.compression ? `${codec.codecName}_${codec.compression}` : codec.codecName;
     let decoding = byCodec.get(name);
     if (decoding === undefined) {
-      decoding = new Decoding(codec, needed?.text);
+      decoding = new Decoding(name, needed?.text);
       byCodec.set(name, decoding);
       const loading: Promise<void> = decoding.settled.then(
         () => void this.#loading.delete(loading),

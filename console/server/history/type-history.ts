@@ -1,8 +1,8 @@
 /** Everything that is known about one topic. */
 import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
 import type { KeptDescription } from "plexo/network";
-import { type CodecName, partsOf, readCodecName } from "./codec-name.ts";
-import { type Decoder, HugePayloadError } from "./decoding.ts";
+import { type Decoder, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
+import { isTooLargeUnpacked } from "./decoding.ts";
 import { limits, type Thinning } from "./limits.ts";
 import type { Line } from "./line.ts";
 import { Lines } from "./lines.ts";
@@ -13,6 +13,7 @@ import { memberOf } from "./schema-hints.ts";
 import type { KnownSchema, Schemas } from "./schemas.ts";
 import type { Sender } from "./sender.ts";
 import type { Source, StatusChange } from "./source.ts";
+import { partsOf } from "./topic-parts.ts";
 
 /** What the types of a history share. */
 export interface Resources {
@@ -29,7 +30,7 @@ const descriptionWaitMs = 3_000;
 
 export class TypeHistory {
   readonly topic: string;
-  readonly codec: CodecName;
+  readonly codec: PayloadFormat;
   readonly log: MessageLog;
   readonly lines: Lines;
   readonly plots: Plots;
@@ -57,7 +58,7 @@ export class TypeHistory {
     const { pools, thinning } = resources;
     const onChange = (): void => this.#changed();
     this.topic = topic;
-    this.codec = readCodecName(partsOf(topic).codec);
+    this.codec = payloadFormatOf(partsOf(topic).codec);
     this.#resources = resources;
     this.log = new MessageLog(
       pools.messages.join(() => {
@@ -77,7 +78,7 @@ export class TypeHistory {
       },
     });
     const share = pools.series.join(() => this.plots.shrink(this.lines.unsorted));
-    const hasQuotedIntegers = this.codec.inner === "protobuf";
+    const hasQuotedIntegers = this.codec.codecName === "protobuf";
     this.plots = new Plots({ topic, share, thinning, hasQuotedIntegers, onChange });
   }
 
@@ -256,7 +257,7 @@ export class TypeHistory {
       if (!isHuge && payload.length === byteCount) value = decoder.toValue(payload);
     } catch (error) {
       // The list of messages shows the reason.
-      isHuge = error instanceof HugePayloadError;
+      isHuge = isTooLargeUnpacked(error);
     }
     if (isHuge) this.#resources.thinning.note("huge", this.topic);
     this.plots.add(line, timeMs, value, this.isKept);

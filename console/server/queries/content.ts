@@ -1,7 +1,8 @@
 /** Makes a stored payload readable. */
+import { textDecoderOf } from "plexo/schemas";
 import type { Content } from "../../api.ts";
 import type { StoredMessage } from "../history/chunk.ts";
-import { HugePayloadError, reasonOf } from "../history/decoding.ts";
+import { isTooLargeUnpacked, reasonOf } from "../history/decoding.ts";
 import { limits } from "../history/limits.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 
@@ -22,7 +23,7 @@ export function contentReader(type: TypeHistory): (message: StoredMessage) => Co
   };
 }
 
-export function contentOf({ codec }: TypeHistory, message: StoredMessage): Content {
+export function contentOf({ topic, codec }: TypeHistory, message: StoredMessage): Content {
   const { payload, byteCount, source } = message;
   const asBytes = (why?: string): Content => {
     const hex = Buffer.from(payload.subarray(0, hexBytesMax)).toString("hex");
@@ -33,7 +34,7 @@ export function contentOf({ codec }: TypeHistory, message: StoredMessage): Conte
   if (decoding === undefined) return asBytes("its sender has not announced a schema");
   if (decoding.decoder === undefined) return asBytes(decoding.failure ?? "its codec is loading");
   if (isHuge(message)) {
-    if (!codec.isText) return asBytes("it is too large to decode");
+    if (textDecoderOf(topic) === undefined) return asBytes("it is too large to decode");
     // With `stream`, a character that is cut in two is left out.
     const start = new TextDecoder().decode(payload.subarray(0, limits.startBytes), {
       stream: true,
@@ -43,7 +44,7 @@ export function contentOf({ codec }: TypeHistory, message: StoredMessage): Conte
   try {
     return { kind: "json", byteCount, json: decoding.decoder.toJson(payload) };
   } catch (error) {
-    if (error instanceof HugePayloadError) return { kind: "huge", byteCount, start: "" };
+    if (isTooLargeUnpacked(error)) return { kind: "huge", byteCount, start: "" };
     return asBytes(`it cannot be decoded: ${reasonOf(error)}`);
   }
 }

@@ -1,8 +1,9 @@
 /** The description of one type. */
 import type { SchemaText } from "plexo/network";
+import { payloadFormatOf } from "plexo/schemas";
 import type { Input, TypeDetail } from "../../api.ts";
-import { partsOf, readCodecName } from "../history/codec-name.ts";
 import type { Line } from "../history/line.ts";
+import { partsOf } from "../history/topic-parts.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { contentOf } from "./content.ts";
 import type { Context, KnownType } from "./context.ts";
@@ -67,7 +68,7 @@ function readabilityOf(
   { topic, past }: KnownType,
   schema: SchemaText | undefined,
 ): TypeDetail["readability"] {
-  const codec = readCodecName(partsOf(topic).codec);
+  const codec = payloadFormatOf(partsOf(topic).codec);
   if (codec.isEncrypted) return "encrypted";
   if (codec.needsSchema && schema === undefined) return "no-schema";
   const { schemas } = context.history;

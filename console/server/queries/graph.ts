@@ -1,7 +1,7 @@
 /** Who sends and receives each type. */
 import type { Trouble, TypeListener } from "plexo/network";
 import type { Graph, GraphLink, GraphProgram, GraphType, Input } from "../../api.ts";
-import { partsOf } from "../history/codec-name.ts";
+import { partsOf } from "../history/topic-parts.ts";
 import type { Context, KnownType } from "./context.ts";
 import { areNear } from "./near-names.ts";
 import { responderIdsOf } from "./requests.ts";

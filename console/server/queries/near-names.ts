@@ -1,5 +1,5 @@
 /** Recognizes topics that were probably meant to be the same. */
-import { partsOf } from "../history/codec-name.ts";
+import { partsOf } from "../history/topic-parts.ts";
 
 /** True if they differ only in the codec, in case, or by a typo. `tank1` and `tank2` are distinct. */
 export function areNear(one: string, other: string): boolean {

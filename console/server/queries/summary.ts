@@ -2,7 +2,7 @@
 import type { RowSummary, ValueEntry } from "../../api.ts";
 import { formatLine, formatReading, formatRoughBytes } from "../../format.ts";
 import type { StoredMessage } from "../history/chunk.ts";
-import { HugePayloadError } from "../history/decoding.ts";
+import { isTooLargeUnpacked } from "../history/decoding.ts";
 import type { FieldNode } from "../history/field.ts";
 import type { Line, Reading } from "../history/line.ts";
 import { memberOf } from "../history/schema-hints.ts";
@@ -24,7 +24,7 @@ export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs:
     const value = decoding.decoder.toValue(message.payload);
     return summaryOfValue(type, line, value) ?? summaryOfJson(message);
   } catch (error) {
-    if (error instanceof HugePayloadError) return { text: `compressed, ${size}`, tone: "note" };
+    if (isTooLargeUnpacked(error)) return { text: `compressed, ${size}`, tone: "note" };
     // The list of messages shows the reason.
     return { text: `undecodable, ${size}`, tone: "problem" };
   }

@@ -1,7 +1,8 @@
 /** The list of types. It is rebuilt only when something has changed. */
 import { createHash } from "node:crypto";
+import { payloadFormatOf } from "plexo/schemas";
 import type { Input, Tree, TreeType } from "../../api.ts";
-import { partsOf, readCodecName } from "../history/codec-name.ts";
+import { partsOf } from "../history/topic-parts.ts";
 import type { Context, KnownType } from "./context.ts";
 import { keptOf } from "./detail.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
@@ -95,7 +96,7 @@ export class Trees {
         name: counts.get(stemOf(topic)) === 1 || codec === "" ? name : `${name}.${codec}`,
         isKept: keptOf(type) !== undefined,
         isRequest: answerTopicOf(type) !== undefined || past?.hasRequests === true,
-        isEncrypted: (past?.codec ?? readCodecName(codec)).isEncrypted,
+        isEncrypted: (past?.codec ?? payloadFormatOf(codec)).isEncrypted,
         isNew: nowMs - (this.#listedMs.get(topic) ?? -Infinity) < newMs,
         keyCount: past?.hasKeys === true ? keyCountOf(linesAt(context, past, Infinity)) : 0,
         ...(match !== "" && { match }),

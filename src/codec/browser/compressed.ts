@@ -1,5 +1,5 @@
 /** "plexo/compressed" for browsers. */
-import { UsageError } from "../../util/errors.ts";
+import { Gunzip, gzipSync } from "fflate";
 import type { Codec } from "../codec.ts";
 import {
   type CompressedOptions,
@@ -7,7 +7,7 @@ import {
   type Method,
   makeCompressedCodec,
 } from "../compressed/compressed-codec.ts";
-import { portableGzip } from "../compressed/portable-gzip.ts";
+import { checkPortable, portableGzip } from "../compressed/portable-gzip.ts";
 
 export function compressedCodec<T>(
   codec: Codec<T>,
@@ -18,9 +18,6 @@ export function compressedCodec<T>(
 }
 
 function methodOf(compression: Compression): Method {
-  if (compression === "gzip") return portableGzip;
-  throw new UsageError(
-    `${compression} does not work in a browser: use compressedCodec(codec, "gzip") in all programs`,
-    { details: { compression } },
-  );
+  checkPortable(compression);
+  return portableGzip({ Gunzip, gzipSync });
 }

@@ -1,31 +1,45 @@
 /** gzip by fflate. The `DecompressionStream` of browsers is asynchronous, and codecs are not. */
-import { Gunzip, type GzipOptions, gzipSync } from "fflate";
-import { type Method, tooLongCode } from "./compressed-codec.ts";
+import type * as fflate from "fflate";
+import { UsageError } from "../../util/errors.ts";
+import { type Compression, type Method, tooLongCode } from "./compressed-codec.ts";
+
+type Fflate = Pick<typeof fflate, "Gunzip" | "gzipSync">;
 
 /** Input is inflated in steps, so that little is allocated beyond the limit: a step yields 1 MiB at most. */
 const stepBytes = 1024;
 /** The checksum and the length of the content. */
 const trailerBytes = 8;
 
-export const portableGzip: Method = {
-  levels: [6, 1, 9],
-  // "as": the level was checked against `levels`.
-  compress: (bytes, level) => gzipSync(bytes, { level, mtime: 0 } as GzipOptions),
-  decompress(bytes, bytesMax) {
-    const content = inflate(bytes, bytesMax);
-    // fflate ignores the trailer.
-    const trailer = new DataView(bytes.buffer, bytes.byteOffset + bytes.length - trailerBytes);
-    if (
-      trailer.getInt32(0, true) !== crc32(content) ||
-      trailer.getUint32(4, true) !== content.length
-    ) {
-      throw new Error("it does not end with the checksum and length of its content");
-    }
-    return content;
-  },
-};
+/** @throws {UsageError} for an algorithm that browsers lack. */
+export function checkPortable(compression: Compression): void {
+  if (compression === "gzip") return;
+  throw new UsageError(
+    `${compression} does not work in a browser: use compressedCodec(codec, "gzip") in all programs`,
+    { details: { compression } },
+  );
+}
 
-function inflate(bytes: Uint8Array, bytesMax: number): Uint8Array {
+export function portableGzip({ Gunzip, gzipSync }: Fflate): Method {
+  return {
+    levels: [6, 1, 9],
+    // "as": the level was checked against `levels`.
+    compress: (bytes, level) => gzipSync(bytes, { level, mtime: 0 } as fflate.GzipOptions),
+    decompress(bytes, bytesMax) {
+      const content = inflate(Gunzip, bytes, bytesMax);
+      // fflate ignores the trailer.
+      const trailer = new DataView(bytes.buffer, bytes.byteOffset + bytes.length - trailerBytes);
+      if (
+        trailer.getInt32(0, true) !== crc32(content) ||
+        trailer.getUint32(4, true) !== content.length
+      ) {
+        throw new Error("it does not end with the checksum and length of its content");
+      }
+      return content;
+    },
+  };
+}
+
+function inflate(Gunzip: Fflate["Gunzip"], bytes: Uint8Array, bytesMax: number): Uint8Array {
   if (bytes.length <= trailerBytes) throw new Error("unexpected end of file");
   const parts: Uint8Array[] = [];
   let length = 0;

@@ -8,7 +8,6 @@ import { PathArgument } from "./commands/completion/command-words.ts";
 import { completionOf, type ShellName, shells } from "./commands/completion/completion.ts";
 import { addConsole } from "./commands/console/command.ts";
 import { addDoctor } from "./commands/doctor/command.ts";
-import { echo } from "./commands/echo/echo.ts";
 import { addExport } from "./commands/export/command.ts";
 import { addInfo } from "./commands/info/command.ts";
 import { keygen } from "./commands/keygen.ts";
@@ -108,6 +107,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .action(async (topics: readonly string[], options: EchoFlags) => {
       const { via = [], count, for: forMs, kept = false, quiet = false } = options;
       const { events = false } = options;
+      const { echo } = await import("./commands/echo/echo.ts");
       finish(await echo(topics, { via, count, forMs, kept, events, quiet }, shell));
     });
   program

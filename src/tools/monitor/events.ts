@@ -25,6 +25,17 @@ export interface MessageEvent extends Timed {
   readonly sentAtMs: number | undefined;
   /** `snapshot`: a kept value that was sent earlier, before the monitor could receive it. */
   readonly role: "message" | "snapshot" | "request" | "reply";
+  // Recordings do not store the optional members of this event and the next.
+  /** When a NATS stream stored the message. */
+  readonly storedAtMs?: number | undefined;
+  /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
+  readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
+  /** True for a snapshot value that comes from a server or broker, as `StateEntry.isStored`. */
+  readonly isStored?: true | undefined;
+  /** True for a snapshot value that was reported before, and that a restarted sender has restored. */
+  readonly isRestored?: true | undefined;
+  /** Of a snapshot value: the name of its sender, if that is known. */
+  readonly senderName?: string | undefined;
 }
 
 /** One sender's kept value has become stale or fresh again, or was withdrawn. A new value is fresh. */
@@ -36,6 +47,15 @@ export interface StatusEvent extends Timed {
   readonly status: "fresh" | "withdrawn" | StaleReason;
   /** When the value became stale. It can be earlier than `timeMs`. */
   readonly sinceMs: number | undefined;
+  /** That of the message that carried the value. */
+  readonly sequence?: number | undefined;
+  /** The name of the sender, if that is known. */
+  readonly senderName?: string | undefined;
+  /**
+   * True if subscribers are not affected: the value is stale while another sender has a fresh one
+   * for its key, or it came without its key, and is withdrawn in favour of the value with it.
+   */
+  readonly isSuperseded?: true | undefined;
 }
 
 /** How one sender describes a type. It may follow the sender's first messages, and may be repeated. */

@@ -4,6 +4,8 @@ import { originOfText } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
+import { durableIdOf } from "../../plexus/kept/store.ts";
+import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
 import { type KeptSubscriber, reportedValue } from "./kept-subscriber.ts";
@@ -17,7 +19,11 @@ export interface KeptTopicOwner {
 }
 
 /** The entries of senders have `sequence`, those of servers `impulse`. */
-type Entry = SourceEntry<Uint8Array> & { readonly sequence?: number; readonly impulse?: Impulse };
+type Entry = SourceEntry<Uint8Array> & {
+  readonly sequence?: number;
+  readonly impulse?: Impulse;
+  readonly details?: ValueDetails | undefined;
+};
 
 /** What was last reported about one sender's value of a key. */
 interface Reported {
@@ -30,6 +36,10 @@ interface Reported {
   isConfirmed: boolean;
   /** Since when the state has disagreed with an unconfirmed value. */
   disputedMs: number | undefined;
+  /** The state forgets it with the sender's last value. */
+  senderName?: string | undefined;
+  /** The id of the original message, if a restarted sender has restored the value. */
+  durableId?: string | undefined;
 }
 
 /** As many as a replica holds. */
@@ -138,7 +148,8 @@ export class KeptTopic {
     }
     const status = "fresh";
     const doubt = { isConfirmed: isSnapshot, disputedMs: undefined };
-    bySender.set(sender, { stateKey, sequence, isSnapshot, status, ...doubt });
+    const senderName = bySender.get(sender)?.senderName;
+    bySender.set(sender, { stateKey, sequence, isSnapshot, status, ...doubt, senderName });
     if (!isSnapshot) this.#unsettled.add(stateKey);
   }
 
@@ -190,6 +201,8 @@ export class KeptTopic {
     reported = this.#reported.get(key)?.get(sender);
     if (reported === undefined) return;
     reported.isConfirmed = true;
+    reported.durableId = entry.details?.durableId;
+    reported.senderName = this.#source.nameOf(sender) ?? reported.senderName;
     const status = stale?.reason ?? "fresh";
     if (status !== reported.status)
       this.#reportStatus(key, sender, reported, status, stale?.sinceMs);
@@ -214,7 +227,8 @@ export class KeptTopic {
 
   #reportSnapshot(key: string, entry: Entry, sequence: number, isLast = true): void {
     const { queue } = this.#owner;
-    const { value: payload, sender, details } = entry;
+    const { value: payload, sender, details, stale } = entry;
+    const isRestored = this.#isRestored(key, entry);
     if (isLast) this.#remember(key, entry.key, sender, sequence, true);
     queue.push({
       kind: "message",
@@ -226,7 +240,20 @@ export class KeptTopic {
       key: key === "" ? undefined : key,
       sentAtMs: details?.sentAtMs,
       role: "snapshot",
+      stale: stale && { reason: stale.reason, sinceMs: queue.fromWallMs(stale.sinceMs) },
+      isStored: stale?.reason === "restored" || details?.isStored === true || undefined,
+      isRestored: isRestored || undefined,
+      senderName: this.#source.nameOf(sender),
     });
+  }
+
+  /** Whether a value has been reported for the predecessor of its sender, and not just a server. */
+  #isRestored(key: string, { details }: Entry): boolean {
+    if (details?.durableId === undefined) return false;
+    return [...(this.#reported.get(key) ?? [])].some(
+      ([sender, { status, durableId, sequence }]) =>
+        status !== "restored" && (durableId ?? durableIdOf(sender, sequence)) === details.durableId,
+    );
   }
 
   #reportStatus(
@@ -247,7 +274,21 @@ export class KeptTopic {
     reported.status = status;
     const sinceMs = wallMs === undefined ? undefined : queue.fromWallMs(wallMs);
     const timeMs = queue.nowMs();
-    const sentKey = key === "" ? undefined : key;
-    queue.push({ kind: "status", timeMs, topic, key: sentKey, sender, status, sinceMs });
+    const isSuperseded =
+      key === ""
+        ? status === "withdrawn" && !reported.isConfirmed && this.#awaitsKeys
+        : wallMs !== undefined && this.#source.all(key).some(({ isStale }) => !isStale);
+    queue.push({
+      kind: "status",
+      timeMs,
+      topic,
+      key: key === "" ? undefined : key,
+      sender,
+      status,
+      sinceMs,
+      sequence: sender === undefined ? undefined : reported.sequence,
+      senderName: this.#source.nameOf(sender) ?? reported.senderName,
+      isSuperseded: isSuperseded || undefined,
+    });
   }
 }

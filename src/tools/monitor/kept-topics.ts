@@ -15,6 +15,7 @@ export class KeptTopics {
   /** Undefined for a topic that no neuron can have. */
   readonly #topics = new Map<string, KeptTopic | undefined>();
   #isFull = false;
+  #isClosed = false;
 
   constructor(owner: KeptTopicOwner, failed: (what: string, cause: unknown) => void) {
     this.#owner = owner;
@@ -70,12 +71,14 @@ export class KeptTopics {
     for (const kept of this.#topics.values()) kept?.settle();
   }
 
+  /** Ends the subscriptions, and makes no more. */
   close(): void {
+    this.#isClosed = true;
     for (const kept of this.#topics.values()) kept?.close();
   }
 
   #add(topic: string): KeptTopic | undefined {
-    if (this.#owner.subscriber.internals.host.isClosing()) return undefined;
+    if (this.#isClosed || this.#owner.subscriber.internals.host.isClosing()) return undefined;
     if (this.#topics.size >= topicsMax) {
       const cause = new UsageError(`a monitor follows at most ${topicsMax} kept types`);
       if (!this.#isFull) this.#failed(`the kept values of ${topic} are not monitored`, cause);

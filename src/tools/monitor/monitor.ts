@@ -42,6 +42,19 @@ export interface MonitorOptions {
    * transports that can do so slow their senders down. An error is reported as an incident.
    */
   readonly onEvent: (event: MonitorEvent) => unknown;
+  /**
+   * If true, the monitor is a plain subscriber, which requests no kept values and reports no gaps.
+   * It requests types and programs only when a message needs a schema, or you read `network`.
+   */
+  readonly onlyMessages?: boolean | undefined;
+}
+
+/** What the programs report about themselves and their types. */
+interface Directory {
+  readonly network: Network;
+  readonly descriptions: StateSource<Description>;
+  readonly programs: Programs;
+  readonly types: Types;
 }
 
 /** Options of `Monitor.send` and `Monitor.withdraw`. */
@@ -50,7 +63,11 @@ export interface MonitorSendOptions {
   readonly key?: string | undefined;
 }
 
-const optionTable: OptionTable<MonitorOptions> = { topics: "an array", onEvent: "a function" };
+const optionTable: OptionTable<MonitorOptions> = {
+  topics: "an array",
+  onEvent: "a function",
+  onlyMessages: "a boolean",
+};
 const sendOptionTable: OptionTable<MonitorSendOptions> = { key: "a string" };
 
 const checkIntervalMs = 250;
@@ -72,8 +89,6 @@ const discoveryMs = 3_000;
  * ```
  */
 export class Monitor implements AsyncDisposable {
-  /** The programs and types as they are now. */
-  readonly network: Network;
   /** The `sender` of the messages that the monitor's own plexus sends. */
   readonly id: string;
   /** Resolves when the monitor or its plexus has been closed, and `onEvent` has finished all events. */
@@ -85,9 +100,9 @@ export class Monitor implements AsyncDisposable {
   readonly #topics: TopicTable;
   readonly #subscriber: KeptSubscriber;
   readonly #kept: KeptTopics;
-  readonly #descriptions: StateSource<Description>;
-  readonly #programs: Programs;
-  readonly #types: Types;
+  readonly #onlyMessages: boolean;
+  /** With `onlyMessages`, it is opened on demand. */
+  #directory: Directory | undefined;
   readonly #ownTypes: OwnTypes;
   readonly #losses: Losses;
   /** Created by the first `send`. */
@@ -117,7 +132,8 @@ export class Monitor implements AsyncDisposable {
     const failed = (what: string, cause: unknown): void =>
       host.report({ ganglion: plexus.name, ...failureIncident("reactant-failed", what, cause) });
     this.id = host.origin.text;
-    const { onEvent } = options;
+    const { onEvent, onlyMessages = false } = options;
+    this.#onlyMessages = onlyMessages;
     const consume = (event: MonitorEvent): unknown => {
       if (event.kind === "message") this.#sender?.observe(event);
       return onEvent(event);
@@ -135,17 +151,12 @@ export class Monitor implements AsyncDisposable {
     this.#subscriber = subscriber;
     this.#kept = kept;
     this.#ownTypes = new OwnTypes({ internals: this.#internals, queue, topics, kept });
-    plexus.infuse(subscriber);
-    this.network = new Network(plexus);
-    this.#descriptions = plexus.state(networkNeuron).source;
-    this.#types = new Types(queue, this.#descriptions);
     this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
-    this.#programs = new Programs(queue, (node) => this.#wasRunning(node));
-    const watch = this.#descriptions.watch((key) => {
-      if (key === keyOf.node) this.#programs.compare(this.#descriptions.all(key));
-      else this.#described(key);
-    });
-    void watch.ended.then(() => this.close());
+    if (onlyMessages) kept.close();
+    else {
+      plexus.infuse(subscriber);
+      this.#openDirectory();
+    }
     try {
       for (const [index, pattern] of patterns.entries()) {
         const receptor = new DirectReceptor((impulse) => this.#received(impulse, index));
@@ -157,8 +168,12 @@ export class Monitor implements AsyncDisposable {
       void this.close();
       throw cause;
     }
-    // Programs that appear after the first replies have joined, whether or not `ready` is read.
-    if (this.#transportCount > 0) this.#endDiscoveryAfter(this.network.ready);
+    if (onlyMessages) void this.#subscriptions[0]?.ended.then(() => this.close());
+  }
+
+  /** The programs and types as they are now. */
+  get network(): Network {
+    return (this.#directory ?? this.#openDirectory()).network;
   }
 
   /**
@@ -218,11 +233,29 @@ export class Monitor implements AsyncDisposable {
     return this.close();
   }
 
+  #openDirectory(): Directory {
+    this.#checkOpen();
+    const network = new Network(this.#plexus);
+    const descriptions = this.#plexus.state(networkNeuron).source;
+    const types = new Types(this.#queue, descriptions);
+    const programs = new Programs(this.#queue, (node) => this.#wasRunning(node));
+    const directory = { network, descriptions, programs, types };
+    this.#directory = directory;
+    const watch = descriptions.watch((key) => {
+      if (key === keyOf.node) programs.compare(descriptions.all(key));
+      else this.#described(key, directory);
+    });
+    void watch.ended.then(() => this.close());
+    // Programs that appear after the first replies have joined, whether or not `ready` is read.
+    if (this.#countTransports() > 0) this.#endDiscoveryAfter(network.ready);
+    return directory;
+  }
+
   async #close(): Promise<void> {
     this.#timer.cancel();
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
-    this.#descriptions.close();
-    this.network.close();
+    this.#directory?.descriptions.close();
+    this.#directory?.network.close();
     this.#kept.close();
     this.#losses.check(this.#queue.nowMs() - checkIntervalMs, true);
     await this.#subscriber.close();
@@ -252,6 +285,7 @@ export class Monitor implements AsyncDisposable {
   }
 
   async #whenDescribed(): Promise<StateReadiness> {
+    if (this.#onlyMessages) return { isComplete: false, missingCount: 0 };
     const first = await this.network.ready;
     if (this.#countTransports() === this.#firstTransportCount) return first;
     // The first request may have preceded the transports. The replies to a second one arrive after
@@ -268,6 +302,9 @@ export class Monitor implements AsyncDisposable {
     const { topic, label, call, key } = impulse;
     const record = this.#topics.obtain(topic);
     if (record.patternIndex !== patternIndex) return undefined;
+    if (record.needsSchema && this.#directory === undefined && this.#closing === undefined) {
+      this.#openDirectory();
+    }
     const isOwn = impulse.source === undefined && (label === undefined || label.hops === 0);
     const synapse = isOwn ? this.#internals.synapses.find(topic) : undefined;
     if (synapse !== undefined) this.#ownTypes.sent(synapse);
@@ -278,7 +315,11 @@ export class Monitor implements AsyncDisposable {
     if (call !== undefined) record.hasCalls = true;
     if (sequence !== undefined && key !== undefined) sequence.isKept = true;
     const isNew = kept?.record(impulse, sender) ?? true;
-    if (label !== undefined && sequence?.add(label.sequence, timeMs) === true) {
+    if (
+      label !== undefined &&
+      sequence?.add(label.sequence, timeMs) === true &&
+      !this.#onlyMessages
+    ) {
       this.#losses.gapOpened(record, sequence);
       this.#explainGap(record, sequence.sender);
     }
@@ -294,6 +335,7 @@ export class Monitor implements AsyncDisposable {
       sequence: impulse.cameWithoutId ? undefined : label?.sequence,
       key,
       sentAtMs: impulse.sentAtMs,
+      storedAtMs: impulse.delivery?.storedAt?.getTime(),
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
     });
     return this.#queue.wait;
@@ -302,20 +344,21 @@ export class Monitor implements AsyncDisposable {
   /** A sender that does not describe itself may keep values, and have withdrawn one. */
   #explainGap({ topic, hasCalls }: TopicRecord, sender: string): void {
     if (hasCalls || this.#kept.find(topic) !== undefined) return;
-    if (!this.#types.descriptionsOf(topic).has(sender)) this.#kept.subscribe(topic);
+    if (this.#directory?.types.descriptionsOf(topic).has(sender) === false)
+      this.#kept.subscribe(topic);
   }
 
-  #described(key: string): void {
+  #described(key: string, { descriptions: source, programs, types }: Directory): void {
     const [topic = ""] = key.split(" ");
     if (key !== keyOf.type(topic) && key !== keyOf.schema(topic)) return;
     const isKnown = this.#topics.find(topic) !== undefined;
     if (!isKnown && (!isTopic(topic) || !this.#topics.isMonitored(topic))) return;
-    const descriptions = this.#types.descriptionsOf(topic);
+    const descriptions = types.descriptionsOf(topic);
     // A program describes its types before itself, but its name should be known first.
-    if (!this.#programs.hasAll(descriptions.keys())) {
-      this.#programs.compare(this.#descriptions.all(keyOf.node));
+    if (!programs.hasAll(descriptions.keys())) {
+      programs.compare(source.all(keyOf.node));
     }
-    this.#types.compare(topic, descriptions);
+    types.compare(topic, descriptions);
     this.#kept.described(topic, descriptions);
     const record = this.#topics.obtain(topic);
     for (const { answerTopic } of descriptions.values()) {

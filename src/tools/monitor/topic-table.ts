@@ -3,6 +3,7 @@
 import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { payloadFormatOf } from "../schemas/payload-format.ts";
 import { Sequence } from "./sequence.ts";
 
 const topicsMax = 65_536;
@@ -13,6 +14,7 @@ export interface TopicRecord {
   readonly topic: string;
   /** The index of the first pattern that matches. Only its subscription reports the messages. */
   readonly patternIndex: number;
+  readonly needsSchema: boolean;
   /** By the lower half of the sender's id, which needs no string to be built for each message. */
   readonly sequences: Map<number, Sequence>;
   /** True for requests and replies. They go to one peer, so a monitor need not get all. */
@@ -43,7 +45,15 @@ export class TopicTable {
     const known = this.#records.get(topic);
     if (known !== undefined) return known;
     const patternIndex = this.#patterns.findIndex((each) => matches(each, topic));
-    const record = { topic, patternIndex, sequences: new Map(), hasCalls: false, reportedCount: 0 };
+    const { needsSchema } = payloadFormatOf(topic);
+    const record = {
+      topic,
+      patternIndex,
+      needsSchema,
+      sequences: new Map(),
+      hasCalls: false,
+      reportedCount: 0,
+    };
     this.#records.set(topic, record);
     evictOldest(this.#records, topicsMax);
     return record;

@@ -10,6 +10,7 @@
 import { type BinaryLibrary, makeBinaryCodec } from "../../codec/binary/binary-codec.ts";
 import { type CborX, cborLibrary } from "../../codec/cbor/library.ts";
 import type { Codec } from "../../codec/codec.ts";
+import { checkPortable, portableGzip } from "../../codec/compressed/portable-gzip.ts";
 import { noSteps } from "../../codec/data/validation-steps.ts";
 import { type Msgpackr, messagePackLibrary } from "../../codec/msgpack/library.ts";
 import { setProtobufLoader } from "../../codec/protobuf/library.ts";
@@ -63,6 +64,18 @@ export const libraryCodecs: LibraryCodecs = {
       throw notLoaded("protobuf", "@bufbuild/protobuf", "2", cause);
     }
     return { protobufCodec: messageCodec, messageSchema: messageSchemaOf };
+  },
+
+  async compression(name) {
+    checkPortable(name);
+    try {
+      const { Gunzip, gzipSync } = await import("fflate");
+      // Vite may replace a missing package with an empty module.
+      if (typeof gzipSync !== "function") throw new TypeError("the module is empty");
+      return portableGzip({ Gunzip, gzipSync });
+    } catch (cause) {
+      throw notLoaded("gzip", "fflate", "0.8", cause);
+    }
   },
 };
 

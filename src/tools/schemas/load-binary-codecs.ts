@@ -1,5 +1,6 @@
 /** Loads each binary codec at its first use, in the way that Node or a browser needs. */
 import type { Codec } from "../../codec/codec.ts";
+import type { Compression, Method } from "../../codec/compressed/compressed-codec.ts";
 import type { messageCodec, messageSchemaOf } from "../../codec/protobuf/message-codec.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import type { AnnouncedCodec } from "./transcoder.ts";
@@ -19,6 +20,7 @@ export interface LibraryCodecs {
   cbor(): Promise<Codec<unknown>>;
   avro(schema: SchemaText): Promise<AnnouncedCodec>;
   protobuf(): Promise<ProtobufFunctions>;
+  compression(name: Compression): Promise<Method>;
 }
 
 export function isBinaryNotation(name: string): name is BinaryNotation {

@@ -1,6 +1,7 @@
 /** Chooses the transcoder for a topic by the name of its codec. */
 
 import { stringCodec } from "../../codec/string.ts";
+import { codecNameOf } from "../../core/topic.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -36,10 +37,10 @@ export async function loadTranscoder(topic: string, schema?: SchemaText): Promis
 }
 
 async function transcoderFor(topic: string, schema: SchemaText | undefined): Promise<Transcoder> {
-  const codecName = topic.slice(topic.lastIndexOf(".") + 1);
+  const codecName = codecNameOf(topic);
   const details = { topic, codecName };
-  if (codecName === "json") return jsonTranscoder;
-  if (codecName === stringCodec.name) return stringTranscoder;
+  const text = textTranscoders.get(codecName);
+  if (text !== undefined) return text;
   if (codecName === "msgpack" || codecName === "cbor") {
     const codecs = await loadLibraryCodecs();
     return transcoderOf(await codecs[codecName](), (json) => parseExactJson(json));
@@ -75,8 +76,14 @@ const stringTranscoder: Transcoder = {
   fromJson: (json) => stringCodec.encode(parseJson(json) as string),
 };
 
+/** The transcoders that need nothing loaded, by the name of their codec. */
+export const textTranscoders: ReadonlyMap<string, Transcoder> = new Map([
+  ["json", jsonTranscoder],
+  [stringCodec.name, stringTranscoder],
+]);
+
 /** Removes a byte order mark, which `JSON.parse` rejects. */
-function jsonTextOf(payload: Uint8Array): string {
+export function jsonTextOf(payload: Uint8Array): string {
   return stringCodec.decode(payload).replace(/^\ufeff/, "");
 }
 

@@ -2,6 +2,7 @@
  * Loads the codecs that need a library through their entry points, which import modules of Node.
  * Only `load-binary-codecs.ts` may import this file.
  */
+import { zlibMethod } from "../../codec/compressed/zlib.ts";
 import type { LibraryCodecs } from "./load-binary-codecs.ts";
 
 export const libraryCodecs: LibraryCodecs = {
@@ -9,4 +10,5 @@ export const libraryCodecs: LibraryCodecs = {
   cbor: async () => (await import("../../codec/cbor.ts")).cborCodec<unknown>(),
   avro: async (schema) => (await import("./avro-transcoder.ts")).announcedAvro(schema),
   protobuf: () => import("../../codec/protobuf.ts"),
+  compression: async (name) => zlibMethod(name),
 };

@@ -54,7 +54,7 @@ export function withChecks({ decode, toJson, fromJson }: Transcoder): Transcoder
   };
 }
 
-function checkedPayload(method: string, payload: Uint8Array): Uint8Array {
+export function checkedPayload(method: string, payload: Uint8Array): Uint8Array {
   // Not `instanceof`: the bytes may come from another realm, such as a frame or a test runner.
   if (Object.prototype.toString.call(payload) === "[object Uint8Array]") return payload;
   throw wrongArgument(`the argument of ${method}`, payload, "a Uint8Array");

@@ -2,7 +2,7 @@
 import { CodecError, stringCodec } from "plexo";
 import type { SchemaText } from "plexo/network";
 import type { Transcoder } from "plexo/schemas";
-import { isDecodable, isSelfDescribing, transcoderOf } from "./decoder.ts";
+import { isSelfDescribing, needsSchema, transcoderOf } from "./binary-codecs.ts";
 import type { Misfit } from "./json-schema-check.ts";
 
 export interface SchemaReader {
@@ -20,7 +20,7 @@ export interface SchemaReader {
 
 /** Whether the messages of a codec can be checked against a schema. */
 export function isCheckable(codecName: string): boolean {
-  return codecName === "json" || isDecodable(codecName);
+  return codecName === "json" || isSelfDescribing(codecName) || needsSchema(codecName);
 }
 
 /** @throws {Error} (rejects) if the schema is invalid or not for this codec, or a library is missing. */

@@ -1,6 +1,6 @@
 /** The table of one type: its columns, its counts, and its rows in the spool. */
 import type { SchemaText } from "../../../plexus/network/description.ts";
-import type { loadDecoder } from "./decoder.ts";
+import type { Decoder } from "../../schemas/payload-decoder.ts";
 import { columnsMax, Fields } from "./fields.ts";
 import { UniqueNames } from "./names.ts";
 import type { Settings } from "./options.ts";
@@ -17,8 +17,8 @@ function rankOf(heading: string): number {
 export class Table {
   readonly topic: string;
   readonly fields: Fields = new Fields();
-  readonly decoders: Map<SchemaText | undefined, Awaited<ReturnType<typeof loadDecoder>>> =
-    new Map();
+  /** A string is the reason why there is no decoder. */
+  readonly decoders: Map<SchemaText | undefined, Decoder | string> = new Map();
   undecodedCount = 0;
   /** Why the first undecoded message has failed. */
   failure: string | undefined;

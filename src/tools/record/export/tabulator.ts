@@ -1,9 +1,12 @@
 /** Turns events into the rows of tables: one row per event, or per interval and key. */
+
+import type { SchemaText } from "../../../plexus/network/description.ts";
 import { UsageError } from "../../../util/errors.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { LossEvent, MessageEvent, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
+import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../schemas/payload-format.ts";
 import type { Catalog } from "./catalog.ts";
-import { loadDecoder } from "./decoder.ts";
 import { IntervalRow } from "./interval.ts";
 import { shortened } from "./names.ts";
 import type { Settings } from "./options.ts";
@@ -82,19 +85,21 @@ export class Tabulator {
 
   #addMessage(table: Table, event: MessageEvent): Promise<void> | undefined {
     const schema = this.#catalog.schemaOf(event.topic, event.sender);
-    const decode = table.decoders.get(schema);
-    if (decode === undefined) {
+    const decoder = table.decoders.get(schema);
+    if (decoder === undefined) {
       // A live source may reuse the bytes meanwhile.
       const copy = { ...event, payload: new Uint8Array(event.payload) };
-      return loadDecoder(event.topic, schema).then((loaded) => {
+      return decoderOrReason(event.topic, schema).then((loaded) => {
         table.decoders.set(schema, loaded);
         return this.#addMessage(table, copy);
       });
     }
     let cells: Cell[] = [];
-    let failure = typeof decode === "string" ? decode : undefined;
+    let failure = typeof decoder === "string" ? decoder : undefined;
     try {
-      if (typeof decode !== "string") cells = table.fields.flatten(decode(event.payload), schema);
+      if (typeof decoder !== "string") {
+        cells = table.fields.flatten(decoder.toExactValue(event.payload), schema);
+      }
     } catch (cause) {
       // Besides a CodecError, a deeply nested value may overflow the stack.
       failure = shortened(reasonOf(cause), 200);
@@ -164,4 +169,16 @@ export class Tabulator {
     }
     return row;
   }
+}
+
+/** Returns a decoder, or the reason why no message of this topic and schema can be decoded. */
+async function decoderOrReason(
+  topic: string,
+  schema: SchemaText | undefined,
+): Promise<Decoder | string> {
+  const { codecName, isEncrypted, isDecodable, needsSchema } = payloadFormatOf(topic);
+  if (isEncrypted) return "the type is encrypted";
+  if (!isDecodable) return `the codec ${codecName} cannot be exported`;
+  if (needsSchema && schema === undefined) return "the sender's schema was not recorded";
+  return await loadDecoder(topic, schema).catch(reasonOf);
 }

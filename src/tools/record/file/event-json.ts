@@ -5,6 +5,13 @@ import { bytesOfBase64 } from "../../schemas/base64.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
 
+/** Leaves out the optional members of a status, which the format does not have. */
+export function storedPartOf(event: MonitorEvent): MonitorEvent {
+  if (event.kind !== "status") return event;
+  const { kind, timeMs, topic, key, sender, status, sinceMs } = event;
+  return { kind, timeMs, topic, key, sender, status, sinceMs };
+}
+
 export function jsonOfEvent(event: MonitorEvent): unknown {
   if (event.kind !== "message") return event;
   return { ...event, payload: asBuffer(event.payload).toString("base64") };

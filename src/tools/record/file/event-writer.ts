@@ -10,7 +10,7 @@ import { ChunkEncoder, chunkBytes } from "./chunk-encoder.ts";
 import type { Zstd } from "./compression.ts";
 import { Container } from "./container.ts";
 import { Contents } from "./contents.ts";
-import { jsonOfEvent } from "./event-json.ts";
+import { jsonOfEvent, storedPartOf } from "./event-json.ts";
 import { names, payloadBytesMax } from "./layout.ts";
 import type { RecordingFile } from "./types.ts";
 import { type Output, WriteQueue } from "./write-queue.ts";
@@ -101,7 +101,7 @@ export class EventWriter implements RecordingFile {
       const message = `the timeMs of an event is ${timeMs}; give milliseconds since 1970`;
       throw new UsageError(message, { details: { timeMs } });
     }
-    const event = timeMs < this.#lastMs ? { ...given, timeMs: this.#lastMs } : given;
+    const event = storedPartOf(timeMs < this.#lastMs ? { ...given, timeMs: this.#lastMs } : given);
     this.#lastMs = event.timeMs;
     if (event.kind === "message" && this.#queue.queuedBytes > queueBytesMax) {
       this.#droppedCount += 1;

@@ -3,8 +3,8 @@ import { AnswerError, Plexus } from "plexo";
 import { describeTransports } from "../../connect/listen.ts";
 import { chooseVia, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
-import { makeDecoder } from "../../payload/decoder.ts";
-import { codecNameOf, lineOfPayload, payloadReaderOf } from "../../payload/payload-text.ts";
+import { codecNameOf, payloadReaderOf } from "../../payload/payload-text.ts";
+import { lineOfPayload, loadSchemalessDecoder } from "../../payload/print-payload.ts";
 import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { runCommand } from "./run-command.ts";
@@ -32,7 +32,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   await payloadReaderOf(topic);
   const question = rawQuestion(topic, answerTopic);
   const codecName = codecNameOf(topic);
-  const decode = await makeDecoder(codecName);
+  const decoder = await loadSchemalessDecoder(topic);
   const readPayload = await payloadReaderOf(answerTopic);
   const plexus = new Plexus({ name: `plexo answer ${command[0] ?? ""}` });
   const stopReports = reportIncidents(plexus, shell, options);
@@ -47,7 +47,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
     }
   };
   const handler = async (payload: Uint8Array, { signal }: { readonly signal: AbortSignal }) => {
-    const line = lineOfPayload(codecName, payload, decode);
+    const line = lineOfPayload(codecName, payload, decoder);
     const printed = await runCommand(command, { input: `${line}\n`, signal, stderr: shell.stderr });
     const text = printed.replace(/\r?\n$/, "");
     const reply = readReply(text);

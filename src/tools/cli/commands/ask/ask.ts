@@ -9,14 +9,8 @@ import { whyHint } from "../../connect/why-hint.ts";
 import { asJsonIfSingleQuoted, inputOfArguments } from "../../input/messages.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
-import { makeDecoder } from "../../payload/decoder.ts";
-import {
-  codecNameOf,
-  isKnownCodec,
-  lineOfPayload,
-  payloadReaderOf,
-  printPayload,
-} from "../../payload/payload-text.ts";
+import { codecNameOf, isKnownCodec, payloadReaderOf } from "../../payload/payload-text.ts";
+import { lineOfPayload, loadSchemalessDecoder, printPayload } from "../../payload/print-payload.ts";
 import { isCompleteTopic } from "../../payload/raw-neuron.ts";
 import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
@@ -115,11 +109,11 @@ async function printReplies(
   output: LineOutput,
 ): Promise<boolean> {
   const codecName = codecNameOf(answerTopic);
-  const decode = await makeDecoder(codecName);
+  const decoder = await loadSchemalessDecoder(answerTopic);
   const question = rawQuestion(topic, answerTopic);
   if (!isForAll) {
     const reply = await plexus.ask(question, payload, askOptions).catch(withData);
-    void output.write(lineOfPayload(codecName, reply, decode));
+    void output.write(lineOfPayload(codecName, reply, decoder));
     return true;
   }
   let isAnswered = false;
@@ -131,7 +125,7 @@ async function printReplies(
     const members =
       value === undefined
         ? `"error":${onOneLine(JSON.stringify(error.message))}${dataOf(error)}`
-        : printPayload(codecName, value, decode);
+        : printPayload(codecName, value, decoder);
     await output.write(`{"sender":"${sender}",${members}}`);
   }
   return isAnswered;

@@ -1,5 +1,7 @@
 /** `plexo echo`: prints every message of the given topics as a line of JSON. */
-import { Plexus, TransportError } from "plexo";
+import { ClosedError, Plexus, TransportError, UsageError } from "plexo";
+import { Monitor, type MonitorEvent } from "plexo/monitor";
+import { makeLatch } from "../../../../util/waiting/latch.ts";
 import {
   chooseListenUrls,
   closeListener,
@@ -8,14 +10,13 @@ import {
   printTopicHints,
   reportSilence,
 } from "../../connect/listen.ts";
+import { EventPrinter } from "../../output/event-printer.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
-import { isPattern } from "../../payload/raw-neuron.ts";
-import { SenderSchemas } from "../../payload/sender-schemas.ts";
+import { isCompleteTopic, isPattern, rawNeuron } from "../../payload/raw-neuron.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type StopReason, waitForStop } from "../../stop-reason.ts";
-import { KeptTopics } from "./kept-topics.ts";
-import { MessagePrinter } from "./message-printer.ts";
+import { KeptFilter } from "./kept-filter.ts";
 
 export interface EchoOptions {
   /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
@@ -51,51 +52,100 @@ export async function echo(
   const notify = (line: string): void => {
     if (!options.quiet) report(shell, line);
   };
-  const readings = new SenderSchemas(plexus, notify);
-  const { count, kept, events } = options;
-  const printer = new MessagePrinter({ plexus, output, readings, count, hasSnapshots: kept });
-  let keptTopics: KeptTopics | undefined;
+  const { count, kept } = options;
+  const printer = new EventPrinter({
+    output,
+    notify,
+    isLive: true,
+    printsStatuses: options.events,
+  });
+  const filter = kept ? new KeptFilter() : undefined;
+  const full = makeLatch();
+  let received = 0;
+  let isStopped = false;
+  const onEvent = (event: MonitorEvent): Promise<void> | undefined => {
+    // Held messages still need their schemas after the stop.
+    if (event.kind === "type") return printer.print(event);
+    if (isStopped || received === count || event.kind === "program") return undefined;
+    if (event.kind === "loss") {
+      // The monitor's own queue has no incidents.
+      if (event.reason === "queue-full") notify(`messages that are not printed: ${event.count}`);
+      return undefined;
+    }
+    const shown = filter === undefined ? event : filter.pass(event);
+    if (shown === undefined) return undefined;
+    const wait = printer.print(shown);
+    if (shown.kind === "message" && ++received === count) {
+      void Promise.resolve(printer.caughtUp).then(full.open);
+    }
+    return wait;
+  };
   let stopReason: StopReason;
   let silence: NodeJS.Timeout | undefined;
   try {
-    if (kept) keptTopics = new KeptTopics(topics, { plexus, printer, notify, events });
     // Subscribe before the transports open, so that a malformed topic opens none and no message is
     // missed.
-    for (const topic of topics) {
-      if (!kept || isPattern(topic)) printer.add(topic);
-    }
+    for (const topic of topics) checkTopic(topic, kept, plexus);
+    const monitor = new Monitor(plexus, { topics, onEvent, onlyMessages: !kept });
     for (const topic of options.quiet ? [] : topics) {
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
     const places = describeTransports(await joinAsListener(plexus, via, shell.interruption), via);
-    await keptTopics?.start(via);
+    if (kept) void reportMissingSnapshots(monitor, topics, notify);
     if (kept && topics.some(isPattern) && via.some((url) => /[?&]stream=/.test(url))) {
       notify(
         "a pattern finds the types of running programs; name a topic for what only the server has",
       );
     }
-    silence = reportSilence(
-      { topics, places, isSilent: () => printer.received === 0 },
-      options,
-      shell,
-    );
+    silence = reportSilence({ topics, places, isSilent: () => received === 0 }, options, shell);
     stopReason = await waitForStop(output.readerGone, shell.interruption, {
       forMs: options.forMs,
-      full: printer.full,
+      full: full.opened,
     });
-    keptTopics?.close();
-    printer.close();
+    isStopped = true;
     if (stopReason !== "reader gone") await printer.caughtUp;
   } finally {
     clearTimeout(silence);
-    keptTopics?.close();
-    printer.close();
+    isStopped = true;
     stopReports();
     await closeListener(plexus);
   }
   await output.finish();
-  checkCountReached(stopReason, printer.printed, options.count, shell.interruption);
+  checkCountReached(stopReason, received, options.count, shell.interruption);
   return exitCodes.done;
+}
+
+/** @throws {UsageError} if a topic is malformed. The monitor's error would call it a pattern. */
+function checkTopic(topic: string, isKept: boolean, plexus: Plexus): void {
+  if (isPattern(topic)) return;
+  if (!isKept) plexus.reactRaw(topic, () => {}).unsubscribe();
+  else if (isCompleteTopic(topic)) rawNeuron(topic);
+  else {
+    throw new UsageError(
+      `--kept takes patterns and whole topics, such as dev.brewery.Temperature.json, and ${topic} is neither`,
+      { details: { topic } },
+    );
+  }
+}
+
+/** Waits for the replies of all programs, and reports those that are missing. */
+async function reportMissingSnapshots(
+  monitor: Monitor,
+  topics: readonly string[],
+  notify: (line: string) => void,
+): Promise<void> {
+  try {
+    const { missingCount } = await monitor.ready;
+    if (missingCount === 0) return;
+    const who = missingCount === 1 ? "1 program" : `${missingCount} programs`;
+    const named = new Set(topics.filter((topic) => !isPattern(topic)));
+    for (const what of [...named, topics.filter(isPattern).join(", ")]) {
+      if (what !== "") notify(`no reply from ${who}; the values of ${what} kept there are missing`);
+    }
+  } catch (cause) {
+    // The command has ended meanwhile.
+    if (!(cause instanceof ClosedError)) throw cause;
+  }
 }
 
 /** Throws if a requested count was not reached, unless the output pipe was closed. */

@@ -8,10 +8,9 @@ import {
   type RecordedTopic,
   type Recording,
 } from "plexo/record";
+import { payloadFormatOf } from "plexo/schemas";
 import { checkCanSend, chooseVia, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
-import { needsSchema } from "../../payload/decoder.ts";
-import { codecNameOf } from "../../payload/payload-text.ts";
 import { interrupted, type Shell } from "../../shell.ts";
 import { describeLoss } from "../send/lost-messages.ts";
 import type { PlayFlags } from "./command.ts";
@@ -49,7 +48,7 @@ export async function playLive(
     if (waitMs > 0 && names.length > 0) await awaitReceivers(plexus, names, waitMs, signal);
     result = await play(recording, plexus, { ...options, live: true, signal });
     const isServed =
-      result.restoredCount > 0 || names.some((each) => needsSchema(codecNameOf(each)));
+      result.restoredCount > 0 || names.some((each) => payloadFormatOf(each).needsSchema);
     // What has not left by then is counted when the plexus closes.
     const flushed = plexus.flush({ signal: AbortSignal.timeout(timeoutMs) }).catch(() => {});
     await Promise.race([flushed.then(() => sleep(isServed ? serveMs : 0)), interrupted(signal)]);

@@ -7,11 +7,11 @@ import {
   play,
   type Recording,
 } from "plexo/record";
+import { EventPrinter } from "../../output/event-printer.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { resolveTimeSpan } from "../../time-span.ts";
 import type { PlayFlags } from "./command.ts";
-import { EventPrinter } from "./event-printer.ts";
 import { playLive } from "./play-live.ts";
 
 /**
@@ -82,7 +82,7 @@ async function print(
 ): Promise<PlayResult> {
   notify("printing only; --live sends the messages into the network");
   const output = new LineOutput(shell.stdout);
-  const printer = new EventPrinter(output, notify);
+  const printer = new EventPrinter({ output, notify, isLive: false });
   const readerGone = new AbortController();
   const end = (): void => readerGone.abort();
   output.readerGone.then(end, end);

@@ -5,7 +5,7 @@ import { checkCanSend, chooseVia, joinAll } from "../../connect/via.ts";
 import { whyHint } from "../../connect/why-hint.ts";
 import { inputOfArguments, inputOfLines, type Message } from "../../input/messages.ts";
 import { reportIncidents } from "../../output/incidents.ts";
-import { needsSchema, schemaCodecNames } from "../../payload/decoder.ts";
+import { needsSchema, schemaCodecNames } from "../../payload/binary-codecs.ts";
 import { codecNameOf, payloadReaderOf } from "../../payload/payload-text.ts";
 import { isCheckable } from "../../payload/schema-reader.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
