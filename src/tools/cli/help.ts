@@ -50,9 +50,9 @@ Each message is printed as one line, a JSON object with these members in order:
 echo decodes the codecs json and string_UTF-8; msgpack and cbor if their library
 is installed; and protobuf, avro and capnp if the sender announces its schema.
 A sender's first message waits up to a second for that schema. In decoded values
-dates are ISO 8601 and bytes are base64. Payloads of unknown codecs are printed
-as value if they are text, or if they are JSON and the codec's name contains
-"json".
+dates are ISO 8601 and bytes are base64. Compressed payloads are unpacked up to
+1 MiB. Payloads of unknown codecs are printed as value if they are text, or if
+they are JSON and the codec's name contains "json".
 
 echo exits with 0 after --count messages, after --for, on Ctrl-C, or at the next
 message once its output is closed. With --count, it exits with 1 if the time is

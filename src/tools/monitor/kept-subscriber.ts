@@ -31,6 +31,11 @@ export class KeptSubscriber extends Plexus {
     return undefined;
   }
 
+  /** The monitored plexus has another transport, whose server may have stored values. */
+  transportAdded(): void {
+    void this.internals.control.whenLoaded(({ router }) => router.peersChanged());
+  }
+
   /** Passes a message to the state of its topic. */
   record(neuron: Neuron<Uint8Array>, label: Label | undefined, metadata: ArrivalMetadata): void {
     const impulse = Impulse.ofBytes(neuron, reportedValue, undefined, label, metadata);

@@ -98,6 +98,8 @@ export class Monitor implements AsyncDisposable {
   readonly #internals: PlexusInternals;
   readonly #queue: EventQueue;
   readonly #topics: TopicTable;
+  /** The topics without wildcards whose kept values have not been requested yet. */
+  readonly #named: string[];
   readonly #subscriber: KeptSubscriber;
   readonly #kept: KeptTopics;
   readonly #onlyMessages: boolean;
@@ -142,6 +144,7 @@ export class Monitor implements AsyncDisposable {
     const topics = new TopicTable(patterns);
     this.#queue = queue;
     this.#topics = topics;
+    this.#named = patterns.filter((pattern) => !isPattern(pattern));
     this.#firstTransportCount = this.#transportCount = this.#countTransports();
     this.#losses = new Losses(plexus, topics, queue);
     const subscriber = new KeptSubscriber((message) => {
@@ -161,9 +164,8 @@ export class Monitor implements AsyncDisposable {
       for (const [index, pattern] of patterns.entries()) {
         const receptor = new DirectReceptor((impulse) => this.#received(impulse, index));
         this.#subscriptions.push(plexus.subscribeReceptor(pattern, receptor));
-        // Hidden senders do not describe their types.
-        if (!isPattern(pattern)) kept.subscribe(pattern);
       }
+      this.#noticeTransports();
     } catch (cause) {
       void this.close();
       throw cause;
@@ -389,8 +391,22 @@ export class Monitor implements AsyncDisposable {
 
   #noticeTransports(): void {
     const count = this.#countTransports();
-    if (count > this.#transportCount) this.#discoversUntilMs = systemClock.nowMs() + discoveryMs;
+    if (count > this.#transportCount) {
+      this.#discoversUntilMs = systemClock.nowMs() + discoveryMs;
+      this.#subscriber.transportAdded();
+    }
     this.#transportCount = count;
+    if (count > 0) this.#subscribeNamed();
+  }
+
+  /**
+   * Hidden senders and servers do not describe their types. This waits for a transport, so that the
+   * snapshots of live senders precede the values that a server has stored.
+   */
+  #subscribeNamed(): void {
+    for (const topic of this.#named.splice(0)) {
+      if (this.#kept.find(topic) === undefined) this.#kept.subscribe(topic);
+    }
   }
 
   #endDiscoveryAfter(described: Promise<unknown>): void {

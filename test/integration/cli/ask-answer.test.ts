@@ -1,6 +1,7 @@
 /** `plexo ask` and `plexo answer`, which meet each other and programs. */
 import process from "node:process";
 import { AnswerError, Namespace, Neuron, openGanglion, Question } from "plexo";
+import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
@@ -42,6 +43,15 @@ test("a command answers, and what it is asked stays text", async () => {
   const { exitCode, stdout, stderr } = await ask("Z");
   expect([exitCode, stdout]).toEqual([1, ""]);
   expect(stderr).toMatch(/ended with 3: no such tank/);
+});
+
+test("a compressed reply is printed as its value", async () => {
+  const url = await way();
+  const office = openPlexus({ ganglia: [await openGanglion(`${url}?bind`)] });
+  const Packed = new Neuron("Level", brewery, compressedCodec(jsonCodec(), "gzip"));
+  office.answer(new Question(Stock, Packed), () => ({ bottles: 7 }));
+  const { stdout } = await new TestShell().run("ask", Stock.name, '{"tank":"A"}', "--via", url);
+  expect(stdout).toBe('{"bottles":7}\n');
 });
 
 test("programs are asked, and ask", async () => {

@@ -4,6 +4,7 @@ import { Namespace, Neuron, Plexus, type PlexusOptions } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { capnpCodec } from "plexo/capnp";
 import { cborCodec } from "plexo/cbor";
+import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { msgpackCodec } from "plexo/msgpack";
 import { Network } from "plexo/network";
@@ -94,6 +95,13 @@ test.each([
     ),
   ],
   [cborCodec(), { ok: true }, expect.stringContaining('"value":{"ok":true}')],
+  // The first is too short to be compressed.
+  ...["clear", "clear ".repeat(200)].map((remark) => [
+    compressedCodec(jsonCodec(), "gzip"),
+    { remark },
+    expect.stringContaining(`"value":{"remark":"${remark}"}`),
+  ]),
+  [compressedCodec(avroCodec("long")), 7, expect.stringContaining('"value":7}')],
 ])("echo prints the values of $name", async (codec, value, line) => {
   const { sender, peer } = await openSender();
   const args = ["echo", "dev.>", "--via", `pubsub://?peers=${peer}`, "-n", "2"];

@@ -1,5 +1,6 @@
 import { Neuron, openGanglion, Plexus, Question } from "plexo";
 import { avroCodec } from "plexo/avro";
+import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { BuiltCommand } from "../../support/cli/command.ts";
@@ -64,6 +65,16 @@ test("without --live it prints, decodes by each sender's schema, and opens no tr
     "plexo: requests left out: 1; replies: 0; --requests plays them",
   ]);
   expect(exitCode).toBe(0);
+});
+
+test("compressed payloads are printed as values, up to 1 MiB", async () => {
+  const codec = compressedCodec(jsonCodec(), "gzip", { bytesMax: 2 ** 21 });
+  const Note = new Neuron("Note", namespace, codec);
+  const file = await fileOf([message(0, Note, "short"), message(1, Note, "x".repeat(2 ** 20))]);
+  expect(linesOf((await new TestShell().run("play", file)).stdout)).toMatchObject([
+    { value: "short" },
+    { error: expect.stringContaining("too many bytes when unpacked"), hex: expect.any(String) },
+  ]);
 });
 
 test("patterns, --from and --to select, and the kept values come first", async () => {

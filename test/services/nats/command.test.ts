@@ -3,6 +3,7 @@ import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
+import { observe, observerPlexus } from "../../support/monitor/observed.ts";
 import { startServer } from "./server.ts";
 
 const topic = "a.B.json";
@@ -75,4 +76,20 @@ test("plexo echo shows when a stream stored a message", async () => {
   // The server's time has more digits, which may be rounded.
   expect(storedMs).toBeGreaterThanOrEqual(beforeMs - 1);
   expect(storedMs).toBeLessThanOrEqual(afterMs + 1);
+});
+
+test("a monitor reads the values of a server that it gets after another transport", async () => {
+  const server = await startServer({ jetstream: true });
+  const via = `nats://${server.address}?stream=LATE`;
+  const Mode = new Neuron("Mode", new Namespace("dev.brewery"), jsonCodec(), { keep: true });
+  const cooler = new Plexus({ ganglia: [await openGanglion(via)] });
+  await cooler.transmit(Mode, "cold");
+  await cooler.close();
+  const plexus = observerPlexus();
+  plexus.infuse(await openGanglion("pubsub://127.0.0.1:0"));
+  const { monitor, until } = observe(plexus, { topics: [Mode.name] });
+  await monitor.ready;
+  plexus.infuse(await openGanglion(via));
+  await until('snapshot - "cold"');
+  await plexus.close();
 });

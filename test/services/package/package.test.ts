@@ -268,9 +268,10 @@ test.each([
 test("a page with plexo/schemas is bundled without the optional packages, and says what to install", async () => {
   await project.write("page.js", 'export * from "plexo/schemas";');
   const { page } = await loadPage(project.path("page.js"), vi.fn());
-  const { generateTypes, loadTranscoder } = page as typeof import("plexo/schemas");
+  const { generateTypes, loadDecoder, loadTranscoder } = page as typeof import("plexo/schemas");
   await expect(loadTranscoder("dev.N.msgpack")).rejects.toThrow("npm install msgpackr@2");
   await expect(loadTranscoder("dev.N.cbor")).rejects.toThrow("npm install cbor-x@1");
+  await expect(loadDecoder("dev.N.json_gzip")).rejects.toThrow("npm install fflate@0.8");
 
   const [topic, schema] = ["dev.N.protobuf", { notation: "protobuf", text: "" }];
   const advice = "npm install @bufbuild/protobuf@2";

@@ -45,10 +45,10 @@ export function observerPlexus(): Plexus {
   return quietPlexus({ watches: "messages", visibility: "hidden" });
 }
 
-export function observe(plexus: Plexus, { topics, onEvent }: Partial<MonitorOptions> = {}) {
+export function observe(plexus: Plexus, { onEvent, ...options }: Partial<MonitorOptions> = {}) {
   const events: MonitorEvent[] = [];
   const monitor = new Monitor(plexus, {
-    topics,
+    ...options,
     onEvent: (event) => {
       const isMessage = event.kind === "message";
       events.push(isMessage ? { ...event, payload: new Uint8Array(event.payload) } : event);

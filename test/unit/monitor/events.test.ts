@@ -1,5 +1,6 @@
 /** What a monitor reports in cases that do not depend on the transport. */
 import { Neuron, Plexus, Question } from "plexo";
+import { avroCodec } from "plexo/avro";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { Monitor } from "plexo/monitor";
@@ -215,6 +216,43 @@ test("a busy consumer slows the sender down, and gets everything in order", {
   const expected = counts.map((celsius) => `message ${tankText("A", celsius)}`);
   expect(lines().slice(1)).toEqual([...expected, "withdrawn A"]);
   expect(all("loss")).toEqual([]);
+});
+
+test("a stale snapshot and a status describe the value and its sender", async () => {
+  const { url } = await startProgram("pair", async (early) => {
+    await early.transmit(Tank, { tank: "A", celsius: 1 });
+    early.markStale(Tank, "A");
+  });
+  const { all, until } = await observeAt(url);
+  await until("marked A");
+  const about = { senderName: "cellar", sequence: all("message")[0]?.sequence };
+  expect(all("message")).toMatchObject([{ ...about, stale: { reason: "marked" } }]);
+  expect(all("status")).toMatchObject([about]);
+});
+
+test("onlyMessages requests no kept values, and types only when a message needs a schema", async () => {
+  const { program, url } = await startProgram("pair", async (early) => {
+    await early.transmit(Tank, { tank: "A", celsius: 1 });
+  });
+  const { plexus, monitor, events, all } = await observeAt(url, { onlyMessages: true });
+  await program.transmit(Tank, { tank: "B", celsius: 2 });
+  program.withdraw(Tank, "B");
+  await program.transmit(Tank, { tank: "C", celsius: 3 });
+  await sleep(5_000);
+  expect(events).toMatchObject([{ key: "B" }, { key: "C" }]);
+  const Flow = new Neuron("Flow", home, avroCodec("long"));
+  await program.transmit(Flow, 4);
+  const typeOf = () => all("type").findLast(({ topic }) => topic === Flow.name);
+  await expect.poll(() => typeOf()?.schema?.notation).toBe("avro");
+  expect(all("message").map(({ role }) => role)).toEqual(["message", "message", "message"]);
+  await plexus.close();
+  await monitor.closed;
+});
+
+test("with onlyMessages too, closing the plexus closes the monitor", async () => {
+  const { plexus, monitor } = observe(observerPlexus(), { onlyMessages: true });
+  await plexus.close();
+  await expect(monitor.closed).resolves.toBeUndefined();
 });
 
 test("an error of onEvent is an incident, and later events still come", async () => {

@@ -1,3 +1,5 @@
+import { compressedCodec } from "plexo/compressed";
+import { jsonCodec } from "plexo/json";
 import type { SchemaText } from "plexo/network";
 import { protobufCodec } from "plexo/protobuf";
 import { loadTranscoder } from "plexo/schemas";
@@ -44,7 +46,9 @@ test("plexo/schemas bundles for browsers without a module of Node", () => {
   const packages = script.moduleIds.flatMap(
     (id) => /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(id.replaceAll("\\", "/"))?.[1] ?? [],
   );
-  expect(new Set(packages)).toEqual(new Set(["@bufbuild/protobuf", "cbor-x", "msgpackr"]));
+  expect(new Set(packages)).toEqual(
+    new Set(["@bufbuild/protobuf", "cbor-x", "fflate", "msgpackr"]),
+  );
   // The libraries check whether there is a `Buffer`.
   const own = Object.entries(script.modules).filter(([id]) => !id.includes("node_modules"));
   expect(own.map(([, { code }]) => code).join()).not.toMatch(/\bBuffer\./);
@@ -137,4 +141,13 @@ test("in a page, avro is rejected with the reason", async () => {
   const reason = "the codec avro needs the package avsc, which needs modules of Node";
   await expect(page.loadTranscoder("dev.Reading.avro", avro)).rejects.toThrow(reason);
   await expect(page.loadSchema(avro)).rejects.toThrow(reason);
+});
+
+test("a decoder unpacks gzip up to its limit, and refuses brotli", async () => {
+  const topic = "dev.Reading.json_gzip";
+  const payload = compressedCodec(jsonCodec(), "gzip").encode(JSON.parse(plain));
+  expect((await page.loadDecoder(topic)).toJson(payload)).toBe(plain);
+  const { toJson } = await page.loadDecoder(topic, undefined, { bytesMax: 1_000 });
+  expect(() => toJson(payload)).toThrow("at most 1000");
+  await expect(page.loadDecoder("dev.Reading.json_brotli")).rejects.toThrow("in a browser");
 });

@@ -1,0 +1,25 @@
+import { expect, test } from "vitest";
+import { KeptFilter } from "./kept-filter.ts";
+
+const about = { timeMs: 0, topic: "dev.Door.json", sender: "9f86d081884c7d65", sequence: 3 };
+const message = { ...about, kind: "message", key: "front" };
+const status = { ...about, kind: "status", key: "front" };
+
+function passed(...events) {
+  const filter = new KeptFilter();
+  return events.flatMap((event) => filter.pass(event) ?? []);
+}
+
+test("a message that came without its key is neither repeated nor withdrawn", () => {
+  const keyless = { ...message, key: undefined };
+  const withdrawal = { ...status, key: undefined, status: "withdrawn", isSuperseded: true };
+  expect(passed(keyless, { ...message, role: "snapshot" }, withdrawal)).toEqual([keyless]);
+});
+
+test("a stale snapshot gets no second notice, and later ones have no id until the next message", () => {
+  const stale = { ...message, stale: { reason: "silent", sinceMs: 0 } };
+  const [silent, fresh] = ["silent", "fresh"].map((each) => ({ ...status, status: each }));
+  const next = { ...message, sequence: 4 };
+  const shown = [stale, { ...fresh, sequence: undefined }, next, silent];
+  expect(passed(stale, silent, fresh, next, silent)).toEqual(shown);
+});
