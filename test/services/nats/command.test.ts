@@ -87,9 +87,9 @@ test("a monitor reads the values of a server that it gets after another transpor
   await cooler.close();
   const plexus = observerPlexus();
   plexus.infuse(await openGanglion("pubsub://127.0.0.1:0"));
-  const { monitor, until } = observe(plexus, { topics: [Mode.name] });
+  const { monitor, lines } = observe(plexus, { topics: [Mode.name] });
   await monitor.ready;
   plexus.infuse(await openGanglion(via));
-  await until('snapshot - "cold"');
+  await expect.poll(lines).toContain('snapshot - "cold"');
   await plexus.close();
 });
