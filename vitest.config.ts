@@ -32,8 +32,9 @@ const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
     include: ["{src,console,scripts}/**/*.test.ts", "test/{unit,simulation,fuzz}/**/*.test.ts"],
     setupFiles: [setUp("forbid-io")],
     maxWorkers: availableParallelism(),
-    testTimeout: 10_000,
-    expect: { poll: { timeout: 10_000 } },
+    // On a busy machine, a computation of one second can take ten.
+    testTimeout: 60_000,
+    expect: { poll: { timeout: 30_000 } },
   },
   { name: "smoke", include: ["test/integration/smoke/*.test.ts"], ...withIo },
   {
