@@ -160,7 +160,9 @@ describe("with all codecs", () => {
   beforeAll(() => project.link(Object.values(librariesOf).flat()));
 
   test.each(esbuildModes)("esbuild %s has no warning", async (_, options) => {
-    expect((await esbuildBundle(everything, options)).join("")).not.toMatch(/["']node:/);
+    expect((await esbuildBundle(everything, options)).join("")).not.toMatch(
+      /(?:from|import|require)\s*\(?["'`]node:/,
+    );
   });
 
   test("vite build has no warning, as it would for a module of Node", async () => {

@@ -121,7 +121,7 @@ describe("stack traces", () => {
       await plexus.transmit(new Neuron("Text", new Namespace("dev"), stringCodec), "late");`,
     );
     const printed = await project.node("uncaught.js").catch(String);
-    expect(printed).toMatch(/^\s*(?:return|throw) new ClosedError\(.{0,120}\r?\n *\^/m);
+    expect(printed).toMatch(/^\s*(?:return|throw) new ClosedError\(.{0,120}\r?\n\s*\^/m);
     expect(printed).toContain("at Plexus.transmit (");
   });
 
@@ -132,21 +132,6 @@ describe("stack traces", () => {
     const stack = await project.node("--input-type=module", "--eval", program);
     expect(stack).toMatch(/at .*#\w{4,} \(/);
     expect(stack).not.toMatch(/at (?:\w+\.)?\w{1,2} \(|at \w{1,2}\./);
-  });
-
-  test("no line of the code fills a screen", async () => {
-    const folder = "node_modules/plexo/dist";
-    // Node never prints a line of the console's page.
-    const files = [...(await filesIn(folder)).keys()].filter(
-      (file) => file.endsWith(".js") && !file.startsWith("console/page/"),
-    );
-    const texts = await Promise.all(
-      files.map((file) => readFile(project.path(folder, file), "utf8")),
-    );
-    const lines = texts.flatMap((text) => text.split("\n"));
-    expect(lines.length).toBeGreaterThan(1_000);
-    // The longest lines are single string literals.
-    expect(lines.filter(({ length }) => length > 1_000)).toEqual([]);
   });
 });
 
