@@ -147,7 +147,14 @@ export class EventQueue {
     if (this.#dropped.size > 0 && this.#count < dropAt.count / 2) {
       for (const [topic, count] of this.#dropped) {
         const timeMs = this.nowMs();
-        this.#events.push({ kind: "loss", timeMs, topic, count, reason: "queue-full" });
+        this.#events.push({
+          kind: "loss",
+          timeMs,
+          topic,
+          count,
+          reason: "queue-full",
+          isOfMonitor: true,
+        });
       }
       this.#dropped.clear();
     }

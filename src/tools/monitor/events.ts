@@ -92,4 +92,6 @@ export interface LossEvent extends Timed {
   readonly count: number;
   /** A `DropReason`, or `gap` for numbers that are missing among a sender's ids. */
   readonly reason: string;
+  /** True if the queue before `onEvent` was full. No incident reports that. Recordings do not store it. */
+  readonly isOfMonitor?: true | undefined;
 }

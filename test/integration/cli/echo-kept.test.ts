@@ -2,12 +2,15 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { setImmediate } from "node:timers/promises";
 import { Namespace, Neuron, Plexus } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { PubSubGanglion } from "plexo/pubsub";
 import { fileStore } from "plexo/store";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { run } from "../../../src/tools/cli/program.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
@@ -30,13 +33,14 @@ async function openHall(options = {}, api = { Plexus, PubSubGanglion }) {
 function startEcho(...args) {
   const shell = new TestShell();
   let output = "";
-  for (const stream of [shell.stdout, shell.stderr]) stream.on("data", (text) => (output += text));
+  for (const stream of [shell.stdout, shell.stderr])
+    stream.on("data", (chunk) => (output += chunk));
   const ended = shell.run("echo", ...args);
   onTestFinished(() => shell.interrupt());
   return {
     ended,
-    prints: async (text) => {
-      await expect.poll(() => output, { timeout: 30_000, interval: 10 }).toContain(text);
+    prints: async (wanted) => {
+      await expect.poll(() => output, { timeout: 30_000, interval: 10 }).toContain(wanted);
     },
     stop: () => {
       shell.interrupt();
@@ -70,6 +74,34 @@ test("a pattern gives the kept values with their keys, also of later types, and 
     { time, topic: "dev.home.Bell.json", id, value: "rings" },
   ]);
   expect(exitCode).toBe(0);
+});
+
+test("values that wait for a slow reader are printed after the stop, and count", async () => {
+  const { hall, via } = await openHall();
+  for (let door = 0; door < 3_000; door++) await hall.transmit(Door, { name: `door ${door}` });
+  const shell = new TestShell();
+  const exitCode = run(["echo", "--kept", Door.name, "--count", "3000", ...via], shell);
+  // A subscriber that starts after echo's first line gets the same snapshot after it.
+  await expect.poll(() => shell.stdout.writableNeedDrain).toBe(true);
+  await new TestShell().run("echo", "--kept", Door.name, "--count", "3000", ...via);
+  shell.interrupt();
+  await setImmediate();
+  const printed = text(shell.stdout);
+  expect(await exitCode).toBe(0);
+  shell.stdout.end();
+  expect(linesOf(await printed)).toHaveLength(3_000);
+});
+
+test("the time of a line follows a system clock that was set back", async () => {
+  const { hall, via } = await openHall();
+  await hall.transmit(Mode, "day");
+  const echo = startEcho("--kept", Mode.name, "--count", "2", ...via);
+  await echo.prints("day");
+  const now = Date.now.bind(Date);
+  vi.spyOn(Date, "now").mockImplementation(() => now() - 3_600_000);
+  await hall.transmit(Mode, "night");
+  const [day, night] = linesOf((await echo.ended).stdout).map((line) => Date.parse(line.time));
+  expect(night).toBeLessThan(day - 3_000_000);
 });
 
 test("notices go to standard error, do not count, and keep keys and names as text", async () => {

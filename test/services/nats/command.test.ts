@@ -41,6 +41,23 @@ test("plexo send without the permission to publish reports that, and ends with 1
   expect(exitCode).toBe(1);
 });
 
+test("plexo echo --kept goes on with the other topics if the server refuses one", async () => {
+  const server = await startServer({
+    configuration: `no_auth_user: guest
+    authorization { users: [{ user: guest, permissions: { subscribe: { deny: "a.Secret.json" } } }] }`,
+  });
+  const via = ["--via", `nats://${server.address}`];
+  const echo = new TestShell();
+  let said = "";
+  echo.stderr.on("data", (chunk) => (said += chunk));
+  const echoing = echo.run("echo", "--kept", "a.Secret.json", topic, "-n", "1", ...via);
+  await expect.poll(() => said).toContain("a.Secret.json");
+  await expect.poll(() => server.subjects()).toContain(topic);
+  await new TestShell().run("send", topic, "1", ...via);
+  const { exitCode, stdout } = await echoing;
+  expect([exitCode, linesOf(stdout)]).toMatchObject([0, [{ topic, value: 1 }]]);
+});
+
 test("plexo echo --kept shows the values that only the server has, with their keys", async () => {
   const server = await startServer({ jetstream: true });
   const via = `nats://${server.address}?stream=STATE`;

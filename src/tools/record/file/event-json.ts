@@ -5,8 +5,12 @@ import { bytesOfBase64 } from "../../schemas/base64.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
 
-/** Leaves out the optional members of a status, which the format does not have. */
+/** Leaves out the optional members of a status or a loss, which the format does not have. */
 export function storedPartOf(event: MonitorEvent): MonitorEvent {
+  if (event.kind === "loss") {
+    const { kind, timeMs, topic, count, reason } = event;
+    return { kind, timeMs, topic, count, reason };
+  }
   if (event.kind !== "status") return event;
   const { kind, timeMs, topic, key, sender, status, sinceMs } = event;
   return { kind, timeMs, topic, key, sender, status, sinceMs };

@@ -1,6 +1,6 @@
 /** `plexo echo`: prints every message of the given topics as a line of JSON. */
-import { ClosedError, Plexus, TransportError, UsageError } from "plexo";
-import { Monitor, type MonitorEvent } from "plexo/monitor";
+import { PlexoError, Plexus, TransportError, UsageError } from "plexo";
+import { type MessageEvent, Monitor, type MonitorEvent, type StatusEvent } from "plexo/monitor";
 import { makeLatch } from "../../../../util/waiting/latch.ts";
 import {
   chooseListenUrls,
@@ -62,19 +62,21 @@ export async function echo(
   const filter = kept ? new KeptFilter() : undefined;
   const full = makeLatch();
   let received = 0;
-  let isStopped = false;
+  /** Later events are not printed. Earlier ones may still wait for a slow reader. */
+  let stopMs = Number.POSITIVE_INFINITY;
+  let monitor: Monitor | undefined;
   const onEvent = (event: MonitorEvent): Promise<void> | undefined => {
     // Held messages still need their schemas after the stop.
     if (event.kind === "type") return printer.print(event);
-    if (isStopped || received === count || event.kind === "program") return undefined;
     if (event.kind === "loss") {
-      // The monitor's own queue has no incidents.
-      if (event.reason === "queue-full") notify(`messages that are not printed: ${event.count}`);
+      if (event.isOfMonitor && received !== count)
+        notify(`messages that are not printed: ${event.count}`);
       return undefined;
     }
+    if (event.timeMs > stopMs || received === count || event.kind === "program") return undefined;
     const shown = filter === undefined ? event : filter.pass(event);
     if (shown === undefined) return undefined;
-    const wait = printer.print(shown);
+    const wait = printer.print(onWallClock(shown, (monitor?.nowMs ?? Date.now()) - Date.now()));
     if (shown.kind === "message" && ++received === count) {
       void Promise.resolve(printer.caughtUp).then(full.open);
     }
@@ -86,7 +88,7 @@ export async function echo(
     // Subscribe before the transports open, so that a malformed topic opens none and no message is
     // missed.
     for (const topic of topics) checkTopic(topic, kept, plexus);
-    const monitor = new Monitor(plexus, { topics, onEvent, onlyMessages: !kept });
+    monitor = new Monitor(plexus, { topics, onEvent, onlyMessages: !kept });
     for (const topic of options.quiet ? [] : topics) {
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
@@ -102,17 +104,40 @@ export async function echo(
       forMs: options.forMs,
       full: full.opened,
     });
-    isStopped = true;
-    if (stopReason !== "reader gone") await printer.caughtUp;
+    if (stopReason !== "reader gone") {
+      stopMs = monitor.nowMs;
+      // Held messages need the monitor for their schemas. Closing it passes on the rest of its queue.
+      await printer.caughtUp;
+      stopReports();
+      await monitor.close();
+      await printer.caughtUp;
+    }
   } finally {
     clearTimeout(silence);
-    isStopped = true;
+    stopMs = Number.NEGATIVE_INFINITY;
     stopReports();
     await closeListener(plexus);
   }
   await output.finish();
   checkCountReached(stopReason, received, options.count, shell.interruption);
   return exitCodes.done;
+}
+
+/**
+ * The time of a monitor never decreases, but a log shows the time of the system.
+ * @param leadMs How far the monitor is ahead, after the system's clock was set back.
+ */
+function onWallClock(
+  event: MessageEvent | StatusEvent,
+  leadMs: number,
+): MessageEvent | StatusEvent {
+  if (Math.abs(leadMs) < 100) return event;
+  const timeMs = event.timeMs - leadMs;
+  if (event.kind === "status") {
+    return { ...event, timeMs, sinceMs: event.sinceMs && event.sinceMs - leadMs };
+  }
+  const stale = event.stale && { ...event.stale, sinceMs: event.stale.sinceMs - leadMs };
+  return { ...event, timeMs, stale };
 }
 
 /** @throws {UsageError} if a topic is malformed. The monitor's error would call it a pattern. */
@@ -143,8 +168,8 @@ async function reportMissingSnapshots(
       if (what !== "") notify(`no reply from ${who}; the values of ${what} kept there are missing`);
     }
   } catch (cause) {
-    // The command has ended meanwhile.
-    if (!(cause instanceof ClosedError)) throw cause;
+    // The command has ended meanwhile, or a server has refused a subscription, which is an incident.
+    if (!(cause instanceof PlexoError)) throw cause;
   }
 }
 
@@ -155,7 +180,7 @@ function checkCountReached(
   count: number | undefined,
   interruption: AbortSignal,
 ): void {
-  if (count === undefined || stopReason === "full" || stopReason === "reader gone") return;
+  if (count === undefined || printed === count || stopReason === "reader gone") return;
   if (stopReason === "interrupted") interruption.throwIfAborted();
   throw new TransportError(`timed out after ${printed} of ${count} messages`, {
     details: { printed, count },
