@@ -62,9 +62,9 @@ const forbidden = [
     because: "A device adapter reaches its plexus through LocalSender.",
   },
   {
-    from: ["plexus/", "!plexus/plexus.ts", "!plexus/options.ts"],
-    to: ["ganglion/"],
-    because: "The parts of a plexus know the ganglion interface in core/, but no transport.",
+    from: ["plexus/"],
+    to: ["ganglion/", "!ganglion/base.ts", "!ganglion/options.ts"],
+    because: "A plexus is a ganglion, but knows no transport.",
   },
   {
     from: ["plexus/control/", "plexus/kept/", "plexus/network/"],
@@ -74,12 +74,12 @@ const forbidden = [
   {
     from: ["plexus/control/", "plexus/network/"],
     to: ["plexus/kept/"],
-    because: "Features build on control/, not on each other.",
+    because: "Only request/reply builds on kept values.",
   },
   {
     from: ["plexus/control/", "plexus/kept/", ...requests],
     to: ["plexus/network/"],
-    because: "Features build on control/, not on each other.",
+    because: "Nothing but the plexus itself builds on the network description.",
   },
   {
     from: requests,

@@ -1,4 +1,5 @@
 /** Reads the fields of a JSON Schema, with their types, units and ranges. The schema may be malformed. */
+import { wrongArgument } from "../../util/checks/arguments.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { type Keywords, lookUp, memberOf } from "./subschema.ts";
 
@@ -109,6 +110,8 @@ class Field implements SchemaField {
   }
 
   at(path: readonly string[]): SchemaField {
+    const isList: boolean = Array.isArray(path);
+    if (!isList) throw wrongArgument("the path given to at", path, 'an array, such as ["tank"]');
     return path.reduce<Field>((field, name) => field.#child(name), this);
   }
 

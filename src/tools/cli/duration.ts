@@ -59,7 +59,7 @@ function parseWithin(text: string, minMs: number, maxMs: number): number {
   const exactMs = millisecondsOf(text);
   if (exactMs === undefined) {
     throw new InvalidArgumentError(
-      `${JSON.stringify(text)} is not a duration such as 10s, 500ms, 2m, 1.5h or 7d`,
+      `${JSON.stringify(text)} is not a duration such as 500ms, 10s, 15min, 1.5h, 2d or 1w`,
     );
   }
   const durationMs = Math.round(exactMs);
