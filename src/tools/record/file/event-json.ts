@@ -8,12 +8,12 @@ export type Json = Readonly<Record<string, unknown>>;
 /** Leaves out the optional members of a status or a loss, which the format does not have. */
 export function storedPartOf(event: MonitorEvent): MonitorEvent {
   if (event.kind === "loss") {
-    const { kind, timeMs, topic, count, reason } = event;
-    return { kind, timeMs, topic, count, reason };
+    const { isOfMonitor: _isOfMonitor, ...stored } = event;
+    return stored;
   }
   if (event.kind !== "status") return event;
-  const { kind, timeMs, topic, key, sender, status, sinceMs } = event;
-  return { kind, timeMs, topic, key, sender, status, sinceMs };
+  const { sequence: _sequence, senderName: _name, isSuperseded: _isSuperseded, ...stored } = event;
+  return stored;
 }
 
 export function jsonOfEvent(event: MonitorEvent): unknown {
