@@ -19,6 +19,11 @@ async function recordBrewery(path) {
   const recorder = await record(plexus, { path });
   const seen = [];
   plexus.react(Alert, ({ tank, isTooWarm }) => void (tank === "C" && seen.push(isTooWarm)));
+  // Each type has its own multicast group, so an alert can overtake the reading that caused it.
+  let due;
+  plexus.react(Temperature, (reading) => {
+    if (reading.tank === "C") due = alertFor(reading, due) ?? due;
+  });
   const args = ["build/demo/main.js", "--console", "--no-console", "--via", via];
   const brewery = spawn(process.execPath, args, { stdio: "ignore" });
   const ended = once(brewery, "exit");
@@ -29,6 +34,7 @@ async function recordBrewery(path) {
     await expect.poll(() => seen, patiently).toEqual([true]);
     await setTarget(-2);
     await expect.poll(() => seen, patiently).toEqual([true, false]);
+    await expect.poll(() => due?.isTooWarm, patiently).toBe(false);
   } finally {
     await recorder.close();
     brewery.kill();
