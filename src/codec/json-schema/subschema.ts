@@ -49,7 +49,7 @@ export function lookUp(root: unknown, reference: unknown): Part | undefined {
     // Zod does not percent-encode ids in references, so a step such as `50%` is also tried as it is.
     found = memberOf(found, unescaped(percentDecoded(step))) ?? memberOf(found, unescaped(step));
   }
-  return isObject(found) || typeof found === "boolean" ? (found as Part) : undefined;
+  return isObject(found) || typeof found === "boolean" ? found : undefined;
 }
 
 /** Reads only own members, so that names such as `__proto__` and `constructor` are harmless. */

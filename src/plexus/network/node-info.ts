@@ -21,7 +21,7 @@ export interface PendingReady {
   readonly receiverCount: number;
 }
 
-export interface WantedPattern {
+interface WantedPattern {
   readonly pattern: string;
   /** False if only `adapt` subscribes to it. */
   readonly isListened: boolean;

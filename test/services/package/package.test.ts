@@ -16,8 +16,6 @@ import { EmptyProject } from "./empty-project.ts";
 const entryPoints = Object.keys(manifest.exports)
   .filter((key) => key !== "./package.json")
   .map((key) => key.replace(".", manifest.name));
-/** The manual has a limit of its own, so that shorter pages leave no room for such a mistake. */
-const manualBytesMax = 950_000;
 /** The paths of the manual within the package: pages, pictures and examples. */
 const manualPattern = /^(?:docs\/|examples\/|bench\/RESULTS\.md$|[A-Z]+\.md$)/;
 

@@ -234,9 +234,9 @@ function schemasOf(types: readonly KnownType[]): readonly KnownType[] {
   announced.sort((one, other) =>
     (one.descriptorSet ?? "") < (other.descriptorSet ?? "") ? -1 : 1,
   );
-  const keyOf = ({ text, descriptorSet, notation }: KnownType): string =>
+  const textOf = ({ text, descriptorSet, notation }: KnownType): string =>
     `${text || descriptorSet}\n${notation}`;
-  const byText = new Map(announced.map((each) => [keyOf(each), each]));
+  const byText = new Map(announced.map((each) => [textOf(each), each]));
   return [...byText].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, each]) => each);
 }
 
