@@ -10,6 +10,8 @@ for (let number = 1; number <= 3; number += 1) {
   const { node_id } = await plexus.ask(Hello, new Foo("hello", randomUUID(), number, "sender"), {
     // The Python original can answer, too: it knows no questions, only the two messages.
     match: (bar, foo) => bar.foo_message_id === foo.message_id,
+    // Leaves time to start the responder.
+    timeoutMs: 60_000,
   });
   console.log(`Foo ${number} was answered by ${node_id}`);
 }
