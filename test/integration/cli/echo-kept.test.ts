@@ -224,7 +224,7 @@ test("a key is not reported as stale while another sender has a fresh value", as
   await old.hall.transmit(Door, { name: "back" });
   await next.hall.transmit(Door, { name: "front", by: "next" });
   const echo = startEcho("--events", Door.name, ...old.via, ...next.via);
-  for (const text of ['"by":"old"', '"by":"next"', '"back"']) await echo.prints(text);
+  for (const part of ['"by":"old"', '"by":"next"', '"back"']) await echo.prints(part);
   await old.hall.close();
   await echo.prints('"event":"stale"');
   const events = linesOf((await echo.stop()).stdout).filter(({ event }) => event !== undefined);
