@@ -206,6 +206,11 @@ test("senders that join, restart and are paused are recorded as such", {
     expect([await statusesOf("first"), await statusesOf("other")].flat()).toHaveLength(2),
   );
   await untilRecorded(20);
+  // The doors were sent before the recorder subscribed, so they come in snapshots.
+  await until(async () => {
+    const keys = (await read()).events.map(({ key }) => key);
+    expect(keys).toEqual(expect.arrayContaining(["first", "other"]));
+  });
   await stop(first, "SIGKILL");
   other.child.kill("SIGSTOP");
   await startSender("second").order(10);
