@@ -29,7 +29,7 @@ export type {
   OtherIncident,
 } from "./core/incident.ts";
 export { Namespace } from "./core/namespace.ts";
-export { Neuron, type NeuronOptions, type ValueClass } from "./core/neuron.ts";
+export { type KeyField, Neuron, type NeuronOptions, type ValueClass } from "./core/neuron.ts";
 export {
   type Answer,
   type Answerer,

@@ -323,6 +323,11 @@ export interface Attachment {
    * stale.
    */
   forgetEntries?(): void;
+  /**
+   * @internal Returns the error with which the ganglion refuses all messages now, if any.
+   * @throws {UsageError} if this message is too large for it.
+   */
+  refusalOf?(impulse: Impulse): Error | undefined;
   /** @internal Signals that the plexus has finished attaching, so that `senderFor` can be used. */
   joined?(): void;
   /** @internal Returns a promise while the ganglion needs the closing plexus to stay open. */

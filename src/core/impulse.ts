@@ -24,6 +24,8 @@ interface SenderMetadata {
   readonly key?: string | undefined;
   /** The age at which a kept value becomes stale. */
   readonly staleAfterMs?: number | undefined;
+  /** @internal Orders the values of one key among senders; see `protocol/kept/version.ts`. */
+  readonly version?: number | undefined;
 }
 
 /** What a transport knows about an incoming message besides its payload and id. */
@@ -162,6 +164,11 @@ export class Impulse<T = unknown> {
   /** @internal The `staleAfterMs` of the sender's neuron. */
   get staleAfterMs(): number | undefined {
     return this.marks?.staleAfterMs;
+  }
+
+  /** @internal The version of a kept value. */
+  get version(): number | undefined {
+    return this.marks?.version;
   }
 
   /** @internal Attaches metadata to a message that is sent locally. */
@@ -359,6 +366,10 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
 
   override get staleAfterMs(): number | undefined {
     return this.#metadata.staleAfterMs;
+  }
+
+  override get version(): number | undefined {
+    return this.#metadata.version;
   }
 
   override get isReplayed(): boolean {

@@ -12,9 +12,9 @@ const dateMsMax = 8.64e15;
 
 /** Returns undefined if there is no metadata, as for most messages. */
 export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
-  const { trace, sentAtMs, call, key, staleAfterMs } = impulse;
-  if ((trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined) return undefined;
-  return encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs });
+  const { trace, sentAtMs, call, key, staleAfterMs, version } = impulse;
+  if ((trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined) return undefined;
+  return encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs, version });
 }
 
 export function metadataOf({
@@ -24,6 +24,7 @@ export function metadataOf({
   call,
   key,
   staleAfterMs,
+  version,
 }: MessageFields): ArrivalMetadata {
   const isDate = sentAtMs !== undefined && sentAtMs <= dateMsMax;
   return {
@@ -32,5 +33,6 @@ export function metadataOf({
     call,
     key,
     staleAfterMs,
+    version,
   };
 }

@@ -18,14 +18,19 @@ export interface ValueClass<T> {
   readonly prototype: T;
 }
 
+/** The names of the fields of `T` that can be a key. */
+export type KeyField<T> = unknown extends T
+  ? string
+  : { [Name in keyof T]-?: T[Name] extends string | number ? Name : never }[keyof T] & string;
+
 /** Options of a neuron. */
 export interface NeuronOptions<T> {
   /**
    * Keeps the last value for late subscribers, like a retained message in MQTT; see `Plexus.state`.
-   * A function returns a key for each value, and the last value of each key is kept, for example
-   * one per device.
+   * With the name of a field, or a function that returns a key, the last value of each key is kept,
+   * for example one per device.
    */
-  readonly keep?: boolean | ((value: T) => string) | undefined;
+  readonly keep?: boolean | KeyField<T> | ((value: T) => string) | undefined;
   /**
    * Makes the kept values survive a restart of their sender. The sending plexus needs a `store`, or
    * a NATS stream. `transmit` resolves when the value is stored.
@@ -46,6 +51,9 @@ const neuronOptionTable: OptionTable<NeuronOptions<never>> = {
   staleAfterMs: "a number",
   usesSentKeys: "a boolean",
 };
+
+/** By topic, the durable neuron that this process has created; undefined if it has several. */
+export const durableNeurons: Map<string, Neuron | undefined> = new Map();
 
 // Minifiers leave one or two letters; people rarely choose so few.
 const shortenedNameLengthMax = 2;
@@ -80,6 +88,8 @@ export class Neuron<T = unknown> {
   readonly staleAfterMs: number | undefined;
   /** @internal True if its `keep` is only a fallback, so that it cannot give a sender its keys. */
   readonly usesSentKeys: boolean;
+  /** The field that holds the key, if `keep` names one. */
+  readonly keyField: string | undefined;
   // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
   readonly #keyOf: ((value: never) => unknown) | undefined;
   /** The neuron's synapses as a linked list, newest first. */
@@ -113,10 +123,13 @@ export class Neuron<T = unknown> {
     this.staleAfterMs = staleAfterMs;
     this.usesSentKeys = usesSentKeys;
     this.isKept = keep !== undefined && keep !== false;
-    this.#keyOf = typeof keep === "function" ? keep : undefined;
+    this.keyField = typeof keep === "string" ? keep : undefined;
+    if (typeof keep === "string") this.#keyOf = (value) => keyInField(value, keep, this.name);
+    else if (typeof keep === "function") this.#keyOf = keep;
+    if (durable) durableNeurons.set(this.name, durableNeurons.has(this.name) ? undefined : this);
   }
 
-  /** @internal True if `keep` is a function, so that there may be several values. */
+  /** @internal True if `keep` is a field or a function, so that there may be several values. */
   get hasKeys(): boolean {
     return this.#keyOf !== undefined;
   }
@@ -206,6 +219,13 @@ export function checkNeuronCopy(what: string, given: unknown): void {
   checkNotFromOtherCopy(what, given, ["typeName", "namespace", "codec"]);
 }
 
+/** @throws {UsageError} */
+function keyInField(value: unknown, field: string, topic: string): string {
+  const key = (value as Record<string, unknown> | null | undefined)?.[field];
+  if (typeof key === "string" || typeof key === "number") return `${key}`;
+  throw wrongArgument(`the key field ${field} of a value of ${topic}`, key, "a string or a number");
+}
+
 function checkNamespace(namespace: Namespace): void {
   if (namespace instanceof Namespace) return;
   const what = "the namespace given to Neuron";
@@ -214,11 +234,12 @@ function checkNamespace(namespace: Namespace): void {
 }
 
 /** @throws {UsageError} */
-function checkNeuronOptions(options: NeuronOptions<never>): void {
+function checkNeuronOptions<T>(options: NeuronOptions<T>): void {
   // JavaScript callers may pass null. The table allows one type per option, but `keep` may also be
-  // a boolean.
-  const isBoolean = typeof (options as typeof options | null)?.keep === "boolean";
-  checkOptions("Neuron", isBoolean ? { ...options, keep: undefined } : options, neuronOptionTable);
+  // a boolean or the name of a field.
+  const given = (options as typeof options | null)?.keep;
+  const isOther = typeof given === "boolean" || (typeof given === "string" && given !== "");
+  checkOptions("Neuron", isOther ? { ...options, keep: undefined } : options, neuronOptionTable);
   const { keep, durable, staleAfterMs, usesSentKeys } = options;
   if (staleAfterMs !== undefined) {
     checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);

@@ -7,6 +7,8 @@ export interface StoreWatcher {
   stored(key: string, impulse: Impulse, storedAt: Date): void;
   /** @param isWithdrawal False if the server has lost its data. */
   deleted(key: string, isWithdrawal: boolean): void;
+  /** The existing values have been passed on, however late, or the server refuses to deliver them. */
+  caughtUp?(isReadable: boolean): void;
 }
 
 /** @internal */

@@ -20,6 +20,12 @@ export type StaleReason =
   | "expired"
   /** Its sender has called `markStale`. */
   | "marked"
+  /** It is durable, and another sender has sent a newer value for its key. */
+  | "replaced"
+  /** A newer value has arrived that this program's codec or schema refuses. */
+  | "unreadable"
+  /** Its sender has made a later change that does not arrive, and may have replaced it. */
+  | "missed"
   /** It comes from a NATS server, and its sender has not been seen. */
   | "restored";
 
@@ -78,7 +84,7 @@ export type StateChange<T> =
 export interface StateReadiness {
   /**
    * False if values may be missing, because a transport cannot list its peers (as with NATS), or
-   * because some plexuses did not reply.
+   * because some plexuses did not reply, or because a value could not be read or did not fit.
    */
   readonly isComplete: boolean;
   /** How many plexuses did not reply within two seconds. */

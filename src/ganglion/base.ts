@@ -400,6 +400,10 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
   /** Sends an impulse that was transmitted on this ganglion. */
   protected abstract conduct(synapse: S, impulse: Impulse, patience: Patience): Wait;
   abstract transduce(impulse: Impulse, patience?: Patience): Wait;
+  /** @internal See `Attachment.refusalOf`. */
+  protected refusalOf(_impulse: Impulse): Error | undefined {
+    return undefined;
+  }
   /** False if receive-only: a plexus then gives it nothing to send, and waits for no receiver. */
   protected get sends(): boolean {
     return true;
@@ -517,6 +521,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       receiversMax: (topic) => this.receiversMax(topic),
       leadsToOnePlexus: () => this.leadsToOnePlexus,
       forgetEntries: () => this.entriesForgotten(),
+      refusalOf: (impulse) => (this.isClosing ? undefined : this.refusalOf(impulse)),
       joined: () => this.joined(),
       drain: (endsMs) => this.drain(endsMs),
       identityChanged: () => this.identityChanged(),

@@ -90,6 +90,19 @@ export abstract class TransportGanglion<
     return this.#send(synapse, impulse, patience);
   }
 
+  /** @internal */
+  protected override refusalOf({ neuron, topic, bytes }: Impulse): Error | undefined {
+    try {
+      this.checkSends();
+    } catch (cause) {
+      // "as": `checkSends` throws only errors.
+      return cause as Error;
+    }
+    const synapse = (neuron && this.synapseOf(neuron)) ?? this.obtainSynapse(topic, neuron);
+    this.checkSize(synapse, bytes.length);
+    return undefined;
+  }
+
   #send(synapse: S, impulse: Impulse, patience: Patience | undefined): Wait {
     this.checkSends();
     let byteCount: number;

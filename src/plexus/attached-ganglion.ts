@@ -99,6 +99,11 @@ export class AttachedGanglion {
     this.#attachment?.identityChanged?.();
   }
 
+  /** See `Attachment`. Also returns the error for a topic that it has no permission to send. */
+  refusalOf(impulse: Impulse): Error | undefined {
+    return this.#attachment?.refusalOf?.(impulse) ?? this.control?.refusalOf?.(impulse.topic);
+  }
+
   /** False if the ganglion can only receive. */
   get sends(): boolean {
     return this.#attachment?.sends() ?? false;

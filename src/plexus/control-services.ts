@@ -31,12 +31,13 @@ export class ControlServices {
     this.router = router;
     if (sources !== undefined)
       router.register(new AnnounceScheduler(nodeInfoOf(sources, cache.topics), router));
-    this.kept = new KeptValues(host, router);
+    this.kept = new KeptValues(host, router, cache);
     router.register(this.kept);
     cache.watcher = {
       topicAdded: (topic, topicCache) => router.publish(topic, topicCache),
       keptSilently: (topic, after) => router.publishChanges(topic, after),
       changed: (topic, change) => router.announce(topic, change),
+      versionOf: (topic, key) => this.kept.versionOf(topic, key),
     };
     for (const [topic, topicCache] of cache.topics) router.publish(topic, topicCache);
     this.calls = new CallRouter(host, {

@@ -2,26 +2,30 @@
  * The kept values of a plexus, as far as they work without the protocol code: the last-value cache, and states
  * whose code is still loading.
  */
+import type { Ganglion } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
-import type { Neuron } from "../core/neuron.ts";
+import { durableNeurons, type Neuron } from "../core/neuron.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
 import { checkedKey, State, type StateSource } from "../core/state.ts";
 import type { Subscription } from "../core/subscription.ts";
+import { systemClock } from "../io/clock.ts";
 import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
-import { settleAll, type Wait } from "../util/waiting/wait.ts";
+import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
+import { joinWaits, settleAll, type Wait } from "../util/waiting/wait.ts";
 import { isReserved } from "./control/reserved-topics.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control } from "./internals.ts";
-import { checkKept, checkStore, differentKeepError } from "./kept/checks.ts";
+import { checkKept, checkStore, differentKeepError, noNeuronError } from "./kept/checks.ts";
 import type { EarlyMessage } from "./kept/kept-values.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
-import { PendingSource } from "./kept/pending-source.ts";
+import { PendingSource, unreadable } from "./kept/pending-source.ts";
 import type { Replay } from "./kept/replay.ts";
 import type { Store } from "./kept/store.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
+import { waitAtMost } from "./wait-at-most.ts";
 
 /** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;
@@ -64,10 +68,45 @@ export class KeptFacade {
     this.cache?.store?.check(neuron);
   }
 
-  /** A value that the only transport must not send would stay, and leave after the next login. */
-  checkSendable({ routes: { ganglia }, topic }: PlexusSynapse): void {
-    const refusal = ganglia.length === 1 ? ganglia[0]?.control?.refusalOf?.(topic) : undefined;
-    if (refusal !== undefined) throw refusal;
+  /**
+   * Called for a message of a restored topic whose neuron has no `keep`, or that has no neuron. Running
+   * subscribers would get it, and later ones a restored value.
+   * @throws {UsageError} if the key of the message cannot be found.
+   */
+  adopt(synapse: PlexusSynapse, { neuron: given, topic }: Impulse): void {
+    const neuron = durableNeurons.get(topic);
+    if (neuron !== undefined) this.#host.synapseOf(neuron);
+    else if (given === undefined) throw noNeuronError(topic);
+    else this.cache?.store?.retire(topic);
+    synapse.isRestored = false;
+  }
+
+  /**
+   * Keeps a message and sends it, or does neither. A value that is kept reaches all states, if only in
+   * a snapshot, so its sender gets no error for a queue that has dropped the message.
+   * @param from The ganglion that it came from, and does not go to.
+   * @throws as `transmit` does.
+   */
+  keepAndSend(synapse: PlexusSynapse, impulse: Impulse, send: () => Wait, from?: Ganglion): Wait {
+    // A message with an id comes from a nested plexus, which keeps it.
+    if (impulse.label !== undefined) return send();
+    synapse.encode(impulse);
+    const refusal = refusalOf(this.#host.outermost(), impulse, from);
+    if (refusal) throw refusal;
+    const stored = this.keep(synapse, impulse);
+    const sending = send();
+    const sent = sending?.catch((cause: unknown) => {
+      if (this.#host.isClosing() && stored === undefined) throw cause;
+      // A queue reports its own drops.
+      if (sending instanceof TrackedRejection) synapse.dropped("unsendable", 1, cause);
+    });
+    return joinWaits(sent, stored);
+  }
+
+  /** Returns a promise while the store is being compared with a server, at most until `endsMs`. */
+  synced(endsMs: number): Wait {
+    const syncing = this.cache?.store?.syncing;
+    return syncing && waitAtMost(Math.max(0, endsMs - systemClock.nowMs()), syncing);
   }
 
   /** Waits for all, and then for the servers to confirm the withdrawals of kept values. */
@@ -133,14 +172,15 @@ export class KeptFacade {
   #sourceOf<T>(neuron: Neuron<T>): Promise<StateSource<T>> {
     // Non-plexo senders do not repeat the messages that arrive while the code is loading.
     const early = new Set<EarlyMessage>();
-    const buffer = (value: T, impulse: Impulse): void => {
+    const buffer = (value: unknown, impulse: Impulse): void => {
       if (this.#control.services?.kept.hasReplica(neuron.name) === true) return;
       early.add({ value, impulse });
       evictOldest(early, earlyMax);
     };
+    const missed = (impulse: Impulse): void => buffer(unreadable, impulse);
     const buffering = isReserved(neuron.name)
       ? undefined
-      : this.#host.addReceptor(neuron, new Receptor(neuron, buffer, {}));
+      : this.#host.addReceptor(neuron, new Receptor(neuron, buffer, {}, missed));
     const pending = this.#control
       .load()
       .then(({ kept }) => kept.sourceOf(neuron, early))
@@ -157,4 +197,26 @@ export class KeptFacade {
     const loading = pending.then(release, release);
     this.loading = loading;
   }
+}
+
+/**
+ * Asks the transports of a plexus and its nested ones whether they take a message.
+ * @returns False if one does; otherwise the first refusal, if there is a transport.
+ * @throws {UsageError} if it is too large for one.
+ */
+function refusalOf(host: PlexusHost, impulse: Impulse, from?: Ganglion): Error | false | undefined {
+  const { topic } = impulse;
+  const nested = host.nested();
+  let result: Error | false | undefined;
+  for (const attached of host.ganglia()) {
+    const { ganglion } = attached;
+    if (ganglion === from || !ganglion.external || !attached.sends || !ganglion.capable(topic))
+      continue;
+    const inner = nested.find(({ plexus }) => plexus === ganglion);
+    const refusal = inner
+      ? refusalOf(inner, impulse, from)
+      : (attached.refusalOf(impulse) ?? false);
+    result = refusal === false ? false : (result ?? refusal);
+  }
+  return result;
 }

@@ -21,6 +21,8 @@ export class PlexusSynapse extends Synapse {
    * kept.
    */
   kept: Neuron | undefined;
+  /** True while it serves values from a store. */
+  isRestored = false;
   /**
    * How many sequence numbers below `sequence` belong to messages that were not transmitted here.
    */

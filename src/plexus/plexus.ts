@@ -42,7 +42,6 @@ import { Deduplicator } from "./deduplicator.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
 import { completeKeptOptions } from "./kept/options.ts";
-import type { Replay } from "./kept/replay.ts";
 import { KeptFacade } from "./kept-facade.ts";
 import { localSenderOf } from "./local-sender.ts";
 import { ArrivalSample } from "./loops/arrival-sample.ts";
@@ -123,7 +122,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.incidents.observer = (incident) => troubles.add(incident);
     const stamps = options.traceContext !== undefined || options.timestamps;
     this.#stamper = stamps ? new Stamper(options, this.#host) : undefined;
-    if (stamps) this.#wrapConduct();
+    if (stamps || options.store !== undefined) this.#wrapConduct();
     this.#forwardPatience = { timeoutMs: this.sendTimeoutMs };
     this.#lingerMsOfAll = options.lingerMs;
     try {
@@ -247,14 +246,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     if (!neuron.isKept) return;
     this.#wrapConduct();
     this.#kept.register(neuron, synapse);
-  }
-
-  /**
-   * Stores a message of a kept topic in the last-value cache.
-   * @returns A promise until a durable value is stored. @throws as `transmit` does.
-   */
-  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
-    return this.#kept.keep(synapse, impulse, replay);
   }
 
   // Request/reply.
@@ -383,8 +374,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       return this.conductOut(synapse, impulse, from, patience, loopCheck);
     }
     // A message from an in-process ganglion counts as transmitted on this plexus.
-    const stored = this.keepImpulse(synapse, impulse);
-    return joinWaits(this.conductOut(synapse, impulse, from, patience, loopCheck), stored);
+    const send = (): Wait => this.conductOut(synapse, impulse, from, patience, loopCheck);
+    return this.#kept.keepAndSend(synapse, impulse, send, from);
   }
 
   /** @internal */
@@ -477,11 +468,11 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.conduct = (synapse, impulse, patience) => {
       // Requests and replies were already stamped, before they waited for a responder.
       if (impulse.label === undefined) this.#stamper?.stamp(impulse);
+      if (synapse.kept === undefined && synapse.isRestored) this.#kept.adopt(synapse, impulse);
       if (synapse.kept === undefined) return conduct(synapse, impulse, patience);
-      this.#kept.checkSendable(synapse);
-      const stored = this.keepImpulse(synapse, impulse);
+      const send = (): Wait => conduct(synapse, impulse, patience);
       // The message leaves now. Only the caller waits, for the store and the local states.
-      return joinWaits(joinWaits(conduct(synapse, impulse, patience), stored), this.#kept.loading);
+      return joinWaits(this.#kept.keepAndSend(synapse, impulse, send), this.#kept.loading);
     };
   }
 
@@ -629,6 +620,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   }
 
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+    const syncing = this.#kept.synced(Number.POSITIVE_INFINITY);
+    if (syncing !== undefined) await syncing;
     const flushes = this.#ganglia.all.map(({ ganglion }) => ganglion.flush({ signal }));
     await this.#kept.settle([this.#kept.cache?.store?.flush(), ...flushes]);
   }
@@ -672,7 +665,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const closeNotice = this.forgetKept(endsMs);
+    const closeNotice = joinWaits(this.forgetKept(endsMs), this.#kept.synced(endsMs));
     if (closeNotice !== undefined) await closeNotice;
     if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
@@ -729,7 +722,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
         if (this.#stamper === undefined) impulse.mark(marks);
         else this.#stamper.stamp(impulse, marks.call);
       },
-      keep: (synapse, impulse, replay) => void this.keepImpulse(synapse, impulse, replay),
+      keep: (synapse, impulse, replay) => void this.#kept.keep(synapse, impulse, replay),
       transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
     };
@@ -790,7 +783,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   protected jointsChanged(): void {
     this.#introspection.gangliaChanged();
     this.#control.gangliaChanged();
-    this.#kept.cache?.resendUnconfirmed();
+    this.#kept.cache?.store?.syncServers();
     this.#control.loadIfNeeded(this.#kept.isPublisher);
     this.#requests.service?.gangliaChanged();
   }

@@ -1,28 +1,34 @@
 /** Restores the durable values of a plexus from a log, and writes their changes to it. */
 
-import type { Neuron } from "../core/neuron.ts";
+import { durableNeurons, type Neuron } from "../core/neuron.ts";
+import { type ClockTimer, systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import type { OpenStore, StoredMessage, StoreHost } from "../plexus/kept/store.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
-import { StoreError } from "../util/errors.ts";
+import { unknownAgeMs } from "../protocol/kept/version.ts";
+import { StoreError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
+import type { Wait } from "../util/waiting/wait.ts";
 import { planMigration } from "./migration.ts";
+import { ownPrefix, ServerSync } from "./server-sync.ts";
 import type { LoggedValue, ValueLog } from "./value-log.ts";
 
-/** No topic of a program begins with this. Under it, the log has the store's own records. */
-const ownPrefix = "$plexo.";
 /** The key of its only record is the store's id. */
 const idTopic = `${ownPrefix}store`;
-/** Followed by a topic. Has a record for each key whose last change a server has not confirmed. */
-const unconfirmedPrefix = `${ownPrefix}unconfirmed.`;
 const empty = { payload: new Uint8Array(0), fields: new Uint8Array(0) };
+/** A program has this long to create the neurons of its restored values. */
+const neuronWaitMs = 3_000;
+/** A clock that is corrected by less still gives the age of a value. */
+const stepBackMsMax = 2_000;
 
 export class DurableValues implements OpenStore {
   readonly id: string;
   readonly #log: ValueLog;
   readonly #host: StoreHost;
-  /** The restored topics whose neuron is not known yet. */
-  readonly #unchecked = new Set<string>();
+  readonly #servers: ServerSync;
+  /** The restored topics whose neuron the plexus has not met, each with one that was used meanwhile. */
+  readonly #unchecked = new Map<string, Neuron | undefined>();
+  #neuronWait: ClockTimer | undefined;
   /** By topic and key: older records that a changed `keep` maps to the same key. */
   readonly #shadowed = new Map<string, Map<string, readonly LoggedValue[]>>();
   /** The last write that is watched for a failure. The changes of one tick share it. */
@@ -32,6 +38,7 @@ export class DurableValues implements OpenStore {
   constructor(log: ValueLog, host: StoreHost) {
     this.#log = log;
     this.#host = host;
+    this.#servers = new ServerSync(log, host, (record) => void this.#watch(log.put(record)));
     const hex = (): string => randomUint32().toString(16).padStart(8, "0");
     const [id = hex() + hex()] = log.topics.get(idTopic)?.keys() ?? [];
     this.id = id;
@@ -41,7 +48,7 @@ export class DurableValues implements OpenStore {
     try {
       for (const [topic, values] of this.#log.topics) {
         if (topic.startsWith(ownPrefix) || !this.#host.carries(topic)) continue;
-        this.#unchecked.add(topic);
+        this.#unchecked.set(topic, undefined);
         for (const value of values.values()) this.#restore(value);
       }
     } catch (cause) {
@@ -49,13 +56,40 @@ export class DurableValues implements OpenStore {
       const message = because(`the values in ${path} cannot be restored`, cause);
       throw new StoreError(message, { cause, details: { path } });
     }
+    if (this.#unchecked.size === 0) return;
+    // Before any value is served, but after the program has added its listener for incidents.
+    queueMicrotask(() => this.#checkByCreated());
+    this.#neuronWait = systemClock.startTimer(neuronWaitMs, () => this.#reportUnchecked());
+    this.#neuronWait.unref();
+  }
+
+  /** A program may use a neuron only much later, as in a request handler. */
+  #checkByCreated(): void {
+    for (const [topic, used] of this.#unchecked) {
+      const neuron = durableNeurons.get(topic);
+      if (neuron === undefined || used !== undefined) continue;
+      this.#unchecked.set(topic, neuron);
+      this.#migrate(neuron);
+    }
+  }
+
+  #reportUnchecked(): void {
+    this.#checkByCreated();
+    for (const [topic, used] of this.#unchecked) {
+      if (used !== undefined) continue;
+      const cause = new UsageError(
+        "pass their neuron to adapt, or withdraw them if it is obsolete",
+      );
+      this.#host.report(`the values in ${this.#log.path} are served unchecked`, cause, topic);
+    }
   }
 
   #restore(value: LoggedValue): void {
     const nowMs = Date.now();
     const { sentAtMs = nowMs } = decodeFields(value.fields);
     // A board without a real-time clock may start in the past.
-    this.#host.restore(value.topic, value.key, value, Math.max(0, nowMs - sentAtMs));
+    const ageMs = sentAtMs > nowMs + stepBackMsMax ? unknownAgeMs : Math.max(0, nowMs - sentAtMs);
+    this.#host.restore(value.topic, value.key, value, ageMs);
   }
 
   put(topic: string, key: string, { payload, fields }: StoredMessage, id: string): Promise<void> {
@@ -96,29 +130,40 @@ export class DurableValues implements OpenStore {
     return write;
   }
 
-  noteUntilConfirmed(topic: string, key: string, confirmation: Promise<void>): void {
-    const note = { topic: unconfirmedPrefix + topic, key, ...empty };
-    void this.#watch(this.#log.put(note));
-    const remove = (): void => {
-      // If this fails, the next run merely sends the change again.
-      if (this.#get(note.topic, key) === note) void this.#log.delete(note.topic, key);
-    };
-    confirmation.then(remove, () => {});
+  noteOnServers(topic: string, key: string): void {
+    this.#servers.note(topic, key);
   }
 
-  unconfirmed(): (readonly [topic: string, key: string])[] {
-    return [...this.#log.topics].flatMap(([name, notes]) => {
-      if (!name.startsWith(unconfirmedPrefix)) return [];
-      return Array.from(
-        notes.keys(),
-        (key) => [name.slice(unconfirmedPrefix.length), key] as const,
-      );
-    });
+  noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void {
+    this.#servers.noteWithdrawal(topic, key, deletions);
+  }
+
+  syncServers(): void {
+    this.#servers.start();
+  }
+
+  get syncing(): Wait {
+    return this.#servers.syncing;
+  }
+
+  retire(topic: string): void {
+    this.#unchecked.delete(topic);
+    for (const key of this.#log.topics.get(topic)?.keys() ?? []) this.#host.remove(topic, key);
+    const cause = new UsageError("their neuron has no keep");
+    this.#host.report(
+      `the values in ${this.#log.path} are not served, and stay there`,
+      cause,
+      topic,
+    );
   }
 
   check(neuron: Neuron): void {
+    const used = this.#unchecked.get(neuron.name);
+    if (this.#unchecked.delete(neuron.name) && used !== neuron) this.#migrate(neuron);
+  }
+
+  #migrate(neuron: Neuron): void {
     const { name: topic } = neuron;
-    if (!this.#unchecked.delete(topic)) return;
     const values = [...(this.#log.topics.get(topic)?.values() ?? [])];
     const { misfits, moves, shadowed } = planMigration(neuron, values);
     const retire = (value: LoggedValue, problem: string, cause: unknown): void => {
@@ -148,6 +193,9 @@ export class DurableValues implements OpenStore {
   }
 
   close(): Promise<void> {
+    this.#neuronWait?.cancel();
+    this.#unchecked.clear();
+    this.#servers.close();
     return this.#log.close();
   }
 }

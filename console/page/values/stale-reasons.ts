@@ -10,5 +10,8 @@ export const staleReasons: Record<StaleReason, { readonly short: string; readonl
     expired: { short: "sent no update", long: "did not update it in time" },
     // `markStale` is for a gateway whose device has failed. It carries no reason of its own.
     marked: { short: "lost the source", long: "reported its device or source as unavailable" },
+    replaced: { short: "was overruled", long: "has an older value than another sender had" },
+    unreadable: { short: "sent a bad update", long: "sent a newer value that cannot be read" },
+    missed: { short: "sent a lost update", long: "made a later change that has not arrived" },
     restored: { short: "not seen", long: "has not been seen since it was stored" },
   };

@@ -6,7 +6,10 @@ import { idFromText, idHeaderName } from "../../protocol/nats-headers.ts";
 import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
 /** Optional headers, which few messages have. */
-export type Marks = Pick<ArrivalMetadata, "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs">;
+export type Marks = Pick<
+  ArrivalMetadata,
+  "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version"
+>;
 
 /** Omits the headers of a kept value, which are the first to go if a message is too long. */
 export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
@@ -17,7 +20,8 @@ export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
 const callHeaderName = "Plexo-Call";
 
 /** Names and values, all in ASCII. */
-export function headersOf({ trace, sentAtMs, call, key, staleAfterMs }: Marks): [string, string][] {
+export function headersOf(marks: Marks): [string, string][] {
+  const { trace, sentAtMs, call, key, staleAfterMs, version } = marks;
   const headers: [string, string][] = [];
   if (trace !== undefined) headers.push(["traceparent", trace.traceparent]);
   if (trace?.tracestate !== undefined) headers.push(["tracestate", trace.tracestate]);
@@ -25,6 +29,7 @@ export function headersOf({ trace, sentAtMs, call, key, staleAfterMs }: Marks): 
   if (call !== undefined) headers.push([callHeaderName, hexOf(call)]);
   if (key !== undefined) headers.push([keyHeaderName, keyText(key)]);
   if (staleAfterMs !== undefined) headers.push([staleAfterHeaderName, `${staleAfterMs}`]);
+  if (version !== undefined) headers.push([versionHeaderName, `${version}`]);
   return headers;
 }
 
@@ -62,12 +67,14 @@ export function readArrival(
   const call = callFrom(own(callHeaderName) ?? "");
   // An empty header is the empty key.
   const key = keyFrom(own(keyHeaderName));
-  const staleAfterMs = staleAfterFrom(own(staleAfterHeaderName) ?? "");
-  const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined && !isRequest;
+  const staleAfterMs = integerFrom(own(staleAfterHeaderName) ?? "");
+  const version = integerFrom(own(versionHeaderName) ?? "");
+  const isPlain =
+    (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined && !isRequest;
   return {
     bytes,
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),
-    notes: isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, isRequest },
+    notes: isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, version, isRequest },
   };
 }
 
@@ -95,6 +102,7 @@ function callFrom(text: string): Uint8Array | undefined {
 
 const keyHeaderName = "Plexo-Key";
 const staleAfterHeaderName = "Plexo-Stale-After-Ms";
+const versionHeaderName = "Plexo-Version";
 
 /** See `Impulse.key`. */
 const keyLengthMax = 256;
@@ -116,7 +124,7 @@ function keyFrom(text: string | undefined): string | undefined {
 }
 
 /** Undefined unless the text is a positive integer. */
-function staleAfterFrom(text: string): number | undefined {
-  const staleAfterMs = /^[1-9]\d*$/.test(text) ? Number(text) : Number.NaN;
-  return Number.isSafeInteger(staleAfterMs) ? staleAfterMs : undefined;
+function integerFrom(text: string): number | undefined {
+  const number = /^[1-9]\d*$/.test(text) ? Number(text) : Number.NaN;
+  return Number.isSafeInteger(number) ? number : undefined;
 }

@@ -35,8 +35,8 @@ export class OutgoingTraces {
   marksOf(impulse: Impulse): Marks | undefined {
     const own = this.#current === undefined ? undefined : this.#own.get(impulse);
     const trace = own ?? impulse.trace;
-    const { sentAtMs, call, key, staleAfterMs } = impulse;
-    const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs) === undefined;
-    return isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs };
+    const { sentAtMs, call, key, staleAfterMs, version } = impulse;
+    const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined;
+    return isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, version };
   }
 }

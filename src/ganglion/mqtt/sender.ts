@@ -114,7 +114,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
 
   /** Omits optional properties that do not fit, so that the message can still be sent. */
   #publishWithLess(synapse: MqttSynapse, impulse: Impulse, marks: Marks | undefined): void {
-    if (marks !== undefined && (marks.key ?? marks.staleAfterMs) !== undefined) {
+    if (marks !== undefined && (marks.key ?? marks.staleAfterMs ?? marks.version) !== undefined) {
       this.publish(synapse, impulse, withoutKeptMarks(marks));
     } else if (marks !== undefined && marks.call === undefined)
       this.publish(synapse, impulse, undefined);

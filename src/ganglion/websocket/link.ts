@@ -258,7 +258,7 @@ export function tooLargeError(topic: string, byteCount: number, bytesMax: number
 const knownFields = new WeakMap<Impulse, Uint8Array>();
 
 function cachedFieldsOf(impulse: Impulse): Uint8Array | undefined {
-  if (impulse.key === undefined && impulse.sentAtMs === undefined) return fieldsOf(impulse);
+  if ((impulse.version ?? impulse.key ?? impulse.sentAtMs) === undefined) return fieldsOf(impulse);
   const fields = knownFields.get(impulse) ?? fieldsOf(impulse);
   if (fields !== undefined) knownFields.set(impulse, fields);
   return fields;

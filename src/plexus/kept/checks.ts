@@ -12,6 +12,13 @@ export function differentKeepError({ name: topic }: Neuron): UsageError {
   );
 }
 
+export function noNeuronError(topic: string): UsageError {
+  return new UsageError(
+    `${topic} has durable values here, which only its neuron can replace; pass the neuron instead of the topic`,
+    { details: { topic } },
+  );
+}
+
 /** @throws {UsageError} */
 export function checkKept(call: string, neuron: Neuron): void {
   checkNeuron(neuron, call);

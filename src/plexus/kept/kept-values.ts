@@ -9,18 +9,23 @@ import { Receptor } from "../../core/receptor.ts";
 import type { StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
+import { textOf } from "../../protocol/byte-reader.ts";
 import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";
 import type { KeptValue, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
+import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
-import { ClosedError } from "../../util/errors.ts";
+import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
+import { ClosedError, UsageError } from "../../util/errors.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
-import { Replica, type ValueListener } from "./replica.ts";
+import type { LastValueCache } from "./last-value-cache.ts";
+import { unreadable } from "./pending-source.ts";
+import { Replica } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
-import { type PendingValue, SnapshotReplay } from "./snapshot-replay.ts";
+import { SnapshotReplay } from "./snapshot-replay.ts";
 import { durableIdOf } from "./store.ts";
 
 /** A message that arrived while this code was loading. */
@@ -31,15 +36,19 @@ export interface EarlyMessage {
 
 /** What only a snapshot says about a value. */
 type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs"> &
-  Pick<MessageFields, "durableId" | "isStored">;
+  Pick<MessageFields, "durableId" | "isStored" | "isReplaced">;
 
 export class KeptValues implements ControlHandler {
   readonly #host: PlexusHost;
   readonly #router: ControlRouter;
+  readonly #cache: LastValueCache;
   readonly #replicas = new Map<string, Replica>();
+  /** By replica, the latest other neuron with keys that uses it, until its keys have differed. */
+  readonly #otherNeurons = new WeakMap<Replica, Neuron>();
   #lastSender = { originHigh: 0, originLow: 0, text: "" };
 
-  constructor(host: PlexusHost, router: ControlRouter) {
+  constructor(host: PlexusHost, router: ControlRouter, cache: LastValueCache) {
+    this.#cache = cache;
     this.#host = host;
     this.#router = router;
   }
@@ -55,23 +64,25 @@ export class KeptValues implements ControlHandler {
       const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#host.origin.text;
       if (isOwn !== true) this.#messageReceived(replica, value, impulse);
     }
-    return replica.sourceFor<T>();
+    return replica.sourceFor(neuron);
   }
 
   /** Replays the kept values of a neuron to a receptor, in addition to its live messages. */
   replay(neuron: Neuron, receptor: Receptor, { ended }: Subscription): void {
     const replica = this.#obtainReplica(neuron);
-    const listener: ValueListener = (value, impulse) => replay.add(value, impulse);
-    const isKept = (waiting: PendingValue): boolean => replica.isKept(listener, waiting);
-    const replay = new SnapshotReplay(replica.neuron, receptor, replica.recorder, isKept);
-    replica.add(listener);
-    replica.replayAll(listener);
-    void ended.then(() => replica.remove(listener));
+    const replay = new SnapshotReplay(replica.neuron, receptor, replica.recorder, (waiting) =>
+      isDue(waiting),
+    );
+    const { isDue, close } = replica.listen(neuron, (value, impulse) => replay.add(value, impulse));
+    void ended.then(close);
   }
 
   #obtainReplica(neuron: Neuron): Replica {
     const known = this.#replicas.get(neuron.name);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      if (neuron !== known.neuron && neuron.hasKeys) this.#addOtherNeuron(known, neuron);
+      return known;
+    }
     const { name: topic } = neuron;
     const replica = new Replica(neuron, this.#host.synapseOf(neuron), {
       covers: (id) => this.#subscriberOf(topic)?.covers(id) ?? false,
@@ -80,6 +91,7 @@ export class KeptValues implements ControlHandler {
         const what = `a server's stored value${which} cannot be read`;
         this.#reportFailure(topic, what, cause, "store-failed");
       },
+      contested: (key) => this.#contested(replica, key),
       unused: () => {
         subscription?.unsubscribe();
         this.#replicas.delete(topic);
@@ -90,8 +102,9 @@ export class KeptValues implements ControlHandler {
     // Subscribe before requesting the snapshot, to miss no update.
     const receive = (value: unknown, impulse: Impulse): void =>
       this.#messageReceived(replica, value, impulse);
+    const missed = (impulse: Impulse): void => this.#messageReceived(replica, unreadable, impulse);
     const subscription = !isReserved(topic)
-      ? this.#host.addReceptor(neuron, new Receptor(neuron, receive, {}))
+      ? this.#host.addReceptor(neuron, new Receptor(neuron, receive, {}, missed))
       : undefined;
     if (subscription !== undefined) {
       replica.inEffect = waitAtMost(inEffectMsMax, subscription.ready);
@@ -99,6 +112,40 @@ export class KeptValues implements ControlHandler {
     this.#replicas.set(topic, replica);
     this.#router.subscribe(topic, replica.view);
     return replica;
+  }
+
+  #addOtherNeuron(replica: Replica, neuron: Neuron): void {
+    this.#otherNeurons.set(replica, neuron);
+    for (const [key, values] of replica.view.byKey)
+      this.#compareKey(replica, key, values[0]?.value);
+  }
+
+  /** A replica has the keys of its first neuron, so the `keep` of another must agree. */
+  #compareKey(replica: Replica, key: string, value: unknown): void {
+    const other = this.#otherNeurons.get(replica);
+    if (other === undefined || other.usesSentKeys || keyOrUndefined(other, value) === key) return;
+    this.#otherNeurons.delete(replica);
+    const cause = new UsageError("its states use the keys of the first; give both the same keep");
+    this.#reportFailure(other.name, "a second neuron's keep gives other keys", cause);
+  }
+
+  /** The highest version that a subscriber in this plexus has of a key; 0 if there is none. */
+  versionOf(topic: string, key: string): number {
+    const replica = this.#replicas.get(topic);
+    const stored = replica?.stored.byKey.get(key);
+    let max = (stored && versionOf(stored.impulse)) ?? 0;
+    for (const { details } of replica?.view.all(key) ?? [])
+      max = Math.max(max, details?.version ?? 0);
+    return max;
+  }
+
+  /** Lets the cache know whether another sender has replaced its durable value. */
+  #contested({ neuron, view, stored }: Replica, key: string): void {
+    const values = view.all(key);
+    const own = values.find(({ sender }) => sender === this.#host.origin.text);
+    if (own === undefined || this.#host.isClosing()) return;
+    const isReplaced = own !== values.at(-1) || stored.byKey.has(key);
+    this.#cache.setReplaced(neuron.name, key, own.sequence, isReplaced);
   }
 
   /** Whether a replica records the messages of a topic. */
@@ -115,7 +162,12 @@ export class KeptValues implements ControlHandler {
     if (this.#isHistory(topic, impulse, id) && replica.stored.takeReplayed(impulse)) return;
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs);
-      if (isNew) this.#put(replica, detached(neuron, value, impulse), impulse, id);
+      if (!isNew) return;
+      const key = this.#put(replica, detached(neuron, value, impulse), impulse, id, nowMs);
+      // If its age is requested, the reply decides.
+      if (key === undefined || (id && this.#subscriberOf(topic)?.requestAges(id.sender, nowMs)))
+        return;
+      replica.repeatCurrent(key, id?.sender);
     });
   }
 
@@ -164,16 +216,28 @@ export class KeptValues implements ControlHandler {
       value = impulse.valueBy(neuron);
     } catch (cause) {
       replica.recorder.unreadable(impulse, cause);
-      return;
+      value = unreadable;
     }
     const history = {
       ageMs,
       markedAgoMs,
       durableId: fields?.durableId,
       isStored: fields?.isStored,
+      isReplaced: fields?.isReplaced,
     };
-    const isNews = this.#put(replica, value, impulse, { sender, sequence }, history);
-    if (isNews) replica.valueReceived(value, impulse);
+    const key = this.#put(
+      replica,
+      value,
+      impulse,
+      { sender, sequence },
+      systemClock.nowMs(),
+      history,
+    );
+    if (key === undefined) return;
+    replica.valueReceived(value, impulse);
+    // Reactants get each sender's value of such a type.
+    if (!neuron.hasKeys && replica.view.all(key).every(({ details }) => !details?.isDurable))
+      replica.repeatCurrent(key, sender);
   }
 
   snapshotReceived(topic: string, sender: PlexusId, values: readonly KeptValue[]): void {
@@ -181,9 +245,14 @@ export class KeptValues implements ControlHandler {
     if (replica === undefined) return;
     replica.stored.snapshotReceived(sender);
     const nowMs = systemClock.nowMs();
+    const disputed = new Set(replica.view.disputedOf(sender));
     for (const { sequence, ageMs = 0 } of values) {
-      const key = replica.view.backdate(sender, sequence, nowMs - ageMs);
-      if (key !== undefined) replica.expiry.added(key);
+      if (ageMs >= unknownAgeMs) continue;
+      const value = replica.view.measured(sender, sequence, nowMs - ageMs);
+      if (value === undefined) continue;
+      replica.checkExpiry(value.key, nowMs);
+      // Reactants have got its message, and it may have turned out to be older.
+      if (disputed.has(sequence) && !value.details?.age) replica.repeatCurrent(value.key, sender);
     }
   }
 
@@ -212,41 +281,74 @@ export class KeptValues implements ControlHandler {
     replica.becameReady(output);
   }
 
-  /** @returns True if the replica has taken the value, and did not have it before a restart. */
+  /** @returns The key, if the replica has taken the value, and did not have it before a restart. */
   #put(
     replica: Replica,
     value: unknown,
     impulse: Impulse,
     id: MessageId | undefined,
-    { ageMs = 0, markedAgoMs, durableId, isStored }: ValueHistory = {},
-  ): boolean {
-    const { neuron } = replica;
-    let key: string;
+    nowMs: number,
+    history?: ValueHistory,
+  ): string | undefined {
+    const { neuron, view } = replica;
+    const details = this.#detailsOf(neuron, impulse, id, nowMs, history);
+    let key: string | undefined;
     try {
-      key = neuron.keyOfReceived(value, impulse.key);
+      if (value !== unreadable) key = neuron.keyOfReceived(value, impulse.key);
     } catch (cause) {
       this.#reportFailure(neuron.name, "the key of a kept value cannot be computed", cause);
-      return false;
     }
+    if (key === undefined) {
+      if (isReserved(neuron.name)) return undefined;
+      replica.isIncomplete = true;
+      const arrival = { sender: id?.sender, sequence: id?.sequence, isStale: false, details };
+      view.putUnreadable(keyOfUnreadable(replica, impulse), arrival);
+      return undefined;
+    }
+    replica.hasOtherKeys ||= key !== (impulse.key ?? key);
+    this.#compareKey(replica, key, value);
+    const { durableId } = details;
     const isRepeat =
       durableId !== undefined &&
-      replica.view.all(key).some(({ details, sender, sequence }) => {
-        return (details?.durableId ?? durableIdOf(sender, sequence)) === durableId;
+      view.all(key).some((each) => {
+        return (each.details?.durableId ?? durableIdOf(each.sender, each.sequence)) === durableId;
       });
-    const staleAfterMs = neuron.staleAfterMs ?? (impulse.staleAfterMs || undefined);
-    const keptAtMs = staleAfterMs && systemClock.nowMs() - ageMs;
-    const details = {
-      sentAtMs: impulse.sentAtMs,
-      keptAtMs,
-      staleAfterMs,
+    const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
+    if (result === "full") replica.droppedAsFull();
+    if (result === "taken") replica.checkExpiry(key, nowMs);
+    return result === "taken" && !isRepeat ? key : undefined;
+  }
+
+  /** @param history Undefined for a message. */
+  #detailsOf(
+    { name: topic, isDurable }: Neuron,
+    impulse: Impulse,
+    id: MessageId | undefined,
+    nowMs: number,
+    history: ValueHistory | undefined,
+  ): ValueDetails {
+    const {
+      ageMs = waitedMsOf(impulse),
       markedAgoMs,
       durableId,
       isStored,
+      isReplaced,
+    } = history ?? {};
+    const isOwn = id?.sender === this.#host.origin.text;
+    const isExact = (history !== undefined || isOwn) && durableId === undefined;
+    const hasStore = id !== undefined && this.#subscriberOf(topic)?.hasStore(id.sender) === true;
+    return {
+      sentAtMs: impulse.sentAtMs,
+      version: versionOf(impulse),
+      keptAtMs: ageMs < unknownAgeMs ? nowMs - ageMs : nowMs,
+      age: ageMs >= unknownAgeMs ? "unknown" : isExact ? "exact" : undefined,
+      staleAfterMs: impulse.staleAfterMs || undefined,
+      markedAgoMs,
+      durableId,
+      isStored,
+      isDurable: isDurable || durableId !== undefined || hasStore,
+      isReplaced,
     };
-    const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
-    if (result === "full") replica.droppedAsFull();
-    if (result === "taken" && staleAfterMs !== undefined) replica.expiry.added(key);
-    return result === "taken" && !isRepeat;
   }
 
   #subscriberOf(topic: string): TopicSubscriber<unknown> | undefined {
@@ -272,6 +374,32 @@ export class KeptValues implements ControlHandler {
   ): void {
     const incident = failureIncident(kind, what, cause);
     this.#host.report({ topic, ganglion: this.#host.plexus.name, ...incident });
+  }
+}
+
+/** How long a message has been in a stream before this program began to read. */
+function waitedMsOf({ isReplayed, isBacklog, delivery }: Impulse): number {
+  const storedAt = isReplayed || isBacklog ? delivery?.storedAt : undefined;
+  return storedAt === undefined ? 0 : Math.max(0, Date.now() - storedAt.getTime());
+}
+
+/** Undefined if the key is unknown. JSON that only its schema refuses may still show it. */
+function keyOfUnreadable({ neuron, hasOtherKeys }: Replica, impulse: Impulse): string | undefined {
+  if (!neuron.hasKeys) return "";
+  if (impulse.key !== undefined && !hasOtherKeys) return impulse.key;
+  try {
+    const isJson = neuron.codec.name === "json";
+    return isJson ? neuron.keyOf(JSON.parse(textOf(impulse.bytes))) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function keyOrUndefined(neuron: Neuron, value: unknown): string | undefined {
+  try {
+    return neuron.keyOf(value);
+  } catch {
+    return undefined;
   }
 }
 

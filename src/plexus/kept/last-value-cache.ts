@@ -3,7 +3,7 @@
  * that a plexus transmits, and passes each change on to the stores.
  */
 
-import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
+import { Impulse } from "../../core/impulse.ts";
 import { failureIncident } from "../../core/incident.ts";
 import { fieldsOf, metadataOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
@@ -18,11 +18,14 @@ import {
   type KeptLimits,
   TopicCache,
 } from "../../protocol/kept/topic-cache.ts";
+import { versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { differentKeepError } from "./checks.ts";
+import { nextVersion } from "./next-version.ts";
 import type { OwnValues } from "./pending-source.ts";
 import type { Replay } from "./replay.ts";
 import { serverStoresOf } from "./server-stores.ts";
@@ -36,6 +39,8 @@ export interface CacheWatcher {
   changed(topic: string, change: CacheChange): void;
   /** Values after this sequence number were kept without a message. */
   keptSilently(topic: string, after: number): void;
+  /** The highest version that a subscriber in this plexus has of a key; 0 if there is none. */
+  versionOf(topic: string, key: string): number;
 }
 
 const noFields = new Uint8Array(0);
@@ -54,8 +59,8 @@ export class LastValueCache {
   readonly #replaying = new Set<string>();
   /** Why a server has not stored a durable withdrawal. Replaced once a caller has got the error. */
   #failedWithdrawal: { error?: Error } = {};
-  /** The keys that an earlier run has changed without a server's confirmation. */
-  #unconfirmed: ReturnType<OpenStore["unconfirmed"]> = [];
+  /** The marks that `setReplaced` has set. */
+  readonly #replacedMarks = new WeakSet<object>();
 
   constructor(host: PlexusHost, limits: KeptLimits) {
     this.#host = host;
@@ -74,9 +79,26 @@ export class LastValueCache {
       carries: (topic) => plexus.capable(topic),
       restore: (topic, key, message, ageMs) => {
         const synapse = synapseOf(topic);
-        this.#add(synapse, key, message, ageMs);
+        const fields = decodeFields(message.fields);
+        this.#add(synapse, key, message, (versionOf(fields) ?? 0) + 1, ageMs);
         synapse.othersCount += 1;
+        synapse.isRestored = true;
+        if (fields.isReplaced) this.#markReplaced(synapse, key);
       },
+      serversOf: (topic) => serverStoresOf(this.#host, topic),
+      messageOf: (topic, key) => {
+        const value = this.#topics.get(topic)?.byKey.get(key);
+        if (value === undefined) return undefined;
+        const label = this.#host.origin.label(value.sequence);
+        return Impulse.ofBytes(
+          topic,
+          value.payload,
+          undefined,
+          label,
+          metadataOf(decodeFields(value.fields)),
+        );
+      },
+      replaced: (topic, key) => this.setReplaced(topic, key, undefined, true),
       remove: (topic, key) => this.#remove(synapseOf(topic), key),
       report: (what, cause, topic) => {
         const incident = failureIncident("store-failed", what, cause);
@@ -84,7 +106,6 @@ export class LastValueCache {
       },
     });
     this.store.restore();
-    this.#unconfirmed = this.store.unconfirmed();
   }
 
   /**
@@ -94,56 +115,78 @@ export class LastValueCache {
    * @throws {UsageError} if it has no key, the cache is full, or a durable value has no store.
    */
   keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
-    const { topic, sequence, kept: neuron } = synapse;
-    // A message with an id comes from a nested plexus, which keeps it.
-    if (neuron === undefined || impulse.label !== undefined) return undefined;
+    const { topic, sequence, kept: first } = synapse;
+    if (first === undefined) return undefined;
+    const neuron = this.#neuronFor(first, impulse);
+    const { isDurable } = first;
     const servers = this.#serversFor(neuron);
-    if (neuron.isDurable && this.store === undefined && servers.length === 0) {
+    if (isDurable && this.store === undefined && servers.length === 0) {
       throw noStoreError(neuron);
     }
     synapse.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
-    addMetadata(impulse, neuron, key);
+    const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 0;
+    const version = Math.max(nextVersion(), own, (this.watcher?.versionOf(topic, key) ?? 0) + 1);
+    addMetadata(impulse, neuron, { key, version, isDurable });
     const { key: sentKey, sentAtMs, staleAfterMs } = impulse;
     const fields = replay
-      ? encodeFields({ key: sentKey, sentAtMs, staleAfterMs, isStored: true })
+      ? encodeFields({ key: sentKey, sentAtMs, staleAfterMs, version, isStored: true })
       : (fieldsOf(impulse) ?? noFields);
     // A copy, because the bytes may be a part of a larger buffer.
     const message = { payload: impulse.bytes.slice(), fields };
-    this.#add(synapse, key, message);
+    this.#add(synapse, key, message, version + 1);
     if (replay !== undefined) this.#announceReplay(synapse, key, replay);
     const { origin } = this.#host;
     impulse.label = origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
     const onServers = servers.map((server) => server.put(topic, key, impulse));
-    if (!neuron.isDurable) {
+    if (!isDurable) {
       // A value from the time when the type was durable must not return after a restart.
       this.store?.delete(topic, key);
       return undefined;
     }
     if (this.store === undefined) return onServers.reduce<Wait>(joinWaits, undefined);
     // With a local store, an unreachable server does not block the sender.
-    this.#noteUntilConfirmed(topic, key, onServers);
+    if (servers.length > 0) this.store.noteOnServers(topic, key);
     return this.store.put(topic, key, message, durableIdOf(origin.text, sequence));
+  }
+
+  /** The options of the neuron that a value is transmitted with count, if it is not the topic's first. */
+  #neuronFor(first: Neuron, { neuron, holdsSentValue }: Impulse): Neuron {
+    if (neuron === first || neuron?.isKept !== true || !holdsSentValue) return first;
+    if (neuron.hasKeys === first.hasKeys) return neuron.usesSentKeys ? first : neuron;
+    const incident = failureIncident(
+      "transmit-failed",
+      "a neuron's keep is ignored",
+      differentKeepError(neuron),
+    );
+    this.#host.report({ topic: first.name, ganglion: this.#host.plexus.name, ...incident });
+    return first;
   }
 
   /** Holds a message under the given key, and gives it its id. No store learns of it. */
   keepInMemory(synapse: PlexusSynapse, key: string, impulse: Impulse): void {
     const label = this.#host.origin.label(synapse.sequence);
     const fields = fieldsOf(impulse) ?? noFields;
-    this.#add(synapse, key, { payload: new Uint8Array(impulse.bytes), fields });
+    this.#add(synapse, key, { payload: new Uint8Array(impulse.bytes), fields }, 0);
     impulse.label = label;
   }
 
-  #add(synapse: PlexusSynapse, key: string, message: StoredMessage, restoredAgeMs?: number): void {
+  #add(
+    synapse: PlexusSynapse,
+    key: string,
+    message: StoredMessage,
+    versionMin: number,
+    restoredAgeMs?: number,
+  ): void {
     const { topic, sequence } = synapse;
     const known = this.#topics.get(topic);
     const topicCache = known ?? new TopicCache(topic, this.#space, () => systemClock.nowMs());
     const { payload, fields } = message;
     const keptAtMs = systemClock.nowMs() - (restoredAgeMs ?? 0);
     const isRestored = restoredAgeMs !== undefined;
-    topicCache.keep(key, { sequence, payload, fields, keptAtMs }, isRestored);
+    topicCache.keep(key, { sequence, payload, fields, keptAtMs, versionMin }, isRestored);
     if (isRestored || synapse.kept?.isDurable) topicCache.storeId = this.store?.id;
     synapse.sequence += 1;
     if (known !== undefined) return;
@@ -172,36 +215,57 @@ export class LastValueCache {
     return hasKeys && codec.isSecret === true ? [] : serverStoresOf(this.#host, name);
   }
 
-  /** Lets the next run repeat a change, unless the servers confirm it before. */
-  #noteUntilConfirmed(topic: string, key: string, confirmations: readonly Wait[]): void {
-    const all = confirmations.reduce<Wait>(joinWaits, undefined);
-    if (all !== undefined) this.store?.noteUntilConfirmed(topic, key, all);
+  /**
+   * Marks a durable value as stale while another sender has a newer one, also on disk. Late subscribers
+   * and the next run would otherwise take it for current while that sender is down.
+   * @param sequence That of the value; undefined for the present one.
+   */
+  setReplaced(topic: string, key: string, sequence: number | undefined, isReplaced: boolean): void {
+    const [synapse, value] = [
+      this.#host.findSynapse(topic),
+      this.#topics.get(topic)?.byKey.get(key),
+    ];
+    if (!synapse || !value || value.sequence !== (sequence ?? value.sequence)) return;
+    const before = decodeFields(value.fields);
+    const isDurable = before.durableId !== undefined || synapse.kept?.isDurable === true;
+    if (!isDurable || (before.isReplaced ?? false) === isReplaced) return;
+    const { durableId = durableIdOf(this.#host.origin.text, value.sequence) } = before;
+    const fields = encodeFields({
+      ...before,
+      isReplaced,
+      durableId: isReplaced ? before.durableId : durableId,
+    });
+    const changed = { ...value, fields };
+    this.#topics.get(topic)?.keep(key, changed, true);
+    void this.store?.put(topic, key, changed, durableId);
+    if (isReplaced) this.#markReplaced(synapse, key);
+    else if (value.mark && this.#replacedMarks.has(value.mark)) {
+      // A mark lasts until the next value, so this one gets a new number.
+      this.#add(
+        synapse,
+        key,
+        changed,
+        value.versionMin ?? 0,
+        systemClock.nowMs() - (value.keptAtMs ?? 0),
+      );
+      this.#announceReplay(synapse, key, { isStale: false });
+    }
   }
 
-  /** Sends servers the changes that an earlier run has stored only locally. */
-  resendUnconfirmed(): void {
-    if (this.#unconfirmed.length === 0) return;
-    this.#unconfirmed = this.#unconfirmed.filter(([topic, key]) => {
-      const servers = serverStoresOf(this.#host, topic);
-      const value = this.#topics.get(topic)?.byKey.get(key);
-      const label = value && this.#host.origin.label(value.sequence);
-      const impulse =
-        value && Impulse.ofBytes(topic, value.payload, undefined, label, metadataIn(value));
-      const send = (server: ServerStore): Wait =>
-        impulse ? server.put(topic, key, impulse) : server.delete(topic, key);
-      this.#noteUntilConfirmed(topic, key, servers.map(send));
-      return servers.length === 0;
-    });
+  #markReplaced(synapse: PlexusSynapse, key: string): void {
+    const markOf = (): object | undefined => this.#topics.get(synapse.topic)?.byKey.get(key)?.mark;
+    if (markOf() !== undefined) return;
+    this.markStale(synapse, key);
+    this.#replacedMarks.add(markOf() ?? {});
   }
 
   /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
   withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
-    this.store?.delete(synapse.topic, key);
     const deletions = this.#serversFor(neuron).map((server) => server.delete(synapse.topic, key));
+    if (neuron.isDurable) this.store?.noteWithdrawal(synapse.topic, key, deletions);
+    this.store?.delete(synapse.topic, key);
     // As for a value, the local store is the one that counts.
-    if (neuron.isDurable && this.store !== undefined) {
-      this.#noteUntilConfirmed(synapse.topic, key, deletions);
-    } else if (neuron.isDurable) {
+    if (neuron.isDurable && this.store === undefined) {
       for (const each of deletions)
         each.catch((error: Error) => (this.#failedWithdrawal.error ??= error));
     }
@@ -238,7 +302,10 @@ export class LastValueCache {
     const topicCache = this.#topics.get(synapse.topic);
     const value = topicCache?.byKey.get(key);
     if (topicCache === undefined || value === undefined) return false;
-    if (value.mark !== undefined) return true;
+    if (value.mark !== undefined) {
+      this.#replacedMarks.delete(value.mark);
+      return true;
+    }
     topicCache.markStale(key, value, synapse.sequence++);
     synapse.othersCount += 1;
     this.watcher?.changed(synapse.topic, { marked: value.sequence });
@@ -261,13 +328,17 @@ export class LastValueCache {
       current: (key) => {
         const kept = values()?.get(key);
         if (kept === undefined) return undefined;
-        const stale = stalenessOf(kept, neuron);
+        const details = kept.fields.length > 0 ? decodeFields(kept.fields) : undefined;
+        const stale = stalenessOf(
+          kept,
+          neuron.staleAfterMs ?? details?.staleAfterMs,
+          details?.isReplaced,
+        );
         let entry = known.get(kept);
         if (entry && entry.stale?.reason === stale?.reason) return entry;
         try {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
-          const details = kept.fields.length > 0 ? decodeFields(kept.fields) : undefined;
           const sender = this.#host.origin.text;
           entry = { key, value, sender, isStale: stale !== undefined, stale, details };
           known.set(kept, entry);
@@ -281,26 +352,28 @@ export class LastValueCache {
   }
 }
 
-/** Adds what subscribers without the neuron need to know, and the time of a durable value. */
-function addMetadata(impulse: Impulse, neuron: Neuron, key: string): void {
-  const { hasKeys, isDurable, staleAfterMs, codec } = neuron;
+/** Adds the version, what subscribers without the neuron need to know, and the time of a durable value. */
+function addMetadata(
+  impulse: Impulse,
+  { hasKeys, staleAfterMs, codec }: Neuron,
+  { key, version, isDurable }: { key: string; version: number; isDurable: boolean },
+): void {
   const sendsKey = hasKeys && codec.isSecret !== true && key.length <= sentKeyLengthMax;
-  if (!sendsKey && !isDurable && staleAfterMs === undefined) return;
   const { trace, call, sentAtMs = isDurable ? Date.now() : undefined } = impulse;
-  impulse.mark({ trace, call, sentAtMs, key: sendsKey ? key : undefined, staleAfterMs });
-}
-
-function metadataIn({ fields }: CachedValue): ArrivalMetadata | undefined {
-  return fields.length > 0 ? metadataOf(decodeFields(fields)) : undefined;
+  impulse.mark({ trace, call, sentAtMs, key: sendsKey ? key : undefined, staleAfterMs, version });
 }
 
 function stalenessOf(
   { mark, keptAtMs = 0 }: CachedValue,
-  { staleAfterMs = Number.POSITIVE_INFINITY }: Neuron,
+  staleAfterMs = Number.POSITIVE_INFINITY,
+  isReplaced = false,
 ): SourceEntry<unknown>["stale"] {
   const agoMs = systemClock.nowMs() - (mark?.atMs ?? keptAtMs + staleAfterMs);
   if (agoMs < 0) return undefined;
-  return { reason: mark ? "marked" : "expired", sinceMs: Date.now() - agoMs };
+  return {
+    reason: mark ? (isReplaced ? "replaced" : "marked") : "expired",
+    sinceMs: Date.now() - agoMs,
+  };
 }
 
 function noStoreError({ name: topic, hasKeys, codec }: Neuron): UsageError {

@@ -8,6 +8,9 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 /** Beyond this many pairs of sender and key, the least recently updated are evicted. */
 const rememberedMax = 100_000;
 
+/** Current values that a reactant gets again, because it has got an older one since. */
+export const repeats: WeakSet<Impulse> = new WeakSet();
+
 export class OutOfOrderFilter {
   readonly #neuron: Neuron;
   /** The sequence number of the last message, by sender and key. */
@@ -23,7 +26,9 @@ export class OutOfOrderFilter {
     if (label === undefined) return true;
     const slot = senderKeyOf(this.#neuron, value, impulse);
     const before = this.#last.get(slot);
-    if (before !== undefined && before >= label.sequence) return false;
+    if (before !== undefined && before >= label.sequence) {
+      return before === label.sequence && repeats.has(impulse);
+    }
     // Moving an entry to the end is slow in a large map, and matters only when one is evicted.
     if (this.#last.size >= rememberedMax) this.#last.delete(slot);
     this.#last.set(slot, label.sequence);

@@ -7,6 +7,9 @@ import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
 
+/** Stands for a value that the codec has refused. */
+export const unreadable: unique symbol = Symbol("unreadable");
+
 /** The values of a topic that a plexus itself keeps. */
 export type OwnValues<T> = Pick<StateSource<T>, "keys" | "keyCount" | "current" | "nameOf">;
 

@@ -8,17 +8,22 @@ import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { DeliveryRecorder } from "../../core/receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
-import { Registration, type Subscription } from "../../core/subscription.ts";
+import { Registration } from "../../core/subscription.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
-import type { ClockTimer } from "../../io/clock.ts";
-import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
-import { type SenderStaleReason, SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import {
+  type SenderStaleReason,
+  SubscriberView,
+  type ViewedValue,
+} from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { UsageError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
+import { isReserved } from "../control/reserved-topics.ts";
 import { defer } from "../defer.ts";
+import { Expiry } from "./expiry.ts";
+import { repeats } from "./out-of-order-filter.ts";
 import { ServerValues, type ServerValuesOwner } from "./server-values.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
 
@@ -32,6 +37,18 @@ export type ValueListener = (value: unknown, impulse: Impulse) => void;
 export interface ReplicaOwner extends Pick<ServerValuesOwner, "covers" | "failed"> {
   /** The last user has been removed. */
   unused(): void;
+  /** Several senders have a value for this key, or had one at its last change. */
+  contested(key: string): void;
+}
+
+/** A state or a reactant. */
+interface User {
+  readonly expiry: Expiry;
+  /** The `change` listeners of a state. */
+  readonly watchers: Map<Registration, (key: string) => unknown>;
+  readonly listener: ValueListener | undefined;
+  /** The keys whose values the listener has not been given. It gets them if they become current. */
+  readonly withheld: Set<string>;
 }
 
 /** Also reports the changes of senders. */
@@ -39,6 +56,12 @@ class ReportingView extends SubscriberView<unknown> {
   /** A sender's name arrives after its first values. That changes entries, but is no `change` event. */
   renamed: (() => void) | undefined;
   senderLost: ((sender: string) => void) | undefined;
+  /** Descriptions and offers do not replace each other, so a missing one makes no other stale. */
+  ignoresGaps = false;
+
+  override setMissed(sender: string, change: number): void {
+    if (!this.ignoresGaps) super.setMissed(sender, change);
+  }
 
   override setStale(sender: string, isStale: boolean, reason?: SenderStaleReason): void {
     super.setStale(sender, isStale, reason);
@@ -57,27 +80,26 @@ export class Replica {
   readonly recorder: DeliveryRecorder;
   readonly view: SubscriberView<unknown>;
   readonly stored: ServerValues;
-  readonly expiry: Expiry;
   readonly ready: Promise<StateReadiness>;
   /** How many kept values have arrived. */
   keptCount = 0;
   /** True once all senders have sent their snapshots, or have timed out. */
   isSynced = false;
+  /** True once a value has arrived that it could not take. */
+  isIncomplete = false;
+  /** True if a sender's keys differ from those of the neuron. */
+  hasOtherKeys = false;
   /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
   #readiness: StateReadiness | undefined;
   readonly #observers = new Observers((cause) => this.recorder.reactantFailed(cause));
   #resolveReady: (readiness: StateReadiness) => void = () => {};
   #rejectReady: (cause: Error) => void = () => {};
-  readonly #watchers = new Map<Registration, (key: string) => unknown>();
-  /** The keys whose listeners are about to be called, with the context of the last change. */
-  readonly #changed = new Map<string, AsyncContext>();
+  /** The keys whose listeners are about to be called: all, or only those for which a value has expired. */
+  readonly #changed = new Map<string, { context: AsyncContext; only: Set<User> | undefined }>();
   /** The states and reactants that use this replica. */
-  readonly #users = new Set<object | ValueListener>();
-  /**
-   * The keys whose stale values a listener has not been given. It gets them if they become fresh.
-   */
-  readonly #withheld = new Map<ValueListener, Set<string>>();
+  readonly #users = new Set<User>();
+  readonly #contested = new Set<string>();
   readonly #owner: ReplicaOwner;
 
   constructor(neuron: Neuron, recorder: DeliveryRecorder, owner: ReplicaOwner) {
@@ -92,14 +114,14 @@ export class Replica {
     view.renamed = () => this.#observers.changed();
     // Deferred, because the protocol is still running, and listeners may transmit.
     view.senderLost = (sender) => defer(() => this.stored.senderLost(sender));
+    view.ignoresGaps = isReserved(neuron.name);
     this.view = view;
-    this.expiry = new Expiry(this.view);
     this.stored = new ServerValues({
       ...owner,
       neuron,
       view: this.view,
       hasRoom: (reservedCount = 0) => {
-        const hasRoom = this.#keyCount + reservedCount < replicaValuesMax;
+        const hasRoom = view.keyCount + this.stored.byKey.size + reservedCount < replicaValuesMax;
         if (!hasRoom) this.droppedAsFull();
         return hasRoom;
       },
@@ -118,66 +140,90 @@ export class Replica {
   }
 
   becameReady({ isSure, missing }: ReadyOutput): void {
-    this.#readiness ??= { isComplete: isSure, missingCount: missing.length };
+    this.#readiness ??= { isComplete: isSure && !this.isIncomplete, missingCount: missing.length };
     this.#resolveReady(this.#readiness);
     this.#observers.changed();
   }
 
-  /** Adds a user, until `remove`. */
-  add(user: object | ValueListener): void {
+  #addUser({ staleAfterMs }: Neuron, listener?: ValueListener): User {
+    const expiry = new Expiry(this.view, staleAfterMs, (key) => this.#change(key, user));
+    const user: User = { expiry, watchers: new Map(), listener, withheld: new Set() };
     this.#users.add(user);
+    return user;
   }
 
-  remove(user: object | ValueListener): void {
-    // "as": a state has no entry in this map.
-    this.#withheld.delete(user as ValueListener);
+  #removeUser(user: User): void {
+    user.expiry.stop();
+    for (const registration of [...user.watchers.keys()]) registration.unsubscribe();
     if (this.#users.delete(user) && this.#users.size === 0) this.#owner.unused();
   }
 
-  /** Passes the existing values to a listener, except the stale ones. */
-  replayAll(listener: ValueListener): void {
+  /**
+   * Passes the existing values to a listener, and then those that arrive in snapshots.
+   * @returns Whether a value that has waited is still due, and a function that ends the subscription.
+   */
+  listen(
+    neuron: Neuron,
+    listener: ValueListener,
+  ): { isDue: (waiting: PendingValue) => boolean; close: () => void } {
+    const user = this.#addUser(neuron, listener);
     for (const { value, impulse } of this.stored.byKey.values()) listener(value, impulse);
-    const withheld = new Set<string>();
-    this.#withheld.set(listener, withheld);
-    for (const key of [...this.view.keys]) this.#replayKey(listener, key, withheld);
+    for (const key of [...this.view.keys]) this.#replayKey(user, key);
+    return { isDue: (waiting) => this.#isDue(user, waiting), close: () => this.#removeUser(user) };
   }
 
-  /**
-   * Whether a value that has waited for a listener is still current. If it is stale, the listener
-   * gets it once it is fresh again.
-   */
-  isKept(listener: ValueListener, { value, impulse }: PendingValue): boolean {
+  #isDue(user: User, { value, impulse }: PendingValue): boolean {
     const { label } = impulse;
     const key = this.neuron.keyOfReceived(value, impulse.key);
     if ((this.stored.byKey.get(key) ?? this.stored.byKey.get(""))?.impulse === impulse) return true;
     const sender = label && textOfOrigin(label);
-    const entry = this.view.all(key).find((each) => {
+    const entry = user.expiry.all(key).find((each) => {
       const isSame = label ? each.sequence === label.sequence : Object.is(each.value, value);
       return each.sender === sender && isSame;
     });
-    if (entry?.isStale === true) this.#withheld.get(listener)?.add(key);
-    return entry?.isStale === false;
+    return entry !== undefined && this.#admits(user, entry);
   }
 
-  #replayKey(listener: ValueListener, key: string, withheld: Set<string>): void {
-    for (const { value, sender, sequence, isStale, details } of this.view.all(key)) {
-      if (isStale) {
-        withheld.add(key);
-        continue;
-      }
-      const impulse = Impulse.ofValue(this.neuron, value);
-      impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs: details?.sentAtMs });
-      if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
-      listener(value, impulse);
+  /** A type without keys may have a value for each sender. Otherwise only the current one counts. */
+  #admits({ expiry, withheld }: User, entry: ViewedValue<unknown>): boolean {
+    const { key, isStale } = entry;
+    const isCurrent = !this.neuron.hasKeys || entry === expiry.current(key);
+    const isAdmitted = !isStale && isCurrent && !this.stored.byKey.has(key);
+    if (!isAdmitted) withheld.add(key);
+    return isAdmitted;
+  }
+
+  #replayKey(user: User, key: string): void {
+    for (const entry of user.expiry.all(key))
+      if (this.#admits(user, entry)) user.listener?.(entry.value, this.#impulseOf(entry));
+  }
+
+  #impulseOf({ key, value, sender, sequence, details }: ViewedValue<unknown>): Impulse {
+    const impulse = Impulse.ofValue(this.neuron, value);
+    impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs: details?.sentAtMs });
+    if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
+    return impulse;
+  }
+
+  /** Reactants have got a value of this sender. If it is not the current one, they get that again. */
+  repeatCurrent(key: string, sender: string | undefined): void {
+    if (this.view.all(key).length < 2) return;
+    for (const { expiry, listener } of this.#users) {
+      const current = listener && expiry.current(key);
+      if (current === undefined || current.sender === sender) continue;
+      const impulse = this.#impulseOf(current);
+      repeats.add(impulse);
+      listener?.(current.value, impulse);
     }
   }
 
-  get #keyCount(): number {
-    return this.view.keyCount + this.stored.byKey.size;
+  checkExpiry(key: string, nowMs: number): void {
+    for (const { expiry } of this.#users) expiry.check(key, nowMs);
   }
 
   /** Counts a value for which there was no room. */
   droppedAsFull(): void {
+    this.isIncomplete = true;
     const { name: topic } = this.neuron;
     const cause = new UsageError(
       `the state of ${topic} is full (at most ${replicaValuesMax} values and ${sendersMax} senders); ` +
@@ -190,31 +236,27 @@ export class Replica {
   /** A kept value has arrived. */
   valueReceived(value: unknown, impulse: Impulse): void {
     this.keptCount += 1;
-    for (const user of this.#users) if (typeof user === "function") user(value, impulse);
+    for (const { listener } of this.#users) listener?.(value, impulse);
   }
 
   /** Ends all subscriptions. @param error Rejects `ready`, if that is still pending. */
   end(error: Error): void {
     this.#rejectReady(error);
     this.stored.close();
-    this.expiry.stop();
+    const users = [...this.#users];
     this.#users.clear();
-    for (const registration of [...this.#watchers.keys()]) registration.unsubscribe();
+    for (const user of users) this.#removeUser(user);
   }
 
   /** Creates the source that a `State` reads from. */
-  sourceFor<T>(): StateSource<T> {
-    const user = {};
-    this.add(user);
-    const own = new Set<Subscription>();
-    // "as": by contract, the values of the neuron's topic have the type T.
-    const view = this.view as SubscriberView<T>;
+  sourceFor<T>(neuron: Neuron<T>): StateSource<T> {
+    const user = this.#addUser(neuron);
+    const { expiry, watchers } = user;
+    const { view } = this;
     const stored = this.stored.byKey;
-    const storedFor = (key: string): SourceEntry<T> | undefined =>
-      stored.get(key) as SourceEntry<T> | undefined;
     const keys = (): Iterable<string> =>
-      stored.size > 0 ? [...stored.keys(), ...view.keys] : view.keys;
-    const keyCount = (): number => this.#keyCount;
+      stored.size > 0 ? new Set([...stored.keys(), ...view.keys]) : view.keys;
+    const keyCount = (): number => view.keyCount + stored.size - this.stored.hiddenKeys.size;
     const readiness = (): StateReadiness | undefined => this.#readiness;
     const observers = this.#observers;
     return {
@@ -231,19 +273,16 @@ export class Replica {
       get keyCount() {
         return keyCount();
       },
-      current: (key) => storedFor(key) ?? view.current(key),
+      // "as": by contract, the values of the neuron's topic have the type T.
+      current: (key) => (stored.get(key) ?? expiry.current(key)) as SourceEntry<T> | undefined,
       all: (key) => {
-        const entry = storedFor(key);
-        return entry ? [entry] : view.all(key);
+        const entry = stored.get(key);
+        return (entry ? [entry] : expiry.all(key)) as SourceEntry<T>[];
       },
       nameOf: (sender) => view.nameOf(sender),
       watch: (changed, includesExisting) => {
-        const subscription: Registration = new Registration(() => {
-          this.#watchers.delete(subscription);
-          own.delete(subscription);
-        });
-        this.#watchers.set(subscription, changed);
-        own.add(subscription);
+        const subscription: Registration = new Registration(() => watchers.delete(subscription));
+        watchers.set(subscription, changed);
         if (!this.#users.has(user)) subscription.unsubscribe();
         else if (includesExisting) for (const key of [...keys()]) this.#notify(changed, key);
         return subscription;
@@ -251,31 +290,35 @@ export class Replica {
       observe: (changed) => (this.#users.has(user) ? observers.add(user, changed) : () => {}),
       touch: () => observers.changed(),
       close: () => {
-        for (const subscription of [...own]) subscription.unsubscribe();
-        this.remove(user);
+        this.#removeUser(user);
         observers.removeAllOf(user);
       },
     };
   }
 
   /** Calls the listeners in a microtask, not while the protocol runs, because they may transmit. */
-  #change(key: string): void {
+  #change(key: string, user?: User): void {
     this.#observers.changed();
     if (this.#changed.size === 0) defer(() => this.#notifyChanges());
-    this.#changed.set(key, captureContext());
+    const before = user && (this.#changed.get(key) ?? { only: new Set<User>() });
+    this.#changed.set(key, { context: captureContext(), only: user && before?.only?.add(user) });
   }
 
   #notifyChanges(): void {
-    for (const [key, context] of this.#changed) {
+    for (const [key, { context, only }] of this.#changed) {
       this.#changed.delete(key);
-      context.runInAsyncScope(() => this.#notifyChange(key));
+      context.runInAsyncScope(() => this.#notifyChange(key, only));
     }
   }
 
-  #notifyChange(key: string): void {
-    for (const changed of [...this.#watchers.values()]) this.#notify(changed, key);
-    for (const [listener, withheld] of this.#withheld) {
-      if (withheld.delete(key)) this.#replayKey(listener, key, withheld);
+  #notifyChange(key: string, only: Set<User> | undefined): void {
+    const count = this.view.all(key).length;
+    const isContested = count > (this.stored.byKey.has(key) ? 0 : 1);
+    if (isContested) this.#contested.add(key);
+    if (isContested || this.#contested.delete(key)) this.#owner.contested(key);
+    for (const user of [...(only ?? this.#users)]) {
+      for (const changed of [...user.watchers.values()]) this.#notify(changed, key);
+      if (user.withheld.delete(key)) this.#replayKey(user, key);
     }
   }
 
@@ -284,43 +327,6 @@ export class Replica {
       () => changed(key),
       (cause) => this.recorder.reactantFailed(cause),
     );
-  }
-}
-
-/** Each check scans all values. Pausing for 1 ms per this many keys keeps that below 10 % of the CPU. */
-const keysPerPauseMs = 500;
-
-/** Marks the values of a replica as stale when their `staleAfterMs` has passed. */
-class Expiry {
-  readonly #view: SubscriberView<unknown>;
-  #timer: ClockTimer | undefined;
-  #dueMs = Number.POSITIVE_INFINITY;
-  #isStopped = false;
-
-  constructor(view: SubscriberView<unknown>) {
-    this.#view = view;
-  }
-
-  /** A value that expires has arrived for this key. It may have expired already. */
-  added(key: string): void {
-    this.#checkAt(this.#view.expire(systemClock.nowMs(), key));
-  }
-
-  #checkAt(dueMs: number): void {
-    if (dueMs >= this.#dueMs || this.#isStopped) return;
-    this.#timer?.cancel();
-    this.#dueMs = dueMs;
-    const delayMs = Math.max(dueMs - systemClock.nowMs(), this.#view.keyCount / keysPerPauseMs);
-    this.#timer = systemClock.startTimer(Math.ceil(delayMs), () => {
-      this.#dueMs = Number.POSITIVE_INFINITY;
-      this.#checkAt(this.#view.expire(systemClock.nowMs()));
-    });
-    this.#timer.unref();
-  }
-
-  stop(): void {
-    this.#isStopped = true;
-    this.#timer?.cancel();
   }
 }
 

@@ -9,8 +9,10 @@ import type { Neuron } from "../../core/neuron.ts";
 import type { ServerStore, StoreWatch } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import type { Talk } from "../../core/talk.ts";
+import { systemClock } from "../../io/clock.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
+import { versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
@@ -20,7 +22,7 @@ export interface ServerValue extends SourceEntry<unknown> {
 /** What the stored values need from their replica. */
 export interface ServerValuesOwner {
   readonly neuron: Neuron;
-  /** The values of the senders. A stored value exists only for a key that the view lacks. */
+  /** The values of the senders. A stored value exists only if it is newer than all of its key. */
   readonly view: SubscriberView<unknown>;
   /** See `TopicSubscriber.covers`. */
   covers(id: MessageId): boolean;
@@ -42,6 +44,8 @@ interface AwaitedValue {
 
 export class ServerValues {
   readonly byKey: Map<string, ServerValue> = new Map();
+  /** The keys for which senders have older durable values. */
+  readonly hiddenKeys: Set<string> = new Set();
   readonly #owner: ServerValuesOwner;
   readonly #watches = new Map<ServerStore, StoreWatch>();
   /** True once there has been a value. A server's last message is not fetched after that. */
@@ -69,13 +73,13 @@ export class ServerValues {
   }
 
   /**
-   * Handles a message that a stream replays. If its sender has also stored it by key, it counts only
-   * as a substitute for a store that cannot be read.
-   * @returns False if the stream is its only record, as for bridges and earlier versions of plexo.
+   * Handles a message that a stream replays. The stream does not show withdrawals, so the message of a
+   * sender that can withdraw counts only as a substitute for a store that cannot be read.
+   * @returns False if it is an ordinary message, as those of non-plexo clients and plexo 0.2 are.
    */
   takeReplayed(impulse: Impulse): boolean {
     const { key = this.#owner.neuron.hasKeys ? undefined : "", label } = impulse;
-    if (key === undefined || (key !== "" && label?.hops !== 1)) return false;
+    if (key === undefined || (key !== "" && label === undefined)) return false;
     if (this.#areServersRead === false) {
       this.#stored(key, impulse, impulse.delivery?.storedAt ?? new Date(), false);
     } else if (this.#areServersRead === undefined) {
@@ -95,7 +99,7 @@ export class ServerValues {
       deleted: (key, isWithdrawal) => {
         this.#awaited.delete(key);
         if (isUpToDate && isWithdrawal) this.#owner.view.supersede(key);
-        if (this.byKey.delete(key)) this.#owner.removed(key);
+        if (this.#delete(key)) this.#owner.removed(key);
       },
     });
     void watch.ready.then(() => (isUpToDate = true));
@@ -131,13 +135,33 @@ export class ServerValues {
     const followsAll =
       id !== undefined && view.all(key).every(({ sender }) => sender === id.sender);
     if (isNewer || followsAll) view.supersede(key);
-    if (view.all(key).length > 0 || (!this.byKey.has(key) && !this.#owner.hasRoom())) return;
+    if (!this.#isNewest(key, impulse, storedAt.getTime())) return;
+    if (!this.byKey.has(key) && !this.#owner.hasRoom()) return;
     const stale = { reason: "restored", sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
     const value = { ...entry, details: { sentAtMs }, impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);
+    if (view.all(key).length > 0) this.hiddenKeys.add(key);
     this.#owner.added(value, isForReactants);
+  }
+
+  /**
+   * Whether all values of the senders are durable and older. The server's clock must agree, in case
+   * that of a sender is wrong, unless the value is restored and so has no exact age.
+   */
+  #isNewest(key: string, impulse: Impulse, storedAtMs: number): boolean {
+    const keptAtMs = systemClock.nowMs() - (Date.now() - storedAtMs);
+    return this.#owner.view.all(key).every((each) => {
+      const { isDurable, durableId, version = Number.POSITIVE_INFINITY } = each.details ?? {};
+      const isOlder = isDurable === true && version < (versionOf(impulse) ?? 0);
+      return isOlder && (durableId !== undefined || each.keptAtMs < keptAtMs);
+    });
+  }
+
+  #delete(key: string): boolean {
+    this.hiddenKeys.delete(key);
+    return this.byKey.delete(key);
   }
 
   #hasArrived(key: string, id: MessageId): boolean {
@@ -174,10 +198,14 @@ export class ServerValues {
     }
   }
 
-  /** A sender's value for this key has arrived or changed, and takes precedence. */
+  /** A sender's value for this key has arrived or changed. It takes precedence, unless it is older. */
   replaced(key: string): void {
     this.#hasHadValue = true;
-    this.byKey.delete(key);
+    const stored = this.byKey.get(key);
+    const hasValues = this.#owner.view.all(key).length > 0;
+    if (stored && hasValues && this.#isNewest(key, stored.impulse, stored.stale?.sinceMs ?? 0)) {
+      this.hiddenKeys.add(key);
+    } else if (stored) this.#delete(key);
     const awaited = this.#awaited.get(key);
     if (awaited !== undefined && this.#hasArrived(key, awaited.id)) this.#awaited.delete(key);
   }
@@ -188,7 +216,7 @@ export class ServerValues {
    */
   snapshotReceived(sender: string): void {
     if (this.byKey.get("")?.sender !== sender) return;
-    this.byKey.delete("");
+    this.#delete("");
     this.#owner.removed("");
   }
 

@@ -7,7 +7,7 @@ import type { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { DeliveryRecorder, Receptor } from "../../core/receptor.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
-import { senderKeyOf } from "./out-of-order-filter.ts";
+import { repeats, senderKeyOf } from "./out-of-order-filter.ts";
 
 export interface PendingValue {
   readonly value: unknown;
@@ -38,19 +38,22 @@ export class SnapshotReplay {
 
   add(value: unknown, impulse: Impulse): void {
     const waiting = { value, impulse, context: captureContext() };
-    this.#waiting.set(senderKeyOf(this.#neuron, value, impulse), waiting);
+    const slot = senderKeyOf(this.#neuron, value, impulse);
+    if (repeats.has(impulse)) this.#waiting.delete(slot);
+    this.#waiting.set(slot, waiting);
     if (!this.#isRunning) void this.#run();
   }
 
   async #run(): Promise<void> {
     this.#isRunning = true;
-    for (const slot of this.#waiting.keys()) {
+    const entries = this.#waiting.entries();
+    while (this.#waiting.size > 0) {
       await this.#receptor.idle();
-      if (this.#receptor.isClosed) return;
-      // A newer value may have replaced it meanwhile.
-      const waiting = this.#waiting.get(slot);
+      const { value: next } = entries.next();
+      if (this.#receptor.isClosed || next === undefined) return;
+      const [slot, waiting] = next;
       this.#waiting.delete(slot);
-      if (waiting === undefined || !this.#isKept(waiting)) continue;
+      if (!this.#isKept(waiting)) continue;
       const { value, impulse, context } = waiting;
       void context.runInAsyncScope(() => this.#receptor.take(value, impulse, this.#recorder));
     }

@@ -1,6 +1,9 @@
 /** The interface between a plexus and the local store of its durable values. */
+import type { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import type { ServerStore } from "../../core/server-store.ts";
 import type { KeptValue } from "../../protocol/kept/control-messages.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 /** Where a plexus stores its durable values; see `fileStore` in `plexo/store`. */
 export interface Store {
@@ -21,6 +24,11 @@ export interface StoreHost {
   restore(topic: string, key: string, message: StoredMessage, ageMs: number): void;
   /** Undoes `restore`. */
   remove(topic: string, key: string): void;
+  serversOf(topic: string): readonly ServerStore[];
+  /** The message of a value that the plexus serves. */
+  messageOf(topic: string, key: string): Impulse | undefined;
+  /** Makes a value stale, because another sender has sent a newer one. */
+  replaced(topic: string, key: string): void;
   report(what: string, cause: unknown, topic?: string): void;
 }
 
@@ -36,10 +44,16 @@ export interface OpenStore {
    */
   put(topic: string, key: string, message: StoredMessage, id: string): Promise<void>;
   delete(topic: string, key: string): void;
-  /** Stores that a server lacks the last change to a key, until the promise resolves. */
-  noteUntilConfirmed(topic: string, key: string, confirmation: Promise<void>): void;
-  /** The keys whose last change no server has confirmed. */
-  unconfirmed(): readonly (readonly [topic: string, key: string])[];
+  /** Stores that servers get a value of this key, so that a later run deletes it there if need be. */
+  noteOnServers(topic: string, key: string): void;
+  /** Call it before `delete`. @param deletions The confirmations of the servers that are attached now. */
+  noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void;
+  /** Sends each new server the changes that it lacks. */
+  syncServers(): void;
+  /** A promise while a server is being read for that. */
+  readonly syncing: Wait;
+  /** Stops serving the restored values of a topic that is no longer kept. */
+  retire(topic: string): void;
   /** Checks the restored values of a topic against its neuron, once that is known. */
   check(neuron: Neuron): void;
   flush(): Promise<void>;

@@ -32,14 +32,15 @@ export class KeptDescriber {
     }
     const { hasKeys, isDurable, staleAfterMs, codec } = neuron;
     const mayNameField = hasKeys && this.#announcesSchemas && codec.isSecret !== true;
-    const keyField = mayNameField && cache ? this.#searchOf(cache).find(neuron, cache) : undefined;
+    const keyField = mayNameField ? this.#keyFieldOf(neuron, cache) : undefined;
     return { hasKeys, keyField, isDurable, staleAfterMs, keyCount };
   }
 
-  #searchOf(cache: TopicCache): KeyFieldSearch {
+  #keyFieldOf(neuron: Neuron, cache: TopicCache | undefined): string | undefined {
+    if (neuron.keyField !== undefined || cache === undefined) return neuron.keyField;
     const search = this.#searches.get(cache) ?? new KeyFieldSearch();
     this.#searches.set(cache, search);
-    return search;
+    return search.find(neuron, cache);
   }
 }
 

@@ -22,6 +22,10 @@ export interface MessageFields {
   readonly durableId?: string | undefined;
   /** True for a kept value that a broker has replayed. Only snapshots have it. */
   readonly isStored?: boolean | undefined;
+  /** Orders the values of one key among senders; see `kept/version.ts`. */
+  readonly version?: number | undefined;
+  /** True if the sender of a durable value has seen a newer one. Only snapshots have it. */
+  readonly isReplaced?: boolean | undefined;
 }
 
 const fieldKeys = {
@@ -33,6 +37,8 @@ const fieldKeys = {
   staleAfter: 6,
   durableId: 7,
   stored: 8,
+  version: 9,
+  replaced: 10,
 } as const;
 
 /** The version, both ids and the flags of a traceparent, without the dashes between them. */
@@ -54,6 +60,8 @@ export function encodeFields(given: MessageFields): Uint8Array {
   if (staleAfterMs !== undefined) add(fieldKeys.staleAfter, varintOf(staleAfterMs));
   if (durableId !== undefined) add(fieldKeys.durableId, asciiBytes(durableId));
   if (given.isStored) add(fieldKeys.stored, new Uint8Array(0));
+  if (given.version !== undefined) add(fieldKeys.version, varintOf(given.version));
+  if (given.isReplaced) add(fieldKeys.replaced, new Uint8Array(0));
   const all = joinBytes(...fields);
   return joinBytes(varintOf(all.length), all);
 }
@@ -87,6 +95,8 @@ export function readFields(bytes: Uint8Array): MessageFields {
     else if (key === fieldKeys.staleAfter) fields.staleAfterMs = new ByteReader(value).varint();
     else if (key === fieldKeys.durableId) fields.durableId = asciiText(value);
     else if (key === fieldKeys.stored) fields.isStored = true;
+    else if (key === fieldKeys.version) fields.version = new ByteReader(value).varint();
+    else if (key === fieldKeys.replaced) fields.isReplaced = true;
     else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(value);
     else if (key === fieldKeys.traceparent && value.length >= traceBytesMin) {
       fields.traceparent = traceparentOf(value);

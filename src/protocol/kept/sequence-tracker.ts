@@ -7,6 +7,8 @@ export class SequenceTracker {
   #upTo = -1;
   /** The ranges that arrived beyond a gap, from start (exclusive) to end (inclusive). */
   readonly #ahead = new Map<number, number>();
+  /** The start of the range that was added last. */
+  #lastAfter = -1;
 
   /** The last number without a gap before it; -1 at the start. */
   get upTo(): number {
@@ -35,7 +37,17 @@ export class SequenceTracker {
     }
   }
 
-  #keepAhead(after: number, upTo: number): void {
+  /** The highest number up to `latest` that has not arrived; -1 if there is none. */
+  lastMissing(latest: number): number {
+    let missing = latest;
+    for (const [after, upTo] of [...this.#ahead].sort(([, one], [, other]) => other - one))
+      if (after < missing && missing <= upTo) missing = after;
+    return missing > this.#upTo ? missing : -1;
+  }
+
+  #keepAhead(start: number, upTo: number): void {
+    const after = this.#ahead.get(this.#lastAfter) === start ? this.#lastAfter : start;
+    this.#lastAfter = after;
     const known = this.#ahead.get(after);
     if (known === undefined ? this.#ahead.size < aheadMax : known < upTo) {
       this.#ahead.set(after, upTo);

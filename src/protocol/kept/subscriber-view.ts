@@ -1,12 +1,14 @@
 /** A subscriber's copy of a kept topic: for each key, the value of every sender. */
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { PlexusId } from "./control-messages.ts";
+import { contradicts, isLater, type Timing } from "./version.ts";
 
 /** Why all values of a sender are stale. */
 export type SenderStaleReason = "closed" | "connection-lost" | "silent";
 
 /** Why a value is stale, and since when, in milliseconds since 1970. */
 export interface ViewedStaleness {
-  readonly reason: SenderStaleReason | "expired" | "marked";
+  readonly reason: SenderStaleReason | "expired" | "marked" | "replaced" | "unreadable" | "missed";
   readonly sinceMs: number;
 }
 
@@ -14,9 +16,12 @@ export interface ViewedStaleness {
 export interface ValueDetails {
   /** By the sender's clock, in milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
-  /** When it was sent, at the latest, by the clock of `expire`. */
+  /** When it was sent, at the latest, by the subscriber's monotonic clock. */
   readonly keptAtMs?: number | undefined;
-  /** The age at which it becomes stale. */
+  /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
+  readonly age?: "exact" | "unknown" | undefined;
+  readonly version?: number | undefined;
+  /** The age at which its sender wants it to become stale. */
   readonly staleAfterMs?: number | undefined;
   /** The time since its sender marked it as stale. */
   readonly markedAgoMs?: number | undefined;
@@ -24,6 +29,10 @@ export interface ValueDetails {
   readonly durableId?: string | undefined;
   /** True if a broker has replayed the value to its sender. */
   readonly isStored?: boolean | undefined;
+  /** True if it outlives its sender. Of such values, only the last one of a key can be fresh. */
+  readonly isDurable?: boolean | undefined;
+  /** True if its sender has marked it because of a newer value. */
+  readonly isReplaced?: boolean | undefined;
 }
 
 /** A value as a subscriber stores it. */
@@ -39,10 +48,12 @@ export interface ViewedValue<T> {
   readonly details?: ValueDetails | undefined;
   /** The sequence number of the value's message. */
   readonly sequence: number;
+  /** Starts as in `details`, and is corrected by snapshots. */
+  readonly keptAtMs: number;
 }
 
 /** A value that has arrived. */
-export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence" | "stale"> {
+export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence" | "stale" | "keptAtMs"> {
   /** True if its sender is stale. */
   readonly isStale: boolean;
   /** The sequence number of the message; undefined if the message had no id. */
@@ -51,17 +62,26 @@ export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence" | "stale"> {
 
 export type PutResult = "taken" | "old" | "full";
 
-interface StoredValue<T> extends ViewedValue<T> {
+interface StoredValue<T> extends ViewedValue<T>, Timing {
   isStale: boolean;
   stale: ViewedStaleness | undefined;
-  details: ValueDetails | undefined;
-  /** Increases with each value that arrives. */
-  readonly arrival: number;
+  sequence: number;
+  keptAtMs: number;
+  provenMs: number;
+  /** How many snapshots have given its age. */
+  measuredCount: number;
   /** Set while its sender is stale. Only such a value can be evicted. */
   senderStale: ViewedStaleness | undefined;
-  /** Set for good when the value expires or is marked. */
+  /** Set for good when the value is marked, or a later one cannot be read. */
   ownStale: ViewedStaleness | undefined;
+  /** Set while another sender has a later durable value. */
+  replacedStale: ViewedStaleness | undefined;
+  /** Set while a later change by its sender does not arrive. */
+  missedStale: ViewedStaleness | undefined;
 }
+
+/** An age that contradicts a version is requested twice, since the first reply may have been delayed. */
+const measuredCountMin = 2;
 
 export class SubscriberView<T> {
   readonly #valuesMax: number;
@@ -85,6 +105,10 @@ export class SubscriberView<T> {
    * the successor of a crashed program, so these values go if their sender is not seen again.
    */
   readonly #doubtful = new Map<PlexusId | undefined, WeakSet<StoredValue<T>>>();
+  /** The values that seem later than their versions say, until snapshots have given their ages. */
+  readonly #disputed = new Set<StoredValue<T>>();
+  /** By key, the last value that could not be read, until a later one arrives. */
+  readonly #unreadable = new Map<string, Timing>();
   #count = 0;
   #arrivalCount = 0;
 
@@ -105,41 +129,73 @@ export class SubscriberView<T> {
     return last.sort((left, right) => left.arrival - right.arrival).map(({ key }) => key);
   }
 
+  get byKey(): ReadonlyMap<string, readonly ViewedValue<T>[]> {
+    return this.#byKey;
+  }
+
   get keyCount(): number {
     return this.#byKey.size;
   }
 
-  /** All values of a key, in the order in which they arrived. */
+  /** All values of a key, in the order in which they were sent. */
   all(key: string): readonly ViewedValue<T>[] {
     return this.#byKey.get(key) ?? [];
   }
 
-  /** The most recently received value, preferring fresh ones. */
   current(key: string): ViewedValue<T> | undefined {
-    const values = this.#byKey.get(key) ?? [];
-    return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
+    return currentOf(this.all(key));
   }
 
   /**
    * Stores a value, unless a newer one from the same sender is present.
    * @returns "old" if it was ignored, and "full" if there is no room for it.
    */
-  put({ key, value, sender, sequence, isStale, details }: Arrival<T>): PutResult {
+  put(arrival: Arrival<T>): PutResult {
+    const { key, sender, sequence, isStale, details } = arrival;
     const before = this.#byKey.get(key)?.find((each) => each.sender === sender);
     // Without ids, the value that arrives later is newer.
     const number = sequence ?? (before?.sequence ?? -1) + 1;
     if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= number) return "old";
+    const stored = this.#storedValueOf(arrival, number, before);
     if (before !== undefined) this.#unlist(before);
-    // A restarted program is a new sender, and its values replace those of its predecessor.
-    if (!isStale) this.#evictStale(key);
+    this.#evictReplaced(stored);
     // A replaced value has left room.
     if (this.#count >= this.#valuesMax && !this.#makeRoom()) return "full";
-    const stored: StoredValue<T> = {
+    const agoMs = details?.markedAgoMs;
+    const mark = details?.isReplaced === true ? "replaced" : "marked";
+    if (agoMs !== undefined) stored.ownStale = this.#since(mark, agoMs);
+    const unreadable = this.#unreadable.get(key);
+    if (unreadable && isLater(unreadable, stored)) stored.ownStale ??= this.#since("unreadable", 0);
+    else if (unreadable) this.#unreadable.delete(key);
+    if (isStale) this.#stale.add(stored);
+    this.#count += 1;
+    let ofSender = this.#bySender.get(sender);
+    if (ofSender === undefined)
+      this.#bySender.set(sender, (ofSender = new Map<number, StoredValue<T>>()));
+    ofSender.set(number, stored);
+    this.#insert(stored);
+    this.#changed(key);
+    return "taken";
+  }
+
+  #storedValueOf(arrival: Arrival<T>, sequence: number, before?: StoredValue<T>): StoredValue<T> {
+    const { key, value, sender, isStale, details } = arrival;
+    const { version, keptAtMs = 0, age, durableId } = details ?? {};
+    const origin = durableId?.split(".")[0] ?? sender ?? "";
+    // A restored value keeps what was known about it.
+    const earlier = before ?? this.#byKey.get(key)?.find((each) => each.origin === origin);
+    return {
       key,
       value,
       sender,
-      sequence: number,
+      sequence,
       details,
+      // Nobody can ask a sender without an id for an age, so its clock does not count.
+      version: sender === undefined ? undefined : version,
+      origin,
+      keptAtMs,
+      provenMs: age === "exact" ? keptAtMs : (earlier?.provenMs ?? Number.NEGATIVE_INFINITY),
+      measuredCount: 0,
       arrival: this.#arrivalCount++,
       isStale: false,
       stale: undefined,
@@ -147,19 +203,79 @@ export class SubscriberView<T> {
         ? (this.#staleSenders.get(sender) ?? this.#since("silent", 0))
         : undefined,
       ownStale: undefined,
+      replacedStale: undefined,
+      missedStale: undefined,
     };
-    const agoMs = details?.markedAgoMs;
-    if (agoMs !== undefined) stored.ownStale = this.#since("marked", agoMs);
-    updateStaleness(stored);
-    if (isStale) this.#stale.add(stored);
-    this.#count += 1;
-    this.#byKey.set(key, [...(this.#byKey.get(key) ?? []), stored]);
-    let ofSender = this.#bySender.get(sender);
-    if (ofSender === undefined)
-      this.#bySender.set(sender, (ofSender = new Map<number, StoredValue<T>>()));
-    ofSender.set(number, stored);
-    this.#changed(key);
-    return "taken";
+  }
+
+  /** Gives a value its place among those of its key. */
+  #insert(stored: StoredValue<T>): void {
+    const values = (this.#byKey.get(stored.key) ?? []).filter((each) => each !== stored);
+    for (const other of values) {
+      this.#noteDispute(stored, other);
+      this.#noteDispute(other, stored);
+    }
+    values.splice(values.findLastIndex((each) => isLater(stored, each)) + 1, 0, stored);
+    this.#setValues(stored.key, values);
+  }
+
+  #setValues(key: string, values: readonly StoredValue<T>[]): void {
+    this.#byKey.set(key, values);
+    const isDurable = values.some(isDurableValue);
+    for (const each of values) {
+      if (isDurable && each !== values.at(-1)) each.replacedStale ??= this.#since("replaced", 0);
+      else each.replacedStale = undefined;
+      updateStaleness(each);
+    }
+  }
+
+  #noteDispute(low: StoredValue<T>, high: StoredValue<T>): void {
+    // The age of a restored value depends on its sender's clock.
+    const canBeMeasured = low.measuredCount < measuredCountMin && !low.details?.durableId;
+    if (canBeMeasured && contradicts(low, low.keptAtMs, high)) this.#disputed.add(low);
+  }
+
+  /** The numbers of a sender's messages whose ages must be requested. */
+  disputedOf(sender: PlexusId): number[] {
+    if (this.#disputed.size === 0) return [];
+    return [...this.#disputed].flatMap((each) => (each.sender === sender ? each.sequence : []));
+  }
+
+  /**
+   * A value has arrived that cannot be read. The values that it replaces become stale.
+   * @param key Undefined if it is unknown. The value may then replace any other of its sender.
+   */
+  putUnreadable(key: string | undefined, arrival: Omit<Arrival<T>, "key" | "value">): void {
+    const { sender, sequence = Number.POSITIVE_INFINITY } = arrival;
+    const ofSender = this.#bySender.get(sender);
+    if (key === undefined) {
+      for (const each of ofSender?.values() ?? [])
+        if (each.sequence < sequence) this.#setOwnStale(each, "unreadable", 0);
+      return;
+    }
+    const values = this.#byKey.get(key) ?? [];
+    const before = values.find((each) => each.sender === sender);
+    if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= sequence) return;
+    // "as": only its timing is used.
+    const timing = this.#storedValueOf({ ...arrival, key, value: undefined as T }, sequence);
+    this.#unreadable.set(key, timing);
+    evictOldest(this.#unreadable, this.#valuesMax);
+    for (const each of values)
+      if (each === before || isLater(timing, each)) this.#setOwnStale(each, "unreadable", 0);
+    if (before === undefined || sender === undefined) return;
+    // The old value stands in for the new one, so that it goes when that is withdrawn.
+    ofSender?.delete(before.sequence);
+    before.sequence = sequence;
+    ofSender?.set(sequence, before);
+  }
+
+  /** Makes the values stale that a sender's missing change may have replaced; -1 if none is missing. */
+  setMissed(sender: PlexusId, change: number): void {
+    for (const stored of this.#bySender.get(sender)?.values() ?? []) {
+      if (stored.sequence < change) stored.missedStale ??= this.#since("missed", 0);
+      else stored.missedStale = undefined;
+      if (updateStaleness(stored)) this.#changed(stored.key);
+    }
   }
 
   setName(sender: PlexusId, name: string | undefined): void {
@@ -179,39 +295,25 @@ export class SubscriberView<T> {
   }
 
   /**
-   * Corrects when a value was sent, because its message has waited in a queue.
-   * @returns Its key, if the value now expires earlier.
+   * Corrects when a value was sent, by its age in a snapshot. Its message may have waited in a queue.
+   * @returns The value, unless it is not present.
    */
-  backdate(sender: PlexusId, sequence: number, keptAtMs: number): string | undefined {
+  measured(sender: PlexusId, sequence: number, keptAtMs: number): ViewedValue<T> | undefined {
     const stored = this.#bySender.get(sender)?.get(sequence);
-    const { details } = stored ?? {};
-    if (!stored || details?.staleAfterMs === undefined || keptAtMs >= (details.keptAtMs ?? 0)) {
-      return undefined;
-    }
-    stored.details = { ...details, keptAtMs };
-    return stored.key;
+    if (stored === undefined) return undefined;
+    stored.keptAtMs = Math.min(stored.keptAtMs, keptAtMs);
+    if (stored.details?.durableId === undefined) stored.provenMs = stored.keptAtMs;
+    stored.measuredCount += 1;
+    this.#disputed.delete(stored);
+    const place = this.all(stored.key).indexOf(stored);
+    this.#insert(stored);
+    if (this.all(stored.key)[place] === stored) return stored;
+    this.#evictReplaced(stored);
+    this.#changed(stored.key);
+    return stored;
   }
 
-  /**
-   * Marks the values whose time has come as expired.
-   * @param key Checks only this key.
-   * @returns When the next of the checked values expires.
-   */
-  expire(nowMs: number, key?: string): number {
-    let nextMs = Number.POSITIVE_INFINITY;
-    for (const values of key === undefined ? this.#byKey.values() : [this.#byKey.get(key) ?? []]) {
-      for (const stored of values) {
-        const { keptAtMs = 0, staleAfterMs } = stored.details ?? {};
-        if (staleAfterMs === undefined || stored.ownStale !== undefined) continue;
-        const atMs = keptAtMs + staleAfterMs;
-        if (atMs <= nowMs) this.#setOwnStale(stored, "expired", nowMs - atMs);
-        else nextMs = Math.min(nextMs, atMs);
-      }
-    }
-    return nextMs;
-  }
-
-  #setOwnStale(stored: StoredValue<T>, reason: "expired" | "marked", agoMs: number): void {
+  #setOwnStale(stored: StoredValue<T>, reason: "marked" | "unreadable", agoMs: number): void {
     stored.ownStale ??= this.#since(reason, agoMs);
     if (updateStaleness(stored)) this.#changed(stored.key);
   }
@@ -228,10 +330,10 @@ export class SubscriberView<T> {
   withdraw(sender: PlexusId, sequence: number): boolean {
     const stored = this.#bySender.get(sender)?.get(sequence);
     if (stored === undefined) return false;
+    const values = this.#byKey.get(stored.key) ?? [];
     this.#remove(stored, sequence);
-    for (const other of this.#byKey.get(stored.key) ?? []) {
-      // A value that has replaced the withdrawn one is not from a predecessor.
-      if (other.arrival > stored.arrival) continue;
+    // A value that has replaced the withdrawn one is not from a predecessor.
+    for (const other of values.slice(0, values.indexOf(stored))) {
       if (other.senderStale) this.#evict(other);
       else {
         const doubtful = this.#doubtful.get(other.sender) ?? new WeakSet();
@@ -304,7 +406,7 @@ export class SubscriberView<T> {
   /** Removes the values that stale senders have for a key, because a server has newer data. */
   supersede(key: string): void {
     const count = this.#count;
-    this.#evictStale(key);
+    for (const each of this.#byKey.get(key) ?? []) if (each.senderStale) this.#evict(each);
     if (this.#count < count) this.#changed(key);
   }
 
@@ -329,9 +431,16 @@ export class SubscriberView<T> {
     return false;
   }
 
-  #evictStale(key: string): void {
-    if (this.#stale.size === 0) return;
-    for (const each of this.#byKey.get(key) ?? []) if (each.senderStale) this.#evict(each);
+  /**
+   * A restarted program is a new sender, and its values replace those of its predecessor. A durable
+   * value gives way only to a later one.
+   */
+  #evictReplaced(stored: StoredValue<T>): void {
+    if (this.#stale.size === 0 || stored.senderStale) return;
+    for (const each of this.#byKey.get(stored.key) ?? []) {
+      const isDurable = isDurableValue(stored) || isDurableValue(each);
+      if (each.senderStale && (!isDurable || isLater(stored, each))) this.#evict(each);
+    }
   }
 
   #evict(stale: StoredValue<T>): void {
@@ -362,18 +471,36 @@ export class SubscriberView<T> {
     this.#count -= 1;
     this.#stale.delete(stored);
     const others = (this.#byKey.get(stored.key) ?? []).filter((each) => each !== stored);
-    this.#byKey.set(stored.key, others);
+    this.#disputed.delete(stored);
+    this.#setValues(stored.key, others);
     const ofSender = this.#bySender.get(stored.sender);
     ofSender?.delete(stored.sequence);
     if (ofSender?.size === 0) this.#bySender.delete(stored.sender);
   }
 }
 
-/** Derives `stale` and `isStale` from the two causes. Returns true if they have changed. */
+/** The value that counts: the last fresh one, or else the last. */
+export function currentOf<V extends { readonly isStale: boolean }>(
+  values: readonly V[],
+): V | undefined {
+  return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
+}
+
+function isDurableValue({ details }: ViewedValue<unknown>): boolean {
+  return details?.isDurable === true;
+}
+
+export function earlierOf(
+  one: ViewedStaleness | undefined,
+  other: ViewedStaleness | undefined,
+): ViewedStaleness | undefined {
+  return other && (!one || other.sinceMs < one.sinceMs) ? other : one;
+}
+
+/** Derives `stale` and `isStale` from the causes. Returns true if they have changed. */
 function updateStaleness(stored: StoredValue<unknown>): boolean {
-  const { senderStale, ownStale, stale: before } = stored;
-  const isSenderFirst = senderStale && (!ownStale || senderStale.sinceMs < ownStale.sinceMs);
-  stored.stale = isSenderFirst ? senderStale : ownStale;
+  const { senderStale, ownStale, replacedStale, missedStale, stale: before } = stored;
+  stored.stale = earlierOf(earlierOf(replacedStale, ownStale), earlierOf(senderStale, missedStale));
   stored.isStale = stored.stale !== undefined;
   return stored.stale !== before;
 }

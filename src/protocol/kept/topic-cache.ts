@@ -70,6 +70,8 @@ export type CacheChange = { readonly withdrawn: number } | { readonly marked: nu
 export interface CachedValue extends Omit<KeptValue, "ageMs"> {
   /** When it was sent, by the cache's clock. */
   readonly keptAtMs?: number;
+  /** The lowest version that the next value of its key may have. */
+  readonly versionMin?: number;
   /** Set once the sender has marked it as stale: the number of that change, and its time. */
   readonly mark?: { readonly change: number; readonly atMs: number };
 }

@@ -3,6 +3,7 @@
  * resyncs.
  */
 
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { Channel } from "./channel.ts";
 import type {
   FollowAck,
@@ -11,7 +12,7 @@ import type {
   ReceivedValue,
   Snapshot,
 } from "./control-messages.ts";
-import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
+import { InitialSync, type InitialSyncResult, retryMs } from "./initial-sync.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import type {
   PutResult,
@@ -108,6 +109,12 @@ class Sender {
   isCutOff = false;
   /** When the last resync was requested, or a snapshot last filled a gap. */
   resyncedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** When the ages of its values were last requested. */
+  agesRequestedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** Where its messages have stopped arriving, and when a heartbeat first showed that. */
+  gap: { readonly after: number; readonly sinceMs: number } | undefined;
+  /** True while some of its values are stale because of that gap. */
+  hasMissed = false;
 
   /** True once the sender's whole snapshot has arrived. */
   get hasSnapshot(): boolean {
@@ -119,6 +126,8 @@ export class TopicSubscriber<T> {
   readonly view: SubscriberView<T>;
   readonly #owner: TopicSubscriberOwner;
   readonly #senders = new Map<PlexusId, Sender>();
+  /** By store, the sender that was last seen with it; `copied` if two have it at the same time. */
+  readonly #storeOwners = new Map<string, PlexusId>();
   readonly #startedMs: number;
   #initialSync: InitialSync | undefined;
   #routeProbe: RouteProbe | undefined;
@@ -153,6 +162,26 @@ export class TopicSubscriber<T> {
     const change = sender.earlyChanges?.get(sequence);
     if (change !== undefined) this.#apply(id.sender, sender, sequence, change);
     return result;
+  }
+
+  /** Whether a sender has a store for its values of this topic. */
+  hasStore(id: PlexusId): boolean {
+    return this.#senders.get(id)?.storeId !== undefined;
+  }
+
+  /**
+   * Requests the ages of a sender's values that have arrived later than their versions say. Either
+   * they were delayed, or a clock is wrong.
+   * @returns False if it has no such values.
+   */
+  requestAges(id: PlexusId, nowMs: number): boolean {
+    const [disputed, sender] = [this.view.disputedOf(id), this.#senders.get(id)];
+    if (disputed.length === 0 || sender === undefined) return false;
+    if (nowMs < sender.agesRequestedAtMs + retryMs) return true;
+    sender.agesRequestedAtMs = nowMs;
+    const since = disputed.reduce((min, each) => Math.min(min, each - 1), sender.received.upTo);
+    this.#owner.requestResync(id, since);
+    return true;
   }
 
   /**
@@ -209,13 +238,14 @@ export class TopicSubscriber<T> {
     if (sender === undefined) return;
     this.view.setName(from, name);
     this.view.heartbeatReceived(from);
-    sender.storeId = message.storeId;
     if (intervalMs === 0) {
+      sender.storeId = message.storeId;
       sender.isGone = true;
       sender.timeoutAtMs = nowMs;
       this.#markStale(from, sender, "closed");
       return;
     }
+    this.#noteStore(from, sender, message.storeId);
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
     sender.sendsHeartbeats = true;
     this.#markAlive(from, sender, nowMs);
@@ -238,6 +268,8 @@ export class TopicSubscriber<T> {
       this.#evictPredecessors(sender);
     }
     this.#resyncIfNeeded(from, sender, latest, nowMs);
+    this.requestAges(from, nowMs);
+    this.#checkGap(from, sender, latest, nowMs);
     sender.latestBefore = latest;
   }
 
@@ -248,7 +280,7 @@ export class TopicSubscriber<T> {
     if (sender === undefined || admitted === undefined) return;
     const { from, values, after, upTo, latest, isLast, alive, marks = [], name } = admitted;
     this.view.setName(from, name);
-    sender.storeId = admitted.storeId;
+    this.#noteStore(from, sender, admitted.storeId);
     if (!sender.isGone) this.#markAlive(from, sender, nowMs);
     const hadSnapshot = sender.hasSnapshot;
     const knownUpTo = sender.received.upTo;
@@ -271,6 +303,7 @@ export class TopicSubscriber<T> {
     // delay the resync.
     if (sender.received.upTo > knownUpTo) sender.resyncedAtMs = nowMs;
     if (alive !== undefined) this.view.prune(from, alive, latest);
+    if (sender.hasMissed) this.#checkGap(from, sender, latest, nowMs);
     if (sender.hasSnapshot && !sender.isGone) this.#confirm(from, sender);
     this.#initialSync?.handleSnapshot(from, { upTo: sender.received.upTo, hadSnapshot }, nowMs);
     this.#checkInitialSync(nowMs);
@@ -434,9 +467,32 @@ export class TopicSubscriber<T> {
     this.view.setStale(id, false);
   }
 
+  /** Copies of one store have the same id. Their senders take turns, or reply to the same request. */
+  #noteStore(id: PlexusId, sender: Sender, storeId: string | undefined): void {
+    const isKnown = sender.storeId !== undefined;
+    sender.storeId = storeId;
+    if (storeId === undefined) return;
+    const last = this.#storeOwners.get(storeId) ?? id;
+    const isCopied = last === "copied" || (last !== id && (isKnown || this.isNew));
+    this.#storeOwners.set(storeId, isCopied ? "copied" : id);
+    evictOldest(this.#storeOwners, sendersMax);
+  }
+
+  /** A gap that resyncs do not close, such as a value that is too large, may hide a newer value. */
+  #checkGap(id: PlexusId, sender: Sender, latest: number, nowMs: number): void {
+    const { upTo } = sender.received;
+    if (upTo >= latest || this.#owner.isPaused(id)) sender.gap = undefined;
+    else if (sender.gap?.after !== upTo) sender.gap = { after: upTo, sinceMs: nowMs };
+    const sinceMs = sender.gap?.sinceMs ?? nowMs;
+    if (!sender.hasMissed && nowMs < sinceMs + beatsMissedMax * sender.intervalMs) return;
+    const missing = sender.received.lastMissing(latest);
+    sender.hasMissed = missing >= 0;
+    this.view.setMissed(id, missing);
+  }
+
   /** A restarted sender has sent all that its store holds, so it has withdrawn any other value. */
   #evictPredecessors({ storeId }: Sender): void {
-    if (storeId === undefined) return;
+    if (storeId === undefined || this.#storeOwners.get(storeId) === "copied") return;
     for (const id of this.view.staleSendersWithValues()) {
       if (this.#senders.get(id)?.storeId === storeId) this.view.evictSender(id);
     }

@@ -37,7 +37,7 @@ export class OwnTypes {
     if (described === undefined || this.#reported.has(described)) return;
     this.#reported.add(described);
     const sender = internals.host.origin.text;
-    const { isKept, hasKeys, isDurable, staleAfterMs, codec } = described;
+    const { isKept, hasKeys, keyField, isDurable, staleAfterMs, codec } = described;
     if (isKept) {
       topics.sequenceOfSender(topic, sender).isKept = true;
       kept.subscribe(topic, hasKeys);
@@ -51,7 +51,7 @@ export class OwnTypes {
       topic,
       sender,
       schema,
-      kept: isKept ? { hasKeys, isDurable, staleAfterMs, keyCount: 1 } : undefined,
+      kept: isKept ? { hasKeys, keyField, isDurable, staleAfterMs, keyCount: 1 } : undefined,
       answerTopic: undefined,
     });
   }

@@ -169,6 +169,7 @@ export class BucketWatch implements StoreWatch {
     for (const [key, value] of snapshot) {
       if (reader === this.#reader) this.#passIfNew(key, value);
     }
+    if (reader === this.#reader) this.#parts.watcher.caughtUp?.(true);
     this.#settleReady(true);
   }
 
@@ -209,6 +210,7 @@ export class BucketWatch implements StoreWatch {
     if (last !== undefined && last !== "unknown" && this.#fallback.prefers(last)) {
       this.#passIfNew("", last);
     }
+    this.#parts.watcher.caughtUp?.(false);
     this.#settleReady(false);
   }
 

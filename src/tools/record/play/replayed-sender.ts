@@ -9,6 +9,7 @@ import type { Neuron } from "../../../core/neuron.ts";
 import type { Talk } from "../../../core/talk.ts";
 import { NestedControl } from "../../../plexus/control/nested-control.ts";
 import type { PlexusInternals } from "../../../plexus/internals.ts";
+import { nextVersion } from "../../../plexus/kept/next-version.ts";
 import { Plexus } from "../../../plexus/plexus.ts";
 import type { PlexusSynapse } from "../../../plexus/plexus-synapse.ts";
 import type { MessageEvent } from "../../monitor/events.ts";
@@ -57,7 +58,9 @@ export class ReplayedSender extends Plexus {
     synapse.kept = neuron?.isKept ? neuron : undefined;
     // Without the neuron, which the outer plexus would adopt.
     const impulse = Impulse.ofBytes(topic, payload);
-    if (key !== undefined || sentAtMs !== undefined) impulse.mark({ key, sentAtMs });
+    // The order of the replay counts, not that of the recorded clocks.
+    const version = cacheKey === undefined ? undefined : nextVersion();
+    if ((key ?? sentAtMs ?? version) !== undefined) impulse.mark({ key, sentAtMs, version });
     if (cacheKey === undefined) impulse.label = this.impulseOrigin.label(synapse.sequence++);
     else this.#internals.cache().keepInMemory(synapse, cacheKey, impulse);
     // A recording usually has types that nobody wants now.

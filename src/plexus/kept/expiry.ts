@@ -1,0 +1,102 @@
+/** The values of a replica as one state or reactant sees them, with the `staleAfterMs` of its own neuron. */
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import {
+  currentOf,
+  earlierOf,
+  type SubscriberView,
+  type ViewedStaleness,
+  type ViewedValue,
+} from "../../protocol/kept/subscriber-view.ts";
+
+/** Each check scans all values. Pausing for 1 ms per this many keys keeps that below 10 % of the CPU. */
+const keysPerPauseMs = 500;
+
+type Value = ViewedValue<unknown>;
+
+export class Expiry {
+  readonly #view: SubscriberView<unknown>;
+  readonly #staleAfterMs: number | undefined;
+  readonly #expiredNow: (key: string) => void = () => {};
+  /** `copy` is the value with that staleness. It keeps its identity until it changes. */
+  readonly #expired = new WeakMap<Value, { readonly stale: ViewedStaleness; copy: Value }>();
+  #hasExpired = false;
+  #timer: ClockTimer | undefined;
+  #dueMs = Number.POSITIVE_INFINITY;
+
+  /** @param staleAfterMs Overrides that of the senders. */
+  constructor(
+    view: SubscriberView<unknown>,
+    staleAfterMs: number | undefined,
+    expiredNow: (key: string) => void,
+  ) {
+    this.#view = view;
+    this.#staleAfterMs = staleAfterMs;
+    this.#checkAll();
+    // The values that had expired before are no changes.
+    this.#expiredNow = expiredNow;
+  }
+
+  all(key: string): readonly Value[] {
+    const values = this.#view.all(key);
+    if (!this.#hasExpired) return values;
+    return values.map((value) => {
+      const expired = this.#expired.get(value);
+      if (expired === undefined) return value;
+      const stale = earlierOf(expired.stale, value.stale);
+      if (expired.copy.stale !== stale) expired.copy = { ...value, isStale: true, stale };
+      return expired.copy;
+    });
+  }
+
+  current(key: string): Value | undefined {
+    return currentOf(this.all(key));
+  }
+
+  /** A value of this key has arrived, or has turned out to be older. It may have expired already. */
+  check(key: string, nowMs: number): void {
+    this.#checkAt(this.#expire(this.#view.all(key), nowMs), nowMs);
+  }
+
+  #checkAll(): void {
+    const nowMs = systemClock.nowMs();
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const values of this.#view.byKey.values())
+      nextMs = Math.min(nextMs, this.#expire(values, nowMs));
+    this.#checkAt(nextMs, nowMs);
+  }
+
+  /** @returns When the next of the values expires. */
+  #expire(values: readonly Value[], nowMs: number): number {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const value of values) {
+      const staleAfterMs = this.#staleAfterMs ?? value.details?.staleAfterMs;
+      if (staleAfterMs === undefined || this.#expired.has(value)) continue;
+      const atMs = value.keptAtMs + (value.details?.age === "unknown" ? 0 : staleAfterMs);
+      if (atMs > nowMs) {
+        nextMs = Math.min(nextMs, atMs);
+        continue;
+      }
+      const stale = { reason: "expired", sinceMs: Math.max(0, Date.now() + atMs - nowMs) } as const;
+      this.#expired.set(value, { stale, copy: { ...value, stale: undefined } });
+      this.#hasExpired = true;
+      this.#expiredNow(value.key);
+    }
+    return nextMs;
+  }
+
+  #checkAt(dueMs: number, nowMs: number): void {
+    if (dueMs >= this.#dueMs) return;
+    this.#timer?.cancel();
+    this.#dueMs = dueMs;
+    const delayMs = Math.max(dueMs - nowMs, this.#view.keyCount / keysPerPauseMs);
+    this.#timer = systemClock.startTimer(Math.ceil(delayMs), () => {
+      this.#dueMs = Number.POSITIVE_INFINITY;
+      this.#checkAll();
+    });
+    this.#timer.unref();
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+}
