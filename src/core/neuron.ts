@@ -21,7 +21,12 @@ export interface ValueClass<T> {
 /** The names of the fields of `T` that can be a key. */
 export type KeyField<T> = unknown extends T
   ? string
-  : { [Name in keyof T]-?: T[Name] extends string | number ? Name : never }[keyof T] & string;
+  : [T] extends [object]
+    ? Extract<
+        { [Name in keyof T]-?: T[Name] extends string | number ? Name : never }[keyof T],
+        string
+      >
+    : never;
 
 /** Options of a neuron. */
 export interface NeuronOptions<T> {

@@ -140,7 +140,7 @@ test("a key that is no text, and options that are none, are refused", async () =
   ];
   for (const call of calls) expect(call).toThrow(/the key given to \w+ is 0; give a string/);
   const neuronWith = (options) => () => new Neuron("Lamp", home, jsonCodec(), options);
-  for (const options of [null, 5, ({ name }) => name, { keep: "name" }, { kept: true }]) {
+  for (const options of [null, 5, ({ name }) => name, { keep: "" }, { kept: true }]) {
     expect(neuronWith(options)).toThrow(UsageError);
   }
   await plexus.close();

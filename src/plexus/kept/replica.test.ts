@@ -6,12 +6,13 @@ import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { Replica } from "./replica.ts";
 
+const owner = { contested: () => {} };
+
 test("a value that becomes stale while nothing else happens is told", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: true });
-  const ignore = () => {};
-  const replica = new Replica(Door, "0000000000000001", undefined, ignore);
+  const replica = new Replica(Door, undefined, owner);
   const log = [];
-  const source = replica.sourceFor();
+  const source = replica.sourceFor(replica.neuron);
   source.watch((key) => log.push(source.current(key).isStale));
   const sender = "0000000000000002";
   replica.view.put({ key: "", value: {}, sender, sequence: 0, isStale: false });
@@ -23,15 +24,13 @@ test("a value that becomes stale while nothing else happens is told", async () =
 
 test("a reactant gets no value of a sender that may be gone, unless it is heard again", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: (key) => key });
-  const ignore = () => {};
-  const replica = new Replica(Door, "0000000000000001", undefined, ignore);
+  const replica = new Replica(Door, undefined, owner);
   const [gone, there] = ["0000000000000002", "0000000000000003"];
   replica.view.put({ key: "front", value: "front", sender: gone, sequence: 0, isStale: true });
   replica.view.put({ key: "back", value: "back", sender: there, sequence: 0, isStale: false });
   const got = [];
   const listener = (value) => got.push(value);
-  replica.add(listener);
-  replica.replayAll(listener);
+  replica.listen(Door, listener);
   await Promise.resolve();
   expect(got).toEqual(["back"]);
   replica.view.setStale(gone, false);
@@ -41,17 +40,16 @@ test("a reactant gets no value of a sender that may be gone, unless it is heard 
 
 test("of equal values, only that of a sender that may be gone waits until it is heard again", async () => {
   const Lamp = new Neuron("Lamp", new Namespace("dev.home"), jsonCodec(), { keep: true });
-  const replica = new Replica(Lamp, "0000000000000001", undefined, () => {});
+  const replica = new Replica(Lamp, undefined, owner);
   const [gone, there] = ["0000000000000002", "0000000000000003"];
   for (const sender of [gone, there]) {
     replica.view.put({ key: "", value: "on", sender, sequence: 0, isStale: false });
   }
   const waiting = [];
   const listener = (value, impulse) => waiting.push({ value, impulse });
-  replica.add(listener);
-  replica.replayAll(listener);
+  const { isDue } = replica.listen(Lamp, listener);
   replica.view.setStale(gone, true);
-  expect(waiting.map((each) => replica.isKept(listener, each))).toEqual([false, true]);
+  expect(waiting.map(isDue)).toEqual([false, true]);
 });
 
 test("a state gets the stored values that a lost sender has not delivered", async () => {
@@ -59,7 +57,7 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
   const Level = new Neuron("Level", new Namespace("dev.home"), jsonCodec(), { keep });
   const sender = "0000000000000002";
   let isAlive = true;
-  const replica = new Replica(Level, undefined, { covers: () => isAlive });
+  const replica = new Replica(Level, undefined, { ...owner, covers: () => isAlive });
   let watcher;
   const watch = (_, given) => {
     watcher = given;
@@ -74,8 +72,8 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
     watcher.stored(tank, impulse, new Date());
   };
   const reacted = [];
-  replica.add((value) => reacted.push(value));
-  const source = replica.sourceFor();
+  replica.listen(Level, (value) => reacted.push(value));
+  const source = replica.sourceFor(replica.neuron);
   const tanks = ["changed", "new", "delivered", "deleted"];
   const sequences = () => tanks.map((tank) => source.current(tank)?.value.sequence);
 

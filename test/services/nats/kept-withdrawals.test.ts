@@ -7,7 +7,8 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { fileStore } from "../../../src/store/index.ts";
-import { quietPlexus, untilStatus } from "../../support/wired.ts";
+import { memoryStore } from "../../support/memory-store.ts";
+import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 import { join, manage } from "./brewery.ts";
 import { bucketName, StoreClient } from "./bucket.ts";
 import { startServer } from "./server.ts";
@@ -71,6 +72,83 @@ test("changes that only the file has reach the server after a restart", async ()
   expect(await valuesIn(second)).toEqual({ A: 99 });
   await second.close();
   expect(await valuesIn(await program(server))).toEqual({ A: 99 });
+});
+
+test("changes from a run without the server reach it in the next run", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const before = quietPlexus({ store });
+  await setBoth(before);
+  await before.close();
+  await (await program(server, { store, lingerMs: 30_000 })).close();
+  expect(await valuesIn(await program(server))).toEqual({ A: 12, B: 13 });
+  const without = quietPlexus({ store });
+  await without.transmit(SetPoint, { tank: "A", celsius: 4 });
+  without.withdraw(SetPoint, "B");
+  await without.close();
+  const again = await program(server, { store });
+  await again.flush();
+  await again.close();
+  expect(await valuesIn(await program(server))).toEqual({ A: 4 });
+});
+
+test("a restarted program leaves the newer values of another on the server, and in states", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const first = await program(server, { store });
+  await setBoth(first);
+  await first.close();
+  const without = quietPlexus({ store });
+  without.withdraw(SetPoint, "B");
+  await without.close();
+  const second = await program(server);
+  for (const tank of ["A", "B"]) await second.transmit(SetPoint, { tank, celsius: 4 });
+  await second.close();
+  const again = await program(server, { store });
+  await again.flush();
+  expect(again.state(SetPoint).entry("A").stale.reason).toBe("replaced");
+  const panel = await program(server);
+  expect(await valuesIn(panel)).toEqual({ A: 4, B: 4 });
+  expect(panel.state(SetPoint).size).toBe(2);
+  await again.transmit(SetPoint, { tank: "A", celsius: 5 });
+  await expect.poll(() => valuesIn(panel)).toEqual({ A: 5, B: 4 });
+});
+
+test("the keys of an encrypted type stay off the server when a store is compared with it", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const options = { keep: "tank", durable: true };
+  const Secret = new Neuron(
+    "Secret",
+    SetPoint.namespace,
+    { ...jsonCodec(), isSecret: true },
+    options,
+  );
+  const before = quietPlexus({ store });
+  for (const neuron of [SetPoint, Secret]) await before.transmit(neuron, { tank: "A" });
+  await before.close();
+  await (await program(server, { store })).flush();
+  const { streams } = await manage(server.address);
+  const { state } = await streams.info(`KV_${bucketName}`, { subjects_filter: ">" });
+  expect(Object.keys(state.subjects)).toEqual([expect.stringContaining("SetPoint")]);
+});
+
+test("a value that was withdrawn behind a bridge does not return with the stream", async () => {
+  const server = await startServer({ jetstream: true });
+  const [controller, bridge] = [quietPlexus({ store: memoryStore() }), await program(server)];
+  await wire(controller, bridge);
+  await bridge.adapt(SetPoint);
+  await controller.ready(SetPoint);
+  await setBoth(controller);
+  controller.withdraw(SetPoint, "A");
+  const replay = async () => {
+    const [panel, replayed] = [await program(server, {}, { from: "all" }), []];
+    const state = panel.state(SetPoint);
+    panel.react(SetPoint, ({ tank }) => void replayed.push(tank));
+    await expect.poll(() => replayed).toEqual(["A", "B"]);
+    await state.ready;
+    return () => [...state.keys()];
+  };
+  await expect.poll(await replay()).toEqual(["B"]);
+  await controller.close();
+  expect((await replay())()).toEqual([]);
 });
 
 test("a server that has lost its bucket does not withdraw the values of senders", async () => {

@@ -56,8 +56,11 @@ describe("a neuron with keep", () => {
         new Neuron("Reading", brewery, codec, { keep: ({ celsius }) => celsius }),
         // @ts-expect-error -- there is no such field
         new Neuron("Reading", brewery, codec, { keep: ({ cask }) => cask }),
-        // @ts-expect-error -- the name of a field is no function
         new Neuron("Reading", brewery, codec, { keep: "tank" }),
+        // @ts-expect-error -- there is no such field
+        new Neuron("Reading", brewery, codec, { keep: "cask" }),
+        // @ts-expect-error -- a key cannot be missing
+        new Neuron("Reading", brewery, jsonCodec<{ tank?: string }>(), { keep: "tank" }),
         // @ts-expect-error -- there is no such option
         new Neuron("Reading", brewery, codec, { keeps: true }),
         // @ts-expect-error -- T comes from the codec, not from the function

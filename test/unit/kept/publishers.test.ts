@@ -1,0 +1,248 @@
+/** Which value counts when several programs publish one key, restart, or have wrong clocks. */
+import fc from "fast-check";
+import { describe, expect, test, vi } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { memoryStore } from "../../support/memory-store.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
+import { quietPlexus, wire } from "../../support/wired.ts";
+
+useSimulatedHost();
+
+const brewery = new Namespace("dev.brewery");
+const SetPoint = new Neuron("SetPoint", brewery, jsonCodec(), { keep: "tank", durable: true });
+const Level = new Neuron("Level", brewery, jsonCodec(), { keep: "tank" });
+const Mode = new Neuron("Mode", brewery, jsonCodec(), { keep: true });
+const hourMs = 3_600_000;
+
+function withClock(offsetMs, action) {
+  vi.setSystemTime(Date.now() + offsetMs);
+  try {
+    return action();
+  } finally {
+    vi.setSystemTime(Date.now() - offsetMs);
+  }
+}
+
+/** Programs around one bridge. */
+function network(neuron = SetPoint) {
+  const hub = quietPlexus();
+  void hub.adapt(neuron);
+  const join = async (plexus) => {
+    const cable = await wire(hub, plexus);
+    await sleep(100);
+    return cable;
+  };
+  const controller = ({ offsetMs = 0, reads = false, store = memoryStore() } = {}) => {
+    const it = {
+      start: async () => {
+        it.plexus = withClock(offsetMs, () => quietPlexus({ store }));
+        if (reads) it.state = it.plexus.state(neuron);
+        it.cable = await join(it.plexus);
+        await sleep(2_000);
+        return it;
+      },
+      set: async (celsius, tank = "A", waitMs = 2_000) => {
+        await withClock(offsetMs, () => it.plexus.transmit(neuron, { tank, celsius }));
+        await sleep(waitMs);
+      },
+      stop: () => it.plexus.close().then(() => sleep(100)),
+      crash: () => (it.cable.cut(), it.stop()),
+    };
+    return it.start();
+  };
+  const panel = async () => {
+    const plexus = quietPlexus();
+    await join(plexus);
+    const [state, handled, changes] = [plexus.state(neuron), [], []];
+    plexus.react(neuron, ({ celsius }) => void handled.push(celsius), { kept: true });
+    state.on("change", ({ value, isStale }) => isStale || changes.push(value?.celsius));
+    await state.ready;
+    await sleep(100);
+    const shown = (tank = "A") => shownIn(state, neuron.hasKeys ? tank : undefined);
+    return { shown, handled, changes, close: () => plexus.close() };
+  };
+  return { controller, panel };
+}
+
+function shownIn(state, key) {
+  const entry = state.entry(key);
+  return entry && `${entry.value.celsius} ${entry.stale?.reason ?? "fresh"}`;
+}
+
+describe("a durable value", () => {
+  test("does not replace a newer one when its sender restarts", async () => {
+    const { controller, panel } = network();
+    const [a, b, early] = [await controller(), await controller(), await panel()];
+    await a.set(20);
+    await a.stop();
+    await b.set(4);
+    await a.start();
+    const late = await panel();
+    expect([early.shown(), late.shown()]).toEqual(["4 fresh", "4 fresh"]);
+    expect([early.handled, late.handled.at(-1)]).toEqual([[20, 4], 4]);
+    expect(early.changes.slice(1)).not.toContain(20);
+  });
+
+  test.each(["older", "newer"])(
+    "stays right if the sender of the %s restarts first",
+    async (first) => {
+      const { controller, panel } = network();
+      const [a, b, early] = [await controller(), await controller(), await panel()];
+      await a.set(20);
+      await b.set(4);
+      await b.stop();
+      expect(early.shown()).toBe("4 closed");
+      await a.stop();
+      await (first === "older" ? a : b).start();
+      expect(early.shown()).toBe(first === "older" ? "4 closed" : "4 fresh");
+      await (first === "older" ? b : a).start();
+      expect([early.shown(), (await panel()).shown()]).toEqual(["4 fresh", "4 fresh"]);
+      expect(early.handled).toEqual([20, 4]);
+    },
+  );
+
+  test("is stale for everybody once its sender has seen a newer one, also after a restart", async () => {
+    const { controller, panel } = network();
+    const [a, b] = [await controller({ reads: true }), await controller()];
+    await a.set(20);
+    await b.set(4);
+    await b.stop();
+    expect((await panel()).shown()).toBe("20 replaced");
+    await a.stop();
+    await a.start();
+    const late = await panel();
+    expect([shownIn(a.state, "A"), late.shown(), late.handled]).toEqual([
+      "20 replaced",
+      "20 replaced",
+      [],
+    ]);
+    await a.set(21);
+    expect(late.shown()).toBe("21 fresh");
+  });
+
+  test("is fresh again when the newer one is withdrawn, unless its sender has marked it", async () => {
+    const { controller, panel } = network();
+    const [a, b, early] = [await controller({ reads: true }), await controller(), await panel()];
+    for (const tank of ["A", "B"]) {
+      await a.set(20, tank);
+      await b.set(4, tank);
+    }
+    a.plexus.markStale(SetPoint, "B");
+    for (const tank of ["A", "B"]) b.plexus.withdraw(SetPoint, tank);
+    await sleep(2_000);
+    for (const { shown } of [early, await panel()]) {
+      expect([shown("A"), shown("B")]).toEqual(["20 fresh", "20 marked"]);
+    }
+  });
+
+  test("wins after restarts despite a slow clock, if its sender has seen the older one", async () => {
+    const { controller, panel } = network();
+    const [a, b] = [await controller(), await controller({ offsetMs: -hourMs, reads: true })];
+    await a.set(20);
+    await b.set(4);
+    for (const each of [a, b]) await each.stop().then(each.start);
+    expect((await panel()).shown()).toBe("4 fresh");
+  });
+
+  test("turns stale when its sender crashes, even if another has a copy of its store", async () => {
+    const { controller, panel } = network();
+    const store = memoryStore();
+    const image = await controller({ store });
+    await image.set(1, "test");
+    await image.stop();
+    const [b, a] = [await controller({ store: store.copy() }), await image.start()];
+    await a.set(12, "A");
+    const { shown } = await panel();
+    await a.crash();
+    await b.stop().then(b.start);
+    expect(shown("A")).toBe("12 connection-lost");
+  });
+});
+
+describe.each([SetPoint, Level, Mode])("with $typeName", (neuron) => {
+  test.each([-hourMs, -3_000, 0, hourMs])(
+    "the later value wins with a clock %i ms off",
+    async (offsetMs) => {
+      const { controller, panel } = network(neuron);
+      const [a, b, early] = [await controller(), await controller({ offsetMs }), await panel()];
+      for (const [sender, celsius] of [
+        [a, 1],
+        [b, 2],
+        [a, 3],
+        [b, 4],
+      ]) {
+        await sender.set(celsius);
+        const late = await panel();
+        expect([early.shown(), late.shown()]).toEqual([`${celsius} fresh`, `${celsius} fresh`]);
+        expect(late.handled.at(-1)).toBe(celsius);
+        await late.close();
+      }
+      expect(early.handled).toEqual([1, 2, 3, 4]);
+    },
+  );
+
+  test("a message that has waited on its way does not replace a later one", async () => {
+    const { controller, panel } = network(neuron);
+    const [a, b, early] = [await controller(), await controller(), await panel()];
+    await a.set(1);
+    a.cable.cut();
+    await sleep(100);
+    await a.set(2, "A", 1_000);
+    await b.set(3, "A", 1_000);
+    a.cable.restore();
+    await sleep(3_000);
+    expect([early.shown(), (await panel()).shown()]).toEqual(["3 fresh", "3 fresh"]);
+    expect(early.changes).not.toContain(2);
+    expect(early.handled.at(-1)).toBe(3);
+  });
+
+  test("subscribers agree on values that were sent at the same time", async () => {
+    const { controller, panel } = network(neuron);
+    const [a, b] = [await controller({ reads: true }), await controller({ reads: true })];
+    await Promise.all([a.set(1), b.set(2)]);
+    const key = neuron.hasKeys ? "A" : undefined;
+    const all = [shownIn(a.state, key), shownIn(b.state, key), (await panel()).shown()];
+    expect(all).toEqual(["2 fresh", "2 fresh", "2 fresh"]);
+  });
+});
+
+test("a value that is not durable gives way to a fresh one when its sender has gone", async () => {
+  const { controller, panel } = network(Level);
+  const [a, b, early] = [await controller(), await controller(), await panel()];
+  await a.set(20);
+  await b.set(4);
+  await b.stop();
+  expect([early.shown(), (await panel()).shown()]).toEqual(["20 fresh", "20 fresh"]);
+});
+
+test("whatever controllers do, a running panel shows no other than the last value as fresh", {
+  tags: "long",
+}, async () => {
+  const steps = fc.array(fc.tuple(fc.nat(2), fc.constantFrom("set", "set", "stop", "crash")), {
+    minLength: 6,
+    maxLength: 12,
+  });
+  const reading = fc.array(fc.boolean(), { minLength: 3, maxLength: 3 });
+  const property = fc.asyncProperty(reading, steps, async (reads, actions) => {
+    const { controller, panel } = network();
+    const [all, down, early] = [[], new Set(), await panel()];
+    for (const each of reads) all.push(await controller({ reads: each }));
+    let last = 0;
+    await all[0].set(last);
+    for (const [index, action] of actions) {
+      const it = all[index];
+      if (down.delete(it)) await it.start();
+      else if (action === "set") await it.set(++last);
+      else await it[action]().then(() => down.add(it));
+      expect(early.shown()).toMatch(new RegExp(`^${last} `));
+    }
+    for (const it of down) await it.start();
+    const late = await panel();
+    expect([early.shown(), late.shown()]).toEqual([`${last} fresh`, `${last} fresh`]);
+    expect(early.handled).toEqual(Array.from({ length: last + 1 }, (_, index) => index));
+    await Promise.all([early.close(), late.close(), ...all.map((it) => it.stop())]);
+  });
+  await fc.assert(property, { numRuns: 10 });
+});
