@@ -665,7 +665,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const closeNotice = joinWaits(this.forgetKept(endsMs), this.#kept.synced(endsMs));
+    const syncing = this.#kept.synced(endsMs);
+    const closeNotice = syncing?.then(() => this.forgetKept(endsMs)) ?? this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
     if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));

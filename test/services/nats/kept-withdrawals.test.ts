@@ -107,7 +107,9 @@ test("a restarted program leaves the newer values of another on the server, and 
   expect(again.state(SetPoint).entry("A").stale.reason).toBe("replaced");
   const panel = await program(server);
   expect(await valuesIn(panel)).toEqual({ A: 4, B: 4 });
-  expect(panel.state(SetPoint).size).toBe(2);
+  const state = panel.state(SetPoint);
+  await state.ready;
+  expect(state.size).toBe(2);
   await again.transmit(SetPoint, { tank: "A", celsius: 5 });
   await expect.poll(() => valuesIn(panel)).toEqual({ A: 5, B: 4 });
 });
