@@ -1,7 +1,7 @@
 /**
  * The steps of `.ci/run` and of `npm run test:release`, and what each of them proves. Stages run one after the
  * other, and the steps of a stage at the same time. A step that depends on real time shares its stage with no
- * step that computes.
+ * step that computes, unless that has the lowest priority.
  */
 import { randomInt } from "node:crypto";
 
@@ -18,6 +18,8 @@ import { randomInt } from "node:crypto";
 const vitest = "node node_modules/vitest/vitest.mjs run";
 /** vitest would import all files to find the tag. */
 const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console scripts test)`;
+/** Each step is a session, and Linux may share the processors among sessions before it looks at `nice`. */
+const whenIdle = "{ echo 19 > /proc/self/autogroup; } 2>/dev/null; nice -n 19";
 const simulate = "node build/test/simulation/main.js";
 const fuzz = "node build/test/fuzz/main.js";
 const interop = "node build/test/services/interop/main.js";
@@ -49,20 +51,7 @@ export const ciStages = [
       minutesMax: 20,
       hasReport: false,
     },
-    {
-      name: "long",
-      proves: "the unit tests that `npm test` leaves out pass",
-      command: `${vitest} --project unit --tags-filter=long ${filesWithLongTests}`,
-      minutesMax: 15,
-    },
-    {
-      name: "fuzz",
-      proves: "no bytes break a decoder",
-      command: `${fuzz} --seed 1 --inputs 1000`,
-      minutesMax: 15,
-    },
   ],
-  ...simulations({ agreement: 1_000, kept: 100, requests: 1_000 }, 1),
   [
     {
       name: "integration",
@@ -85,12 +74,6 @@ export const ciStages = [
       command: "node scripts/test-nodes.js",
       minutesMax: 15,
     },
-    {
-      name: "runtimes",
-      proves: "all transports without a broker work in Bun and Deno",
-      command: "node scripts/test-runtimes.js",
-      minutesMax: 10,
-    },
   ],
   [
     {
@@ -106,6 +89,12 @@ export const ciStages = [
       proves: "the releases, pyplexo, pyzmq, libzmq and Rust exchange messages with this version",
       command: `${interop} --quick`,
       minutesMax: 20,
+    },
+    {
+      name: "long",
+      proves: "the unit tests that `npm test` leaves out pass",
+      command: `${whenIdle} ${vitest} --project unit --tags-filter=long ${filesWithLongTests}`,
+      minutesMax: 15,
     },
   ],
 ];
@@ -127,7 +116,12 @@ export const releaseStages = [
     command: `${fuzz} --seed ${seed} --seconds 60`,
     minutesMax: 10,
   },
-  ...simulations({ agreement: 8_000, kept: 400, requests: 3_000 }, seed).flat(),
+  ...Object.entries({ agreement: 8_000, kept: 400, requests: 3_000 }).map(([name, count]) => ({
+    name,
+    proves: `the protocol keeps its guarantees in ${count} simulated schedules with faults`,
+    command: `${simulate} ${name} --first-seed ${seed} --schedules ${count}`,
+    minutesMax: 20,
+  })),
   ...Object.entries({
     agreement: "",
     kept: " --first-seed 1 --schedules 200",
@@ -149,6 +143,12 @@ export const releaseStages = [
     proves: "all that uses a module of Node works on the other supported versions",
     command: "node scripts/test-nodes.js --all",
     minutesMax: 40,
+  },
+  {
+    name: "runtimes",
+    proves: "all transports without a broker work in Bun and Deno",
+    command: "node scripts/test-runtimes.js",
+    minutesMax: 10,
   },
   {
     name: "oldest-libraries",
@@ -212,20 +212,3 @@ export const releaseStages = [
     hasReport: false,
   },
 ].map((step) => [step]);
-
-/**
- * One stage for each simulation, since each uses all cores.
- * @param {Readonly<Record<string, number>>} schedules Their number, by the name of the simulation.
- * @param {number} firstSeed
- * @returns {Step[][]}
- */
-function simulations(schedules, firstSeed) {
-  return Object.entries(schedules).map(([name, count]) => [
-    {
-      name,
-      proves: `the protocol keeps its guarantees in ${count} simulated schedules with faults`,
-      command: `${simulate} ${name} --first-seed ${firstSeed} --schedules ${count}`,
-      minutesMax: 20,
-    },
-  ]);
-}
