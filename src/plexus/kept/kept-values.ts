@@ -335,7 +335,7 @@ export class KeptValues implements ControlHandler {
       isReplaced,
     } = history ?? {};
     const isOwn = id?.sender === this.#host.origin.text;
-    const isExact = (history !== undefined || isOwn) && durableId === undefined;
+    const isExact = history !== undefined || isOwn;
     const hasStore = id !== undefined && this.#subscriberOf(topic)?.hasStore(id.sender) === true;
     return {
       sentAtMs: impulse.sentAtMs,

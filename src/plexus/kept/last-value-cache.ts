@@ -125,8 +125,10 @@ export class LastValueCache {
     }
     synapse.encode(impulse);
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
-    const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 0;
-    const version = Math.max(nextVersion(), own, (this.watcher?.versionOf(topic, key) ?? 0) + 1);
+    const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
+    const known = this.watcher?.versionOf(topic, key) ?? 0;
+    // What a broker replays may be older than any message of another sender.
+    const version = replay ? own : Math.max(nextVersion(), own, known + 1);
     addMetadata(impulse, neuron, { key, version, isDurable });
     const { key: sentKey, sentAtMs, staleAfterMs } = impulse;
     const fields = replay

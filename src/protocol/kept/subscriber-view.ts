@@ -194,7 +194,10 @@ export class SubscriberView<T> {
       version: sender === undefined ? undefined : version,
       origin,
       keptAtMs,
-      provenMs: age === "exact" ? keptAtMs : (earlier?.provenMs ?? Number.NEGATIVE_INFINITY),
+      provenMs:
+        age === "exact" && hasTrueAge(details)
+          ? keptAtMs
+          : (earlier?.provenMs ?? Number.NEGATIVE_INFINITY),
       measuredCount: 0,
       arrival: this.#arrivalCount++,
       isStale: false,
@@ -230,8 +233,7 @@ export class SubscriberView<T> {
   }
 
   #noteDispute(low: StoredValue<T>, high: StoredValue<T>): void {
-    // The age of a restored value depends on its sender's clock.
-    const canBeMeasured = low.measuredCount < measuredCountMin && !low.details?.durableId;
+    const canBeMeasured = low.measuredCount < measuredCountMin && hasTrueAge(low.details);
     if (canBeMeasured && contradicts(low, low.keptAtMs, high)) this.#disputed.add(low);
   }
 
@@ -302,7 +304,7 @@ export class SubscriberView<T> {
     const stored = this.#bySender.get(sender)?.get(sequence);
     if (stored === undefined) return undefined;
     stored.keptAtMs = Math.min(stored.keptAtMs, keptAtMs);
-    if (stored.details?.durableId === undefined) stored.provenMs = stored.keptAtMs;
+    if (hasTrueAge(stored.details)) stored.provenMs = stored.keptAtMs;
     stored.measuredCount += 1;
     this.#disputed.delete(stored);
     const place = this.all(stored.key).indexOf(stored);
@@ -484,6 +486,11 @@ export function currentOf<V extends { readonly isStale: boolean }>(
   values: readonly V[],
 ): V | undefined {
   return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
+}
+
+/** The age of a restored value depends on its sender's clock, and that of a replayed one is unknown. */
+function hasTrueAge(details: ValueDetails | undefined): boolean {
+  return details?.durableId === undefined && details?.isStored !== true;
 }
 
 function isDurableValue({ details }: ViewedValue<unknown>): boolean {

@@ -208,6 +208,19 @@ describe.each([SetPoint, Level, Mode])("with $typeName", (neuron) => {
   });
 });
 
+test("a value that a broker replays does not replace one that was sent as a message", async () => {
+  const { controller, panel } = network(Level);
+  const [a, b, early] = [await controller(), await controller(), await panel()];
+  await a.set(20);
+  b.plexus.senderFor(undefined).keepStored(Level, { tank: "A", celsius: 5 }, false);
+  await sleep(3_000);
+  expect([early.shown(), (await panel()).shown(), early.handled]).toEqual([
+    "20 fresh",
+    "20 fresh",
+    [20],
+  ]);
+});
+
 test("a value that is not durable gives way to a fresh one when its sender has gone", async () => {
   const { controller, panel } = network(Level);
   const [a, b, early] = [await controller(), await controller(), await panel()];
