@@ -206,13 +206,12 @@ export class KeptFacade {
  */
 function refusalOf(host: PlexusHost, impulse: Impulse, from?: Ganglion): Error | false | undefined {
   const { topic } = impulse;
-  const nested = host.nested();
   let result: Error | false | undefined;
   for (const attached of host.ganglia()) {
     const { ganglion } = attached;
     if (ganglion === from || !ganglion.external || !attached.sends || !ganglion.capable(topic))
       continue;
-    const inner = nested.find(({ plexus }) => plexus === ganglion);
+    const inner = host.nested().find(({ plexus }) => plexus === ganglion);
     const refusal = inner
       ? refusalOf(inner, impulse, from)
       : (attached.refusalOf(impulse) ?? false);

@@ -658,7 +658,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   }
 
   get #nested(): Plexus[] {
-    return this.allJoints.flatMap(({ ganglion }) => (ganglion instanceof Plexus ? ganglion : []));
+    return this.allJoints.map(({ ganglion }) => ganglion).filter((each) => each instanceof Plexus);
   }
 
   protected override async shut(endsMs: number, options: CloseOptions): Promise<void> {

@@ -41,29 +41,49 @@ const fieldKeys = {
   replaced: 10,
 } as const;
 
+const noBytes = new Uint8Array(0);
+/** Such text is copied faster than `TextEncoder` is called. */
+const isAscii = /^[ -~]*$/;
+
 /** The version, both ids and the flags of a traceparent, without the dashes between them. */
 const traceBytesMin = 26;
 const traceLengthMin = 55;
 
 /** Encodes the fields with a length prefix, as they appear in a message. */
 export function encodeFields(given: MessageFields): Uint8Array {
-  const { traceparent, tracestate, sentAtMs, call, key, staleAfterMs, durableId } = given;
-  const fields: Uint8Array[] = [];
-  const add = (fieldKey: number, value: Uint8Array): void => {
-    fields.push(varintOf(fieldKey), varintOf(value.length), value);
-  };
-  if (traceparent !== undefined) add(fieldKeys.traceparent, traceBytesOf(traceparent));
-  if (tracestate !== undefined) add(fieldKeys.tracestate, asciiBytes(tracestate));
-  if (sentAtMs !== undefined) add(fieldKeys.sentAt, varintOf(sentAtMs));
-  if (call !== undefined) add(fieldKeys.call, call);
-  if (key !== undefined) add(fieldKeys.key, encodeUtf8(key));
-  if (staleAfterMs !== undefined) add(fieldKeys.staleAfter, varintOf(staleAfterMs));
-  if (durableId !== undefined) add(fieldKeys.durableId, asciiBytes(durableId));
-  if (given.isStored) add(fieldKeys.stored, new Uint8Array(0));
-  if (given.version !== undefined) add(fieldKeys.version, varintOf(given.version));
-  if (given.isReplaced) add(fieldKeys.replaced, new Uint8Array(0));
-  const all = joinBytes(...fields);
-  return joinBytes(varintOf(all.length), all);
+  const { traceparent, tracestate, key, durableId } = given;
+  // In the order of `fieldKeys`, which begin at 1. Each kept message has fields, so they are written
+  // into one array.
+  const values = [
+    traceparent === undefined ? undefined : traceBytesOf(traceparent),
+    tracestate === undefined ? undefined : asciiBytes(tracestate),
+    given.sentAtMs,
+    given.call,
+    key === undefined ? undefined : isAscii.test(key) ? asciiBytes(key) : encodeUtf8(key),
+    given.staleAfterMs,
+    durableId === undefined ? undefined : asciiBytes(durableId),
+    given.isStored ? noBytes : undefined,
+    given.version,
+    given.isReplaced ? noBytes : undefined,
+  ];
+  let byteCount = 0;
+  for (const value of values) {
+    if (value !== undefined) byteCount += 1 + varintByteCount(lengthOf(value)) + lengthOf(value);
+  }
+  const bytes = new Uint8Array(varintByteCount(byteCount) + byteCount);
+  let at = writeVarint(bytes, 0, byteCount);
+  for (const [index, value] of values.entries()) {
+    if (value === undefined) continue;
+    at = writeVarint(bytes, writeVarint(bytes, at, index + 1), lengthOf(value));
+    if (typeof value === "number") writeVarint(bytes, at, value);
+    else bytes.set(value, at);
+    at += lengthOf(value);
+  }
+  return bytes;
+}
+
+function lengthOf(value: Uint8Array | number): number {
+  return typeof value === "number" ? varintByteCount(value) : value.length;
 }
 
 /**
@@ -103,12 +123,6 @@ export function readFields(bytes: Uint8Array): MessageFields {
     }
   }
   return fields;
-}
-
-function varintOf(value: number): Uint8Array {
-  const bytes = new Uint8Array(varintByteCount(value));
-  writeVarint(bytes, 0, value);
-  return bytes;
 }
 
 /**
