@@ -154,10 +154,7 @@ test("a check that throws is named as the possible cause of a promise", () => {
 });
 
 test("a value that the schema makes is refused with a hint at toWire, others without", () => {
-  const time = z.codec(z.iso.datetime(), z.date(), {
-    decode: (text) => new Date(text),
-    encode: (date) => date.toJSON(),
-  });
+  const time = z.iso.datetime().transform((text) => new Date(text));
   const codec = jsonCodec(z.object({ at: time }) as never) as Codec<unknown>;
   expect(() => codec.encode({ at: new Date(0) })).toThrow(/refused at \/at: .*; .*option toWire/);
   expect(() => codec.encode({ at: 5 })).toThrow(/received number$/);

@@ -69,9 +69,10 @@ export function jsonCodec<T extends Jsonable<T>>(schema: undefined, options: Jso
  * Creates a codec that validates with a Standard Schema (zod, valibot, arktype …). `T` is the
  * schema's output.
  *
- * The value is sent as you gave it, if the schema accepts it. The receiver's schema then applies
- * its defaults and removes unknown keys. Validation must be synchronous. A schema that returns a
- * promise causes a `CodecError` at its first use.
+ * The value is sent as you gave it, except that each `z.codec` encodes its part. The receiver's
+ * schema then applies its defaults and removes unknown keys. A value that a transform would change
+ * is refused. Validation must be synchronous. A schema that returns a promise causes a `CodecError`
+ * at its first use.
  */
 export function jsonCodec<Schema extends StandardSchemaV1>(
   schema: JsonableSchema<Schema>,

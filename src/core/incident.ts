@@ -137,7 +137,9 @@ export interface OtherIncident extends IncidentBase {
     | "forwarding-paused"
     | "nobody-listens"
     | "loopback-only"
-    | "name-shortened";
+    | "name-shortened"
+    | "undeclared-member"
+    | "option-ignored";
   readonly reason?: undefined;
 }
 
@@ -212,6 +214,11 @@ export function nobodyListensIncident(
     watcherCount === 0 ? "" : "; programs that only watch, such as plexo echo, do not count";
   const message = `nobody reacts to ${topic} so far${but}${others}; npx plexo why looks for the reason`;
   return { kind: "nobody-listens", message };
+}
+
+/** An incident about an option that was accepted, but has no effect. */
+export function ignoredOptionIncident(option: string, why: string): OtherIncident {
+  return { kind: "option-ignored", message: `the option ${option} has no effect: ${why}` };
 }
 
 /** An incident about any other failure, with its `cause`. */

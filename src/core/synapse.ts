@@ -1,5 +1,6 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 
+import { encoding, type Path } from "../codec/data/encoding-context.ts";
 import type { Ganglion } from "./ganglion.ts";
 import type { Impulse } from "./impulse.ts";
 import {
@@ -24,6 +25,9 @@ export interface SynapseOwner {
 
 /** No message has this number. */
 const noSequence = -1;
+
+/** How many undeclared members of one topic are reported. */
+const undeclaredMax = 100;
 
 /**
  * One object holds all the per-topic state that a message needs, hence the chain of base classes.
@@ -52,6 +56,8 @@ export class Synapse extends ReceptorSet {
   #window: OriginWindow | undefined;
   /** The codecs of other neurons with this topic; undefined if there are none. */
   otherCodecs: Set<Neuron["codec"]> | undefined;
+  /** The names of the undeclared members that were reported. */
+  #undeclared: Set<unknown> | undefined;
 
   constructor(topic: string, neuron: Neuron | undefined, owner: SynapseOwner) {
     super();
@@ -73,6 +79,40 @@ export class Synapse extends ReceptorSet {
   /** True if no message is queued, so the ganglion may evict the topic until its next message. */
   get isIdle(): boolean {
     return this.queueDepth === 0;
+  }
+
+  /**
+   * Encodes a message before any delivery, so that a value that its codec rejects reaches no
+   * receiver.
+   * @throws {CodecError}
+   */
+  encode(impulse: Impulse): Uint8Array {
+    encoding.undeclared = undefined;
+    let bytes: Uint8Array;
+    try {
+      bytes = impulse.encode();
+    } catch (cause) {
+      this.rare.encodeErrors += 1;
+      throw cause;
+    }
+    if (encoding.undeclared !== undefined) this.#reportUndeclared(encoding.undeclared);
+    return bytes;
+  }
+
+  #reportUndeclared(paths: readonly Path[]): void {
+    const reported = (this.#undeclared ??= new Set());
+    const news: string[] = [];
+    for (const path of paths) {
+      if (reported.has(path.at(-1)) || reported.size === undeclaredMax) continue;
+      reported.add(path.at(-1));
+      news.push(`/${path.join("/")}`);
+    }
+    if (news.length === 0) return;
+    const message =
+      `a message has ${news.join(", ")}, which its schema does not declare; raw subscribers and ` +
+      "recorders get such members, unless the codec has the option stripUndeclared";
+    // Later, so that a message that a listener transmits cannot overtake this one.
+    void Promise.resolve().then(() => this.#report({ kind: "undeclared-member", message }));
   }
 
   /**

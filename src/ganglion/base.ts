@@ -22,6 +22,7 @@ import {
   failureIncident,
   type Incident,
   type IncidentListener,
+  ignoredOptionIncident,
   nobodyListensIncident,
 } from "../core/incident.ts";
 import type { Requests } from "../core/native-requests.ts";
@@ -78,7 +79,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
   /** Counts messages without a topic, or whose topic has no synapse. */
   protected readonly otherCounters: Counters = new Counters();
   readonly #segment: string | undefined;
-  readonly #givenName: string | undefined;
+  readonly #given: Pick<GanglionOptions, "name" | "sendTimeoutMs" | "lingerMs">;
   #name: string;
   /** @internal Limits the total number of message ids that the synapses remember. */
   readonly repeatWindows: DuplicateWindowPool = new DuplicateWindowPool();
@@ -99,9 +100,16 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     this.#reportFailure(...failed),
   );
   #closing: Promise<void> | undefined;
+  /** The `lingerMs` of the call of `close` that is running. */
+  #closingLingerMs: number | undefined;
+  #ignoredOptions: Set<string> | undefined;
 
   constructor(options: GanglionOptions, name: string) {
-    this.#givenName = options.name;
+    this.#given = {
+      name: options.name,
+      sendTimeoutMs: options.sendTimeoutMs,
+      lingerMs: options.lingerMs,
+    };
     this.#name = name;
     const { segment, echoGuardMs, sendTimeoutMs, lingerMs, topicsMax } = completeOptions(options);
     this.#segment = segment;
@@ -113,7 +121,10 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     this.#filter = new Filter(options);
     this.synapses = new SynapseTable(
       (topic, neuron) => this.makeSynapse(topic, neuron),
-      (neuron, synapse) => this.neuronNamed(neuron, synapse),
+      (neuron, synapse) => {
+        this.#checkOutermost();
+        this.neuronNamed(neuron, synapse);
+      },
     );
     this.#subscriptions = new Subscriptions(this.synapses, {
       interestChanged: (target, wanted) => this.interestChanged(target, wanted),
@@ -123,7 +134,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
   }
 
   get name(): string {
-    return this.#givenName ?? this.#name;
+    return this.#given.name ?? this.#name;
   }
 
   get segment(): string | undefined {
@@ -326,6 +337,10 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
 
   close(options: CloseOptions = {}): Promise<void> {
     checkClose(options);
+    const runningMs = this.#closingLingerMs;
+    if (runningMs !== undefined && (options.lingerMs ?? runningMs) !== runningMs) {
+      this.ignoreOption("lingerMs of close", `an earlier call is closing within ${runningMs} ms`);
+    }
     this.#closing ??= this.#close(options);
     return this.#closing;
   }
@@ -372,7 +387,8 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
   }
 
   async #close(options: CloseOptions): Promise<void> {
-    const endsMs = systemClock.nowMs() + (options.lingerMs ?? this.lingerMs);
+    this.#closingLingerMs = options.lingerMs ?? this.lingerMs;
+    const endsMs = systemClock.nowMs() + this.#closingLingerMs;
     const draining = this.drain(endsMs);
     if (draining !== undefined) await draining;
     this.isClosing = true;
@@ -386,6 +402,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       await this.#subscriptions.settle(endsMs);
       this.#subscriptions.end();
       this.#rejections.check();
+      this.#closingLingerMs = undefined;
       this.incidents.end();
       this.junction?.left(this);
       this.junction = undefined;
@@ -499,8 +516,13 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     if (this.junction !== undefined) {
       throw new UsageError(`${this.name} already belongs to a plexus; open another ganglion`);
     }
+    // "as": only a plexus has this option.
+    const { watches = junction.watches } = this as Partial<Junction>;
+    if (watches !== junction.watches) this.ignoreOption("watches", "the outermost plexus decides");
     this.junction = junction;
     this.junctionChanged();
+    if (junction instanceof GanglionBase)
+      this.#checkOverridden(junction.#given, junction.sendTimeoutMs);
     return {
       want: (target) => this.junctionWants(target, true),
       unwant: (target) => this.junctionWants(target, false),
@@ -525,6 +547,36 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       talk: this.plexusTalk,
       requests: this.requests,
     };
+  }
+
+  /** Reports the options for which those of the enclosing plexus apply instead. */
+  #checkOverridden({ lingerMs }: GanglionOptions, sendTimeoutMs: number): void {
+    const given = this.#given;
+    if ((given.sendTimeoutMs ?? sendTimeoutMs) !== sendTimeoutMs) {
+      const why = `messages of its plexus wait ${sendTimeoutMs} ms; give the option to the plexus`;
+      this.ignoreOption("sendTimeoutMs", why);
+    }
+    if (lingerMs !== undefined && (given.lingerMs ?? lingerMs) !== lingerMs) {
+      this.ignoreOption("lingerMs", `its plexus closes it within ${lingerMs} ms`);
+    }
+  }
+
+  /** Reports the options that only an enclosing plexus reads. */
+  #checkOutermost(): void {
+    if (this.junction !== undefined) return;
+    const why = "it applies only to a ganglion inside a plexus";
+    if (this.echoGuardMs !== undefined) this.ignoreOption("echoGuardMs", why);
+    if (this.#segment !== undefined) this.ignoreOption("segment", why);
+  }
+
+  /** @internal Reports an option once. It waits a moment, so that listeners can be added first. */
+  protected ignoreOption(option: string, why: string): void {
+    this.#ignoredOptions ??= new Set();
+    if (this.#ignoredOptions.has(option)) return;
+    this.#ignoredOptions.add(option);
+    void done.then(() =>
+      this.report({ ganglion: this.name, ...ignoredOptionIncident(option, why) }),
+    );
   }
 
   /** @internal See `Incidents`. */

@@ -1,6 +1,6 @@
 /** Limits how long a ganglion may take to close. */
 
-import { systemClock } from "../io/clock.ts";
+import { startDeadline } from "../io/clock.ts";
 import { makeLatch } from "../util/waiting/latch.ts";
 
 /** Calls `close` with a promise that resolves when the clock reaches `endsMs`. */
@@ -9,7 +9,7 @@ export async function closeWithin(
   close: (lingerOver: Promise<void>) => Promise<void>,
 ): Promise<void> {
   const lingerOver = makeLatch();
-  const timer = systemClock.startTimer(endsMs - systemClock.nowMs(), lingerOver.open);
+  const timer = startDeadline(endsMs, lingerOver.open);
   try {
     await close(lingerOver.opened);
   } finally {

@@ -38,6 +38,13 @@ export type { StreamOptions } from "./wire/options.ts";
 
 const queueBytesMaxDefault = 16 * 1024 * 1024;
 const queueBytesTotalMaxDefault = 256 * 1024 * 1024;
+const publisherOptions = [
+  "queue",
+  "queueBytesTotalMax",
+  "subscribersMax",
+  "subscriptionsMax",
+  "prefixBytesMax",
+] as const;
 const subscribersMaxDefault = 1_024;
 
 /**
@@ -62,6 +69,10 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
     if (queueBytesTotalMax !== undefined) checkCount("queueBytesTotalMax", queueBytesTotalMax);
     this.#subscribersMax = checkCount("subscribersMax", subscribersMax ?? subscribersMaxDefault);
     this.#address = bind;
+    for (const name of bind === undefined ? publisherOptions : []) {
+      if (options[name] === undefined) continue;
+      this.ignoreOption(name, "it is a limit of a publisher, and this node only subscribes");
+    }
     this.#publisher = new Publisher(
       {
         queue: completeQueueOptions({ ...queue, policy: queue?.policy ?? "drop-newest" }),

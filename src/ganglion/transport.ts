@@ -92,13 +92,7 @@ export abstract class TransportGanglion<
 
   #send(synapse: S, impulse: Impulse, patience: Patience | undefined): Wait {
     this.checkSends();
-    let byteCount: number;
-    try {
-      byteCount = impulse.bytes.length;
-    } catch (cause) {
-      synapse.rare.encodeErrors += 1;
-      throw cause;
-    }
+    const byteCount = impulse.heldByteCount || synapse.encode(impulse).length;
     this.checkSize(synapse, byteCount);
     synapse.sent += 1;
     synapse.bytesSent += byteCount;

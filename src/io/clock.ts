@@ -1,6 +1,7 @@
 /** The clock interface (time and timers), which tests can replace, and the system clock. */
 import { addTimer, isTabHidden, removeTimer } from "./due-timers.ts";
-import { scheduleImmediate } from "./immediate.ts";
+import { areTimersFake } from "./fake-timers.ts";
+import { scheduleImmediate, startTask } from "./immediate.ts";
 
 export interface Clock {
   /** Monotonic milliseconds; the origin has no meaning. */
@@ -98,6 +99,25 @@ export const background: {
 /** Resolves in a later task, also under fake timers that a test installs after the import. */
 export function nextRealTask(): Promise<void> {
   return new Promise((resolve) => startHostTimer(realTimers, 0, resolve));
+}
+
+/**
+ * Starts the timer for the end of a wait. If that end has passed, the timer also fires under fake
+ * timers, which nobody would advance.
+ */
+export function startDeadline(endsMs: number, callback: () => void): Pick<ClockTimer, "cancel"> {
+  const leftMs = endsMs - systemClock.nowMs();
+  const expired = (): void => {
+    cancel();
+    callback();
+  };
+  const timer = systemClock.startTimer(leftMs, expired);
+  const cancelTask = leftMs <= 0 && areTimersFake() ? startTask(expired) : undefined;
+  const cancel = (): void => {
+    timer.cancel();
+    cancelTask?.();
+  };
+  return { cancel };
 }
 
 /** Nanoseconds since 1970 by the wall clock, whose resolution is a millisecond. */

@@ -6,6 +6,7 @@ import { closeSync, constants, existsSync, openSync, readFileSync, writeFileSync
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { onOneLine } from "../util/text/one-line.ts";
+import { giveToDirectoryOwner } from "./owner.ts";
 import { lockWithSocket } from "./socket-lock.ts";
 import { hasErrorCode } from "./system-error.ts";
 
@@ -66,6 +67,7 @@ function lockWithFlags(directory: string, self: string, flags: number): Director
   } catch {
     // The name is only for messages, and a store must open on a full disk.
   }
+  for (const each of [path, holderPath]) giveToDirectoryOwner(each);
   // The file stays: if it were removed, two processes could lock two files of the same name.
   return { isHeld: () => existsSync(path), release: () => closeSync(descriptor) };
 }

@@ -15,8 +15,10 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
+  readSync,
   renameSync,
   rmSync,
+  statSync,
   write,
   writeFileSync,
   writeSync,
@@ -25,10 +27,13 @@ import { open, rename, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { giveToDirectoryOwner } from "./owner.ts";
 import { hasErrorCode } from "./system-error.ts";
 
 /** Node reads no larger file at once. */
 const fileBytesMax = 2 ** 31 - 1;
+/** How much of its start identifies a file. The header of a store has a random salt. */
+const headBytes = 20;
 const isWindows = process.platform === "win32";
 
 export class DurableFile {
@@ -38,6 +43,7 @@ export class DurableFile {
   /** Open from the first `append` until `replace` or `close`. */
   #descriptor: number | undefined;
   #size = 0;
+  #head = "";
   #isUnreliable = false;
 
   constructor(directory: string, name: string) {
@@ -95,6 +101,7 @@ export class DurableFile {
       if (fstatSync(descriptor).size > size) ftruncateSync(descriptor, size);
       fdatasyncSync(descriptor);
       this.#size = size;
+      this.#head = headOf(descriptor);
       if (trailer === undefined) return;
       try {
         const count = writeSync(descriptor, trailer, 0, trailer.length, size);
@@ -109,10 +116,12 @@ export class DurableFile {
 
   replaceSync(chunks: Iterable<Uint8Array>): void {
     try {
-      withFileSync(this.#temporaryPath, "w", (descriptor) => {
+      withFileSync(this.#temporaryPath, "w+", (descriptor) => {
+        giveToDirectoryOwner(this.#temporaryPath);
         for (const chunk of chunks) writeFileSync(descriptor, chunk);
         fsyncSync(descriptor);
         this.#size = fstatSync(descriptor).size;
+        this.#head = headOf(descriptor);
       });
       renameSync(this.#temporaryPath, this.path);
     } finally {
@@ -131,7 +140,7 @@ export class DurableFile {
       const end = await writeChunks(descriptor, chunks, this.#size);
       this.#isUnreliable = true;
       await promisify(fdatasync)(descriptor);
-      if (fstatSync(descriptor).nlink === 0) throw new Error("the file was removed");
+      this.#checkUnchanged(descriptor, end);
       this.#isUnreliable = false;
       this.#size = await writeChunks(descriptor, [trailer], end);
     } catch (error) {
@@ -145,10 +154,13 @@ export class DurableFile {
   /** After a failure the file is unchanged, or unreliable. */
   async replace(chunks: Iterable<Uint8Array>): Promise<void> {
     let size: number;
+    let head: string;
     try {
-      const handle = await open(this.#temporaryPath, "w", 0o600);
+      const handle = await open(this.#temporaryPath, "w+", 0o600);
       try {
+        giveToDirectoryOwner(this.#temporaryPath);
         size = await writeChunks(handle.fd, chunks, 0);
+        head = headOf(handle.fd);
         await handle.sync();
       } finally {
         await handle.close();
@@ -161,6 +173,7 @@ export class DurableFile {
       throw error;
     }
     this.#size = size;
+    this.#head = head;
     this.#isUnreliable = true;
     await flushEntry(this.path);
     this.#isUnreliable = false;
@@ -180,12 +193,28 @@ export class DurableFile {
   #open(): number {
     try {
       this.#descriptor ??= openSync(this.path, "r+");
+      this.#checkUnchanged(this.#descriptor, this.#size);
       return this.#descriptor;
     } catch (error) {
       this.#isUnreliable = true;
       throw error;
     }
   }
+
+  /** @throws {Error} unless the next start would find this file, as this object has left it. */
+  #checkUnchanged(descriptor: number, size: number): void {
+    const opened = fstatSync(descriptor, { bigint: true });
+    const named = statSync(this.path, { bigint: true, throwIfNoEntry: false });
+    if (named === undefined) throw new Error("the file was removed or renamed");
+    const isSame = named.ino === opened.ino && Number(opened.size) === size;
+    if (isSame && headOf(descriptor) === this.#head) return;
+    throw new Error("another program has replaced or changed the file");
+  }
+}
+
+function headOf(descriptor: number): string {
+  const head = Buffer.alloc(headBytes);
+  return head.toString("latin1", 0, readSync(descriptor, head, 0, headBytes, 0));
 }
 
 /** Returns the offset after the last chunk. */

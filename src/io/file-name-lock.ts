@@ -4,6 +4,7 @@ import { mkdirSync, rmdirSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { basename, dirname, join } from "node:path";
 import { DirectoryInUse, lockDirectory } from "./directory-lock.ts";
+import { giveToDirectoryOwner } from "./owner.ts";
 import { hasErrorCode } from "./system-error.ts";
 
 type Release = () => void;
@@ -39,7 +40,7 @@ function lockHiddenDirectory(directory: string): Release | string {
     }
   };
   try {
-    mkdirSync(directory, { recursive: true });
+    if (mkdirSync(directory, { recursive: true }) !== undefined) giveToDirectoryOwner(directory);
     const lock = lockDirectory(directory);
     return () => {
       lock.release();

@@ -34,7 +34,12 @@ export function scheduleImmediate(callback: () => void): () => void {
     const immediate = setImmediate(callback);
     return () => clearImmediate(immediate);
   }
-  // Jest's jsdom environment has neither.
+  return startTask(callback);
+}
+
+/** Calls `callback` in a later task. No fake-timer library replaces `MessageChannel`. */
+export function startTask(callback: () => void): () => void {
+  // Jest's jsdom environment has no MessageChannel.
   if (typeof MessageChannel === "undefined") {
     const timer = setTimeout(callback);
     return () => clearTimeout(timer);

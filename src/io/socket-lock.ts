@@ -20,6 +20,7 @@ import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { pathBytesMax } from "./check-address.ts";
 import { randomUint32 } from "./entropy.ts";
+import { giveToDirectoryOwner } from "./owner.ts";
 
 interface SocketLock {
   isHeld(): boolean;
@@ -58,6 +59,7 @@ export function lockWithSocket(directory: string, self: string): SocketLock | st
     // With `exclusive`, a cluster worker also listens by itself, and synchronously.
     server.listen({ path: addressOf(name), exclusive: true });
     if (!server.listening) explainListenFailure(path);
+    giveToDirectoryOwner(path);
     const rival = findRival(directory, name, addressOf);
     // A rival that probed between our bind and listen has removed our socket as dead.
     if (rival === undefined && lock.isHeld()) {
@@ -81,7 +83,10 @@ function explainListenFailure(path: string): never {
   );
 }
 
-/** Returns the name of a live socket other than `own`. If there is none, removes the dead ones. */
+/**
+ * Returns the name of a live socket other than `own`. If there is none, removes the dead ones.
+ * @throws {Error} if this user may not probe a socket.
+ */
 function findRival(
   directory: string,
   own: string,
@@ -89,9 +94,16 @@ function findRival(
 ): string | undefined {
   for (let probes = 1; ; probes++) {
     const others = readdirSync(directory).filter((name) => name !== own && namePattern.test(name));
-    const isAlive = probe(others.map(addressOf));
-    const [earliest] = others.filter((_, index) => isAlive[index]).sort();
+    const found = probe(others.map(addressOf));
+    const [earliest] = others.filter((_, index) => found[index] === states.alive).sort();
     if (earliest === undefined) {
+      const forbidden = others.find((_, index) => found[index] === states.forbidden);
+      if (forbidden !== undefined) {
+        throw new Error(
+          `its lock ${join(directory, forbidden)} belongs to another user, and this user has no ` +
+            "permission to check it. If the process in its name has ended, delete that file",
+        );
+      }
       for (const name of others) rmSync(join(directory, name), { force: true });
       return undefined;
     }
@@ -101,8 +113,10 @@ function findRival(
   }
 }
 
+const states = { alive: 0, dead: 1, forbidden: 2 } as const;
+
 /**
- * Sets `results[1 + index]` for each dead socket, and then `results[0]`. Any other error, such as the
+ * Sets `results[1 + index]` to each socket's state, and then `results[0]`. Any other error, such as the
  * full backlog of a paused process, does not prove that the process has ended.
  */
 const probeSource = `
@@ -112,14 +126,15 @@ Promise.all([import("node:net"), import("node:worker_threads")]).then(async ([ne
     const socket = net.connect(address);
     const error = await new Promise((resolve) => socket.on("connect", resolve).on("error", resolve));
     socket.destroy();
-    if (error?.code === "ECONNREFUSED" || error?.code === "ENOENT") Atomics.store(results, 1 + index, 1);
+    if (error?.code === "ECONNREFUSED" || error?.code === "ENOENT") Atomics.store(results, 1 + index, ${states.dead});
+    if (error?.code === "EACCES") Atomics.store(results, 1 + index, ${states.forbidden});
   }
   Atomics.store(results, 0, 1);
   Atomics.notify(results, 0);
 });`;
 
-/** Whether each socket is alive. Node cannot connect synchronously, so a thread does it. */
-function probe(addresses: readonly string[]): boolean[] {
+/** The state of each socket. Node cannot connect synchronously, so a thread does it. */
+function probe(addresses: readonly string[]): number[] {
   if (addresses.length === 0) return [];
   const results = new Int32Array(new SharedArrayBuffer(4 * (1 + addresses.length)));
   // Without the program's options and environment, the thread loads none of its preloaded modules.
@@ -130,5 +145,5 @@ function probe(addresses: readonly string[]): boolean[] {
     void worker.terminate();
     throw new Error("the thread that checks its lock did not finish");
   }
-  return addresses.map((_, index) => Atomics.load(results, 1 + index) === 0);
+  return addresses.map((_, index) => Atomics.load(results, 1 + index));
 }

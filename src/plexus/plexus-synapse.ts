@@ -1,6 +1,5 @@
 /** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
-import type { Impulse } from "../core/impulse.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Counts } from "../core/stats.ts";
 import { Synapse, type SynapseOwner } from "../core/synapse.ts";
@@ -53,20 +52,6 @@ export class PlexusSynapse extends Synapse {
    */
   override snapshot(): Counts {
     return { ...super.snapshot(), received: 0 };
-  }
-
-  /**
-   * Encodes a message before any delivery, so that a value that its codec rejects reaches no
-   * receiver.
-   * @throws {CodecError}
-   */
-  encode(impulse: Impulse): void {
-    try {
-      impulse.encode();
-    } catch (cause) {
-      this.rare.encodeErrors += 1;
-      throw cause;
-    }
   }
 
   /** True once a message has arrived that has no id and could be forwarded. */

@@ -3,6 +3,7 @@
 import { type DirectoryLock, lockDirectory } from "../io/directory-lock.ts";
 import { DurableFile } from "../io/durable-file.ts";
 import { randomUint32 } from "../io/entropy.ts";
+import { areTimersFake, nextTask } from "../io/fake-timers.ts";
 import { nextImmediate } from "../io/immediate.ts";
 import { explainSystemError } from "../io/system-error.ts";
 import { StoreError } from "../util/errors.ts";
@@ -131,7 +132,7 @@ class FileLog implements ValueLog {
 
   async #commitAfter(previous: Promise<void> | undefined): Promise<void> {
     await previous?.catch(() => {});
-    await nextImmediate();
+    await (areTimersFake() ? nextTask() : nextImmediate());
     this.#runningCommit = this.#nextCommit;
     this.#nextCommit = undefined;
     const changes = this.#takeChanges();

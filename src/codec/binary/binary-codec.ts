@@ -46,7 +46,6 @@ export function makeBinaryCodec(
 
     encode(value) {
       let wire = toWire(value);
-      checkWire?.(wire);
       format.hasWideInteger = false;
       if (search.hasUndefined(wire)) {
         wire = withoutUndefined(wire);

@@ -41,6 +41,7 @@ const optionTable: OptionTable<BinaryOptions> = { depthMax: "a number", int64: "
 const schemaOptionTable: OptionTable<AnyOptions> = {
   ...optionTable,
   validate: "a string",
+  stripUndeclared: "a boolean",
   toWire: "a function",
 };
 

@@ -2,6 +2,7 @@
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { describe } from "../../util/text/describe-value.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { partAt } from "./round-trip.ts";
 import { pointerOf, type ValidationFailure, validationError } from "./validation-error.ts";
 
 /** The schema's output, or the reason why it rejected the value. */
@@ -69,13 +70,6 @@ function refusalBy(
   const others = issues.length > 1 ? ` (and ${issues.length - 1} more)` : "";
   const reason = `${first?.message ?? "the schema gives no reason"}${others}${advise(path)}`;
   return { pointer: pointerOf(path), reason };
-}
-
-function partAt(value: unknown, path: readonly PropertyKey[]): unknown {
-  return path.reduce<unknown>(
-    (part, key) => (typeof part === "object" && part !== null ? Reflect.get(part, key) : undefined),
-    value,
-  );
 }
 
 function isOfClass(value: unknown): boolean {

@@ -3,20 +3,22 @@
  */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
 import { checkChoice } from "../../util/checks/choice.ts";
-import { UsageError } from "../../util/errors.ts";
+import { CodecError, UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import type { BinaryValues } from "../json-schema/conversion.ts";
 import { documentOf } from "../json-schema/document.ts";
 import type { Schema as KnownSchema } from "../schema.ts";
+import { hasZodCodec } from "./schema-inspection.ts";
+import { SchemaSender } from "./schema-sender.ts";
 import { validateWith } from "./standard-schema.ts";
 import { validationError } from "./validation-error.ts";
 
 /** The steps between the program's value and the format's data. Each throws only CodecError. */
 export interface CodecSteps<T> {
-  /** Converts a value to the data to encode. */
+  /** Validates a value, and converts it to the data to encode. */
   readonly toWire: (value: T) => unknown;
-  /** Throws unless the receiver would accept `wire`. */
+  /** Validates the data again, after the format has omitted its undefined properties. */
   readonly checkWire?: ((wire: unknown) => void) | undefined;
   /** Validates decoded data, and converts it to a value. */
   readonly fromWire: (wire: unknown) => T;
@@ -24,8 +26,16 @@ export interface CodecSteps<T> {
   readonly schema?: ((binary?: BinaryValues) => KnownSchema | undefined) | undefined;
 }
 
+interface StripOptions {
+  /**
+   * Omits the members that the schema does not declare. Needs `validate: "both"`. Default: they are
+   * sent, and an incident names each of them once.
+   */
+  readonly stripUndeclared?: boolean | undefined;
+}
+
 /** Options of a codec with a schema. */
-export interface ValidateOptions {
+export interface ValidateOptions extends StripOptions {
   /**
    * When the schema validates. Default: `both`. Values that the format cannot carry are always
    * refused.
@@ -34,7 +44,7 @@ export interface ValidateOptions {
 }
 
 /** Options for a schema whose output differs from what is sent. */
-export interface ToWireOptions<Input, Output> {
+export interface ToWireOptions<Input, Output> extends StripOptions {
   /** `none` is not allowed, because only the schema can produce the output. */
   readonly validate?: "both" | "receive" | undefined;
   /**
@@ -71,7 +81,8 @@ type ReadonlyParts<T> = { readonly [Key in keyof T]: DeepReadonly<T[Key]> };
 
 /**
  * `unknown`, which requires nothing, if every output of the schema can be sent as it is. This includes
- * schemas with brands and defaults, whose input type is wider than their output type.
+ * schemas with brands and defaults, whose input type is wider than their output type. A schema with
+ * a `z.codec` has its own inverse, and is checked when it encodes.
  *
  * `Carried` is the output type as far as the format can represent it.
  */
@@ -80,8 +91,33 @@ export type SameOnTheWire<Schema extends StandardSchemaV1, Carried> = [OutputOf<
 ]
   ? [OutputOf<Schema>] extends [Carried]
     ? unknown
-    : "The format cannot carry this schema's output: let the schema transform it, and give toWire"
-  : "This schema transforms: give the option toWire, from its output back to its input";
+    : UnlessZodCodec<
+        Schema,
+        "The format cannot carry this schema's output: let the schema transform it, and give toWire"
+      >
+  : UnlessZodCodec<
+      Schema,
+      "This schema transforms: give the option toWire, from its output back to its input"
+    >;
+
+type UnlessZodCodec<Schema, Refusal> = true extends HasZodCodec<Schema> ? unknown : Refusal;
+
+/** `Depth` ends the search in a recursive schema. */
+type HasZodCodec<Schema, Depth extends unknown[] = []> = Depth["length"] extends 12
+  ? never
+  : Schema extends { readonly _zod: { readonly def: infer Definition } }
+    ? "reverseTransform" extends keyof RequiredParts<Definition>
+      ? true
+      : HasZodCodec<ZodChildren<Definition>, [...Depth, unknown]>
+    : never;
+
+type RequiredParts<T> = { [Key in keyof T as undefined extends T[Key] ? never : Key]: T[Key] };
+
+type ZodChildren<Definition> =
+  | Definition[keyof Definition]
+  | (Definition extends { readonly shape: infer Shape } ? Shape[keyof Shape] : never)
+  | (Definition extends { readonly getter: () => infer Inner } ? Inner : never)
+  | Extract<Definition[keyof Definition & ("options" | "items")], readonly unknown[]>[number];
 
 /** For codecs that send values as they are. */
 export function identity<T>(value: T): T {
@@ -116,23 +152,42 @@ export function stepsWith(
       { details: { validate } },
     );
   }
-  const advice =
-    toWire === undefined ? "if the schema makes this value, give the option toWire" : undefined;
+  const strips = options.stripUndeclared === true;
+  let known: SchemaSender | undefined;
+  const sender = (): SchemaSender =>
+    (known ??= inspected(
+      () => new SchemaSender(schema, { validate, toWire: toWire && guarded(toWire), strips }),
+    ));
+  const parse = (wire: unknown): unknown => validateWith(schema, wire, "payload");
   return {
-    toWire: toWire === undefined ? identity : guarded(toWire),
-    checkWire:
-      validate === "both" ? (wire) => validateWith(schema, wire, "value", advice) : undefined,
-    fromWire: validate === "none" ? identity : (wire) => validateWith(schema, wire, "payload"),
+    toWire: (value) => sender().toWire(value),
+    checkWire: validate === "both" ? (wire) => sender().check(wire) : undefined,
+    // Only the schema can undo the `encode` of a `z.codec`.
+    fromWire:
+      validate === "none"
+        ? (wire) => (inspected(() => hasZodCodec(schema)) ? parse(wire) : wire)
+        : parse,
     schema: (binary) => documentOf(schema, { binary, isLenient: validate === "none" }),
   };
 }
 
 /**
  * The `validate` option, or its default.
- * @throws {UsageError} if it is none of the choices.
+ * @throws {UsageError} if it is none of the choices, or contradicts `stripUndeclared`.
  */
 export function validateOf(options: ValidateOptions): Validate {
-  return checkChoice("validate", options.validate ?? "both", ["both", "receive", "none"]);
+  const validate = checkChoice("validate", options.validate ?? "both", ["both", "receive", "none"]);
+  if (validate === "both" || !options.stripUndeclared) return validate;
+  throw new UsageError('stripUndeclared needs validate: "both"', { details: { validate } });
+}
+
+/** Inspecting a schema runs the user's getters for its lazy parts. */
+function inspected<T>(inspect: () => T): T {
+  try {
+    return inspect();
+  } catch (cause) {
+    throw new CodecError(`the schema threw: ${reasonOf(cause)}`, { cause });
+  }
 }
 
 /** Turns errors of `toWire`, which is the user's function, into a CodecError. */

@@ -4,6 +4,8 @@ import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
 import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec, Validate } from "../codec.ts";
+import { DeclaredMembers } from "../data/declared-members.ts";
+import { checkDeclared } from "../data/schema-sender.ts";
 import { type ValidationFailure, validationError } from "../data/validation-error.ts";
 import { identity, validateOf } from "../data/validation-steps.ts";
 import { jsonSchemaDocument, lenientDocument } from "../json-schema/document.ts";
@@ -35,9 +37,14 @@ export function makeAjvCodec(schema: object, options: AjvOptions, load: LoadAjv)
   if (ajv !== undefined) checkNotModifying(ajv, validate);
   const validator = ajv === undefined ? compileAlone(schema, load) : compileIn(ajv, schema);
   const isLenient = validate === "none" || changingOptions.some((option) => ajv?.opts[option]);
+  const declared = new DeclaredMembers(schema);
+  const strips = options.stripUndeclared === true;
   return makeJsonCodec<unknown>(
     {
-      toWire: identity,
+      toWire(value) {
+        const wire = checkDeclared(declared, value, strips);
+        return validate === "both" ? validated(validator, wire, "value") : wire;
+      },
       checkWire: validate === "both" ? (wire) => validated(validator, wire, "value") : undefined,
       fromWire: validate === "none" ? identity : (wire) => validated(validator, wire, "payload"),
       schema: () => (isLenient ? lenientDocument(schema) : jsonSchemaDocument(schema)),

@@ -17,6 +17,7 @@ export const jsonOptionTable: OptionTable<JsonOptions> = { depthMax: "a number" 
 export const jsonSchemaOptionTable: OptionTable<JsonSchemaOptions> = {
   ...jsonOptionTable,
   validate: "a string",
+  stripUndeclared: "a boolean",
 };
 
 /** @throws {UsageError} if `depthMax` is not an integer from 1 to 2000. */
@@ -27,9 +28,7 @@ export function makeJsonCodec<T>(steps: CodecSteps<T>, options: JsonOptions): Co
   return {
     name: "json",
     encode(value) {
-      const wire = toWire(value);
-      checkWire?.(wire);
-      return writer.write(wire, checkWire);
+      return writer.write(toWire(value), checkWire);
     },
     decode(bytes) {
       return fromWire(readJson(bytes, depthMax));

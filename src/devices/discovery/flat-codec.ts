@@ -2,7 +2,6 @@
 
 import type { Codec } from "../../codec/codec.ts";
 import { type ValidationFailure, validationError } from "../../codec/data/validation-error.ts";
-import { identity } from "../../codec/data/validation-steps.ts";
 import { makeJsonCodec } from "../../codec/json/json-text-codec.ts";
 import { jsonSchemaDocument } from "../../codec/json-schema/document.ts";
 import { isObject } from "../../util/checks/is-object.ts";
@@ -29,7 +28,7 @@ export function flatCodec<T>(types: Readonly<Record<keyof T, FieldType>>): Codec
   }));
   return makeJsonCodec<T>(
     {
-      toWire: identity,
+      toWire: (value) => checked(fields, value, "value"),
       checkWire: (wire) => void checked(fields, wire, "value"),
       // "as": the fields are those of T.
       fromWire: (wire) => checked(fields, wire, "payload") as T,

@@ -29,6 +29,23 @@ describe("payloads", () => {
     expect([dropped, incidents]).toEqual([{ unclaimed: 3 }, []]);
   });
 
+  test("a z.codec decodes the device's data, but not the value that read returns", () => {
+    const celsius = z.codec(z.number(), z.number(), {
+      decode: (n) => n / 10,
+      encode: (n) => n * 10,
+    });
+    const Tenths = new Neuron("Tenths", brewery, jsonCodec(z.object({ celsius })));
+    const { plexus, send } = startRoutes([
+      routeIn("raw", Tenths),
+      routeIn("read", Tenths, { read: (payload) => ({ celsius: payload }) }),
+    ]);
+    const values = [];
+    plexus.react(Tenths, (value) => void values.push(value.celsius));
+    send("raw", { celsius: 115 });
+    send("read", "11.5");
+    expect(values).toEqual([11.5, 11.5]);
+  });
+
   test("read gets the schema's output, the captures and the text", () => {
     const { send, messages, dropped } = start({
       payload: z.number().transform((number) => number * 2),

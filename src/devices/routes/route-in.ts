@@ -138,6 +138,11 @@ export class IncomingRoute {
     this.#options = { ...options };
   }
 
+  /** @internal True if `valuesOf` returns the device's data, which the neuron's schema converts. */
+  get givesRawData(): boolean {
+    return (this.#options.read ?? this.#options.readAll) === undefined;
+  }
+
   /** @internal Returns no value if the payload is skipped. @throws what the options throw. */
   valuesOf(given: unknown, captures: Captures, text: string): readonly unknown[] {
     const { payload: schema, read, readAll, field } = this.#options;

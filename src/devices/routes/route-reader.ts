@@ -1,5 +1,6 @@
 /** Runs one incoming route: turns the messages of its topics into values. */
 
+import { encoding } from "../../codec/data/encoding-context.ts";
 import type { LocalSender } from "../../core/local-sender.ts";
 import type { BrokerMessage } from "../../ganglion/mqtt/devices.ts";
 import type { Replays } from "../../ganglion/mqtt/replays.ts";
@@ -146,7 +147,13 @@ export class RouteReader {
         return false;
       }
       // A message that stays in the process is never encoded, and so would not be validated.
-      const bytes = neuron.codec.encode(given);
+      encoding.isInput = route.givesRawData;
+      let bytes: Uint8Array;
+      try {
+        bytes = neuron.codec.encode(given);
+      } finally {
+        encoding.isInput = false;
+      }
       const value = neuron.codec.decode(bytes);
       isValid = true;
       const staleAfterMs = route.staleAfterMsOf(value);

@@ -6,7 +6,7 @@ import { type DropReason, failureIncident, type Incident } from "../../core/inci
 import { metadataOf } from "../../core/metadata-fields.ts";
 import type { Talk } from "../../core/talk.ts";
 import { isTopic, topicBytesMax } from "../../core/topic.ts";
-import type { PeerAddress } from "../../io/address.ts";
+import type { PeerAddress, StreamAddress } from "../../io/address.ts";
 import { completeBackOff } from "../../io/back-off.ts";
 import type { CloseReason } from "../../io/connection.ts";
 import type { ConnectorOptions } from "../../io/connector.ts";
@@ -47,8 +47,14 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   #topics = this.#indexTopics();
 
   /** @throws {UsageError} if an option is invalid. */
-  constructor(options: StreamOptions, name: string) {
+  constructor(
+    options: StreamOptions & { readonly bind?: StreamAddress | undefined },
+    name: string,
+  ) {
     super(options, name);
+    if (options.socketMode !== undefined && options.bind?.path === undefined) {
+      this.ignoreOption("socketMode", "it applies only to a Unix-domain socket that is bound here");
+    }
     const { messageBytesMax, sendHighWaterBytes, queueBytesMax, connectTimeoutMs } = options;
     this.messageBytesMax = checkCount("messageBytesMax", messageBytesMax ?? messageBytesMaxDefault);
     this.silenceMsMax = options.heartbeat?.timeoutMs ?? heartbeatDefault.timeoutMs;

@@ -18,6 +18,7 @@ import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
+import { reportOtherSchema } from "./other-schema.ts";
 import { Replica, type ValueListener } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { type PendingValue, SnapshotReplay } from "./snapshot-replay.ts";
@@ -71,6 +72,7 @@ export class KeptValues implements ControlHandler {
 
   #obtainReplica(neuron: Neuron): Replica {
     const known = this.#replicas.get(neuron.name);
+    if (known !== undefined) reportOtherSchema(this.#host, known.neuron, neuron);
     if (known !== undefined) return known;
     const { name: topic } = neuron;
     const replica = new Replica(neuron, this.#host.synapseOf(neuron), {

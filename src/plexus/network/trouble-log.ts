@@ -123,8 +123,8 @@ export class TroubleLog {
     // These messages name other topics, which filters may hide from an observer of this one.
     if (kind === "nobody-listens") return "nobody reacts to it so far";
     if (reason === "unclaimed") return dropIncident(reason, 1, undefined).message;
-    // A reactant may throw anything.
-    if (kind === "reactant-failed") return "";
+    // A reactant may throw anything, and the names of members may be private.
+    if (kind === "reactant-failed" || kind === "undeclared-member") return "";
     const isHidden =
       topic !== undefined && this.#isSecret(topic) && isAboutValue({ what: reason ?? kind });
     if (isHidden) return "";

@@ -6,6 +6,7 @@
 import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { ReplyHandler, RequestFailure } from "../../core/native-requests.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { Leg, PendingRequest } from "./pending-request.ts";
 import { handlerError, noReplyError } from "./request-errors.ts";
 
@@ -24,6 +25,10 @@ export class MatchLeg implements Leg {
     this.#request = request;
     this.#all = all.add(this);
     request.add(this);
+  }
+
+  get answered(): Neuron {
+    return this.#request.question.answered;
   }
 
   /** One message may be the reply to several requests. */

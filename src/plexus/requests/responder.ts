@@ -5,7 +5,7 @@ import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Answerer, Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
-import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { type ClockTimer, startDeadline, systemClock } from "../../io/clock.ts";
 import { type RequesterFrame, tickMs } from "../../protocol/requests/call-frame.ts";
 import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import type { CallLimits } from "../../protocol/requests/call-queue.ts";
@@ -172,7 +172,7 @@ export class Responder implements EndpointOwner {
     const unsubscribed = [...this.#open.values()].flatMap((each) => this.#withdraw(each) ?? []);
     if (unsubscribed.length === 0 && !this.#hasWork) return undefined;
     return new Promise((resolve) => {
-      const timer = systemClock.startTimer(endsMs - systemClock.nowMs(), resolve);
+      const timer = startDeadline(endsMs, resolve);
       const confirmed = Promise.all(unsubscribed).then(() => {});
       void waitAtMost(unsubscribeMsMax, confirmed).then(() => {
         this.#onProgress = () => {

@@ -4,6 +4,7 @@ import { withCallMark } from "../../core/call-carrier.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Requests } from "../../core/native-requests.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -292,15 +293,20 @@ export class TypeRequester implements RequestOwner {
     const isOfResponder = this.#selection.links.some(({ listing }) => listing.id === sender);
     if (sender !== undefined) this.#parts.notes.published(sender, impulse);
     const legs = [...this.#matchLegs].filter(({ isOpen }) => isOpen || !isOfResponder);
-    if (legs.length === 0) return;
-    const { answered } = this.#question;
-    let value: unknown;
-    try {
-      value = impulse.valueBy(answered);
-    } catch (cause) {
-      this.replySynapse.unreadableOnce(answered, impulse, cause);
-      return;
+    const failed = new Set<Neuron["codec"]>();
+    for (const leg of legs) {
+      // Two questions with the same topics may have different schemas.
+      const { answered } = leg;
+      if (failed.has(answered.codec)) continue;
+      let value: unknown;
+      try {
+        value = impulse.valueBy(answered);
+      } catch (cause) {
+        failed.add(answered.codec);
+        this.replySynapse.unreadableOnce(answered, impulse, cause);
+        continue;
+      }
+      leg.offer(value, impulse);
     }
-    for (const leg of legs) leg.offer(value, impulse);
   }
 }

@@ -133,6 +133,80 @@ describe("commits", () => {
   });
 });
 
+describe("a file that changes under the log", () => {
+  const acts = {
+    renamed: (file: string) => fs.renameSync(file, `${file}.old`),
+    "overwritten by a backup": (file: string) => fs.copyFileSync(`${file}.bak`, file),
+    "replaced by a backup": (file: string) => fs.renameSync(`${file}.bak`, file),
+    emptied: (file: string) => writeFileSync(file, ""),
+    "overwritten with as many bytes": (file: string) =>
+      writeFileSync(file, Buffer.alloc(statSync(file).size)),
+  };
+  const cases = Object.keys(acts).flatMap((act) => [
+    [act, "after"],
+    [act, "before"],
+  ]);
+
+  test.each(cases)(
+    "%s %s the first write confirms nothing, and is rewritten",
+    async (act, when) => {
+      needs("POSIX file permissions");
+      const folder = new StoreFolder();
+      let log = folder.open();
+      fs.copyFileSync(folder.file, `${folder.file}.bak`);
+      await log.put(valueOf("a", "1"));
+      if (when === "before") {
+        await log.close();
+        log = folder.open();
+      }
+      acts[act](folder.file);
+      await expect(log.put(valueOf("b", "2"))).rejects.toThrow(StoreError);
+      await log.put(valueOf("c", "3"));
+      await log.close();
+      expect(folder.read()).toEqual({ a: "1", b: "2", c: "3" });
+    },
+  );
+});
+
+test("a log commits and closes under fake timers", async () => {
+  const folder = new StoreFolder();
+  const log = folder.open();
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  await log.put(valueOf("a", "1"));
+  await log.close();
+  expect(folder.read()).toEqual({ a: "1" });
+});
+
+describe.runIf(process.platform === "linux" && process.getuid?.() === 0)("as root", () => {
+  const service = 12_345;
+
+  test("the lock and the file belong to the owner of the directory", async () => {
+    const folder = new StoreFolder();
+    mkdirSync(folder.directory);
+    fs.chownSync(folder.directory, service, service);
+    const log = folder.open();
+    const owners = () =>
+      readdirSync(folder.directory).map((name) => statSync(join(folder.directory, name)).uid);
+    expect(owners()).toEqual([service, service]);
+    await log.put(valueOf("a", "x".repeat(100_000)));
+    await log.delete(topic, "a");
+    expect(owners()).toEqual([service, service]);
+  });
+
+  test("a lock that another user may not probe is named, with the remedy", () => {
+    const folder = new StoreFolder();
+    folder.open();
+    for (const path of [folder.root, folder.directory]) fs.chmodSync(path, 0o777);
+    process.seteuid(service);
+    try {
+      expect(folder.refusal().message).toMatch(/lock-.* another user.*delete that file/);
+    } finally {
+      process.seteuid(0);
+    }
+  });
+});
+
 describe("compaction", () => {
   const text = (round: number) => `${round}`.padEnd(100, ".");
   const large = (round: number) => `${round}`.padEnd(40_000, ".");

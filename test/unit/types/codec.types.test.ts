@@ -234,6 +234,26 @@ describe("jsonCodec with a schema", () => {
     expectTypeOf(jsonCodec(arkNumber, { toWire: String })).toEqualTypeOf<Codec<number>>();
   });
 
+  test("takes a schema with a z.codec without toWire", () => {
+    const at = z.codec(z.iso.datetime(), z.date(), {
+      decode: (text) => new Date(text),
+      encode: (date) => date.toISOString(),
+    });
+    expectTypeOf(jsonCodec(at)).toEqualTypeOf<Codec<Date>>();
+    const nested = z.object({ log: z.array(z.union([z.null(), z.object({ at: at.optional() })])) });
+    expectTypeOf(jsonCodec(nested, { stripUndeclared: true })).toEqualTypeOf<
+      Codec<z.output<typeof nested>>
+    >();
+    const tree = z.object({
+      at: z.date(),
+      get children() {
+        return z.array(tree);
+      },
+    });
+    // @ts-expect-error: it has no codec, and the search for one ends
+    jsonCodec(tree);
+  });
+
   test("refuses a toWire with a wrong type, and together with validate: none", () => {
     const numeric = z.string().transform(Number);
     expectTypeOf(jsonCodec(numeric, { toWire: String })).toEqualTypeOf<Codec<number>>();

@@ -1,0 +1,111 @@
+/**
+ * Finds the members of a value that a JSON Schema does not name. It serves the validators whose
+ * output does not show them: ajv and arktype return their input.
+ */
+import type { Path } from "./encoding-context.ts";
+import { isMembers, partAt } from "./round-trip.ts";
+
+type Part = Readonly<Record<string, unknown>>;
+
+/** What the subschemas for one position in a value declare together. */
+export class DeclaredMembers {
+  readonly #root: object;
+  /** Shared by all positions, so that a recursive schema has a finite number of them. */
+  readonly #known: Map<unknown, DeclaredMembers>;
+  readonly #parts = new Set<Part>();
+  readonly #names: Set<unknown>;
+  readonly #children = new Map<string | undefined, DeclaredMembers>();
+  /** True if any name is declared, as in a map, or if the schema cannot tell. */
+  #isOpen = false;
+
+  constructor(
+    root: object,
+    parts: unknown[] = [root],
+    known = new Map<unknown, DeclaredMembers>(),
+  ) {
+    this.#root = root;
+    this.#known = known;
+    for (const part of parts) this.#add(part, parts.length > 1);
+    const properties = this.#all("properties");
+    this.#names = new Set([...properties.flatMap(Object.keys), ...this.#all("required").flat()]);
+    this.#isOpen ||= properties.length === 0 || this.#others().length > 0;
+  }
+
+  /** Returns undefined if `value` has only declared members. */
+  undeclaredIn(value: unknown): Path[] | undefined {
+    if (!isMembers(value) || this.#parts.size === 0) return undefined;
+    let found: Path[] | undefined;
+    if (Array.isArray(value)) {
+      for (let index = 0; index < value.length; index += 1) {
+        if (isMembers(value[index])) found = this.#search(value[index], index, found);
+      }
+      return found;
+    }
+    for (const key in value) {
+      const member = value[key];
+      if (this.#isOpen || this.#names.has(key)) {
+        if (isMembers(member)) found = this.#search(member, key, found);
+      } else if (member !== undefined && Object.hasOwn(value, key)) (found ??= []).push([key]);
+    }
+    return found;
+  }
+
+  #search(member: object, key: string | number, found: Path[] | undefined): Path[] | undefined {
+    const name = typeof key === "string" && this.#names.has(key) ? key : undefined;
+    const paths = (this.#children.get(name) ?? this.#addChild(name)).undeclaredIn(member);
+    if (paths !== undefined) for (const path of paths) (found ??= []).push([key, ...path]);
+    return found;
+  }
+
+  /** @param name Undefined for elements, and for the members of a map. */
+  #addChild(name: string | undefined): DeclaredMembers {
+    const parts =
+      name === undefined
+        ? [...this.#all("items", "prefixItems", "additionalItems").flat(), ...this.#others()]
+        : this.#all("properties").flatMap((properties) => properties[name] ?? []);
+    const key = parts.length === 1 ? parts[0] : parts;
+    const child = this.#known.get(key) ?? new DeclaredMembers(this.#root, parts, this.#known);
+    this.#known.set(key, child);
+    this.#children.set(name, child);
+    return child;
+  }
+
+  #add(part: unknown, isAlternative: boolean): void {
+    if (!isMembers(part)) {
+      this.#isOpen ||= part !== false;
+      return;
+    }
+    if (this.#parts.has(part)) return;
+    this.#parts.add(part);
+    const { $ref, $dynamicRef, anyOf, oneOf, allOf, type, properties } = part;
+    const reference = $ref ?? $dynamicRef;
+    if (typeof reference === "string") this.#add(this.#resolve(reference), isAlternative);
+    for (const each of [anyOf ?? [], oneOf ?? []].flat()) this.#add(each, true);
+    const dependent = Object.values(part["dependentSchemas"] ?? part["dependencies"] ?? {});
+    const others = [allOf, part["if"], part["then"], part["else"], dependent].flat();
+    for (const each of others.filter(isMembers)) this.#add(each, false);
+    // An alternative that takes any object.
+    const names = properties ?? reference ?? anyOf ?? oneOf ?? allOf ?? part["required"];
+    const takesObjects = type === "object" || Object.keys(part).length === 0;
+    this.#isOpen ||= isAlternative && takesObjects && names === undefined;
+  }
+
+  /** Undefined for an anchor, or a part of another document. */
+  #resolve(reference: string): unknown {
+    const [start, ...keys] = decodeURIComponent(reference).split("/");
+    const path = keys.map((key) => key.replaceAll("~1", "/").replaceAll("~0", "~"));
+    return start === "#" ? partAt(this.#root, path) : undefined;
+  }
+
+  #others(): unknown[] {
+    const patterned = this.#all("patternProperties").flatMap(Object.values);
+    return [...this.#all("additionalProperties", "unevaluatedProperties"), ...patterned];
+  }
+
+  /** The values of these keywords, except `false`. */
+  #all(...keywords: string[]): Part[] {
+    // "as": the callers read members only of the keywords whose values are objects.
+    const all = [...this.#parts].flatMap((part) => keywords.map((keyword) => part[keyword]));
+    return all.filter(Boolean) as Part[];
+  }
+}

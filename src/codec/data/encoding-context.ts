@@ -1,0 +1,14 @@
+/**
+ * What a caller of `Codec.encode` and the schema's steps tell each other. It is module state, so
+ * that it passes through codecs that wrap other codecs. Encoding is synchronous.
+ */
+
+/** The member names and element indexes from the root of a value to one of its parts. */
+export type Path = readonly (string | number)[];
+
+export const encoding: {
+  /** Set by the caller: the value is raw data, which the schema has yet to convert. */
+  isInput: boolean;
+  /** Set by the codec: the members that it has encoded, although its schema lacks them. */
+  undeclared: readonly Path[] | undefined;
+} = { isInput: false, undeclared: undefined };

@@ -1,0 +1,135 @@
+/** Compares the value that a sender gives with the value that a receiver would get. */
+import type { Path } from "./encoding-context.ts";
+
+type Members = Readonly<Record<string | number, unknown>>;
+
+/** A part that arrives as something else. */
+export interface Change {
+  readonly path: Path;
+  /** True if the part has another type, or its object has gained members, as after an upgrade. */
+  readonly isReshaped: boolean;
+}
+
+/** How a received value differs. Added members, such as defaults, do not count. */
+export class Differences {
+  readonly changes: Change[] = [];
+  /** The members that do not arrive. */
+  readonly lost: Path[] = [];
+  /** True if an object has both lost and gained members, which may be a renaming. */
+  mayBeRenamed = false;
+  readonly #path: (string | number)[] = [];
+
+  constructor(sent: unknown, received: unknown) {
+    this.#compare(sent, received, false);
+  }
+
+  #compare(sent: unknown, received: unknown, isReshaped: boolean): void {
+    if (kindOf(sent) !== kindOf(received)) this.#changed(true);
+    else if (typeof sent === "string") {
+      if (folded(sent) !== folded(received as string)) this.#changed(isReshaped);
+    } else if (Array.isArray(sent) && sent.length === (received as unknown[]).length) {
+      for (const index of sent.keys()) this.#enter(sent, received, index, isReshaped);
+    } else if (kindOf(sent) === "[object Object]") {
+      this.#compareMembers(sent as Members, received as Members, isReshaped);
+    } else this.#changed(isReshaped);
+  }
+
+  #compareMembers(sent: Members, received: Members, isReshaped: boolean): void {
+    const hasGained = Object.keys(received).some(
+      (key) => sent[key] === undefined && received[key] !== undefined,
+    );
+    for (const key of Object.keys(sent)) {
+      if (sent[key] === undefined) continue;
+      if (Object.hasOwn(received, key)) this.#enter(sent, received, key, isReshaped || hasGained);
+      else {
+        this.lost.push([...this.#path, key]);
+        this.mayBeRenamed ||= hasGained;
+      }
+    }
+  }
+
+  #enter(sent: unknown, received: unknown, key: string | number, isReshaped: boolean): void {
+    const one = (sent as Members)[key];
+    const other = (received as Members)[key];
+    if (isSame(one, other)) return;
+    this.#path.push(key);
+    this.#compare(one, other, isReshaped);
+    this.#path.pop();
+  }
+
+  #changed(isReshaped: boolean): void {
+    this.changes.push({ path: [...this.#path], isReshaped });
+  }
+}
+
+/**
+ * True if `received` has all that `sent` has. It runs for each message, and allocates nothing for
+ * plain data.
+ */
+export function isSame(sent: unknown, received: unknown): boolean {
+  if (sent === received) return true;
+  if (!isMembers(sent) || !isMembers(received)) return Object.is(sent, received);
+  if (Array.isArray(sent)) {
+    if (!Array.isArray(received) || sent.length !== received.length) return false;
+    for (let index = 0; index < sent.length; index += 1) {
+      if (sent[index] !== received[index] && !isSame(sent[index], received[index])) return false;
+    }
+    return true;
+  }
+  if (sent.constructor !== Object) {
+    if (kindOf(sent) !== kindOf(received)) return false;
+    if (sent instanceof Date) return sent.getTime() === Number(received);
+    if (Symbol.iterator in sent && Symbol.iterator in received) {
+      return isSame([...(sent as Iterable<unknown>)], [...(received as Iterable<unknown>)]);
+    }
+  }
+  for (const key in sent) {
+    const member = sent[key];
+    const other = received[key];
+    if (member !== other && member !== undefined && !isSame(member, other)) return false;
+  }
+  return true;
+}
+
+/** Like `isSame`, but allows the rounding errors of a conversion and its inverse. */
+export function isClose(one: unknown, other: unknown): boolean {
+  if (typeof one !== "number" || typeof other !== "number") return isSame(one, other);
+  return Math.abs(one - other) <= 1e-12 + 1e-14 * Math.abs(one);
+}
+
+export function partAt(value: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce((part, key) => (isMembers(part) ? Reflect.get(part, key) : undefined), value);
+}
+
+/** Returns `value` without the members at `paths`. Copies only the objects that it changes. */
+export function without(value: unknown, paths: readonly Path[]): unknown {
+  const copies = new Set<unknown>();
+  const holder: Record<string | number, unknown> = { root: value };
+  for (const path of paths) {
+    let parent = holder;
+    let key: string | number = "root";
+    for (const next of path) {
+      const part = parent[key];
+      if (!copies.has(part))
+        parent[key] = Array.isArray(part) ? [...part] : { ...(part as object) };
+      parent = parent[key] as typeof holder;
+      copies.add(parent);
+      key = next;
+    }
+    delete parent[key];
+  }
+  return holder["root"];
+}
+
+export function isMembers(value: unknown): value is Members {
+  return typeof value === "object" && value !== null;
+}
+
+function kindOf(value: unknown): string {
+  return Object.prototype.toString.call(value);
+}
+
+/** Removes what `trim`, `toLowerCase` and `normalize` change. */
+function folded(text: string): string {
+  return text.normalize("NFKC").replaceAll(/\s/g, "").toLowerCase().toUpperCase();
+}

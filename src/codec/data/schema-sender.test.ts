@@ -1,0 +1,218 @@
+import { type } from "arktype";
+import * as v from "valibot";
+import { describe, expect, test } from "vitest";
+import * as z from "zod";
+import * as mini from "zod/mini";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
+import { CustomGanglion } from "../../ganglion/custom.ts";
+import { Plexus } from "../../plexus/plexus.ts";
+import { CodecError, UsageError } from "../../util/errors.ts";
+import { cborCodec } from "../cbor.ts";
+import { compressedCodec } from "../compressed.ts";
+import { jsonCodec } from "../json.ts";
+import { jsonSchemaCodec } from "../json-schema.ts";
+import { msgpackCodec } from "../msgpack.ts";
+
+const conversions = { decode: (n) => n / 10, encode: (n) => Math.round(n * 10) };
+const tenths = z.codec(z.number(), z.number().max(30), conversions);
+const time = z.codec(z.iso.datetime(), z.date(), {
+  decode: (text) => new Date(text),
+  encode: (date) => date.toISOString(),
+});
+const fromFahrenheit = (f) => (f - 32) / 1.8;
+const fahrenheit = z.number().transform(fromFahrenheit);
+const arrived = (codec, value) => codec.decode(codec.encode(value));
+const sent = (codec, value) => JSON.parse(Buffer.from(codec.encode(value)).toString());
+
+describe.each([
+  ["json", jsonCodec],
+  ["msgpack", msgpackCodec],
+  ["cbor", cborCodec],
+])("%s", (_, codecOf) => {
+  test.each([
+    ["zod", z.object({ c: fahrenheit })],
+    ["overwrite", z.object({ c: z.number().overwrite(fromFahrenheit) })],
+    ["preprocess", z.object({ c: z.preprocess(fromFahrenheit, z.number()) })],
+    ["rounding", z.object({ c: z.number().transform(Math.round) })],
+    ["catch", z.object({ c: z.number().max(10).catch(0) })],
+    ["a default beside it", z.object({ c: fahrenheit, unit: z.string().default("C") })],
+    ["a codec beside it", z.object({ c: fahrenheit, at: time.optional() })],
+    ["valibot", v.object({ c: v.pipe(v.number(), v.transform(fromFahrenheit)) })],
+    ["arktype", type({ c: type("number").pipe(fromFahrenheit) })],
+  ])("a transform that changes the value is refused: %s", (_name, schema) => {
+    for (const validate of ["both", "receive"]) {
+      const encode = () => codecOf(schema, { validate }).encode({ c: 11.5 });
+      expect(encode).toThrow(/refused at \/c: .* turn 11.5 into .*toWire/);
+    }
+  });
+
+  test.each(["both", "receive", "none"])("a z.codec encodes with validate: %s", (validate) => {
+    const codec = codecOf(z.object({ c: tenths, at: time }), { validate });
+    const value = { c: 11.5, at: new Date(0) };
+    expect(codecOf().decode(codec.encode(value))).toEqual({ c: 115, at: value.at.toISOString() });
+    expect(arrived(codec, value)).toEqual(value);
+  });
+});
+
+describe("a z.codec", () => {
+  const tree = z.object({
+    c: tenths,
+    get next() {
+      return tree.optional();
+    },
+  });
+  const tagged = (kind, c) => z.object({ kind: z.literal(kind), c });
+
+  test.each([
+    ["an array", z.array(tenths.nullable()), [1.5, null], [15, null]],
+    ["a tuple", z.tuple([z.number(), tenths], tenths), [1, 1, 2], [1, 10, 20]],
+    ["a record", z.record(z.string(), tenths), { a: 1 }, { a: 10 }],
+    ["a catchall", z.object({ a: z.number() }).catchall(tenths), { a: 1, b: 1 }, { a: 1, b: 10 }],
+    [
+      "a union",
+      z.discriminatedUnion("kind", [tagged("a", z.number()), tagged("b", tenths)]),
+      { kind: "b", c: 1 },
+      { kind: "b", c: 10 },
+    ],
+    [
+      "an intersection",
+      z.object({ a: tenths }).and(z.object({ b: tenths })),
+      { a: 1, b: 2 },
+      { a: 10, b: 20 },
+    ],
+    ["a pipe", z.number().pipe(z.lazy(() => tenths).readonly()), 1, 10],
+    ["a recursive schema", tree, { c: 1, next: { c: 2 } }, { c: 10, next: { c: 20 } }],
+    ["zod/mini", mini.array(mini.codec(mini.number(), mini.number(), conversions)), [1], [10]],
+    ["stringbool", z.stringbool(), true, "true"],
+  ])("encodes within %s", (_, schema, value, wire) => {
+    expect(sent(jsonCodec(schema), value)).toEqual(wire);
+    expect(arrived(jsonCodec(schema), value)).toEqual(value);
+  });
+
+  test("works beside transforms and omitted defaults, and may round", () => {
+    const name = z.string().transform((text) => text.trim());
+    const codec = jsonCodec(z.object({ c: tenths, name, d: tenths.default(2) }));
+    expect(arrived(codec, { c: 11.52, name: " A" })).toEqual({ c: 11.5, name: "A", d: 2 });
+  });
+
+  test.each([tenths, z.union([z.null(), tenths])])("never sends what it cannot encode", (c) => {
+    const codec = jsonCodec(z.object({ c, unit: z.string().default("C") }));
+    expect(() => codec.encode({ c: 99 })).toThrow(/refused at \/c: .*30/);
+  });
+
+  test("still takes data that is encoded already", () => {
+    expect(arrived(jsonCodec(time), new Date(0).toISOString())).toEqual(new Date(0));
+  });
+});
+
+describe("a schema that keeps the meaning", () => {
+  const current = z.object({ version: z.literal(2), c: z.number(), unit: z.string() });
+  const old = z.object({ version: z.literal(1), f: z.number() });
+  const upgrade = ({ f }) => ({ version: 2, c: fromFahrenheit(f), unit: "C" });
+  const versions = z.union([current, old.transform(upgrade)]);
+  const upgraded = { version: 2, c: 10, unit: "C" };
+
+  test.each([
+    ["trim", z.string().trim().toLowerCase(), " Ab ", "ab"],
+    ["valibot's trim", v.pipe(v.string(), v.trim()), " a", "a"],
+    ["arktype's trim", type({ a: "string.trim" }), { a: " a" }, { a: "a" }],
+    ["a default", z.object({ a: z.number().default(Math.random) }), {}, { a: expect.any(Number) }],
+    ["coercion", z.coerce.number(), "5", 5],
+    ["the new shape", versions, upgraded, upgraded],
+    ["the old shape", versions, { version: 1, f: 50 }, upgraded],
+    ["a fixed point", fahrenheit, -40, -40],
+  ])("sends the value as it is: %s", (_, schema, value, received) => {
+    expect(sent(jsonCodec(schema), value)).toEqual(value);
+    expect(arrived(jsonCodec(schema), value)).toEqual(received);
+    expect(arrived(jsonCodec(schema, { stripUndeclared: true }), value)).toEqual(received);
+  });
+});
+
+describe("toWire", () => {
+  test("may have rounding errors, and lets a schema round", () => {
+    const codec = jsonCodec(fahrenheit, { toWire: (c) => c * 1.8 + 32 });
+    for (let c = -50; c < 50; c += 0.037) expect(arrived(codec, c)).toBeCloseTo(c, 9);
+    expect(arrived(jsonCodec(z.number().transform(Math.round), { toWire: (n) => n }), 1.2)).toBe(1);
+  });
+
+  test("must invert every transform", () => {
+    const toWire = (value) => ({ ...value, at: value.at.toISOString() });
+    const codec = jsonCodec(z.object({ at: time, c: fahrenheit }), { toWire });
+    expect(() => codec.encode({ at: new Date(0), c: 1 })).toThrow(/at \/c: .*inverse/);
+  });
+
+  test("may leave out what the receiver adds, even a cycle", () => {
+    const schema = z.object({ a: z.number() }).transform(({ a }) => {
+      const value = { a, id: Math.random() };
+      return Object.assign(value, { self: value });
+    });
+    const codec = jsonCodec(schema, { toWire: ({ a }) => ({ a }) });
+    expect(sent(codec, schema.parse({ a: 1 }))).toEqual({ a: 1 });
+  });
+});
+
+describe("undeclared members", () => {
+  const row = () => ({ crew: [{ name: "Aiko", salary: 4200 }] });
+  const person = { type: "object", properties: { name: { type: "string" } } };
+  const crew = { type: "array", items: { $ref: "#/definitions/person" } };
+  const document = { type: "object", properties: { crew }, definitions: { person } };
+  const zodOf = (more) => z.object({ crew: z.array(z.object({ name: z.string(), ...more })) });
+
+  async function incidentsOf(codec, value, isDirect = false) {
+    const ganglion = new CustomGanglion({ send: () => {} });
+    const sender = isDirect ? ganglion : new Plexus({ ganglia: [ganglion] });
+    const incidents = [];
+    sender.on("incident", ({ kind, message }) => incidents.push(`${kind}: ${message}`));
+    const neuron = new Neuron("Crew", new Namespace("dev.brewery"), codec);
+    for (let count = 0; count < 3; count++) await sender.transmit(neuron, value);
+    await sender.close();
+    return incidents;
+  }
+  const once = [expect.stringMatching(/^undeclared-member: .*\/crew\/0\/salary/)];
+
+  describe.each([
+    ["zod", jsonCodec, zodOf({})],
+    ["zod with a default", jsonCodec, zodOf({ role: z.string().default("brewer") })],
+    ["zod with a random default", jsonCodec, zodOf({ id: z.number().default(Math.random) })],
+    ["zod with a codec", jsonCodec, zodOf({ at: time.optional() })],
+    ["valibot", jsonCodec, v.object({ crew: v.array(v.object({ name: v.string() })) })],
+    ["arktype", jsonCodec, type({ crew: type({ name: "string", "at?": "Date" }).array() })],
+    ["JSON Schema", jsonSchemaCodec, document],
+  ])("with %s", (_, codecOf, schema) => {
+    test("are sent, and reported once", async () => {
+      expect(sent(codecOf(schema), row())).toEqual(row());
+      expect(await incidentsOf(codecOf(schema), row())).toEqual(once);
+    });
+
+    test("are stripped on request, from a copy", async () => {
+      const [codec, value] = [codecOf(schema, { stripUndeclared: true }), row()];
+      expect(sent(codec, value)).toEqual({ crew: [{ name: "Aiko" }] });
+      expect([value, await incidentsOf(codec, value)]).toEqual([row(), []]);
+    });
+  });
+
+  test("are reported through a wrapper, without a plexus, and without validation", async () => {
+    const codec = compressedCodec(msgpackCodec(zodOf({}), { validate: "receive" }), "gzip");
+    expect(await incidentsOf(codec, row(), true)).toEqual(once);
+  });
+
+  test.each([
+    jsonCodec(z.looseObject({ a: z.number() })),
+    jsonCodec(type({ a: "number", "[string]": "number" })),
+    jsonSchemaCodec({ type: "object" }),
+    jsonSchemaCodec({ properties: { a: {} }, additionalProperties: true }),
+    jsonSchemaCodec({ allOf: [{ properties: { a: {} } }, { properties: { b: {} } }] }),
+    jsonSchemaCodec({ anyOf: [{ properties: { a: {} } }, { type: "object" }] }),
+  ])("do not exist in an open schema: %#", async (codec) => {
+    expect(await incidentsOf(codec, { a: 1, b: 2 })).toEqual([]);
+  });
+
+  test("stripping needs validation, and refuses a cycle", () => {
+    const options = { stripUndeclared: true };
+    expect(() => jsonCodec(zodOf({}), { ...options, validate: "none" })).toThrow(UsageError);
+    const value = {};
+    const codec = jsonSchemaCodec({ properties: { self: { $ref: "#" } } }, options);
+    expect(() => codec.encode(Object.assign(value, { self: value }))).toThrow(CodecError);
+  });
+});

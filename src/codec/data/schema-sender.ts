@@ -1,0 +1,175 @@
+/**
+ * Prepares a value for sending with a Standard Schema. The receiver runs the schema on what is
+ * sent, so the sender runs it too, and refuses a value that would arrive as another one.
+ */
+import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
+import { CodecError } from "../../util/errors.ts";
+import { describe } from "../../util/text/describe-value.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Validate } from "../codec.ts";
+import { DeclaredMembers } from "./declared-members.ts";
+import { encoding, type Path } from "./encoding-context.ts";
+import { type Change, Differences, isClose, isSame, partAt, without } from "./round-trip.ts";
+import { encodeByZod, hasZodCodec, mayConvert } from "./schema-inspection.ts";
+import { validateWith } from "./standard-schema.ts";
+import { pointerOf, validationError } from "./validation-error.ts";
+
+type Convert = (value: unknown) => unknown;
+
+export interface SenderOptions {
+  readonly validate: Validate;
+  readonly toWire: Convert | undefined;
+  readonly strips: boolean;
+}
+
+/** One per codec. Create it at the first message, when the schema's lazy parts are defined. */
+export class SchemaSender {
+  readonly #schema: StandardSchemaV1;
+  readonly #options: SenderOptions;
+  /** From the schema's output to its input. */
+  readonly #inverse: Convert | undefined;
+  readonly #runsSchema: boolean;
+  readonly #declared: DeclaredMembers | undefined;
+
+  constructor(schema: StandardSchemaV1, options: SenderOptions) {
+    const { validate, toWire } = options;
+    this.#schema = schema;
+    this.#options = options;
+    this.#inverse = toWire ?? (hasZodCodec(schema) ? (value) => this.#encode(value) : undefined);
+    const receiverConverts = validate === "receive" || hasZodCodec(schema);
+    this.#runsSchema = validate === "both" || (receiverConverts && mayConvert(schema));
+    const outputShowsThem = this.#runsSchema && schema["~standard"].vendor !== "arktype";
+    this.#declared = outputShowsThem ? undefined : declaredBy(schema);
+  }
+
+  /** Returns the data to encode. @throws {CodecError} */
+  toWire(value: unknown): unknown {
+    const { validate, toWire, strips } = this.#options;
+    const isInput = encoding.isInput && toWire === undefined;
+    let wire = value;
+    let failure: unknown;
+    try {
+      if (this.#inverse !== undefined && !isInput) wire = this.#inverse(value);
+    } catch (cause) {
+      if (toWire !== undefined) throw cause;
+      // The value may have the input's form already, or an old shape that a union upgrades.
+      failure = cause;
+    }
+    if (this.#declared !== undefined) wire = checkDeclared(this.#declared, wire, strips);
+    if (!this.#runsSchema) return wire;
+    let output: unknown;
+    try {
+      output = this.check(wire);
+    } catch (cause) {
+      if (validate === "both") throw failure ?? cause;
+      return wire;
+    }
+    try {
+      return isInput || isSame(value, output) ? wire : this.#judge(value, wire, output, failure);
+    } catch (cause) {
+      if (cause instanceof CodecError) throw cause;
+      // A cycle, or a getter that throws. The format refuses both, unless `toWire` has removed them.
+      return wire;
+    }
+  }
+
+  /** Returns the schema's output. @throws {CodecError} */
+  check(wire: unknown): unknown {
+    const advice = "if the schema makes this value, give the option toWire";
+    return validateWith(this.#schema, wire, "value", this.#options.toWire ? undefined : advice);
+  }
+
+  /**
+   * A change is allowed only if a second round trip changes nothing more, and only where an inverse
+   * has rounded, or the schema has upgraded the shape.
+   */
+  #judge(value: unknown, wire: unknown, output: unknown, failure: unknown): unknown {
+    const differences = new Differences(value, output);
+    // What `toWire` leaves out is not sent.
+    const isSent = (path: Path): boolean => partAt(wire, path) !== undefined;
+    const changes = differences.changes.filter(({ path }) => isSent(path));
+    const lost = differences.lost.filter(isSent);
+    const isRenamed =
+      differences.mayBeRenamed &&
+      !isSame(
+        output,
+        this.#tryCheck(() => without(wire, lost)),
+      );
+    if (isRenamed) changes.push(...lost.map((path) => ({ path, isReshaped: true })));
+    const inverse = this.#inverse ?? ((same) => same);
+    if (changes.length > 0) {
+      const again = this.#tryCheck(() => inverse(output));
+      const isAllowed = ({ path, isReshaped }: Change): boolean => {
+        const [sent, received] = [partAt(value, path), partAt(output, path)];
+        if (again === undefined || !isClose(received, partAt(again, path))) return false;
+        if (failure !== undefined) return isReshaped && typeof sent !== typeof received;
+        return isReshaped || this.#inverse !== undefined;
+      };
+      const refused = changes.find((change) => !isAllowed(change));
+      if (refused !== undefined) throw failure ?? this.#changeError(refused.path, value, output);
+    }
+    const { strips } = this.#options;
+    if (isRenamed) return strips ? inverse(output) : wire;
+    const rest = stripOrNote(wire, lost, strips);
+    if (rest !== wire) this.check(rest);
+    return rest;
+  }
+
+  #tryCheck(wireOf: () => unknown): unknown {
+    try {
+      return this.check(wireOf());
+    } catch {
+      return undefined;
+    }
+  }
+
+  #changeError(path: Path, value: unknown, output: unknown): CodecError {
+    const advice = this.#inverse
+      ? "toWire, or the encode of a z.codec, must be the inverse of each transform"
+      : "give the option toWire, the inverse of its transform";
+    const change = `${describe(partAt(value, path))} into ${describe(partAt(output, path))}`;
+    const reason = `the schema would turn ${change} at the receiver; ${advice}`;
+    return validationError({ subject: "value", pointer: pointerOf(path), reason });
+  }
+
+  #encode(value: unknown): unknown {
+    const path: (string | number)[] = [];
+    try {
+      return encodeByZod(this.#schema, value, path);
+    } catch (cause) {
+      const reason = `zod cannot encode it: ${reasonOf(cause)}`;
+      throw validationError({ subject: "value", pointer: pointerOf(path), reason, cause });
+    }
+  }
+}
+
+/** Strips or notes the members of `wire` that a JSON Schema does not declare. */
+export function checkDeclared(declared: DeclaredMembers, wire: unknown, strips: boolean): unknown {
+  try {
+    const paths = declared.undeclaredIn(wire);
+    return paths === undefined ? wire : stripOrNote(wire, paths, strips);
+  } catch (cause) {
+    // A cycle, or a getter that throws. The format reports both with their location.
+    if (!strips) return wire;
+    throw validationError({ subject: "value", pointer: "", reason: reasonOf(cause), cause });
+  }
+}
+
+function stripOrNote(wire: unknown, paths: readonly Path[], strips: boolean): unknown {
+  if (strips) return without(wire, paths);
+  if (paths.length > 0) encoding.undeclared = paths;
+  return wire;
+}
+
+function declaredBy(schema: StandardSchemaV1): DeclaredMembers | undefined {
+  const { jsonSchema } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
+  // With these, zod, valibot and arktype omit what JSON Schema cannot express.
+  const fallback = ({ base }: { readonly base: unknown }): unknown => base;
+  const libraryOptions = { unrepresentable: "any", errorMode: "ignore", fallback };
+  try {
+    const document = jsonSchema?.input({ target: "draft-2020-12", libraryOptions });
+    return document && new DeclaredMembers(document);
+  } catch {
+    return undefined;
+  }
+}
