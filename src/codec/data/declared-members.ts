@@ -2,6 +2,7 @@
  * Finds the members of a value that a JSON Schema does not name. It serves the validators whose
  * output does not show them: ajv and arktype return their input.
  */
+import { isSameList } from "../../util/collections/same-list.ts";
 import type { Path } from "./encoding-context.ts";
 import { isMembers, partAt } from "./round-trip.ts";
 
@@ -11,7 +12,8 @@ type Part = Readonly<Record<string, unknown>>;
 export class DeclaredMembers {
   readonly #root: object;
   /** Shared by all positions, so that a recursive schema has a finite number of them. */
-  readonly #known: Map<unknown, DeclaredMembers>;
+  readonly #known: DeclaredMembers[];
+  readonly #given: readonly unknown[];
   readonly #parts = new Set<Part>();
   readonly #names: Set<unknown>;
   readonly #children = new Map<string | undefined, DeclaredMembers>();
@@ -21,10 +23,12 @@ export class DeclaredMembers {
   constructor(
     root: object,
     parts: unknown[] = [root],
-    known = new Map<unknown, DeclaredMembers>(),
+    known: DeclaredMembers[] = [],
   ) {
     this.#root = root;
     this.#known = known;
+    this.#given = parts;
+    known.push(this);
     for (const part of parts) this.#add(part, parts.length > 1);
     const properties = this.#all("properties");
     this.#names = new Set([...properties.flatMap(Object.keys), ...this.#all("required").flat()]);
@@ -63,9 +67,9 @@ export class DeclaredMembers {
       name === undefined
         ? [...this.#all("items", "prefixItems", "additionalItems").flat(), ...this.#others()]
         : this.#all("properties").flatMap((properties) => properties[name] ?? []);
-    const key = parts.length === 1 ? parts[0] : parts;
-    const child = this.#known.get(key) ?? new DeclaredMembers(this.#root, parts, this.#known);
-    this.#known.set(key, child);
+    const child =
+      this.#known.find((each) => isSameList(each.#given, parts)) ??
+      new DeclaredMembers(this.#root, parts, this.#known);
     this.#children.set(name, child);
     return child;
   }

@@ -77,8 +77,11 @@ export function isSame(sent: unknown, received: unknown): boolean {
     return true;
   }
   if (sent.constructor !== Object) {
+    if (sent instanceof Date) return received instanceof Date && +sent === +received;
+    if (sent instanceof Uint8Array && received instanceof Uint8Array) {
+      return isSameBytes(sent, received);
+    }
     if (kindOf(sent) !== kindOf(received)) return false;
-    if (sent instanceof Date) return sent.getTime() === Number(received);
     if (Symbol.iterator in sent && Symbol.iterator in received) {
       return isSame([...(sent as Iterable<unknown>)], [...(received as Iterable<unknown>)]);
     }
@@ -89,6 +92,12 @@ export function isSame(sent: unknown, received: unknown): boolean {
     if (member !== other && member !== undefined && !isSame(member, other)) return false;
   }
   return true;
+}
+
+function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  let index = 0;
+  while (index < one.length && one[index] === other[index]) index += 1;
+  return index === one.length && index === other.length;
 }
 
 /** Like `isSame`, but allows the rounding errors of a conversion and its inverse. */

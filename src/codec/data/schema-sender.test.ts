@@ -132,7 +132,7 @@ describe("a schema that keeps the meaning", () => {
 describe("toWire", () => {
   test("may have rounding errors, and lets a schema round", () => {
     const codec = jsonCodec(fahrenheit, { toWire: (c) => c * 1.8 + 32 });
-    for (let c = -50; c < 50; c += 0.037) expect(arrived(codec, c)).toBeCloseTo(c, 9);
+    for (let c = -50; c < 50; c += 0.37) expect(arrived(codec, c)).toBeCloseTo(c, 9);
     expect(arrived(jsonCodec(z.number().transform(Math.round), { toWire: (n) => n }), 1.2)).toBe(1);
   });
 

@@ -89,12 +89,7 @@ export class SchemaSender {
     const isSent = (path: Path): boolean => partAt(wire, path) !== undefined;
     const changes = differences.changes.filter(({ path }) => isSent(path));
     const lost = differences.lost.filter(isSent);
-    const isRenamed =
-      differences.mayBeRenamed &&
-      !isSame(
-        output,
-        this.#tryCheck(() => without(wire, lost)),
-      );
+    const isRenamed = differences.mayBeRenamed && this.#reads(lost, wire, output);
     if (isRenamed) changes.push(...lost.map((path) => ({ path, isReshaped: true })));
     const inverse = this.#inverse ?? ((same) => same);
     if (changes.length > 0) {
@@ -113,6 +108,14 @@ export class SchemaSender {
     const rest = stripOrNote(wire, lost, strips);
     if (rest !== wire) this.check(rest);
     return rest;
+  }
+
+  /** True if the schema's output depends on these members. */
+  #reads(paths: readonly Path[], wire: unknown, output: unknown): boolean {
+    if (paths.length === 0) return false;
+    const other = this.#tryCheck(() => without(wire, paths));
+    // A generated default differs in each run.
+    return other === undefined || (!isSame(output, other) && isSame(output, this.check(wire)));
   }
 
   #tryCheck(wireOf: () => unknown): unknown {
