@@ -17,14 +17,12 @@ export class DeclaredMembers {
   readonly #parts = new Set<Part>();
   readonly #names: Set<unknown>;
   readonly #children = new Map<string | undefined, DeclaredMembers>();
+  /** The declared names in the order of the last value. Comparing costs less than a look-up. */
+  readonly #lastNames: string[] = [];
   /** True if any name is declared, as in a map, or if the schema cannot tell. */
   #isOpen = false;
 
-  constructor(
-    root: object,
-    parts: unknown[] = [root],
-    known: DeclaredMembers[] = [],
-  ) {
+  constructor(root: object, parts: unknown[] = [root], known: DeclaredMembers[] = []) {
     this.#root = root;
     this.#known = known;
     this.#given = parts;
@@ -40,28 +38,37 @@ export class DeclaredMembers {
     if (!isMembers(value) || this.#parts.size === 0) return undefined;
     let found: Path[] | undefined;
     if (Array.isArray(value)) {
+      const elements = this.#childAt(undefined);
       for (let index = 0; index < value.length; index += 1) {
-        if (isMembers(value[index])) found = this.#search(value[index], index, found);
+        const paths = elements.undeclaredIn(value[index]);
+        if (paths !== undefined) found = addUnder(index, paths, found);
       }
       return found;
     }
+    const lastNames = this.#lastNames;
+    let index = 0;
     for (const key in value) {
       const member = value[key];
-      if (this.#isOpen || this.#names.has(key)) {
-        if (isMembers(member)) found = this.#search(member, key, found);
+      if (this.#isOpen || lastNames[index++] === key || this.#isNamed(key, index - 1)) {
+        if (!isMembers(member)) continue;
+        const paths = this.#childAt(this.#names.has(key) ? key : undefined).undeclaredIn(member);
+        if (paths !== undefined) found = addUnder(key, paths, found);
       } else if (member !== undefined && Object.hasOwn(value, key)) (found ??= []).push([key]);
     }
     return found;
   }
 
-  #search(member: object, key: string | number, found: Path[] | undefined): Path[] | undefined {
-    const name = typeof key === "string" && this.#names.has(key) ? key : undefined;
-    const paths = (this.#children.get(name) ?? this.#addChild(name)).undeclaredIn(member);
-    if (paths !== undefined) for (const path of paths) (found ??= []).push([key, ...path]);
-    return found;
+  #isNamed(key: string, index: number): boolean {
+    const isNamed = this.#names.has(key);
+    if (isNamed && index <= this.#lastNames.length) this.#lastNames[index] = key;
+    return isNamed;
   }
 
   /** @param name Undefined for elements, and for the members of a map. */
+  #childAt(name: string | undefined): DeclaredMembers {
+    return this.#children.get(name) ?? this.#addChild(name);
+  }
+
   #addChild(name: string | undefined): DeclaredMembers {
     const parts =
       name === undefined
@@ -112,4 +119,9 @@ export class DeclaredMembers {
     const all = [...this.#parts].flatMap((part) => keywords.map((keyword) => part[keyword]));
     return all.filter(Boolean) as Part[];
   }
+}
+
+function addUnder(key: string | number, paths: readonly Path[], found: Path[] = []): Path[] {
+  for (const path of paths) found.push([key, ...path]);
+  return found;
 }

@@ -35,14 +35,14 @@ export class Differences {
   }
 
   #compareMembers(sent: Members, received: Members, isReshaped: boolean): void {
-    const hasGained = Object.keys(received).some(
-      (key) => sent[key] === undefined && received[key] !== undefined,
-    );
-    for (const key of Object.keys(sent)) {
-      if (sent[key] === undefined) continue;
+    let hasGained = false;
+    for (const key in received)
+      hasGained ||= received[key] !== undefined && sent[key] === undefined;
+    for (const key in sent) {
+      if (sent[key] === undefined || sent[key] === received[key]) continue;
       if (Object.hasOwn(received, key)) this.#enter(sent, received, key, isReshaped || hasGained);
       else {
-        this.lost.push([...this.#path, key]);
+        if (Object.hasOwn(sent, key)) this.lost.push([...this.#path, key]);
         this.mayBeRenamed ||= hasGained;
       }
     }
@@ -135,6 +135,7 @@ export function isMembers(value: unknown): value is Members {
 }
 
 function kindOf(value: unknown): string {
+  if (isMembers(value) && value.constructor === Object) return "[object Object]";
   return Object.prototype.toString.call(value);
 }
 

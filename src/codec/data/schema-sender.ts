@@ -85,6 +85,10 @@ export class SchemaSender {
    */
   #judge(value: unknown, wire: unknown, output: unknown, failure: unknown): unknown {
     const differences = new Differences(value, output);
+    const { strips } = this.#options;
+    // The usual difference, and the only one of programs that send rows.
+    const hasOnlyLost = differences.changes.length === 0 && !differences.mayBeRenamed;
+    if (hasOnlyLost && wire === value && !strips) return stripOrNote(wire, differences.lost, false);
     // What `toWire` leaves out is not sent.
     const isSent = (path: Path): boolean => partAt(wire, path) !== undefined;
     const changes = differences.changes.filter(({ path }) => isSent(path));
@@ -103,7 +107,6 @@ export class SchemaSender {
       const refused = changes.find((change) => !isAllowed(change));
       if (refused !== undefined) throw failure ?? this.#changeError(refused.path, value, output);
     }
-    const { strips } = this.#options;
     if (isRenamed) return strips ? inverse(output) : wire;
     const rest = stripOrNote(wire, lost, strips);
     if (rest !== wire) this.check(rest);
