@@ -1,6 +1,6 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 
-import { encoding, type Path } from "../codec/data/encoding-context.ts";
+import { encoding, type Path } from "../util/encoding-context.ts";
 import type { Ganglion } from "./ganglion.ts";
 import type { Impulse } from "./impulse.ts";
 import {

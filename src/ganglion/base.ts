@@ -517,7 +517,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       throw new UsageError(`${this.name} already belongs to a plexus; open another ganglion`);
     }
     // "as": only a plexus has this option.
-    const { watches = junction.watches } = this as Partial<Junction>;
+    const { watches = junction.watches } = this as Pick<Junction, "watches">;
     if (watches !== junction.watches) this.ignoreOption("watches", "the outermost plexus decides");
     this.junction = junction;
     this.junctionChanged();

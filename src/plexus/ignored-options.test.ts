@@ -14,14 +14,14 @@ const Done = new Neuron("Done", brewery, jsonCodec());
 
 afterEach(() => void vi.useRealTimers());
 
-async function ignoredBy(ganglion, act = (_) => {}) {
+async function ignoredBy(ganglion, act?: (ganglion) => Promise<unknown>) {
   const names = [];
   ganglion.on("incident", ({ kind, message }) => {
     if (kind === "option-ignored") names.push(/^the option (\w+)/.exec(message)?.[1]);
   });
   ganglion.react(Job, () => {});
   ganglion.react(Done, () => {});
-  await act(ganglion);
+  await act?.(ganglion);
   await ganglion.close();
   return names;
 }

@@ -3,7 +3,7 @@
  * output does not show them: ajv and arktype return their input.
  */
 import { isSameList } from "../../util/collections/same-list.ts";
-import type { Path } from "./encoding-context.ts";
+import type { Path } from "../../util/encoding-context.ts";
 import { isMembers, partAt } from "./round-trip.ts";
 
 type Part = Readonly<Record<string, unknown>>;
@@ -109,7 +109,7 @@ export class DeclaredMembers {
   }
 
   #others(): unknown[] {
-    const patterned = this.#all("patternProperties").flatMap(Object.values);
+    const patterned = this.#all("patternProperties").flatMap((all) => Object.values(all));
     return [...this.#all("additionalProperties", "unevaluatedProperties"), ...patterned];
   }
 

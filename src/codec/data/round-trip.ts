@@ -1,5 +1,5 @@
 /** Compares the value that a sender gives with the value that a receiver would get. */
-import type { Path } from "./encoding-context.ts";
+import type { Path } from "../../util/encoding-context.ts";
 
 type Members = Readonly<Record<string | number, unknown>>;
 
@@ -120,7 +120,7 @@ export function without(value: unknown, paths: readonly Path[]): unknown {
     for (const next of path) {
       const part = parent[key];
       if (!copies.has(part))
-        parent[key] = Array.isArray(part) ? [...part] : { ...(part as object) };
+        parent[key] = Array.isArray(part) ? part.slice() : { ...(part as object) };
       parent = parent[key] as typeof holder;
       copies.add(parent);
       key = next;

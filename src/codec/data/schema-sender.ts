@@ -3,12 +3,12 @@
  * sent, so the sender runs it too, and refuses a value that would arrive as another one.
  */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
+import { encoding, type Path } from "../../util/encoding-context.ts";
 import { CodecError } from "../../util/errors.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import { DeclaredMembers } from "./declared-members.ts";
-import { encoding, type Path } from "./encoding-context.ts";
 import { type Change, Differences, isClose, isSame, partAt, without } from "./round-trip.ts";
 import { encodeByZod, hasZodCodec, mayConvert } from "./schema-inspection.ts";
 import { validateWith } from "./standard-schema.ts";
@@ -47,11 +47,11 @@ export class SchemaSender {
     const { validate, toWire, strips } = this.#options;
     const isInput = encoding.isInput && toWire === undefined;
     let wire = value;
-    let failure: unknown;
+    let failure: CodecError | undefined;
     try {
       if (this.#inverse !== undefined && !isInput) wire = this.#inverse(value);
     } catch (cause) {
-      if (toWire !== undefined) throw cause;
+      if (toWire !== undefined || !(cause instanceof CodecError)) throw cause;
       // The value may have the input's form already, or an old shape that a union upgrades.
       failure = cause;
     }
@@ -83,7 +83,7 @@ export class SchemaSender {
    * A change is allowed only if a second round trip changes nothing more, and only where an inverse
    * has rounded, or the schema has upgraded the shape.
    */
-  #judge(value: unknown, wire: unknown, output: unknown, failure: unknown): unknown {
+  #judge(value: unknown, wire: unknown, output: unknown, failure: CodecError | undefined): unknown {
     const differences = new Differences(value, output);
     const { strips } = this.#options;
     // The usual difference, and the only one of programs that send rows.

@@ -1,11 +1,11 @@
 /** Runs one incoming route: turns the messages of its topics into values. */
 
-import { encoding } from "../../codec/data/encoding-context.ts";
 import type { LocalSender } from "../../core/local-sender.ts";
 import type { BrokerMessage } from "../../ganglion/mqtt/devices.ts";
 import type { Replays } from "../../ganglion/mqtt/replays.ts";
 import type { Clock } from "../../io/clock.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { encoding } from "../../util/encoding-context.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { Bursts } from "./bursts.ts";
 import type { Losses } from "./losses.ts";
