@@ -122,12 +122,12 @@ describe("an option that does not exist:", () => {
     [
       "jsonCodec(schema, { toWired })",
       () => jsonCodec(z.string(), js({ toWired: nothing })),
-      "jsonCodec has no option toWired; did you mean toWire? It has: depthMax, validate, toWire",
+      "jsonCodec has no option toWired; did you mean toWire? It has: depthMax, validate, stripUndeclared, toWire",
     ],
     [
       "jsonSchemaCodec(schema, { validat })",
       () => jsonSchemaCodec({}, js({ validat: "none" })),
-      "jsonSchemaCodec has no option validat; did you mean validate? It has: depthMax, validate, ajv",
+      "jsonSchemaCodec has no option validat; did you mean validate? It has: depthMax, validate, stripUndeclared, ajv",
     ],
   ]);
 });
@@ -297,7 +297,7 @@ describe("invalid options:", () => {
       "jsonCodec(schema, a promise of options)",
       () => jsonCodec(z.string(), js(Promise.resolve({}))),
       "what was given to jsonCodec as options is a promise, which has to be awaited; " +
-        "give an object with any of: depthMax, validate, toWire",
+        "give an object with any of: depthMax, validate, stripUndeclared, toWire",
     ],
     [
       "new PairGanglion()",
