@@ -21,6 +21,8 @@ const vocabulary = [
   "codec/bytes",
   "codec/string",
   "util/checks/choice",
+  "util/collections/same-list",
+  "util/encoding-context",
 ];
 /** @param {string} path */
 const isVocabulary = (path) =>

@@ -6,8 +6,7 @@ import {
   type Patience,
   type QueueOptions,
 } from "../../core/queue.ts";
-import { Alarm } from "../../io/alarm.ts";
-import { systemClock } from "../../io/clock.ts";
+import { type ClockTimer, startDeadline, systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { MulticastInterface } from "../../io/multicast-interface.ts";
 import { Driver } from "../../io/protocol-driver.ts";
@@ -77,7 +76,7 @@ export class ChannelSource {
   /** True once the queue accepts no more messages. */
   #isClosing = false;
   #closing: Promise<void> | undefined;
-  readonly #lingerOver = new Alarm(systemClock, () => this.#closed?.());
+  #lingerOver: Pick<ClockTimer, "cancel"> | undefined;
   /** The smallest values given in all calls of `close`. */
   #endsMs = Number.POSITIVE_INFINITY;
   #graceMs = Number.POSITIVE_INFINITY;
@@ -272,7 +271,8 @@ export class ChannelSource {
   /** Sends the rest in the time that is left. */
   #finish(): void {
     if (this.#closed === undefined) return;
-    this.#lingerOver.set(this.#endsMs);
+    this.#lingerOver?.cancel();
+    this.#lingerOver = startDeadline(this.#endsMs, this.#closed);
     this.#pump();
   }
 
@@ -288,7 +288,7 @@ export class ChannelSource {
       this.#finish();
       await closed;
       this.#closed = undefined;
-      this.#lingerOver.set(undefined);
+      this.#lingerOver?.cancel();
     }
     this.#turn.cancel();
     this.#context.pace.forget(this.#resume);

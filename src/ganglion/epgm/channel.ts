@@ -2,6 +2,7 @@
 
 import type { Patience } from "../../core/queue.ts";
 import { DatagramSocket } from "../../io/datagram-socket.ts";
+import { areTimersFake } from "../../io/fake-timers.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import type { InterfaceFilter } from "../../io/interface-filter.ts";
 import type { MulticastInterface } from "../../io/multicast-interface.ts";
@@ -231,7 +232,7 @@ export class EpgmChannel {
   async close(options: ChannelCloseOptions = {}): Promise<void> {
     checkClose(options);
     const sourceClosed = this.#source.close(options);
-    this.#closing ??= this.#close(sourceClosed);
+    this.#closing ??= this.#close(sourceClosed, options.lingerMs === 0);
     await this.#closing;
   }
 
@@ -359,9 +360,11 @@ export class EpgmChannel {
     }
   }
 
-  async #close(sourceClosed: Promise<void>): Promise<void> {
+  async #close(sourceClosed: Promise<void>, isImmediate: boolean): Promise<void> {
     await sourceClosed;
-    if (this.#listener.message !== undefined) await this.#drainSocket();
+    // Draining takes event-loop ticks, which fake timers may hold back.
+    const skipsDrain = isImmediate && areTimersFake();
+    if (this.#listener.message !== undefined && !skipsDrain) await this.#drainSocket();
     this.#receiving.stop();
     this.#receiver.close();
     this.#receiving.performOutputs();
