@@ -24,12 +24,13 @@ export class Differences {
   }
 
   #compare(sent: unknown, received: unknown, isReshaped: boolean): void {
-    if (kindOf(sent) !== kindOf(received)) this.#changed(true);
+    const kind = kindOf(sent);
+    if (kind !== kindOf(received)) this.#changed(true);
     else if (typeof sent === "string") {
       if (folded(sent) !== folded(received as string)) this.#changed(isReshaped);
     } else if (Array.isArray(sent) && sent.length === (received as unknown[]).length) {
       for (const index of sent.keys()) this.#enter(sent, received, index, isReshaped);
-    } else if (kindOf(sent) === "[object Object]") {
+    } else if (kind === "[object Object]") {
       this.#compareMembers(sent as Members, received as Members, isReshaped);
     } else this.#changed(isReshaped);
   }
@@ -42,7 +43,8 @@ export class Differences {
       if (sent[key] === undefined || sent[key] === received[key]) continue;
       if (Object.hasOwn(received, key)) this.#enter(sent, received, key, isReshaped || hasGained);
       else {
-        if (Object.hasOwn(sent, key)) this.lost.push([...this.#path, key]);
+        const path = this.#path.length === 0 ? [key] : [...this.#path, key];
+        if (Object.hasOwn(sent, key)) this.lost.push(path);
         this.mayBeRenamed ||= hasGained;
       }
     }

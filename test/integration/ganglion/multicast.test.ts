@@ -26,6 +26,14 @@ import { has, loopbackName, needs } from "../../support/platform.ts";
 const namespace = new Namespace("dev.plexo.test");
 const Count = new Neuron("Count", namespace, jsonCodec<number>());
 
+test("close with lingerMs 0 resolves under fake timers", async () => {
+  const nodes = await MulticastNodes.create();
+  const node = await nodes.open();
+  onTestFinished(() => void vi.useRealTimers());
+  vi.useFakeTimers();
+  await expect(node.close({ lingerMs: 0 })).resolves.toBeUndefined();
+});
+
 describe("options", () => {
   test.each([
     [{ network: "10.0.0.0/8" }, /"10\.0\.0\.0\/8" is not a multicast network/],
