@@ -1,4 +1,5 @@
 /** Waits that also end while a user's test has installed fake timers. */
+import { startTask } from "./immediate.ts";
 
 const { setTimeout: realSetTimeout } = globalThis;
 
@@ -16,12 +17,5 @@ export async function afterMicrotasks(): Promise<void> {
 
 /** Resolves in a later task. No fake-timer library replaces `MessageChannel`. */
 export function nextTask(): Promise<void> {
-  return new Promise((resolve) => {
-    const { port1, port2 } = new MessageChannel();
-    port1.once("message", () => {
-      port1.close();
-      resolve();
-    });
-    port2.postMessage(undefined);
-  });
+  return new Promise((resolve) => void startTask(resolve));
 }
