@@ -5,6 +5,7 @@ import type { BrokerMessage } from "../../ganglion/mqtt/devices.ts";
 import type { Replays } from "../../ganglion/mqtt/replays.ts";
 import type { Clock } from "../../io/clock.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { encoding } from "../../util/encoding-context.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { Bursts } from "./bursts.ts";
 import type { Losses } from "./losses.ts";
@@ -146,7 +147,13 @@ export class RouteReader {
         return false;
       }
       // A message that stays in the process is never encoded, and so would not be validated.
-      const bytes = neuron.codec.encode(given);
+      encoding.isInput = route.givesRawData;
+      let bytes: Uint8Array;
+      try {
+        bytes = neuron.codec.encode(given);
+      } finally {
+        encoding.isInput = false;
+      }
       const value = neuron.codec.decode(bytes);
       isValid = true;
       const staleAfterMs = route.staleAfterMsOf(value);

@@ -2,7 +2,11 @@
 
 import { Impulse } from "../../core/impulse.ts";
 import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
-import { type FailureIncident, failureIncident } from "../../core/incident.ts";
+import {
+  type FailureIncident,
+  failureIncident,
+  ignoredOptionIncident,
+} from "../../core/incident.ts";
 import { metadataOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { Receptor } from "../../core/receptor.ts";
@@ -16,12 +20,13 @@ import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
-import { ClosedError, UsageError } from "../../util/errors.ts";
+import { ClosedError } from "../../util/errors.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import type { LastValueCache } from "./last-value-cache.ts";
+import { reportOtherSchema } from "./other-schema.ts";
 import { unreadable } from "./pending-source.ts";
 import { Replica } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
@@ -80,6 +85,7 @@ export class KeptValues implements ControlHandler {
   #obtainReplica(neuron: Neuron): Replica {
     const known = this.#replicas.get(neuron.name);
     if (known !== undefined) {
+      reportOtherSchema(this.#host, known.neuron, neuron);
       if (neuron !== known.neuron && neuron.hasKeys) this.#addOtherNeuron(known, neuron);
       return known;
     }
@@ -125,8 +131,9 @@ export class KeptValues implements ControlHandler {
     const other = this.#otherNeurons.get(replica);
     if (other === undefined || other.usesSentKeys || keyOrUndefined(other, value) === key) return;
     this.#otherNeurons.delete(replica);
-    const cause = new UsageError("its states use the keys of the first; give both the same keep");
-    this.#reportFailure(other.name, "a second neuron's keep gives other keys", cause);
+    const why = "the states of a topic use the keys of its first neuron, and these differ";
+    const incident = ignoredOptionIncident("keep", why);
+    this.#host.report({ topic: other.name, ganglion: this.#host.plexus.name, ...incident });
   }
 
   /** The highest version that a subscriber in this plexus has of a key; 0 if there is none. */

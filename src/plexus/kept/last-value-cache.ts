@@ -4,7 +4,7 @@
  */
 
 import { Impulse } from "../../core/impulse.ts";
-import { failureIncident } from "../../core/incident.ts";
+import { failureIncident, ignoredOptionIncident } from "../../core/incident.ts";
 import { fieldsOf, metadataOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { ServerStore } from "../../core/server-store.ts";
@@ -24,7 +24,6 @@ import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import { differentKeepError } from "./checks.ts";
 import { nextVersion } from "./next-version.ts";
 import type { OwnValues } from "./pending-source.ts";
 import type { Replay } from "./replay.ts";
@@ -158,11 +157,8 @@ export class LastValueCache {
   #neuronFor(first: Neuron, { neuron, holdsSentValue }: Impulse): Neuron {
     if (neuron === first || neuron?.isKept !== true || !holdsSentValue) return first;
     if (neuron.hasKeys === first.hasKeys) return neuron.usesSentKeys ? first : neuron;
-    const incident = failureIncident(
-      "transmit-failed",
-      "a neuron's keep is ignored",
-      differentKeepError(neuron),
-    );
+    const why = "of the topic's two neurons here, only one has keys; give both the same keep";
+    const incident = ignoredOptionIncident("keep", why);
     this.#host.report({ topic: first.name, ganglion: this.#host.plexus.name, ...incident });
     return first;
   }

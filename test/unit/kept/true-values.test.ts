@@ -263,11 +263,12 @@ describe("two neurons of one topic", () => {
     expect(incidents).toEqual([]);
     await plexus.state(valve({ keep: "state" })).ready;
     await send(plexus, valve(), "inlet", "open");
+    await sleep(60_000);
     await send(plexus, valve({ keep: true }), "inlet", "open");
     await sleep(10_000);
     expect(incidents).toEqual([
-      expect.stringContaining("other keys"),
-      expect.stringContaining("keep is ignored"),
+      expect.stringContaining("these differ"),
+      expect.stringContaining("only one has keys"),
     ]);
   });
 });

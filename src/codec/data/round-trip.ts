@@ -1,0 +1,147 @@
+/** Compares the value that a sender gives with the value that a receiver would get. */
+import type { Path } from "../../util/encoding-context.ts";
+
+type Members = Readonly<Record<string | number, unknown>>;
+
+/** A part that arrives as something else. */
+export interface Change {
+  readonly path: Path;
+  /** True if the part has another type, or its object has gained members, as after an upgrade. */
+  readonly isReshaped: boolean;
+}
+
+/** How a received value differs. Added members, such as defaults, do not count. */
+export class Differences {
+  readonly changes: Change[] = [];
+  /** The members that do not arrive. */
+  readonly lost: Path[] = [];
+  /** True if an object has both lost and gained members, which may be a renaming. */
+  mayBeRenamed = false;
+  readonly #path: (string | number)[] = [];
+
+  constructor(sent: unknown, received: unknown) {
+    this.#compare(sent, received, false);
+  }
+
+  #compare(sent: unknown, received: unknown, isReshaped: boolean): void {
+    const kind = kindOf(sent);
+    if (kind !== kindOf(received)) this.#changed(true);
+    else if (typeof sent === "string") {
+      if (folded(sent) !== folded(received as string)) this.#changed(isReshaped);
+    } else if (Array.isArray(sent) && sent.length === (received as unknown[]).length) {
+      for (const index of sent.keys()) this.#enter(sent, received, index, isReshaped);
+    } else if (kind === "[object Object]") {
+      this.#compareMembers(sent as Members, received as Members, isReshaped);
+    } else this.#changed(isReshaped);
+  }
+
+  #compareMembers(sent: Members, received: Members, isReshaped: boolean): void {
+    let hasGained = false;
+    for (const key in received)
+      hasGained ||= received[key] !== undefined && sent[key] === undefined;
+    for (const key in sent) {
+      if (sent[key] === undefined || sent[key] === received[key]) continue;
+      if (Object.hasOwn(received, key)) this.#enter(sent, received, key, isReshaped || hasGained);
+      else {
+        const path = this.#path.length === 0 ? [key] : [...this.#path, key];
+        if (Object.hasOwn(sent, key)) this.lost.push(path);
+        this.mayBeRenamed ||= hasGained;
+      }
+    }
+  }
+
+  #enter(sent: unknown, received: unknown, key: string | number, isReshaped: boolean): void {
+    const one = (sent as Members)[key];
+    const other = (received as Members)[key];
+    if (isSame(one, other)) return;
+    this.#path.push(key);
+    this.#compare(one, other, isReshaped);
+    this.#path.pop();
+  }
+
+  #changed(isReshaped: boolean): void {
+    this.changes.push({ path: [...this.#path], isReshaped });
+  }
+}
+
+/**
+ * True if `received` has all that `sent` has. It runs for each message, and allocates nothing for
+ * plain data.
+ */
+export function isSame(sent: unknown, received: unknown): boolean {
+  if (sent === received) return true;
+  if (!isMembers(sent) || !isMembers(received)) return Object.is(sent, received);
+  if (Array.isArray(sent)) {
+    if (!Array.isArray(received) || sent.length !== received.length) return false;
+    for (let index = 0; index < sent.length; index += 1) {
+      if (sent[index] !== received[index] && !isSame(sent[index], received[index])) return false;
+    }
+    return true;
+  }
+  if (sent.constructor !== Object) {
+    if (sent instanceof Date) return received instanceof Date && +sent === +received;
+    if (sent instanceof Uint8Array && received instanceof Uint8Array) {
+      return isSameBytes(sent, received);
+    }
+    if (kindOf(sent) !== kindOf(received)) return false;
+    if (Symbol.iterator in sent && Symbol.iterator in received) {
+      return isSame([...(sent as Iterable<unknown>)], [...(received as Iterable<unknown>)]);
+    }
+  }
+  for (const key in sent) {
+    const member = sent[key];
+    const other = received[key];
+    if (member !== other && member !== undefined && !isSame(member, other)) return false;
+  }
+  return true;
+}
+
+function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  let index = 0;
+  while (index < one.length && one[index] === other[index]) index += 1;
+  return index === one.length && index === other.length;
+}
+
+/** Like `isSame`, but allows the rounding errors of a conversion and its inverse. */
+export function isClose(one: unknown, other: unknown): boolean {
+  if (typeof one !== "number" || typeof other !== "number") return isSame(one, other);
+  return Math.abs(one - other) <= 1e-12 + 1e-14 * Math.abs(one);
+}
+
+export function partAt(value: unknown, path: readonly PropertyKey[]): unknown {
+  return path.reduce((part, key) => (isMembers(part) ? Reflect.get(part, key) : undefined), value);
+}
+
+/** Returns `value` without the members at `paths`. Copies only the objects that it changes. */
+export function without(value: unknown, paths: readonly Path[]): unknown {
+  const copies = new Set<unknown>();
+  const holder: Record<string | number, unknown> = { root: value };
+  for (const path of paths) {
+    let parent = holder;
+    let key: string | number = "root";
+    for (const next of path) {
+      const part = parent[key];
+      if (!copies.has(part))
+        parent[key] = Array.isArray(part) ? part.slice() : { ...(part as object) };
+      parent = parent[key] as typeof holder;
+      copies.add(parent);
+      key = next;
+    }
+    delete parent[key];
+  }
+  return holder["root"];
+}
+
+export function isMembers(value: unknown): value is Members {
+  return typeof value === "object" && value !== null;
+}
+
+function kindOf(value: unknown): string {
+  if (isMembers(value) && value.constructor === Object) return "[object Object]";
+  return Object.prototype.toString.call(value);
+}
+
+/** Removes what `trim`, `toLowerCase` and `normalize` change. */
+function folded(text: string): string {
+  return text.normalize("NFKC").replaceAll(/\s/g, "").toLowerCase().toUpperCase();
+}
