@@ -11,6 +11,8 @@ export interface Request {
   /** Undefined unless the requester is a plexus. */
   readonly label: Label | undefined;
   readonly notes: ArrivalMetadata | undefined;
+  /** The lifetime that the transport reports for the request, such as MQTT's message expiry. */
+  readonly expiresInMs?: number | undefined;
   respond(reply: Uint8Array): void;
   fail(failure: RequestFailure): void;
 }

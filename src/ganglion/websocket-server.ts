@@ -16,7 +16,7 @@ import { allHosts, formatAddress, type TcpAddress } from "../io/address.ts";
 import type { WsLibrary } from "../io/node-websocket.ts";
 import { WebSocketListener } from "../io/websocket-listener.ts";
 import { decodeFields } from "../protocol/compact/fields.ts";
-import { isCopy, roleOnly } from "../protocol/requests/call-mark.ts";
+import { isCopy, isOfCall, roleOnly } from "../protocol/requests/call-mark.ts";
 import { closeCodes, subprotocol } from "../protocol/websocket/handshake.ts";
 import {
   frameBytesFull,
@@ -429,7 +429,7 @@ function recipientsAmong<User>(
   subscribers: readonly ClientSession<User>[],
   { call, topic }: Impulse,
 ): readonly ClientSession<User>[] {
-  if (call === undefined) return subscribers;
+  if (!isOfCall(call)) return subscribers;
   return subscribers.filter(
     ({ grant }) => grant.isTrusted || (!isCopy(call) && grant.requests.has(topic)),
   );

@@ -1,6 +1,8 @@
 /** Loads the device adapters of a ganglion, and runs them while the ganglion is in a plexus. */
+
 import type { Impulse } from "../../core/impulse.ts";
 import { routesAdapter } from "../../devices/routes/adapter.ts";
+import { isOfCall } from "../../protocol/requests/call-mark.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
@@ -38,7 +40,7 @@ export class DeviceAdapters {
 
   /** Whether the message is a command for one of these adapters. Requests and replies are none. */
   takes(impulse: Impulse): boolean {
-    return this.#host?.sender.takes(impulse.topic) === true && impulse.call === undefined;
+    return this.#host?.sender.takes(impulse.topic) === true && !isOfCall(impulse.call);
   }
 
   async load(): Promise<void> {

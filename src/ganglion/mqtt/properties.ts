@@ -19,7 +19,11 @@ export interface MqttMessage {
   /** True if the broker has replayed it for a new subscription. */
   readonly retain: boolean;
   readonly properties?:
-    | (Properties & { readonly subscriptionIdentifier?: number | readonly number[] })
+    | (Properties & {
+        readonly subscriptionIdentifier?: number | readonly number[];
+        /** The seconds that were left when the broker sent the message. */
+        readonly messageExpiryInterval?: number;
+      })
     | undefined;
 }
 

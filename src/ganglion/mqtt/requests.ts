@@ -97,7 +97,7 @@ export class MqttRequests implements Requests {
 
   /** Undefined for a malformed request, and for one from a plexus that has chosen its responder. */
   #requestOf(topic: string, message: MqttMessage, hashText: string): Request | undefined {
-    const { responseTopic = "", correlationData } = message.properties ?? {};
+    const { responseTopic = "", correlationData, messageExpiryInterval } = message.properties ?? {};
     if (!isTopicName(responseTopic)) {
       this.#malformed(topic, new PeerError("the response topic is not a valid MQTT topic name"));
       return undefined;
@@ -121,6 +121,9 @@ export class MqttRequests implements Requests {
         payload,
         label,
         notes,
+        // A broker may round the rest of the last second down to 0.
+        expiresInMs:
+          messageExpiryInterval === undefined ? undefined : 1_000 * (messageExpiryInterval || 1),
         respond: (reply) => respondOrFail(reply),
         fail: (failure) => respondOrFail(failure.data, errorPropertiesOf(failure)),
       };

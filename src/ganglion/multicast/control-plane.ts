@@ -156,6 +156,11 @@ export class ControlPlane {
     return this.#agreement.isCompact;
   }
 
+  /** Whether no other node is in view. There may still be some. */
+  get isAlone(): boolean {
+    return this.#agreement.nodes[Symbol.iterator]().next().done === true;
+  }
+
   /** Whether all other nodes detect the loss of periodic messages without quick SPMs. */
   get allPeersProbe(): boolean {
     for (const { probes } of this.#agreement.nodes) if (!probes) return false;

@@ -7,7 +7,7 @@ import type { Impulse } from "../../core/impulse.ts";
 import { type CompleteQueueOptions, completeQueueOptions } from "../../core/queue.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { impulseIdByteCount } from "../../protocol/impulse-id-frame.ts";
-import { callRoles } from "../../protocol/requests/call-mark.ts";
+import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import { checkCount } from "../../util/checks/ranges.ts";
 import { ClosedError, PeerError, type TransportError, UsageError } from "../../util/errors.ts";
 import { canBindToGroup, type EpgmChannel } from "../epgm/channel.ts";
@@ -105,10 +105,18 @@ export class MulticastDataPlane implements SynapseDataPlane {
 
   framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined {
     const { topic, topicBytes } = synapse;
-    const { isCompact, hasLegacyPeers } = this.#parts.control;
+    const { control } = this.#parts;
+    const { hasLegacyPeers } = control;
+    // Only the compact form has the call mark, without which every responder executes a request.
+    const needsMark = !isPlainRequest(impulse.call, false);
+    const isCompact = control.isCompact || (needsMark && control.isAlone && !hasLegacyPeers);
     const message = isCompact ? compactMessageOf(topicBytes, impulse) : undefined;
     // If its trace context makes the message too long, it is sent without one.
     if (message !== undefined && message.length <= this.messageBytesMax) return [message];
+    if (message !== undefined && needsMark) {
+      synapse.dropped("unsendable", 1, noRoomForMarkError(topic));
+      return undefined;
+    }
     if (hasLegacyPeers && impulse.call?.[0] === callRoles.request) {
       synapse.dropped("unsendable", 1, withoutMarkError(topic));
       return undefined;
@@ -156,6 +164,14 @@ export class MulticastDataPlane implements SynapseDataPlane {
     const isOfAnotherType = this.#buffers.sendsAnotherType(synapse, gap.source);
     if (!isOfAnotherType) this.#parts.reporter.lost(synapse, gap);
   }
+}
+
+function noRoomForMarkError(topic: string): UsageError {
+  return new UsageError(
+    `a request of ${topic} was not sent to its subscribers, because it is too long with its header; ` +
+      "raise messageBytesMax at all nodes",
+    { details: { topic } },
+  );
 }
 
 function withoutMarkError(topic: string): UsageError {

@@ -5,6 +5,7 @@ import { fieldsOf } from "../../core/metadata-fields.ts";
 import { Chunk } from "../../protocol/chunk.ts";
 import { CompactTopic } from "../../protocol/compact/topic.ts";
 import { impulseIdByteCount, writeImpulseId } from "../../protocol/impulse-id-frame.ts";
+import { idWithoutMark } from "../../protocol/requests/call-mark.ts";
 
 /** Encodes the single compact frame. It always spells out the topic, as receivers may join late. */
 export function compactMessageOf(topicBytes: Uint8Array, impulse: Impulse): Uint8Array {
@@ -18,11 +19,8 @@ export function compactMessageOf(topicBytes: Uint8Array, impulse: Impulse): Uint
 }
 
 /** Topic, payload and, for nodes that read it, the id. */
-export function framesOf(
-  topicBytes: Uint8Array,
-  { bytes, label }: Impulse,
-  withId: boolean,
-): Uint8Array[] {
+export function framesOf(topicBytes: Uint8Array, impulse: Impulse, withId: boolean): Uint8Array[] {
+  const [bytes, label] = [impulse.bytes, idWithoutMark(impulse)];
   if (label === undefined || !withId) return [topicBytes, bytes];
   const id = new Uint8Array(impulseIdByteCount);
   writeImpulseId(new DataView(id.buffer), 0, label);

@@ -1,11 +1,13 @@
 /**
  * The data plane for core NATS: messages go to the current subscribers, and the server stores none.
  */
+
 import type { NatsConnection } from "@nats-io/transport-node";
 import type { Impulse } from "../../core/impulse.ts";
 import type { DropReason } from "../../core/incident.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
+import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { PeerError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
@@ -189,7 +191,10 @@ export class CoreDataPlane implements DataPlane {
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscription)) return;
       const { bytes, notes } = arrival;
       if (notes?.call !== undefined) this.#owner.called?.(synapse.topic, bytes, notes);
-      synapse.backlog.take(arrival);
+      // Behind a bridge it would be a plain message, which every responder executes.
+      const isNative = notes?.isRequest === true && (arrival.label ?? notes.call) === undefined;
+      const call = isNative ? Uint8Array.of(callRoles.native) : undefined;
+      synapse.backlog.take(call ? { ...arrival, notes: { ...notes, call } } : arrival);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);

@@ -194,9 +194,9 @@ export function arrivalOf(
 ): Arrival {
   if (id !== undefined) {
     const isOfTopic = id.topicHash === undefined || id.topicHash === topicHash;
-    return { bytes, label: isOfTopic ? arrivedLabel(id) : undefined, notes: undefined };
+    if (isOfTopic) return { bytes, label: arrivedLabel(id), notes: undefined };
   }
-  if (headers === undefined) {
+  if (id !== undefined || headers === undefined) {
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
   const valuesOf = (name: string): string[] => headers.values(name, anyCase);

@@ -72,7 +72,7 @@ export class ReplyInbox {
 
   /** See `Requests.request`. */
   request(subject: string, payload: Uint8Array, marks: Marks, handler: ReplyHandler): () => void {
-    const isMarked = marks.trace !== undefined || marks.sentAtMs !== undefined;
+    const isMarked = (marks.trace ?? marks.sentAtMs ?? marks.call) !== undefined;
     const headers = new HeaderWriter().write({ marks: isMarked ? marks : undefined });
     const byteCount = headers.length + payload.length;
     const bytesMax = this.#link.messageBytesMax;

@@ -1,8 +1,10 @@
 /** A publisher's connection to one subscriber. */
+
 import type { Impulse } from "../../core/impulse.ts";
 import type { Connection } from "../../io/connection.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
+import { idWithoutMark } from "../../protocol/requests/call-mark.ts";
 import {
   idFrameByteCount,
   topicHeadByteCount,
@@ -45,9 +47,9 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
   }
 
   #carryFrames({ topicBytes: topic }: PubSubSynapse, impulse: Impulse): void {
-    const { bytes: payload, label } = impulse;
+    const { bytes: payload } = impulse;
     const output = this.output;
-    const id = this.isPlexoPeer ? label : undefined;
+    const id = this.isPlexoPeer ? idWithoutMark(impulse) : undefined;
     const byteCount = topicMessageByteCount(topic, payload.length, id !== undefined);
     if (payload.length < byReferenceBytesMin) {
       const at = output.reserve(byteCount);
@@ -73,7 +75,7 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
       return;
     }
     const output = this.output;
-    const id = this.isPlexoPeer ? impulse.label : undefined;
+    const id = this.isPlexoPeer ? idWithoutMark(impulse) : undefined;
     const message = shared.bytesOf(synapse, impulse, id);
     const at = output.reserve(message.length);
     output.chunk.put(message, at);

@@ -29,8 +29,11 @@ import { publishCopies } from "./subscriber-copies.ts";
 
 /** The requester and the responder of this plexus. */
 export interface CallEndpoint {
-  /** @param hop The hop back to the sender. */
-  receive(frame: CallFrame<Impulse>, hop: Hop): void;
+  /**
+   * @param hop The hop back to the sender.
+   * @param hopCount How many transports the frame has crossed.
+   */
+  receive(frame: CallFrame<Impulse>, hop: Hop, hopCount: number): void;
   /** A hop has room for replies again. */
   unblocked(): void;
 }
@@ -74,7 +77,7 @@ export class CallRouter {
   /** For requests to this plexus itself. Each frame keeps the async context of its sender. */
   readonly #localHop: Hop = {
     send: (frame): undefined => {
-      defer(() => this.endpoint?.receive(frame, this.#localHop));
+      defer(() => this.endpoint?.receive(frame, this.#localHop, 0));
     },
     isBlocked: false,
     hasWaitingRequests: false,
@@ -129,7 +132,7 @@ export class CallRouter {
           wait;
       }
     }
-    if (isOwn) this.endpoint?.receive(frame, back);
+    if (isOwn) this.endpoint?.receive(frame, back, hopCount);
     return wait;
   }
 

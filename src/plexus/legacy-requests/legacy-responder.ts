@@ -5,7 +5,7 @@
 import type { Impulse } from "../../core/impulse.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Failure, Refusal } from "../../protocol/requests/call-frame.ts";
-import { isPlainRequest } from "../../protocol/requests/call-mark.ts";
+import { hadMark, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import type { Note } from "../../protocol/requests/legacy/note-codec.ts";
 import {
   keyOf,
@@ -91,8 +91,8 @@ export class LegacyResponder {
     this.#calls.clear();
   }
 
-  #isPlain(sender: string, { call }: Impulse): boolean {
-    return isPlainRequest(call, this.#parts.isRequester(sender));
+  #isPlain(sender: string, { call, label }: Impulse): boolean {
+    return isPlainRequest(call, hadMark(label) || this.#parts.isRequester(sender));
   }
 
   #dispatch(from: string, message: Impulse): void {
@@ -108,7 +108,9 @@ export class LegacyResponder {
   #start(request: LegacyRequest, message: Impulse, leftMs: number): void {
     const endpoint = this.#endpointOf(request.topic);
     if (endpoint === undefined) return this.#refuseClosed(request);
-    const times = { arrivedMs: systemClock.nowMs(), leftMs };
+    const arrivedMs = systemClock.nowMs();
+    // After a pause, the `drop` note may wait in the socket.
+    const times = { arrivedMs, leftMs, readUntilMs: arrivedMs - endpoint.blockedMs(arrivedMs) };
     const call = new IncomingLegacyCall(request, message, times, endpoint, this.#parts.sendNote);
     this.#calls.set(keyOf(request), call);
     endpoint.queue.add(call);

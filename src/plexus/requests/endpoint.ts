@@ -7,8 +7,8 @@ import type { Answerer, Question } from "../../core/question.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
-import type { Failure } from "../../protocol/requests/call-frame.ts";
-import { timeoutIn } from "../../protocol/requests/call-mark.ts";
+import { type Failure, stallMs } from "../../protocol/requests/call-frame.ts";
+import { sentAtIn, timeoutIn } from "../../protocol/requests/call-mark.ts";
 import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/call-queue.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -27,6 +27,8 @@ export interface EndpointOwner {
 
 /** A non-plexo client does not send its timeout. */
 const foreignTimeoutMs = 30_000;
+/** A plexus cannot cancel a native request. If it has to wait, it gets the request back for a session. */
+const nativeWaitMsMax = 100;
 /** How long the reply to a plain message waits for a subscriber, which may have just connected. */
 const subscriberMsMax = 2_000;
 const settled = Promise.resolve();
@@ -42,6 +44,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly queue: CallQueue<Impulse>;
   readonly #owner: EndpointOwner;
   readonly #counters: RequestCounters;
+  readonly #isRequester: ServiceParts["isRequester"];
   /** True from when a call may be able to start until the queue has been checked. */
   #isDue = false;
   #polledMs = Number.NEGATIVE_INFINITY;
@@ -50,7 +53,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     question: Question,
     handler: Answerer<unknown, unknown>,
     limits: CallLimits,
-    { host, router, countersOf }: ServiceParts,
+    { host, router, countersOf, isRequester }: ServiceParts,
     owner: EndpointOwner,
   ) {
     this.host = host;
@@ -61,6 +64,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.replySynapse = host.synapseOf(question.answered);
     this.replyTopic = question.answered.name;
     this.#owner = owner;
+    this.#isRequester = isRequester;
     const counters = countersOf(question.asked.name);
     this.#counters = counters;
     this.queue = new CallQueue(limits, {
@@ -111,6 +115,10 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.queue.finish(call, failure === undefined ? "ok" : "error");
   }
 
+  blockedMs(nowMs: number): number {
+    return this.#owner.blockedMs(nowMs);
+  }
+
   /** Sends a reply as an ordinary message. */
   readonly publish = (reply: Impulse): Wait => this.host.transmit(this.replySynapse, reply);
 
@@ -131,12 +139,16 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 
   take(request: Request): void {
-    const { payload, label, notes } = request;
+    const { payload, label, notes, expiresInMs = Number.POSITIVE_INFINITY } = request;
     const message = Impulse.ofBytes(this.question.asked, payload, undefined, label, notes);
     const arrivedMs = systemClock.nowMs();
-    // The request may have waited in the socket for as long as the event loop was blocked.
-    const leftMs = timeoutOf(notes?.call) - this.#owner.blockedMs(arrivedMs);
+    const { timeoutMs, ageMs } = readMark(notes?.call);
+    // Without a send time, it may have waited in the socket for as long as the event loop was blocked.
+    const delayMs = ageMs ?? this.blockedMs(arrivedMs);
+    const leftMs = (timeoutMs ?? foreignTimeoutMs) - Math.max(0, delayMs);
     const sender = label && textOfOrigin(label);
+    const canOpenSession = sender !== undefined && this.#isRequester(sender);
+    const waitMsMax = canOpenSession ? nativeWaitMsMax : expiresInMs - Math.max(0, delayMs);
     const publish = (reply: Impulse): Wait => {
       try {
         return this.publish(reply);
@@ -145,7 +157,12 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
         return undefined;
       }
     };
-    this.queue.add(new ServiceCall(message, sender, { arrivedMs, leftMs }, request, publish));
+    const times = { arrivedMs, leftMs, waitMsMax, ageMs };
+    const call = new ServiceCall(message, sender, times, request, publish);
+    if (timeoutMs === undefined || Math.abs(delayMs) <= stallMs) return this.queue.add(call);
+    // The request is late, or the clocks differ. A plexus sends it again if its caller still waits.
+    this.#counters.handled["handed-back"] += 1;
+    call.refuse("handed-back");
   }
 
   stats(): EndpointStats {
@@ -156,11 +173,15 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 }
 
-function timeoutOf(mark: Uint8Array | undefined): number {
+/** The timeout and the age of a native request from a plexus. */
+function readMark(mark: Uint8Array | undefined): { timeoutMs?: number; ageMs?: number } {
   try {
-    return (mark && timeoutIn(mark)) ?? foreignTimeoutMs;
+    const timeoutMs = mark && timeoutIn(mark);
+    if (mark === undefined || timeoutMs === undefined) return {};
+    const sentAtMs = sentAtIn(mark);
+    return sentAtMs === undefined ? { timeoutMs } : { timeoutMs, ageMs: Date.now() - sentAtMs };
   } catch {
     // A malformed mark has no usable timeout.
-    return foreignTimeoutMs;
+    return {};
   }
 }

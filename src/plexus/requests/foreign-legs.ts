@@ -14,15 +14,16 @@ export class MatchLeg implements Leg {
   readonly responder = undefined;
   readonly isSent = true;
   /** True if the request was sent to all, so that a responder replies with an ordinary message too. */
-  readonly isOpen: boolean;
+  isOpen = false;
+  /** The native attempt of the same request, if there is one. */
+  inbox: InboxLeg | undefined;
   readonly #request: PendingRequest;
-  readonly #all: Set<MatchLeg>;
+  readonly #all: Map<PendingRequest, MatchLeg>;
 
   /** @param all The legs that are offered each message. This one is among them until it ends. */
-  constructor(request: PendingRequest, all: Set<MatchLeg>, isOpen: boolean) {
-    this.isOpen = isOpen;
+  constructor(request: PendingRequest, all: Map<PendingRequest, MatchLeg>) {
     this.#request = request;
-    this.#all = all.add(this);
+    this.#all = all.set(request, this);
     request.add(this);
   }
 
@@ -37,8 +38,15 @@ export class MatchLeg implements Leg {
   }
 
   cancel(): void {
-    this.#all.delete(this);
+    this.#all.delete(this.#request);
   }
+}
+
+/** What an inbox leg reports to the requester of its type. */
+export interface InboxOwner {
+  replied(): void;
+  /** Called, after the leg was removed, if no handler has started. */
+  unanswered(isHandedBack: boolean): void;
 }
 
 /** Takes the replies of NATS services, and of other clients, on one or more servers. */
@@ -46,15 +54,19 @@ export class InboxLeg implements Leg, ReplyHandler {
   readonly responder = undefined;
   readonly isSent = true;
   readonly #request: PendingRequest;
-  readonly #unanswered: (isHandedBack: boolean) => void;
+  readonly #owner: InboxOwner;
   readonly #ends: (() => void)[] = [];
   #noResponderCount = 0;
 
-  /** @param unanswered Called, after the leg was removed, if no handler has started. */
-  constructor(request: PendingRequest, unanswered: (isHandedBack: boolean) => void) {
+  constructor(request: PendingRequest, owner: InboxOwner) {
     this.#request = request;
-    this.#unanswered = unanswered;
+    this.#owner = owner;
     request.add(this);
+  }
+
+  /** True once all servers have reported that no handler has the request. */
+  get isUnanswered(): boolean {
+    return this.#noResponderCount >= this.#ends.length;
   }
 
   /** Replies are expected from one more server, until `end` is called. */
@@ -70,6 +82,7 @@ export class InboxLeg implements Leg, ReplyHandler {
     const request = this.#request;
     const { answered } = request.question;
     const reply = Impulse.ofBytes(answered, payload);
+    this.#owner.replied();
     if (request.options.match !== undefined) {
       try {
         if (!matches(request, reply.valueBy(answered))) return;
@@ -84,7 +97,9 @@ export class InboxLeg implements Leg, ReplyHandler {
   failed({ refusal, ...failure }: RequestFailure): void {
     const request = this.#request;
     const { question } = request;
-    if (refusal === "handed-back" && request.options.match === undefined) {
+    if (refusal === "handed-back") {
+      const ageMs = Number(new TextDecoder().decode(failure.data));
+      if (Number.isSafeInteger(ageMs)) request.clockOffsetMs = (request.clockOffsetMs ?? 0) + ageMs;
       this.#giveBack(true);
       return;
     }
@@ -99,8 +114,8 @@ export class InboxLeg implements Leg, ReplyHandler {
   foundNobody(): void {
     // With `match`, the reply may still come as an ordinary message.
     const { match, subject } = this.#request.options;
-    if (match !== undefined && subject === undefined) return;
-    if (++this.#noResponderCount >= this.#ends.length) this.#giveBack(false);
+    this.#noResponderCount += 1;
+    if (this.isUnanswered && (match === undefined || subject !== undefined)) this.#giveBack(false);
   }
 
   #giveBack(isHandedBack: boolean): void {
@@ -111,7 +126,7 @@ export class InboxLeg implements Leg, ReplyHandler {
     }
     this.cancel();
     this.#request.remove(this);
-    this.#unanswered(isHandedBack);
+    this.#owner.unanswered(isHandedBack);
   }
 
   #complete(): void {

@@ -10,6 +10,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { isOfferPending } from "./pending-offers.ts";
 
 export class RequestHost {
   /** The id of the plexus. */
@@ -76,6 +77,18 @@ export class RequestHost {
       ({ ganglion, control }) =>
         ganglion.external && control?.peers?.size === 0 && !control.refusalOf?.(topic),
     );
+  }
+
+  /** True if a multicast network has pyplexo or plexo 0.1, so that its messages have no call mark. */
+  mayLoseMarks(): boolean {
+    return this.#ganglia.some(
+      ({ control }) => control?.isShared === true && [...(control.strangers ?? [])].length > 0,
+    );
+  }
+
+  /** True while the offer of a plexus that is nested with this one is on its way. */
+  awaitsOffer(topic: string): boolean {
+    return isOfferPending(this.#host, topic);
   }
 
   /** The name of a transport that has lost its server; undefined if there is none. */

@@ -23,6 +23,7 @@ import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlServices } from "../control-services.ts";
 import type { PlexusHost } from "../host.ts";
+import { addPendingOffer } from "./pending-offers.ts";
 import type { RequestService } from "./request-service.ts";
 import type { EndpointHandle } from "./responder.ts";
 
@@ -93,7 +94,7 @@ export class RequestLoader {
       await handle.ready;
     };
     const begun = this.service ? begin(this.service) : this.load().then(begin);
-    begun.catch(() => {});
+    addPendingOffer(this.#host, topic, begun);
     if (signal !== undefined) registration.endBy(signal);
     return registration;
   }

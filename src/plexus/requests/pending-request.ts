@@ -53,6 +53,8 @@ export class PendingRequest {
   unseenCount = 0;
   /** When a responder last handed the request back without starting it. */
   handedBackMs: number = Number.NEGATIVE_INFINITY;
+  /** For native requests: how far the responder's wall clock is ahead of this one. */
+  clockOffsetMs: number | undefined = undefined;
   readonly #owner: RequestOwner;
   #legs: readonly Leg[] = noLegs;
   #hasResult = false;

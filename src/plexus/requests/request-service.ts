@@ -84,9 +84,9 @@ export class RequestService implements CallEndpoint {
     }
   }
 
-  receive(frame: CallFrame<Impulse>, hop: Hop): void {
+  receive(frame: CallFrame<Impulse>, hop: Hop, hopCount: number): void {
     if (isRequesterFrame(frame)) this.responder.receive(frame, hop);
-    else this.#requester.receive(frame);
+    else this.#requester.receive(frame, hopCount);
   }
 
   unblocked(): void {

@@ -85,12 +85,14 @@ export class Requester {
     return request;
   }
 
-  receive(frame: ResponderFrame<Impulse>): void {
-    const { session } = this.#sessions.get(frame.address.session) ?? {};
-    if (session?.address.to !== frame.address.from) return;
+  receive(frame: ResponderFrame<Impulse>, hopCount: number): void {
+    const { link, session } = this.#sessions.get(frame.address.session) ?? {};
+    if (link === undefined || session?.address.to !== frame.address.from) return;
     // Replies do not need the time, so they skip reading the clock.
     session.receive(frame, frame.kind === "reply" ? 0 : systemClock.nowMs());
-    if (frame.kind === "welcome") this.changed();
+    if (frame.kind !== "welcome") return;
+    link.isBridged = hopCount > 1;
+    this.changed();
   }
 
   receiveNote(from: string, note: Note): void {

@@ -34,6 +34,8 @@ export class ResponderLink implements RequesterChannel<Impulse> {
   listing: Listing;
   /** The first hop to the responder. */
   hop: Hop | undefined;
+  /** True if the last `welcome` has come through a bridge. */
+  isBridged = false;
   readonly #parts: LinkParts;
   /** The session for new calls. */
   #session: RequesterSession<Impulse> | undefined;

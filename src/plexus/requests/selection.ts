@@ -21,6 +21,8 @@ const offersDelayMs = 250;
 /** A request waits this long for a lost responder to return, or for its successor. */
 const returnMs = 1_500;
 const recentMs = 5_000;
+/** For this long, a responder that was lost behind a bridge counts as restarting. */
+const restartMsMax = 60_000;
 
 export class Selection {
   /** True if the NATS server does not let this plexus receive replies of services. */
@@ -28,6 +30,8 @@ export class Selection {
   readonly #question: Question;
   readonly #parts: SelectionParts;
   #links: readonly ResponderLink[] = [];
+  /** The last responders before the current listings. */
+  #formerLinks: readonly ResponderLink[] = [];
   #version = -1;
   #nextIndex = 0;
   /** When the first responder became known. */
@@ -46,6 +50,7 @@ export class Selection {
     const listings = directory.respondersOf(asked.name);
     const known = new Map(this.#links.map((link) => [link.listing.id, link]));
     this.#version = directory.version;
+    if (known.size > 0) this.#formerLinks = this.#links;
     this.#links = listings.flatMap((listing) => {
       if (listing.answer !== answered.name) return [];
       const link = known.get(listing.id) ?? new ResponderLink(listing, this.#parts);
@@ -55,6 +60,13 @@ export class Selection {
     });
     if (this.#links.length > 0) this.#foundMs = Math.min(this.#foundMs, systemClock.nowMs());
     return this.#links;
+  }
+
+  /** True if the last responders have left recently, and one of them was behind a bridge. */
+  get awaitsBridgedResponder(): boolean {
+    const loss = this.#parts.directory.lossOf(this.#question.asked.name);
+    const isRecent = loss !== undefined && systemClock.nowMs() < loss.atMs + restartMsMax;
+    return isRecent && this.#formerLinks.some(({ isBridged }) => isBridged);
   }
 
   /** The next responder, round-robin. One that has not responded lately, or not yet, is the last resort. */
@@ -91,6 +103,7 @@ export class Selection {
     for (let openingMs: number | undefined; !request.isOver; await this.#parts.change()) {
       const nowMs = systemClock.nowMs();
       const { links } = this;
+      if ((links.length === 0 || request.collector.isForAll) && host.awaitsOffer(topic)) continue;
       if (!request.collector.isForAll) {
         const link = this.next(nowMs);
         if (link !== undefined) return [link];

@@ -4,6 +4,7 @@ import type { Impulse } from "../../core/impulse.ts";
 import type { Request } from "../../core/native-requests.ts";
 import type { Failure, Refusal } from "../../protocol/requests/call-frame.ts";
 import { Call } from "../../protocol/requests/call-queue.ts";
+import { asciiBytes } from "../../protocol/zmtp/ascii.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
 /** Sends a reply to all subscribers of its type. */
@@ -13,6 +14,12 @@ export interface CallTimes {
   readonly arrivedMs: number;
   /** How long the requester still waits. */
   readonly leftMs: number;
+  /** A shorter limit for the wait in the queue. */
+  readonly waitMsMax?: number;
+  /** See `Call`. The default is `arrivedMs`. */
+  readonly readUntilMs?: number;
+  /** How old a native request was on arrival, by the send time in its mark. */
+  readonly ageMs?: number | undefined;
 }
 
 export abstract class PublishedCall extends Call<Impulse> {
@@ -24,10 +31,11 @@ export abstract class PublishedCall extends Call<Impulse> {
   /** Settles when the last reply has been accepted by all queues. */
   sending: Wait;
 
-  constructor(message: Impulse, sender: string | undefined, { arrivedMs, leftMs }: CallTimes) {
-    super(message, arrivedMs + leftMs, arrivedMs + leftMs);
+  constructor(message: Impulse, sender: string | undefined, times: CallTimes) {
+    const { arrivedMs, leftMs, waitMsMax = leftMs, readUntilMs = arrivedMs } = times;
+    super(message, arrivedMs + Math.min(leftMs, waitMsMax), arrivedMs + leftMs);
     this.sender = sender;
-    this.readUntilMs = arrivedMs;
+    this.readUntilMs = readUntilMs;
   }
 }
 
@@ -67,6 +75,7 @@ const noData = new Uint8Array(0);
 export class ServiceCall extends PublishedCall {
   readonly #request: Request;
   readonly #publish: Publish;
+  readonly #ageMs: number | undefined;
   /** The requester takes only one reply, so it gets the last part. */
   #last: Uint8Array | undefined;
 
@@ -79,6 +88,7 @@ export class ServiceCall extends PublishedCall {
   ) {
     super(message, sender, times);
     this.#request = request;
+    this.#ageMs = times.ageMs;
     this.#publish = publish;
   }
 
@@ -101,6 +111,9 @@ export class ServiceCall extends PublishedCall {
         : reason === "aborted"
           ? ([undefined, "the responder closed before it had finished"] as const)
           : (["handed-back", "this responder has not started the request"] as const);
-    this.#request.fail({ status: unavailableStatus, message, data: noData, refusal });
+    // The requester corrects the send time of its next attempt by this age.
+    const hasAge = refusal === "handed-back" && this.#ageMs !== undefined;
+    const data = hasAge ? asciiBytes(`${this.#ageMs}`) : noData;
+    this.#request.fail({ status: unavailableStatus, message, data, refusal });
   }
 }

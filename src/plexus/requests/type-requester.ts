@@ -7,13 +7,13 @@ import type { Requests } from "../../core/native-requests.ts";
 import type { Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import { systemClock } from "../../io/clock.ts";
-import { callRoles, encodeOpenMark } from "../../protocol/requests/call-mark.ts";
+import { callRoles, encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import type { RequestCounters } from "./counters.ts";
-import { InboxLeg, MatchLeg } from "./foreign-legs.ts";
+import { InboxLeg, type InboxOwner, MatchLeg } from "./foreign-legs.ts";
 import type { PendingRequest, RequestOwner } from "./pending-request.ts";
 import { noReplyError } from "./request-errors.ts";
 import { type Repeat, ResponderLeg } from "./responder-leg.ts";
@@ -38,7 +38,12 @@ export class TypeRequester implements RequestOwner {
   readonly #question: Question;
   readonly #parts: RequesterParts;
   readonly #selection: Selection;
-  readonly #matchLegs = new Set<MatchLeg>();
+  readonly #matchLegs = new Map<PendingRequest, MatchLeg>();
+  /** The requests with `match` that were sent to all, and still go to a responder that appears. */
+  readonly #unaddressed = new Set<PendingRequest>();
+  #isWatching = false;
+  /** The `clockOffsetMs` of the last native request that got a reply. */
+  #clockOffsetMs: number | undefined;
   /** The subscription to all replies, which only `match` and notes need. */
   #subscribed: Promise<void> | undefined;
   /** True once old responders are known to subscribe to the requests. */
@@ -76,6 +81,7 @@ export class TypeRequester implements RequestOwner {
   }
 
   ended(request: PendingRequest): void {
+    if (request.options.match !== undefined) this.#unaddressed.delete(request);
     this.#parts.ended(request);
   }
 
@@ -97,9 +103,7 @@ export class TypeRequester implements RequestOwner {
       await this.#prepareNotes(request, links);
     }
     if (request.isOver) return;
-    if (match !== undefined && !request.isPublished) {
-      this.#expectMatches(request, this.#inboxes(), false);
-    }
+    if (match !== undefined && !request.isPublished) this.#expectMatches(request, this.#inboxes());
     this.#send(request, links, systemClock.nowMs());
   }
 
@@ -197,13 +201,43 @@ export class TypeRequester implements RequestOwner {
     const inboxes = await this.#openInboxes(this.#inboxes());
     if (request.isOver) return;
     if (this.#selection.links.length > 0) return this.dispatch(request, systemClock.nowMs());
-    if (!isMatched && inboxes.length === 0) return await this.#handleNoResponders(request);
+    // The subscription of a bridge hides that nobody takes a native request, so it cannot be retried.
+    const isFutile = this.#clockOffsetMs === undefined && this.#selection.awaitsBridgedResponder;
+    if (!isMatched && (inboxes.length === 0 || isFutile))
+      return await this.#handleNoResponders(request);
     host.identify(this.synapse, request.impulse);
-    const mark = encodeOpenMark(request.endsMs - systemClock.nowMs());
-    if (isMatched) this.#expectMatches(request, inboxes, true);
+    if (isMatched) this.#expectMatches(request, inboxes).isOpen = true;
     else this.#expectReplies(request, inboxes);
     request.isPublished ||= isMatched;
-    this.#transmit(request, withCallMark(request.impulse, mark));
+    this.#transmit(request, withCallMark(request.impulse, this.#openMarkOf(request)));
+    if (!isMatched || request.isOver || host.mayLoseMarks()) return;
+    this.#unaddressed.add(request);
+    if (!this.#isWatching) await this.#watchForResponders();
+  }
+
+  #openMarkOf(request: PendingRequest): Uint8Array {
+    request.clockOffsetMs ??= this.#clockOffsetMs ?? 0;
+    return encodeOpenMark(request.endsMs - systemClock.nowMs(), Date.now() + request.clockOffsetMs);
+  }
+
+  /** A responder ignores a request that was sent to all, unless its broker delivers it as a native one. */
+  async #watchForResponders(): Promise<void> {
+    this.#isWatching = true;
+    for (; this.#unaddressed.size > 0; await this.#parts.change()) {
+      const nowMs = systemClock.nowMs();
+      if (this.#selection.links.length === 0) continue;
+      for (const request of this.#unaddressed) {
+        const link = this.#selection.next(nowMs);
+        const { links } = this.#selection;
+        // A responder of plexo 0.2 does not read the mark, and may have executed the request.
+        if (link === undefined || links.some(({ usesNotes }) => usesNotes)) break;
+        const mayBeTaken = this.#matchLegs.get(request)?.inbox?.isUnanswered === false;
+        if (mayBeTaken && !links.every(({ isBridged }) => isBridged)) continue;
+        this.#unaddressed.delete(request);
+        this.dispatch(request, nowMs);
+      }
+    }
+    this.#isWatching = false;
   }
 
   async #handleNoResponders(request: PendingRequest): Promise<void> {
@@ -222,14 +256,19 @@ export class TypeRequester implements RequestOwner {
     const inboxes = await this.#openInboxes(all);
     if (request.isOver) return;
     if (inboxes.length === 0) throw this.absenceError();
-    const leg = new InboxLeg(request, (isHandedBack) => {
+    const leg = this.#inboxLegOf(request, (isHandedBack) => {
       if (isHandedBack) return this.dispatch(request, systemClock.nowMs());
       const text = `nobody answers ${subject}: the server has no subscriber to this subject`;
       request.abort(new NoAnswerError("nobody", text, { details: { subject } }));
     });
     const { bytes, trace, sentAtMs } = request.impulse;
-    for (const each of inboxes)
-      leg.expectUntil(each.request(subject, bytes, { trace, sentAtMs }, leg));
+    const marks = { trace, sentAtMs, call: this.#openMarkOf(request) };
+    for (const each of inboxes) leg.expectUntil(each.request(subject, bytes, marks, leg));
+  }
+
+  #inboxLegOf(request: PendingRequest, unanswered: InboxOwner["unanswered"]): InboxLeg {
+    const replied = (): void => void (this.#clockOffsetMs = request.clockOffsetMs ?? 0);
+    return new InboxLeg(request, { replied, unanswered });
   }
 
   #inboxes(): readonly Requests[] {
@@ -243,19 +282,22 @@ export class TypeRequester implements RequestOwner {
     return all.filter((_, index) => obstacles[index] === undefined);
   }
 
-  #expectMatches(request: PendingRequest, inboxes: readonly Requests[], isOpen: boolean): void {
+  #expectMatches(request: PendingRequest, inboxes: readonly Requests[]): MatchLeg {
     this.#parts.host.identify(this.synapse, request.impulse);
-    this.#matchLegs.add(new MatchLeg(request, this.#matchLegs, isOpen));
-    if (inboxes.length > 0) this.#expectReplies(request, inboxes);
+    const leg = this.#matchLegs.get(request) ?? new MatchLeg(request, this.#matchLegs);
+    if (inboxes.length > 0) leg.inbox = this.#expectReplies(request, inboxes);
+    return leg;
   }
 
-  #expectReplies(request: PendingRequest, inboxes: readonly Requests[]): void {
-    const leg = new InboxLeg(request, (isHandedBack) => {
+  #expectReplies(request: PendingRequest, inboxes: readonly Requests[]): InboxLeg {
+    const leg = this.#inboxLegOf(request, (isHandedBack) => {
+      this.#unaddressed.delete(request);
       if (isHandedBack) request.handedBackMs = systemClock.nowMs();
       void this.#handleNoResponders(request);
     });
     const number = request.impulse.label?.sequence ?? 0;
     for (const each of inboxes) leg.expectUntil(each.expect(this.synapse.topic, number, leg));
+    return leg;
   }
 
   async #prepareNotes(request: PendingRequest, links: readonly ResponderLink[]): Promise<void> {
@@ -286,12 +328,12 @@ export class TypeRequester implements RequestOwner {
   #published(impulse: Impulse): void {
     // A session reply belongs to its call, and a message replayed by a stream belongs to no
     // request.
-    if (impulse.call !== undefined || impulse.isReplayed) return;
+    if (isOfCall(impulse.call) || impulse.isReplayed) return;
     const sender = impulse.label && textOfOrigin(impulse.label);
     // The replies of a known responder are identified by its notes.
     const isOfResponder = this.#selection.links.some(({ listing }) => listing.id === sender);
     if (sender !== undefined) this.#parts.notes.published(sender, impulse);
-    const legs = [...this.#matchLegs].filter(({ isOpen }) => isOpen || !isOfResponder);
+    const legs = [...this.#matchLegs.values()].filter(({ isOpen }) => isOpen || !isOfResponder);
     if (legs.length === 0) return;
     const { answered } = this.#question;
     let value: unknown;

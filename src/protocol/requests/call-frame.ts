@@ -172,6 +172,9 @@ export interface CallChannel<F> {
 /** Sessions count time in ticks, so that a paused process does not consider its peers silent. */
 export const tickMs = 500;
 
+/** A request that was held up for longer starts only after its requester has confirmed it. */
+export const stallMs = 500;
+
 /** A responder remembers a silent session for this long. */
 export const sessionMemoryMs = 60_000;
 

@@ -4,7 +4,7 @@
  *
  * ```
  * role     1 byte, see `callRoles`
- * [open]   varint: the timeout in ms
+ * [open]   varint: the timeout in ms; optional varint: the send time in ms since 1970
  * [others] for each peer that gets the message as a call frame: its name as a text, and a block with
  *          the sender's name in 16 characters and the frame's head. The block is empty if the frame
  *          is sent separately.
@@ -12,6 +12,7 @@
  */
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
+import type { Label } from "../message-id.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
 import { joinBytes } from "../zmtp/join-bytes.ts";
 
@@ -24,12 +25,19 @@ export const callRoles = {
   noted: 3,
   /** A request without a known responder. The transport may choose one, as NATS does. */
   open: 4,
+  /** A message of a non-plexo client with a NATS reply subject. NATS chooses its responder. */
+  native: 5,
 } as const;
 
 /** A peer that gets a message as a call frame. */
 export interface CallTarget {
   readonly peer: string;
   readonly head?: Uint8Array | undefined;
+}
+
+interface Marked {
+  readonly label: Label | undefined;
+  readonly call: Uint8Array | undefined;
 }
 
 const noHead = new Uint8Array(0);
@@ -44,10 +52,12 @@ export function encodeCallMark(role: number, targets: readonly CallTarget[]): Ui
   return writer.finish();
 }
 
-export function encodeOpenMark(timeoutMs: number): Uint8Array {
+/** @param sentAtMs The requester's estimate of the responder's wall clock. */
+export function encodeOpenMark(timeoutMs: number, sentAtMs?: number): Uint8Array {
   const writer = new ByteWriter(16);
   writer.byte(callRoles.open);
   writer.varint(wholeMsOf(timeoutMs));
+  if (sentAtMs !== undefined) writer.varint(wholeMsOf(sentAtMs));
   return writer.finish();
 }
 
@@ -58,6 +68,16 @@ export function encodeOpenMark(timeoutMs: number): Uint8Array {
 export function timeoutIn(mark: Uint8Array): number | undefined {
   const reader = new ByteReader(mark);
   return reader.byte() === callRoles.open ? reader.varint() : undefined;
+}
+
+/**
+ * The send time in the mark of an open request; undefined if it has none, as from plexo 0.3.
+ * @throws {PeerError} if the mark is malformed.
+ */
+export function sentAtIn(mark: Uint8Array): number | undefined {
+  const reader = new ByteReader(mark.subarray(1));
+  reader.varint();
+  return reader.isAtEnd ? undefined : reader.varint();
 }
 
 /**
@@ -105,6 +125,27 @@ export function roleOnly(mark: Uint8Array): Uint8Array {
 export function isPlainRequest(mark: Uint8Array | undefined, isKnownRequester: boolean): boolean {
   const isMarked = mark !== undefined && mark[0] !== callRoles.reply;
   return !isMarked && !isKnownRequester;
+}
+
+/** The hop count that replaces the mark in the forms of plexo 0.1. Every bridge preserves it. */
+const markHops = 8;
+
+/** The id of a message that is sent without its fields. */
+export function idWithoutMark({ label, call }: Marked): Label | undefined {
+  // An open request is meant for any responder.
+  if (label === undefined || isPlainRequest(call, false) || call?.[0] === callRoles.open)
+    return label;
+  return { ...label, hops: Math.max(label.hops, markHops) };
+}
+
+/** True if an id has arrived that `idWithoutMark` has changed. */
+export function hadMark(label: Label | undefined): boolean {
+  return label !== undefined && label.hops > markHops;
+}
+
+/** True if a plexus has sent the message as a request or a reply. */
+export function isOfCall(mark: Uint8Array | undefined): boolean {
+  return mark !== undefined && mark[0] !== callRoles.native;
 }
 
 /** Rounds a duration, which may be infinite, for a varint. */

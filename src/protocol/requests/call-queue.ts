@@ -54,7 +54,7 @@ export abstract class Call<M> {
   abstract readonly readUntilMs: number;
   /** False if the requester cannot pass the request to another responder. */
   abstract readonly canHandBack: boolean;
-  /** True while the transport has no room for replies to this requester. */
+  /** True while the transport has no room for replies, or a cancellation may be held up. */
   abstract readonly isBlocked: boolean;
   /** True if the next part of a stream may be sent. */
   abstract readonly hasCredit: boolean;
@@ -175,7 +175,7 @@ export class CallQueue<M> {
     if (this.#isDraining) this.#owner.changed();
   }
 
-  /** Called when the transport has room for replies to a requester again. */
+  /** Called when a call may no longer be blocked. */
   unblocked(): void {
     if (this.#first !== undefined) this.#owner.changed();
   }

@@ -234,6 +234,8 @@ export class RequesterSession<M extends CallMessage> {
   }
 
   #welcome({ token, beat }: Welcome, nowMs: number): void {
+    // A responder that holds calls after a stall sends a `welcome` to get a `check`.
+    if (token === this.#token && beat > this.#beat) this.#isCheckDue = this.#calls.size > 0;
     if (this.state === "opening") {
       this.state = "open";
       this.#token = token;

@@ -13,6 +13,7 @@ import {
   type Request,
   type RequesterFrame,
   type ResponderFrame,
+  stallMs,
   tickMs,
 } from "./call-frame.ts";
 import type { CallQueue } from "./call-queue.ts";
@@ -45,6 +46,8 @@ const disconnectedMsMax = 8_000;
  * used.
  */
 const skippedMax = 10_000;
+/** A requester with open calls sends a request or `hello` at least every other tick. */
+const overdueMs = 3 * tickMs;
 /** Two clocks may differ in speed by this much. */
 const driftMax = 0.001;
 
@@ -56,6 +59,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   readonly requestTopic: string;
   beat = 0;
   readUntilMs: number = Number.NEGATIVE_INFINITY;
+  confirmedMs: number = Number.NEGATIVE_INFINITY;
   /** The time since the last frame, advanced by each timer tick. */
   silentMs = 0;
   readonly #budget: SessionBudget;
@@ -69,6 +73,12 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   /** The smallest difference so far between a frame's arrival time and its `sentMs`. */
   #offsetMs = Number.POSITIVE_INFINITY;
   #offsetAtMs = 0;
+  /** How far `readUntilMs` was behind at the last frame with a time, and the ticks since then. */
+  #lagMs = 0;
+  #untimedMs = 0;
+  /** When the link last returned after a stall, and the `beat` at that time. */
+  #resumedMs = Number.NEGATIVE_INFINITY;
+  #resumedBeat = 0;
 
   constructor(parts: ResponderSessionParts<M>) {
     const { address, requestTopic, channel, token, queue, budget } = parts;
@@ -84,6 +94,10 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     return this.#skipped.size;
   }
 
+  get isSilent(): boolean {
+    return this.#untimedMs >= overdueMs;
+  }
+
   receive(frame: RequesterFrame<M>, nowMs: number): void {
     this.silentMs = 0;
     switch (frame.kind) {
@@ -91,14 +105,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
         return this.#request(frame, nowMs);
       case "hello":
         this.#observe(frame, nowMs);
-        this.beat += 1;
-        this.channel.send({
-          kind: "welcome",
-          address: this.address,
-          token: this.token,
-          beat: this.beat,
-        });
-        return;
+        return this.#welcome();
       case "cancel":
         // A cancellation may overtake its request.
         this.#use(frame.id);
@@ -116,6 +123,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
 
   tick(): void {
     this.silentMs += tickMs;
+    this.#untimedMs += tickMs;
     this.#calls.trim();
     if (this.silentMs < (this.channel.isReachable ? silenceMsMax : disconnectedMsMax)) return;
     for (const { id, state } of this.#calls.values()) if (state !== "ended") this.#forget(id);
@@ -150,15 +158,23 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     this.#budget.freeCost -= call.reservedCost;
   }
 
+  #welcome(): void {
+    const { address, token } = this;
+    this.channel.send({ kind: "welcome", address, token, beat: ++this.beat });
+  }
+
   #request(frame: Request<M>, nowMs: number): void {
     const { id, message, timeoutMs } = frame;
     const delayMs = this.#observe(frame, nowMs);
     if (!this.#use(id)) return;
     const endsMs = nowMs + timeoutMs;
     const call = new SessionCall(this, id, message, endsMs - delayMs, endsMs);
+    call.resumedMs = this.#resumedMs;
     this.#calls.add(id, call);
-    if (this.#isDraining) call.refuse("handed-back");
-    else this.queue.add(call);
+    if (this.#isDraining) return call.refuse("handed-back");
+    this.queue.add(call);
+    // The requester responds with a `check`, which is sooner than its next `hello`.
+    if (this.confirmedMs < call.resumedMs && this.beat === this.#resumedBeat) this.#welcome();
   }
 
   /** @returns How much longer the frame was in flight than the fastest frame so far. */
@@ -169,7 +185,29 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     const earliestMs = sentMs + this.#offsetMs;
     this.readUntilMs = Math.max(this.readUntilMs, earliestMs);
     if (endedBelow > this.#endedBelow) this.#forgetBelow(endedBelow);
+    // A backlog or a slow link changes the lag gradually. A stall makes it jump.
+    const lagMs = nowMs - this.readUntilMs;
+    if (lagMs > this.#lagMs + stallMs) this.#resumed(nowMs);
+    this.#lagMs = lagMs;
+    this.#confirm(this.readUntilMs);
+    this.#untimedMs = 0;
     return Math.max(0, nowMs - earliestMs);
+  }
+
+  /** Holds the calls that have not started until the link has caught up with the requester. */
+  #resumed(nowMs: number): void {
+    this.#resumedMs = nowMs;
+    this.#resumedBeat = this.beat;
+    // A call that is already held keeps its time, so that repeated stalls cannot starve it.
+    for (const call of this.#calls.values()) {
+      if (call.resumedMs <= this.confirmedMs) call.resumedMs = nowMs;
+    }
+  }
+
+  #confirm(untilMs: number): void {
+    const wasHeld = this.isSilent || this.confirmedMs < this.#resumedMs;
+    this.confirmedMs = Math.max(this.confirmedMs, untilMs);
+    if (wasHeld) this.queue.unblocked();
   }
 
   /** @returns True if this is the first use of the id. */
@@ -195,6 +233,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     for (const { id } of this.#calls.values()) {
       if (id >= fromId && id < belowId && !open.has(id)) this.#forget(id);
     }
+    if (beat > this.#resumedBeat) this.#confirm(this.#resumedMs);
   }
 
   #refuse(id: number, reason: Refusal): void {

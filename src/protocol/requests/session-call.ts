@@ -26,6 +26,10 @@ export interface CallSession<M extends CallMessage> {
   /** The number of the last `welcome` that was sent. */
   readonly beat: number;
   readonly readUntilMs: number;
+  /** All cancellations that the requester sent before this time have been read. */
+  readonly confirmedMs: number;
+  /** True while the requester's heartbeats are overdue. */
+  readonly isSilent: boolean;
   /** The call has sent its last frame. */
   completed(call: SessionCall<M>): void;
 }
@@ -44,6 +48,8 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   cost = 0;
   /** This call's share of the responder's memory limit for finished calls. */
   reservedCost = 0;
+  /** When the link returned after a stall. The cancellation may still be on its way then. */
+  resumedMs: number = Number.NEGATIVE_INFINITY;
   readonly #session: CallSession<M>;
   /** The frames that were sent but not consumed, starting with part `#consumed`. */
   #sent: SentFrame<M>[] = [];
@@ -68,11 +74,12 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   }
 
   get isBlocked(): boolean {
-    return this.#session.channel.isBlocked;
+    const { channel, isSilent, confirmedMs } = this.#session;
+    return channel.isBlocked || isSilent || confirmedMs < this.resumedMs;
   }
 
   get hasCredit(): boolean {
-    return this.cost < windowCost && !this.isBlocked;
+    return this.cost < windowCost && !this.#session.channel.isBlocked;
   }
 
   reply(message: M | undefined, isLast: boolean): Error | undefined {
