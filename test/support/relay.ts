@@ -8,7 +8,8 @@ export class Relay {
   target: StreamAddress | undefined;
   readonly address: StreamAddress;
   readonly #server: Server;
-  readonly #sockets = new Set<Socket>();
+  /** Each socket, with the one to which it is forwarded. */
+  readonly #sockets = new Map<Socket, Socket>();
 
   private constructor(server: Server, address: StreamAddress) {
     this.#server = server;
@@ -28,15 +29,20 @@ export class Relay {
 
   /** From now on nothing is forwarded, but both ends stay connected. */
   stall(): void {
-    for (const socket of this.#sockets) {
+    for (const socket of this.#sockets.keys()) {
       socket.unpipe();
       socket.pause();
     }
   }
 
+  /** Ends a stall. What was held up arrives now. */
+  resume(): void {
+    for (const [socket, other] of this.#sockets) socket.pipe(other);
+  }
+
   /** Breaks every connection. */
   cut(): void {
-    for (const socket of this.#sockets) this.#break(socket);
+    for (const socket of this.#sockets.keys()) this.#break(socket);
   }
 
   close(): void {
@@ -62,7 +68,7 @@ export class Relay {
       [near, far],
       [far, near],
     ] as const) {
-      this.#sockets.add(socket);
+      this.#sockets.set(socket, other);
       socket.on("error", () => {});
       socket.on("close", () => {
         this.#sockets.delete(socket);

@@ -62,3 +62,14 @@ test("after a suspend, a reset lets only the requests be repeated that it has re
   session.receive({ kind: "reset", address, token: 1, sentMs: 20 }, 21);
   expect(ends).toEqual(["lost", "unseen"]);
 });
+
+test("a request that was held up starts at a later `hello`, as plexo 0.3 sends it", () => {
+  const { queue, sessions, channel } = openResponder();
+  const receive = (frame, nowMs) => sessions.receive({ address, ...frame }, nowMs, () => channel);
+  const hello = { kind: "hello", token: 1, endedBelow: 0 };
+  receive({ ...request, timeoutMs: 10_000 }, 2_000);
+  receive({ ...hello, sentMs: 1_900 }, 2_010);
+  expect(queue.next(2_010, 2_010)).toBeUndefined();
+  receive({ ...hello, sentMs: 2_400 }, 2_400);
+  expect(queue.next(2_400, 2_400)).toMatchObject({ id: 0 });
+});

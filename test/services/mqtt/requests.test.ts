@@ -7,6 +7,7 @@ import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
+import { block } from "../../support/requests/network.ts";
 import { setUpPaho } from "../../support/set-up/paho.ts";
 import { startMosquitto } from "./broker.ts";
 import { brewery, Count, countTopic, join, plainClient } from "./clients.ts";
@@ -106,4 +107,24 @@ test("a reply that repeats its response topic is no request, and a wildcard in o
     client.publish(countTopic, "5", { properties: { responseTopic } });
   await expect.poll(() => packets.map(({ topic }) => topic)).toEqual(["back"]);
   expect(incidents).toMatchObject([{ reason: "malformed" }]);
+});
+
+test("a request whose message expiry passes while the responder is busy does not start", async () => {
+  const { url } = await startMosquitto();
+  const { plexus } = await join(url);
+  const handled = [];
+  const handler = (count) => {
+    if (handled.push(count) === 1) block(1_700);
+    return count;
+  };
+  await plexus.answer(Double, handler).ready;
+  await plexus.flush();
+  const { client, packets } = await plainClient(url);
+  await client.subscribeAsync("back");
+  const properties = { responseTopic: "back" };
+  client.publish(countTopic, "1", { properties });
+  client.publish(countTopic, "2", { properties: { ...properties, messageExpiryInterval: 1 } });
+  client.publish(countTopic, "3", { properties });
+  await expect.poll(() => packets).toHaveLength(3);
+  expect(handled).toEqual([1, 3]);
 });

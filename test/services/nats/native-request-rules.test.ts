@@ -1,0 +1,121 @@
+/** Requests without a session start at most once, and not after their caller has given up. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect as connectBare } from "@nats-io/transport-node";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Endpoint } from "../../../src/plexus/requests/endpoint.ts";
+import { Relay } from "../../support/relay.ts";
+import {
+  Charge,
+  createNetwork,
+  discover,
+  openBridge,
+  Pay,
+  patient,
+  probed,
+  quietPlexus,
+} from "../../support/requests/network.ts";
+import { connect, startServer } from "./server.ts";
+
+const join = async (server, options = {}) =>
+  quietPlexus([(await connect(server, options)).ganglion]);
+
+/** Control messages do not cross these accounts, so all requests are native. */
+const accounts = `accounts {
+  A: { users: [{ user: a, password: x }], exports: [{ service: "${Charge.name}" }] }
+  B: { users: [{ user: b, password: x }], imports: [{ service: { account: A, subject: "${Charge.name}" } }] }
+}`;
+const kinds = [{}, { subject: Charge.name }, { match: (reply, request) => reply === request }];
+
+async function openAccounts() {
+  const server = await startServer({ configuration: accounts });
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  relay.target = { host: "127.0.0.1", port: Number(server.address.split(":")[1]) };
+  const address = `127.0.0.1:${relay.address.port}`;
+  const responder = await join({ address }, { user: "a", password: "x" });
+  const runs: string[] = [];
+  await responder.answer(Pay, (request: string) => (runs.push(request), request)).ready;
+  const requester = await join(server, { user: "b", password: "x" });
+  const askEach = (name: string, options = {}) =>
+    kinds.map((kind, index) =>
+      requester.ask(Pay, `${name} ${index}`, { ...patient, ...kind, ...options }),
+    );
+  const namesOf = (name: string) => kinds.map((_, index) => `${name} ${index}`);
+  return { relay, requester, runs, askEach, namesOf };
+}
+
+test("after a stall, only the native requests start whose caller still waits", async () => {
+  const { relay, runs, askEach, namesOf } = await openAccounts();
+  await Promise.all(askEach("first"));
+  relay.stall();
+  const wanted = askEach("wanted");
+  await Promise.allSettled([
+    ...askEach("cancelled", { signal: AbortSignal.timeout(100) }),
+    ...askEach("timed-out", { timeoutMs: 100 }),
+  ]);
+  await sleep(600);
+  relay.resume();
+  expect(await Promise.all(wanted)).toEqual(namesOf("wanted"));
+  expect(runs.toSorted()).toEqual([...namesOf("first"), ...namesOf("wanted")]);
+});
+
+test.each([3_600_000, -3_600_000])(
+  "native requests run once at a responder whose clock differs by %i ms",
+  async (offsetMs) => {
+    const { take } = Endpoint.prototype;
+    onTestFinished(() => void vi.restoreAllMocks());
+    vi.spyOn(Endpoint.prototype, "take").mockImplementation(function (request) {
+      const nowMs = Date.now();
+      const clock = vi.spyOn(Date, "now").mockReturnValue(nowMs + offsetMs);
+      take.call(this, request);
+      clock.mockRestore();
+    });
+    const { runs, askEach, namesOf } = await openAccounts();
+    expect(await Promise.all(askEach("request"))).toEqual(namesOf("request"));
+    expect(runs.toSorted()).toEqual(namesOf("request"));
+  },
+);
+
+async function openBridged() {
+  const [server, pair] = [await startServer(), await createNetwork("pair")];
+  const bridge = await openBridge([await pair(0), (await connect(server)).ganglion]);
+  const runs: unknown[] = [];
+  const handler = probed((request) => (runs.push(request), request));
+  const startBehind = async () => {
+    const plexus = quietPlexus([await pair(1)]);
+    await plexus.answer(Pay, handler).ready;
+    return plexus;
+  };
+  return { server, bridge, runs, handler, startBehind };
+}
+
+test("while the responder behind a bridge restarts, a request fails as `nobody`", async () => {
+  const { server, runs, startBehind } = await openBridged();
+  const [responder, requester] = [await startBehind(), await join(server)];
+  await discover(requester);
+  await responder.close();
+  const reasonOf = (timeoutMs: number) =>
+    requester.ask(Pay, "during", { timeoutMs }).catch(({ reason }) => reason);
+  await expect.poll(() => reasonOf(100)).toBe("nobody");
+  expect(await reasonOf(patient.timeoutMs)).toBe("nobody");
+  await startBehind();
+  await discover(requester);
+  expect(runs).toEqual([]);
+});
+
+test("the request of a NATS client does not run again behind a bridge", async () => {
+  const { server, bridge, runs, handler, startBehind } = await openBridged();
+  const behind = await startBehind();
+  const logged: unknown[] = [];
+  await behind.react(Charge, (request) => void logged.push(request)).ready;
+  await (await join(server)).answer(Pay, handler).ready;
+  await bridge.ready(Charge);
+  await bridge.flush();
+  const client = await connectBare({ servers: server.address });
+  onTestFinished(() => client.close());
+  await client.request(Charge.name, '"request"', { timeout: patient.timeoutMs });
+  client.publish(Charge.name, '"message"');
+  await expect.poll(() => runs.filter((each) => each === "message")).toHaveLength(2);
+  expect(runs.filter((each) => each === "request")).toHaveLength(1);
+  expect(logged).toEqual(["request", "message"]);
+});
