@@ -6,6 +6,7 @@ import type { Answerer, Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { nextImmediate } from "../../io/immediate.ts";
 import { type RequesterFrame, tickMs } from "../../protocol/requests/call-frame.ts";
 import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import type { CallLimits } from "../../protocol/requests/call-queue.ts";
@@ -49,6 +50,7 @@ export class Responder implements EndpointOwner {
   readonly #services: TopicBindings;
   #timer: ClockTimer | undefined;
   #tickedMs = 0;
+  /** How long the event loop was blocked before the last tick; 0 once it has caught up. */
   #lateMs = 0;
   /** The hop of the frame that is being received. */
   #hop: Hop | undefined;
@@ -153,8 +155,7 @@ export class Responder implements EndpointOwner {
   }
 
   blockedMs(nowMs: number): number {
-    const sinceMs = nowMs - this.#tickedMs;
-    return Math.max(sinceMs - tickMs, sinceMs < catchUpMs ? this.#lateMs : 0, 0);
+    return Math.max(nowMs - this.#tickedMs - tickMs, this.#lateMs);
   }
 
   progressed(): void {
@@ -206,9 +207,19 @@ export class Responder implements EndpointOwner {
     this.#timer.unref();
   }
 
+  /** Ends after a read of the sockets, because a busy host may run the timer first. */
+  #catchUp(blockedMs: number): void {
+    this.#lateMs = blockedMs;
+    const end = (): void => {
+      if (this.#lateMs === blockedMs) this.#lateMs = 0;
+    };
+    systemClock.startTimer(catchUpMs, () => void nextImmediate().then(end)).unref();
+  }
+
   #tick(): void {
     const nowMs = systemClock.nowMs();
-    this.#lateMs = nowMs - this.#tickedMs - tickMs;
+    const lateMs = nowMs - this.#tickedMs - tickMs;
+    if (lateMs > catchUpMs) this.#catchUp(lateMs);
     this.#startTimer();
     this.#sessions.tick();
     this.#notes.tick(nowMs);

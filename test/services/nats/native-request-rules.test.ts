@@ -62,7 +62,7 @@ test("after a stall, only the native requests start whose caller still waits", a
 test.each([3_600_000, -3_600_000])(
   "native requests run once at a responder whose clock differs by %i ms",
   async (offsetMs) => {
-    const { take } = Endpoint.prototype;
+    const take = Reflect.get(Endpoint.prototype, "take");
     onTestFinished(() => void vi.restoreAllMocks());
     vi.spyOn(Endpoint.prototype, "take").mockImplementation(function (request) {
       const nowMs = Date.now();

@@ -3,10 +3,13 @@ import { openGanglion } from "plexo";
 import { CustomGanglion } from "plexo/custom";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ControlPlane } from "../../../src/ganglion/multicast/control-plane.ts";
+import { CallRouter } from "../../../src/plexus/calls/call-router.ts";
 import { ControlRouter } from "../../../src/plexus/control/router.ts";
+import { Responder } from "../../../src/plexus/requests/responder.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { freePort } from "../../support/free-port.ts";
 import {
+  Bus,
   Charge,
   collect,
   createNetwork,
@@ -97,6 +100,23 @@ describe("after a stall of the link", () => {
     await requester.ask(Pay, 1, patient);
     expect(performance.now() - startedMs).toBeLessThan(1_600);
   });
+});
+
+test("after a pause, a request with notes does not start if its cancellation has arrived", async () => {
+  onTestFinished(() => void vi.restoreAllMocks());
+  vi.spyOn(CallRouter.prototype, "receive").mockReturnValue(undefined);
+  const bus = new Bus();
+  const [requester, responder] = [quietPlexus([await bus.open()]), quietPlexus([await bus.open()])];
+  const runs: string[] = [];
+  await responder.answer(Pay, (request: string) => runs.push(request)).ready;
+  await requester.ask(Pay, "first", patient);
+  bus.hold();
+  await requester.ask(Pay, "timed-out", { timeoutMs: 200 }).catch(() => {});
+  await sleep(100);
+  vi.spyOn(Responder.prototype, "blockedMs").mockReturnValue(300);
+  bus.release();
+  await requester.ask(Pay, "last", patient);
+  expect(runs).toEqual(["first", "last"]);
 });
 
 describe("on multicast, the copy of a request is not executed", () => {
