@@ -3,7 +3,7 @@
  * incoming ones to the reorder buffers.
  */
 
-import type { Impulse } from "../../core/impulse.ts";
+import { Impulse } from "../../core/impulse.ts";
 import { type CompleteQueueOptions, completeQueueOptions } from "../../core/queue.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { impulseIdByteCount } from "../../protocol/impulse-id-frame.ts";
@@ -114,6 +114,12 @@ export class MulticastDataPlane implements SynapseDataPlane {
     // If its trace context makes the message too long, it is sent without one.
     if (message !== undefined && message.length <= this.messageBytesMax) return [message];
     if (message !== undefined && needsMark) {
+      const { bytes, label, call } = impulse;
+      const bare = compactMessageOf(
+        topicBytes,
+        Impulse.ofBytes(topic, bytes, undefined, label, { call }),
+      );
+      if (bare.length <= this.messageBytesMax) return [bare];
       synapse.dropped("unsendable", 1, noRoomForMarkError(topic));
       return undefined;
     }

@@ -120,12 +120,14 @@ test("after a pause, a request with notes does not start if its cancellation has
 });
 
 describe("on multicast, the copy of a request is not executed", () => {
+  const traceContext = () => ({ traceparent: `00-${"ab".repeat(16)}-${"cd".repeat(8)}-01` });
+
   /** The requester is its own responder, and the other responder does not know it. */
   async function expectOneRunEach(requests: readonly unknown[], options = {}) {
     onTestFinished(() => void vi.restoreAllMocks());
     vi.spyOn(ControlRouter.prototype, "hasSubscriber").mockReturnValue(false);
     const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1` as const;
-    const open = async () => quietPlexus([await openGanglion(url, options)]);
+    const open = async () => quietPlexus([await openGanglion(url, options)], { traceContext });
     const [requester, other, logger] = [await open(), await open(), await open()];
     const runs: unknown[] = [];
     const marks: unknown[] = [];
@@ -152,7 +154,7 @@ describe("on multicast, the copy of a request is not executed", () => {
     expect([runs, marks.length]).toEqual([range(4), 4]);
   });
 
-  test("if it has no room for its mark", async () => {
+  test("if it is too long with its trace context", async () => {
     const requests = range(120).map((index) => "x".repeat(1_900 + index));
     const { marks } = await expectOneRunEach(requests, { messageBytesMax: 2_048 });
     expect(new Set(marks)).toEqual(new Set([1]));
