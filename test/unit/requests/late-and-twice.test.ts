@@ -1,3 +1,4 @@
+// @module-tag long
 /** A request starts at most once, and not after its caller has given up. */
 import { openGanglion } from "plexo";
 import { CustomGanglion } from "plexo/custom";
