@@ -38,6 +38,12 @@ export interface Talk {
    * True until the ganglion has tried to reach every peer. Until then `peers` may be incomplete.
    */
   readonly isOpening: boolean;
+  /** @internal True while `peers` may lack slow peers, although the ganglion has opened. */
+  readonly isDiscovering?: boolean;
+  /** @internal True if `peers` may lack one whose address has neither accepted nor refused a connection. */
+  readonly hasUnreachable?: boolean;
+  /** @internal True if all `peers` are passive, like `plexo echo`. */
+  readonly hasOnlyWatchers?: boolean;
   /** True if a broadcast costs no more than a unicast. */
   readonly isShared: boolean;
   /** True if unicasts reach all peers. */
@@ -54,6 +60,8 @@ export interface Talk {
   expect?(topic: string): void;
   /** Asks passive peers (see `expect`) to join, because a control message for them will follow. */
   call?(): void;
+  /** @internal True while a peer asks passive peers to join; see `call`. */
+  readonly isCalled?: boolean;
   /**
    * The size limit for a control message to one peer, or to all. A larger message is dropped and
    * reported. Absent if there is no limit.

@@ -290,6 +290,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       links: all,
       linkTo: (peerId) => all().find((link) => link.peerId === peerId),
       isOpening: () => this.#isConnecting,
+      // A listener cannot tell whether its peer is gone, or waits for its next attempt to connect.
+      hasUnreachable: () => this.#connector?.isUnreachable ?? this.#consumer === undefined,
     };
   }
 

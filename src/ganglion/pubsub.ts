@@ -235,7 +235,9 @@ export class PubSubGanglion extends SocketGanglion<PubSubSynapse> {
       return undefined;
     };
     const isOpening = (): boolean => this.#remotePublishers.isOpening;
-    return { sources: () => this.#remotePublishers.links(), links, linkTo, isOpening };
+    const hasUnreachable = (): boolean => this.#remotePublishers.hasUnreachable;
+    const sources = (): Iterable<WireLink> => this.#remotePublishers.links();
+    return { sources, links, linkTo, isOpening, hasUnreachable };
   }
 
   /** Requests and replies may travel in either direction of a connection. */

@@ -96,8 +96,8 @@ export const background: {
 };
 
 /** Resolves in a later task, also under fake timers that a test installs after the import. */
-export function nextRealTask(): Promise<void> {
-  return new Promise((resolve) => startHostTimer(realTimers, 0, resolve));
+export function nextRealTask(delayMs = 0): Promise<void> {
+  return new Promise((resolve) => startHostTimer(realTimers, delayMs, resolve));
 }
 
 /** Nanoseconds since 1970 by the wall clock, whose resolution is a millisecond. */

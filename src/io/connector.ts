@@ -37,6 +37,8 @@ const exitCheckMs = 200;
  */
 export class Connector {
   readonly address: StreamAddress;
+  /** True if the last attempt has neither completed a handshake nor shown that nobody listens. */
+  isUnreachable = false;
   readonly #options: ConnectorOptions;
   readonly #owner: EndpointOwner;
   readonly #clock: Clock;
@@ -141,6 +143,7 @@ export class Connector {
   #connected(socket: Socket): void {
     this.#endDial();
     this.#alarm.set(undefined);
+    this.isUnreachable = true;
     const accept = (connection: Connection): ConnectionSink => {
       if (!this.#referenced) connection.unref();
       return this.#owner.accept(connection);
@@ -148,6 +151,7 @@ export class Connector {
     let readyMs: number | undefined;
     const readied = (): void => {
       readyMs = this.#clock.nowMs();
+      this.isUnreachable = false;
     };
     const closed = (_connection: Connection, reason: CloseReason): void => {
       if (readyMs !== undefined) this.#backOff.worked(this.#clock.nowMs() - readyMs);
@@ -166,6 +170,8 @@ export class Connector {
     const where = formatAddress(this.address);
     const { absenceHint } = this.#options;
     const isAbsent = hasErrorCode(cause, "ECONNREFUSED", "ENOENT");
+    // Of the several addresses of a name, some may be unusable.
+    this.isUnreachable = !isAbsent && !reason.includes("ECONNREFUSED");
     const hint = isAbsent && absenceHint !== undefined ? `. ${absenceHint}` : "";
     this.#owner.failed(
       new TransportError(`cannot connect to ${where}: ${text}; next try in ${retryMs} ms${hint}`, {

@@ -658,6 +658,12 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     return this.#control.close(loaders, hasPublisher, endsMs);
   }
 
+  #awaitObservers(endsMs: number): Wait {
+    const { sent, hasNewSchema } = this.#introspection;
+    if (sent.length === 0) return undefined;
+    return this.#control.awaitObservers(sent.some(hasNewSchema), endsMs);
+  }
+
   /** This plexus, and all that close with it. */
   #closingTogether(): Plexus[] {
     const open = this.#nested.filter((each) => !each.isClosing);
@@ -672,9 +678,11 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
+    const observers = this.#awaitObservers(endsMs);
+    if (observers !== undefined) await observers;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
+    if ((observers ?? closeNotice) !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));

@@ -23,6 +23,8 @@ export interface ControlLink {
   readonly supportsControl: boolean;
   /** Describes the peer if it does not support control messages; see `Talk.strangers`. */
   readonly incompatiblePeer: string | undefined;
+  /** True if the peer is passive, like `plexo echo`. */
+  readonly isWatcher?: boolean;
   /** True while reading is paused because a local reactant is slow. */
   readonly isPaused: boolean;
   /** The size limit that the peer has announced, for error messages. */
@@ -42,6 +44,8 @@ export interface ConnectionControlOwner {
   /** The connection to the ganglion with this id, regardless of its direction. */
   linkTo(peerId: string): ControlLink | undefined;
   isOpening(): boolean;
+  /** See `Talk.hasUnreachable`. */
+  hasUnreachable?(): boolean;
 }
 
 /** Reports a control message that is too large for a peer. */
@@ -84,6 +88,14 @@ export class ConnectionControl implements Talk {
 
   get isOpening(): boolean {
     return this.#owner.isOpening();
+  }
+
+  get hasUnreachable(): boolean {
+    return this.#owner.hasUnreachable?.() ?? false;
+  }
+
+  get hasOnlyWatchers(): boolean {
+    return idsOf([...this.#owner.sources()].filter(({ isWatcher }) => !isWatcher)).size === 0;
   }
 
   get isHeld(): boolean {

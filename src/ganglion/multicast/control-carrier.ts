@@ -8,6 +8,7 @@ import type { TopicPattern } from "../../core/topic.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { fingerprintOf } from "../../io/epgm-crypto.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
+import { discoveryMs } from "../../protocol/consensus/discovery.ts";
 import { controlGroupOffset } from "../../protocol/consensus/messages/channel.ts";
 import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -37,10 +38,16 @@ const retryMs = 1_000;
 const settling = { stepCount: 4, stepMs: 25 } as const;
 
 /**
- * A peer that has not joined this many steps after being asked counts as hidden. The count restarts
- * whenever another peer joins.
+ * The carrier opens without a peer that has not joined this many steps after being asked. The count
+ * restarts whenever another peer joins.
  */
 const joinStepsMax = 40;
+
+/** After this many steps, such a peer counts as hidden. Older releases do not announce that. */
+const hiddenSteps = discoveryMs / settling.stepMs;
+
+/** The names of Wi-Fi interfaces on Linux and Windows. */
+const wirelessName = /^(?:wl|wi-?fi)/i;
 
 /** The parts of a node that the carrier needs. */
 export interface ControlCarrierParts extends Omit<MulticastCallCarrierParts, "frameBytesMax"> {
@@ -50,7 +57,7 @@ export interface ControlCarrierParts extends Omit<MulticastCallCarrierParts, "fr
   readonly messageBytesMax: number;
   readonly groupKey: Uint8Array | undefined;
   received(received: ReceivedControl): void;
-  /** `peers` or `isOpening` has changed. */
+  /** `peers`, `isOpening` or `isDiscovering` has changed. */
   changed(): void;
 }
 
@@ -82,6 +89,9 @@ export class MulticastControlCarrier implements Talk {
   #sourceCount = 0;
   #peers: ReadonlySet<string> = new Set();
   #isOpening = true;
+  #isDiscovering = false;
+  /** True while a peer that was asked to join may still do so. */
+  #awaitsInvited = false;
   /** The `controlPeersVersion` for which `#peers` was computed. */
   #controlPeersVersion = -1;
 
@@ -107,6 +117,23 @@ export class MulticastControlCarrier implements Talk {
 
   get isOpening(): boolean {
     return this.#isOpening;
+  }
+
+  get isDiscovering(): boolean {
+    return this.#isDiscovering;
+  }
+
+  get hasOnlyWatchers(): boolean {
+    return !this.#parts.control.hasActiveControlPeers;
+  }
+
+  get isCalled(): boolean {
+    return this.#parts.control.isAskedToJoin;
+  }
+
+  /** Whether the node stays out of the group even if it is asked to join. */
+  get declines(): boolean {
+    return !this.#isExpected && !this.#isWanted;
   }
 
   /** Ignores the target: each member receives the control messages of all topics. */
@@ -199,12 +226,18 @@ export class MulticastControlCarrier implements Talk {
     // Until this node has discovered the other nodes, it cannot know which are missing.
     this.#stepCount = control.isJoining ? 0 : this.#stepCount + 1;
     const mayJoin = this.#isAskingToJoin && control.hasAbsentControlPeers;
-    this.#isSettled = this.#stepCount >= (mayJoin ? joinStepsMax : settling.stepCount);
+    this.#isSettled ||= this.#stepCount >= (mayJoin ? joinStepsMax : settling.stepCount);
+    this.#awaitsInvited = mayJoin && this.#stepCount < hiddenSteps && !this.#isLoopback;
+    if (!this.#isSettled || this.#awaitsInvited) this.#wait(settling.stepMs, () => this.#settle());
     if (this.#isSettled) this.refresh();
-    else this.#wait(settling.stepMs, () => this.#settle());
   }
 
-  /** Updates `peers` and `isOpening` after a change among the nodes. */
+  /** Loopback neither delays nor loses packets, so all running nodes reply promptly. */
+  get #isLoopback(): boolean {
+    return this.#node?.interface.internal === true;
+  }
+
+  /** Updates `peers`, `isOpening` and `isDiscovering` after a change among the nodes. */
   refresh(): void {
     const { control } = this.#parts;
     this.#joinIfAsked();
@@ -212,9 +245,14 @@ export class MulticastControlCarrier implements Talk {
     control.setControlMembership(true, this.#isAskingToJoin);
     this.#channel.setForeign(control.hasLegacyPeers);
     const { controlPeersVersion } = control;
-    const isOpening = control.isJoining || !this.#isSettled;
-    if (isOpening === this.#isOpening && controlPeersVersion === this.#controlPeersVersion) return;
+    const isDiscovering = !this.#isLoopback && (control.isDiscovering || this.#awaitsInvited);
+    // Late replies are the rule on Wi-Fi, so waiting for them is worth the time.
+    const isSlow = isDiscovering && wirelessName.test(this.#node?.interface.name ?? "");
+    const isOpening = control.isJoining || !this.#isSettled || isSlow;
+    const isSame = isOpening === this.#isOpening && isDiscovering === this.#isDiscovering;
+    if (isSame && controlPeersVersion === this.#controlPeersVersion) return;
     this.#isOpening = isOpening;
+    this.#isDiscovering = isDiscovering;
     if (controlPeersVersion !== this.#controlPeersVersion) this.#stepCount = 0;
     this.#controlPeersVersion = controlPeersVersion;
     this.#peers = new Set(control.controlPeers.map(peerNameOf));

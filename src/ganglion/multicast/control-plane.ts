@@ -66,6 +66,8 @@ export interface ControlPlaneOwner {
   failed(cause: TransportError): void;
   /** Whether this node is a passive subscriber, which other nodes need not wait for. */
   watches(): boolean;
+  /** Whether this node ignores invitations to the plexus control group. */
+  declines(): boolean;
 }
 
 /** Another node of the multicast network, as this node sees it. */
@@ -131,6 +133,7 @@ export class ControlPlane {
       heartbeatIntervalMs,
       matches,
       watches: () => owner.watches(),
+      declines: () => owner.declines(),
     });
     this.#driver = new Driver(this.#agreement, (output) => this.#perform(output), this.#clock);
   }
@@ -162,7 +165,12 @@ export class ControlPlane {
     return true;
   }
 
-  /** True until this node has discovered the other nodes. */
+  /** See `AddressAgreement.isDiscovering`. */
+  get isDiscovering(): boolean {
+    return this.#agreement.isDiscovering;
+  }
+
+  /** True until the nodes that reply promptly are known. */
   get isJoining(): boolean {
     return this.#agreement.state === "idle" || this.#agreement.state === "joining";
   }
@@ -172,9 +180,17 @@ export class ControlPlane {
     return [...this.#agreement.nodes].flatMap(({ talks, instanceId }) => (talks ? instanceId : []));
   }
 
-  /** Whether some node supports the plexus control group, but has not joined it. */
+  /** Whether some node may accept an invitation to the plexus control group, but has not joined it. */
   get hasAbsentControlPeers(): boolean {
-    for (const { talks, compact } of this.#agreement.nodes) if (compact && !talks) return true;
+    for (const { talks, compact, declines } of this.#agreement.nodes) {
+      if (compact && !talks && !declines) return true;
+    }
+    return false;
+  }
+
+  /** Whether a node that is not passive has joined the plexus control group. */
+  get hasActiveControlPeers(): boolean {
+    for (const { talks, watches } of this.#agreement.nodes) if (talks && !watches) return true;
     return false;
   }
 

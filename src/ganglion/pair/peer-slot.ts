@@ -10,6 +10,7 @@
  * becomes the active peer afterwards. Later connections wait as candidates:
  *
  * - A plexo peer that has reconnected is recognised by its instance id, and gets its slot back.
+ * - A passive peer, such as `plexo echo`, yields the slot to a program, and never takes it from one.
  * - The active peer is sent a PING. If it responds, the candidate is refused. If it stays silent
  *   for `silenceMsMax`, the candidate gets the slot.
  * - An active peer that need not respond promptly (see `WireLink.respondsPromptly`) keeps the slot
@@ -157,6 +158,9 @@ export class PeerSlot {
       else if (link.isIdentified) this.#assignToNext();
     } else if (link.peerId !== undefined && link.peerId === active.peerId) {
       this.#assignTo(link);
+    } else if (link.isIdentified && link.isWatcher !== active.isWatcher) {
+      if (link.isWatcher) this.#refuse(link);
+      else this.#assignTo(link);
     } else if (this.#isSilent(active)) {
       const endsMs = (this.#lastPing?.sentMs ?? nowMs) + this.#silenceMsMax;
       // Poll, because only a PONG triggers an evaluation; other traffic does not.

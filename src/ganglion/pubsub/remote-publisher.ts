@@ -103,6 +103,10 @@ export class RemotePublisher {
     return this.#waitMsMax === Number.POSITIVE_INFINITY;
   }
 
+  get isUnreachable(): boolean {
+    return this.#connector.isUnreachable;
+  }
+
   subscribe(prefix: Uint8Array): void {
     this.#subscribedLink?.subscribe(prefix);
   }

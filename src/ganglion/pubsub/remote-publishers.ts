@@ -55,6 +55,10 @@ export class RemotePublishers {
     return false;
   }
 
+  get hasUnreachable(): boolean {
+    return [...this.#byAddress.values()].some(({ isUnreachable }) => isUnreachable);
+  }
+
   get connectedCount(): number {
     return [...this.#byAddress.values()].filter(({ isConnected }) => isConnected).length;
   }

@@ -51,6 +51,10 @@ export class Sessions<User> implements Talk {
     return this.all.filter(({ isConnected }) => isConnected);
   }
 
+  get hasOnlyWatchers(): boolean {
+    return this.connected.every(({ isWatcher, link }) => isWatcher || link.nodeId === undefined);
+  }
+
   /** Returns a disconnected session; undefined if there is no room for another client. */
   obtain(hello: Hello, grant: Grant<User>): ClientSession<User> | undefined {
     const name = shortHash(`name ${hello.secret}`);

@@ -31,6 +31,14 @@ export class ControlChannel implements Channel {
     return this.control.isOpening;
   }
 
+  get isDiscovering(): boolean {
+    return this.control.isDiscovering === true;
+  }
+
+  get hasUnreachable(): boolean {
+    return this.control.hasUnreachable === true;
+  }
+
   get isDisconnected(): boolean {
     return this.control.isDisconnected === true;
   }
@@ -49,6 +57,12 @@ export class ControlChannel implements Channel {
 
   get isPaused(): boolean {
     return this.control.isHeld;
+  }
+
+  isSameSegment(other: Channel): boolean {
+    const { ganglion } = this;
+    if (ganglion?.segment === undefined || !(other instanceof ControlChannel)) return false;
+    return other.ganglion !== ganglion && other.ganglion?.segment === ganglion.segment;
   }
 
   /** See `Talk.say`. */

@@ -6,13 +6,20 @@
 import type { Ganglion } from "../../core/ganglion.ts";
 import { failureIncident } from "../../core/incident.ts";
 import type { Talk } from "../../core/talk.ts";
-import { systemClock } from "../../io/clock.ts";
+import { background, nextRealTask, systemClock } from "../../io/clock.ts";
 import { ClosedError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusHost } from "../host.ts";
 import type { sendCloseNotices } from "./close-notice.ts";
 import { NestedControl } from "./nested-control.ts";
 import type { ControlRouter } from "./router.ts";
+
+/** The longest time for which a closing sender waits for observers. */
+const observersMsMax = 1_000;
+/** An observer reacts within this time, apart from the delay of the network. */
+const replyMs = 30;
+const stepMs = 5;
 
 /** What the loader needs from the lazily loaded module. */
 interface LoadedModule {
@@ -38,6 +45,8 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   readonly #importModule: () => Promise<Module>;
   readonly #createServices: (module: Module) => Services;
   #loading: Promise<Services> | undefined;
+  /** Each passes on a control message that has arrived before the code was loaded. */
+  readonly #early = new Set<(services: Services) => void>();
   /** Carries control messages to the parent plexus, if there is one. */
   #parent: Talk | undefined;
 
@@ -108,11 +117,56 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     topic?: string,
   ): Wait {
     if (this.services !== undefined) return this.services.receive(message, from, peer, topic);
-    if (this.#host.isClosing()) return undefined;
     // A copy, because the transport may reuse its buffer.
     const copy = message.slice();
-    void this.whenLoaded((services) => void services.receive(copy, from, peer, topic));
+    const deliver = (services: Services): void => {
+      if (this.#early.delete(deliver)) void services.receive(copy, from, peer, topic);
+    };
+    this.#early.add(deliver);
+    if (this.#host.isClosing()) return undefined;
+    void this.whenLoaded(deliver).then(() => this.#host.isClosing() || this.#early.delete(deliver));
     return undefined;
+  }
+
+  /**
+   * Lets a sender that closes describe itself to observers whose subscriptions are still in flight.
+   * @param hasNewSchema True if observers may not have a schema yet, so it is worth looking for them.
+   */
+  awaitObservers(hasNewSchema: boolean, endsMs: number): Wait {
+    const isDue = hasNewSchema || this.#early.size > 0 || this.#isObserverJoining;
+    const timeMs = Math.min(observersMsMax, (endsMs - systemClock.nowMs()) / 2);
+    if (!isDue || timeMs <= 0) return undefined;
+    return this.#awaitObservers(timeMs).catch((cause: unknown) => this.#reportFailure(cause));
+  }
+
+  get #isObserverJoining(): boolean {
+    return this.services?.isObserved !== true && this.#carriers.some(({ isCalled }) => isCalled);
+  }
+
+  async #awaitObservers(timeMs: number): Promise<void> {
+    const startedMs = systemClock.nowMs();
+    const timeout = makeLatch();
+    const timer = background.startTimer(timeMs, timeout.open);
+    // A peer sends its subscription before it confirms a message.
+    const flushes = this.#host.ganglia().map(({ ganglion }) => ganglion.flush());
+    await Promise.race([Promise.allSettled(flushes), timeout.opened]);
+    timer.cancel();
+    const flushMs = systemClock.nowMs() - startedMs;
+    // Behind a broker, an observer subscribes when the message shows it this sender.
+    const isBlind = this.#carriers.some(({ peers }) => peers === undefined);
+    let waitMs = isBlind ? flushMs + replyMs : 0;
+    // Steps are counted, because a test may have stopped the clock.
+    for (let leftMs = timeMs - flushMs; leftMs > 0; leftMs -= stepMs, waitMs -= stepMs) {
+      // Further observers subscribe at about the same time as the first.
+      if (this.#isObserverJoining) waitMs = replyMs;
+      if (this.#early.size > 0) {
+        const services = this.#start(await this.#importModule());
+        for (const deliver of this.#early) deliver(services);
+        waitMs = Math.max(waitMs, stepMs);
+      }
+      if (waitMs <= 0) return;
+      await nextRealTask(stepMs);
+    }
   }
 
   get #carriers(): Talk[] {

@@ -31,6 +31,7 @@ import type {
 import { KeptProtocol } from "../../protocol/kept/kept-protocol.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts";
+import type { TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { PeerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -61,6 +62,8 @@ export interface ControlHandler {
   unicastReceived?(sender: PlexusId, content: Uint8Array): void;
   /** Ganglia or their peers have come or gone. */
   peersChanged?(): void;
+  /** The close notice is about to be sent. */
+  closing?(): void;
   close?(): void;
 }
 
@@ -156,6 +159,11 @@ export class ControlRouter implements ClosingRouter {
     if (!this.#served.has(topic) && !this.#subscribed.has(topic)) this.#setInterest(topic, false);
   }
 
+  /** The progress of the subscription to a topic; undefined if there is none. */
+  syncOf(topic: string): Pick<TopicSubscriber<unknown>, "lateSync" | "outcome"> | undefined {
+    return this.driverOf(topic).protocol.subscriberOf(topic);
+  }
+
   /** Renews the subscription to a topic now. */
   renew(topic: string): void {
     this.driverOf(topic).act((protocol) => protocol.renew(topic));
@@ -228,6 +236,8 @@ export class ControlRouter implements ClosingRouter {
         if (!channel.carries(topic)) continue;
         channel.control.attend(topic, true);
         if (this.#served.has(topic)) channel.control.serve?.(topic);
+        const invites = this.#subscribed.has(topic) && reservedTopicOf(topic)?.invitesPeers;
+        if (invites) channel.control.call?.();
       }
     }
     this.peersChanged();
@@ -371,6 +381,7 @@ export class ControlRouter implements ClosingRouter {
   }
 
   sendCloseNotice(): void {
+    for (const handler of this.#handlers) handler.closing?.();
     for (const driver of [this.#perGanglion, this.#perConnection]) {
       driver.act((protocol, nowMs) => protocol.sendCloseNotice(nowMs));
     }
@@ -378,6 +389,7 @@ export class ControlRouter implements ClosingRouter {
 
   /** Notifies the subscribers that the values of this plexus are stale, and closes the features. */
   close(): void {
+    for (const handler of this.#handlers) handler.closing?.();
     this.#isClosed = true;
     this.#perGanglion.close();
     this.#perConnection.close();

@@ -13,6 +13,7 @@ export class AnnounceScheduler implements ControlHandler {
   readonly #router: ControlRouter;
   readonly #announcer: Announcer;
   #isPublished = false;
+  #isClosed = false;
   /** When the description was last updated for a new observer. */
   #requestedMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
@@ -28,7 +29,7 @@ export class AnnounceScheduler implements ControlHandler {
    * @param isNew True for a new observer, which gets a snapshot. The others get only changes.
    */
   subscriptionReceived(topic: string, isNew: boolean): void {
-    if (topic !== networkTopic) return;
+    if (topic !== networkTopic || this.#isClosed) return;
     const freshMs = this.#announcer.seenCount / typesPerMs;
     const isFresh = systemClock.nowMs() < this.#requestedMs + freshMs;
     if (this.#timer !== undefined && (isFresh || !isNew)) return;
@@ -54,6 +55,14 @@ export class AnnounceScheduler implements ControlHandler {
     });
     // Only connections keep the process alive.
     this.#timer.unref();
+  }
+
+  /** Sends the types that were first used since the last update. */
+  closing(): void {
+    const isObserved = this.#timer !== undefined && !this.#isClosed;
+    this.#timer?.cancel();
+    this.#isClosed = true;
+    if (isObserved) this.#update();
   }
 
   close(): void {

@@ -64,6 +64,11 @@ export class Directory {
     this.#changed = changed;
   }
 
+  /** True while offers of slow or undiscovered plexuses may still arrive, despite `isComplete`. */
+  get awaitsLateOffers(): boolean {
+    return this.#router.syncOf(answersTopic)?.lateSync !== undefined;
+  }
+
   /** Lists an offer for requests of this plexus itself. */
   add(offer: Offer): void {
     this.#own.set(offer.topic, { ...offer, id: this.#id });

@@ -70,11 +70,13 @@ export class RequestHost {
     timer.cancel();
   }
 
-  /** True while a transport has no peers, and may get some that take requests of this type. */
+  /** True while a transport has no peers but passive ones, and may get some that take requests of this type. */
   isAlone(topic: string): boolean {
     return this.#ganglia.some(
       ({ ganglion, control }) =>
-        ganglion.external && control?.peers?.size === 0 && !control.refusalOf?.(topic),
+        ganglion.external &&
+        (control?.hasOnlyWatchers ?? control?.peers?.size === 0) &&
+        !control?.refusalOf?.(topic),
     );
   }
 

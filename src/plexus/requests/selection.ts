@@ -95,6 +95,7 @@ export class Selection {
         const link = this.next(nowMs);
         if (link !== undefined) return [link];
       } else if (directory.isComplete && links.length > 0) {
+        if (directory.awaitsLateOffers && nowMs < (request.startedMs + request.endsMs) / 2) continue;
         // Frames that are sent together share one message on NATS.
         openingMs ??= nowMs;
         const states = links.map((link) => stateOf(link, nowMs));
@@ -134,12 +135,14 @@ export class Selection {
       await this.offers(request, 2 * graceMs);
       return true;
     }
+    while (isWaiting() && this.#parts.directory.awaitsLateOffers) await this.#parts.change();
     if (!host.isAlone(this.#question.asked.name)) {
       await this.offersOfNewPeers(request);
       return !isWaiting();
     }
     while (isWaiting() && host.isAlone(this.#question.asked.name)) await this.#parts.change();
-    await this.offers(request);
+    // The first peer may be slow, or not the only one that is starting.
+    await this.offers(request, returnMs + offersDelayMs);
     return true;
   }
 

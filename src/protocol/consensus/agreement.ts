@@ -12,6 +12,7 @@ import { Acceptor } from "./acceptor.ts";
 import { type Ballot, isLegacyId } from "./ballot.ts";
 import { BallotResponder } from "./ballot-responder.ts";
 import { Decisions } from "./decisions.ts";
+import { Discovery } from "./discovery.ts";
 import { HeartbeatSchedule } from "./heartbeat-schedule.ts";
 import { JoinPhase } from "./join-phase.ts";
 import { LegacyAddresses } from "./legacy/legacy-addresses.ts";
@@ -69,6 +70,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   readonly #listened: OwnListenedTypes;
   readonly #acceptor: Acceptor;
   readonly #joinPhase: JoinPhase;
+  readonly #discovery = new Discovery();
   readonly #heartbeats: HeartbeatSchedule;
   readonly #exchange: RecordExchange;
   readonly #routes: Routes;
@@ -86,6 +88,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   #isInControlGroup = false;
   #invitesPeers = false;
   readonly #isPassive: () => boolean;
+  readonly #declines: (() => boolean) | undefined;
 
   /** @throws {UsageError} if an interval or a limit is not above 0. */
   constructor(options: AgreementOptions) {
@@ -96,6 +99,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     const replyTokens = new TokenBucket(answersPerSecondMax);
     this.#instanceId = instanceId;
     this.#isPassive = watches ?? (() => false);
+    this.#declines = options.declines;
     this.#heartbeatIntervalMs = heartbeatIntervalMs;
     this.#table = new RecordTable(space);
     this.#membership = new Membership(instanceId, nodesMax, matches);
@@ -158,6 +162,11 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
   /** The other nodes in view. */
   get nodes(): Iterable<Readonly<Node>> {
     return this.#membership.nodes;
+  }
+
+  /** True while there may be nodes that this one has not received a heartbeat from yet. */
+  get isDiscovering(): boolean {
+    return !this.#discovery.isOver;
   }
 
   /** The number of messages that this node has refused or ignored, by reason. */
@@ -232,8 +241,9 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     };
   }
 
-  /** Sends the first hello and starts the join phase. Call it once. */
+  /** Sends the first hello and starts the join phase. A later call restarts only the discovery. */
   start(nowMs: number): void {
+    this.#discovery.start(nowMs);
     if (this.#state !== "idle") return;
     this.#state = "joining";
     this.#joinPhase.start(nowMs);
@@ -348,6 +358,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       default:
         message satisfies never;
     }
+    this.#discovery.check(this.#membership.viewDigest, nowMs);
     this.#applyMembershipChanges(nowMs);
   }
 
@@ -356,6 +367,9 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     this.#membership.wake(nowMs);
     if (this.#state === "joining" && this.#joinPhase.isOver(nowMs)) this.#beginVoting(nowMs);
     this.#applyMembershipChanges(nowMs);
+    if (this.#discovery.check(this.#membership.viewDigest, nowMs)) {
+      this.#outputs.push({ kind: "view", voters: this.#view });
+    }
     this.#acceptor.wake(nowMs);
     this.#decisions.proposer.wake(nowMs);
     this.#legacy.wake(nowMs);
@@ -373,6 +387,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return Math.min(
       this.#membership.deadlineMs,
       this.#state === "joining" ? this.#joinPhase.deadlineMs : Number.POSITIVE_INFINITY,
+      this.#discovery.deadlineMs,
       this.#acceptor.deadlineMs,
       this.#decisions.proposer.deadlineMs,
       this.#legacy.deadlineMs,
@@ -407,6 +422,8 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
       calls: this.#invitesPeers,
       watches: this.#isPassive(),
       probes: true,
+      declines: this.#declines?.(),
+      viewDigest: this.#discovery.isOver ? this.#membership.viewDigest : undefined,
       digest: this.#listened.isAnnouncingUnreceivable ? 0n : this.#table.digest,
     };
     this.#outputs.push({ kind: "send", message, isPeriodic });
@@ -419,6 +436,7 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     const result = this.#membership.handleHeartbeat(heartbeat, nowMs);
     if (result === "refused") this.#refusals.count("node");
     if (result === "refused" || result === "left") return;
+    this.#discovery.confirm(heartbeat.viewDigest);
     if (result === "new" || hello) this.#replyToHello(heartbeat, result === "new", nowMs);
     if (heartbeat.intervalMs === 0 || this.#state !== "voting") return;
     if (heartbeat.digest === this.#table.digest) this.#routes.acknowledgeAll(instanceId, nowMs);

@@ -41,6 +41,8 @@ export interface Node {
   watches: boolean;
   /** Whether the node detects the loss of periodic messages without quick SPMs. */
   probes: boolean;
+  /** Whether the node ignores invitations to the group for control messages. */
+  declines: boolean;
   intervalMs: number;
   digest: bigint;
   /** The number of its last heartbeat with a digest other than 0; see `Membership.heartbeatCount`. */
@@ -75,6 +77,7 @@ export class Membership {
   #legacyCount = 0;
   #compactCount = 0;
   #controlGroupVersion = 0;
+  #viewDigest: bigint;
 
   /**
    * @param instanceId The id of this node.
@@ -86,6 +89,7 @@ export class Membership {
     matches: (pattern: string, typeName: string) => boolean = () => false,
   ) {
     this.#instanceId = instanceId;
+    this.#viewDigest = instanceId;
     this.#nodesMax = nodesMax;
     this.#matches = matches;
   }
@@ -152,6 +156,11 @@ export class Membership {
 
   get nodes(): Iterable<Node> {
     return this.#nodes.values();
+  }
+
+  /** The XOR of the ids of all plexo nodes in view, including this one. */
+  get viewDigest(): bigint {
+    return this.#viewDigest;
   }
 
   /** The number of other nodes in view. */
@@ -254,6 +263,7 @@ export class Membership {
       calls: false,
       watches: false,
       probes: false,
+      declines: false,
       intervalMs: legacyIntervalMs,
       digest: 0n,
       lastHeartbeat: 0,
@@ -263,6 +273,7 @@ export class Membership {
     this.#nodes.set(instanceId, node);
     this.#version += 1;
     if (node.legacy) this.#legacyCount += 1;
+    else this.#viewDigest ^= instanceId;
     return node;
   }
 
@@ -282,6 +293,7 @@ export class Membership {
     if (node.watches !== heartbeat.watches) this.#listeningVersion += 1;
     node.watches = heartbeat.watches;
     node.probes = heartbeat.probes;
+    node.declines = heartbeat.declines === true;
     if (node.voter === heartbeat.voter) return;
     node.voter = heartbeat.voter;
     this.#setVoter(node.instanceId, node.voter);
@@ -293,6 +305,7 @@ export class Membership {
     this.#nodes.delete(instanceId);
     node.listened.forget();
     if (node.legacy) this.#legacyCount -= 1;
+    else this.#viewDigest ^= instanceId;
     if (node.compact) this.#compactCount -= 1;
     if (node.talks) this.#controlGroupVersion += 1;
     this.#version += 1;

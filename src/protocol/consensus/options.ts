@@ -25,6 +25,8 @@ export interface AgreementOptions {
   readonly matches?: (pattern: string, typeName: string) => boolean;
   /** Whether this node is passive, so that senders need not wait for it. Default: never. */
   readonly watches?: () => boolean;
+  /** Whether this node ignores invitations to the group for control messages. Default: never. */
+  readonly declines?: () => boolean;
   readonly limits?: AgreementLimits | undefined;
 }
 

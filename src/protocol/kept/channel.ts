@@ -12,6 +12,10 @@ export interface Channel {
   readonly neighbours?: ReadonlySet<string> | undefined;
   /** True while the channel is opening, so `peers` may be incomplete. */
   readonly isOpening: boolean;
+  /** True while `peers` may lack slow peers, although the channel has opened. */
+  readonly isDiscovering?: boolean | undefined;
+  /** True if `peers` may lack one that cannot be reached. */
+  readonly hasUnreachable?: boolean | undefined;
   /** True while a channel has no connection to its server. */
   readonly isDisconnected?: boolean | undefined;
   /** True if a connected peer does not support control messages. */
@@ -29,6 +33,13 @@ export interface Channel {
    * Default: true.
    */
   mayKeep?(topic: string): boolean;
+  /** True if messages are not forwarded between this channel and another. Default: false. */
+  isSameSegment?(other: Channel): boolean;
+}
+
+/** Whether a message that has arrived on `from` may be forwarded to `to`. */
+export function relays(from: Channel | undefined, to: Channel): boolean {
+  return from !== to && from?.isSameSegment?.(to) !== true;
 }
 
 /** Whether subscriptions to the topic are sent on the channel. */

@@ -30,7 +30,7 @@ const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7
 
 const followFlags = { isNew: 1 } as const;
 const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
-const followAckFlags = { isSure: 1 } as const;
+const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4 } as const;
 /** Further flags of both `beat` and `told`. */
 export const senderFlags = { name: 16, storeId: 32 } as const;
@@ -71,7 +71,11 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       writeSenderInfo(writer, message);
       break;
     case "here":
-      writer.byte(message.isSure ? followAckFlags.isSure : 0);
+      writer.byte(
+        (message.isSure ? followAckFlags.isSure : 0) |
+          (message.isDiscovering ? followAckFlags.isDiscovering : 0) |
+          (message.hasUnreachable ? followAckFlags.hasUnreachable : 0),
+      );
       writer.varint(message.latest + 1);
       writeNames(writer, message.names);
       writeNames(writer, message.others);
@@ -130,7 +134,11 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const names = readNames(reader);
       const others = readNames(reader);
       const answers = to.map(() => reader.varint());
-      return { kind: "here", ...head, to, isSure, latest, names, others, answers };
+      const gaps = {
+        ...((flags & followAckFlags.isDiscovering) !== 0 && { isDiscovering: true }),
+        ...((flags & followAckFlags.hasUnreachable) !== 0 && { hasUnreachable: true }),
+      };
+      return { kind: "here", ...head, to, isSure, ...gaps, latest, names, others, answers };
     }
     case kinds.ask:
       return { kind: "ask", ...head, to: readIds(reader), since: reader.varint() - 1 };

@@ -88,6 +88,10 @@ export interface FollowAck extends Addressed {
   readonly others: readonly string[];
   /** False if `others` may be incomplete. */
   readonly isSure: boolean;
+  /** True if `isSure` is false only because a channel is still discovering its peers. */
+  readonly isDiscovering?: boolean | undefined;
+  /** True if there may be further plexuses behind a connection that is down. */
+  readonly hasUnreachable?: boolean | undefined;
   /** The number of the plexus's last change, where its snapshot ends; -1 if it keeps no values. */
   readonly latest: number;
   /** For each entry of `to`, the number of the `Follow` that is acknowledged. */

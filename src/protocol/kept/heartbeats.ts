@@ -3,7 +3,7 @@
  * was.
  */
 
-import type { Channel, Route } from "./channel.ts";
+import { type Channel, type Route, relays } from "./channel.ts";
 import type { Heartbeat } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
 import { type PeerTable, renewalMs } from "./peer-table.ts";
@@ -71,7 +71,7 @@ export class Heartbeats {
   routesFor({ isForAll }: Pick<Heartbeat, "isForAll">, nowMs: number, except?: Channel): Route[] {
     if (!isForAll) return this.#peerTable.subscriberRoutes(nowMs, except);
     const channels = this.#owner.channels.filter(
-      (channel) => channel !== except && channel.carries(this.#topic),
+      (channel) => relays(except, channel) && channel.carries(this.#topic),
     );
     return channels.flatMap((channel) => {
       const peers = channel.isShared ? [undefined] : (channel.neighbours ?? channel.peers ?? []);

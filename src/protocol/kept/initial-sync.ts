@@ -12,6 +12,8 @@ const quietMs = 250;
 export const retryMs = 500;
 /** After this long without progress, the subscriber stops waiting for the remaining plexuses. */
 const syncTimeoutMs = 2_000;
+/** The longest time for which late replies are awaited; see `finalResult`. */
+const lateRepliesMsMax = 10_000;
 
 /** The progress of a sender whose snapshot part has just arrived. */
 interface SnapshotProgress {
@@ -22,8 +24,15 @@ interface SnapshotProgress {
 }
 
 export class InitialSync {
+  /** When `finalResult` stops waiting. */
+  readonly endsMs: number;
   #lastProgressMs: number;
   #isSure = true;
+  #wasDiscovering = false;
+  #hasUnreachable = false;
+  readonly #wantsOnlyReachable: boolean;
+  /** The bridges that were still discovering their peers when they last replied. */
+  readonly #discovering = new Set<PlexusId>();
   readonly #replied = new Set<string>();
   readonly #others = new Set<string>();
   /**
@@ -37,8 +46,16 @@ export class InitialSync {
    */
   #laggard: { readonly name: string; readonly channel: Channel | undefined } | undefined;
 
-  constructor(nowMs: number) {
+  /** @param wantsOnlyReachable True if plexuses that cannot be reached do not matter. */
+  constructor(nowMs: number, wantsOnlyReachable = false) {
+    this.#wantsOnlyReachable = wantsOnlyReachable;
+    this.endsMs = nowMs + lateRepliesMsMax;
     this.#lastProgressMs = nowMs;
+  }
+
+  /** True if a channel or a bridge has had to discover its peers, so the network may be slow. */
+  get wasDiscovering(): boolean {
+    return this.#wasDiscovering;
   }
 
   /** Restarts the timeout, because the subscription goes to a further peer. */
@@ -48,14 +65,17 @@ export class InitialSync {
 
   /** @param upTo The number up to which this plexus's messages have arrived. */
   handleFollowAck(
-    { from, names, others, isSure, latest }: FollowAck,
+    { from, names, others, isSure, isDiscovering, hasUnreachable, latest }: FollowAck,
     upTo: number,
     nowMs: number,
   ): void {
     this.#lastProgressMs = nowMs;
     for (const name of names) this.#replied.add(name);
     for (const name of others) this.#others.add(name);
-    if (!isSure) this.#isSure = false;
+    if (hasUnreachable) this.#hasUnreachable = true;
+    if (isDiscovering) this.#discovering.add(from);
+    else this.#discovering.delete(from);
+    if (!isSure && !isDiscovering) this.#isSure = false;
     if (latest > upTo) this.#incomplete.set(from, latest);
   }
 
@@ -99,14 +119,16 @@ export class InitialSync {
     if (nowMs < endsMs && this.#isLagging) return { isOver: false, nextMs: endsMs };
     const channels = currentChannels();
     const isOpening = channels.some((channel) => channel.isOpening);
+    const isDiscovering = this.#isDiscovering(channels);
     if (nowMs < endsMs && isOpening) return { isOver: false, nextMs: endsMs };
     const missing = [...new Set(this.#missing(channels))];
     const isMissing = missing.length > 0;
-    const isSure =
-      this.#isSure && channels.every(({ peers, isDisconnected }) => peers && !isDisconnected);
+    const areListed = this.#areListed(channels);
+    // Waiting for a discovery would slow down every start on a fast network.
+    const isSure = areListed && !isDiscovering && this.#reachesAll(channels);
     const quietEndsMs = this.#lastProgressMs + quietMs;
     if (!isOpening && !isMissing) {
-      if (isSure || nowMs >= quietEndsMs) return { isOver: true, isSure, missing: [] };
+      if (areListed || nowMs >= quietEndsMs) return { isOver: true, isSure, missing: [] };
       return { isOver: false, nextMs: quietEndsMs };
     }
     if (nowMs >= endsMs) return { isOver: true, isSure: false, missing };
@@ -114,6 +136,35 @@ export class InitialSync {
     const name = missing.at(-1) ?? "";
     this.#laggard = { name, channel: channels.find(({ peers }) => peers?.has(name)) };
     return { isOver: false, nextMs: endsMs };
+  }
+
+  /** Whether repeating the subscription may bring a reply that is still needed. */
+  lacksReplies(channels: readonly Channel[]): boolean {
+    return this.#discovering.size > 0 || this.#missing(channels).next().done !== true;
+  }
+
+  /** After `result`: the outcome with slow and newly discovered plexuses; undefined until then. */
+  finalResult(channels: readonly Channel[], nowMs: number): SyncOutcome | undefined {
+    const isOpen = this.#isDiscovering(channels) || this.lacksReplies(channels);
+    if (isOpen && nowMs < this.endsMs) return undefined;
+    const isOpening = channels.some((channel) => channel.isOpening);
+    const isSure = !isOpen && !isOpening && this.#areListed(channels) && this.#reachesAll(channels);
+    return { isOver: true, isSure, missing: [...new Set(this.#missing(channels))] };
+  }
+
+  #areListed(channels: readonly Channel[]): boolean {
+    return this.#isSure && channels.every(({ peers, isDisconnected }) => peers && !isDisconnected);
+  }
+
+  #reachesAll(channels: readonly Channel[]): boolean {
+    if (this.#wantsOnlyReachable) return true;
+    return !this.#hasUnreachable && !channels.some(({ hasUnreachable }) => hasUnreachable);
+  }
+
+  #isDiscovering(channels: readonly Channel[]): boolean {
+    const isDiscovering = this.#discovering.size > 0 || channels.some((each) => each.isDiscovering);
+    this.#wasDiscovering ||= isDiscovering;
+    return isDiscovering;
   }
 
   get #isLagging(): boolean {
@@ -125,6 +176,10 @@ export class InitialSync {
   }
 }
 
-export type InitialSyncResult =
-  | { readonly isOver: false; readonly nextMs: number }
-  | { readonly isOver: true; readonly isSure: boolean; readonly missing: readonly string[] };
+export interface SyncOutcome {
+  readonly isOver: true;
+  readonly isSure: boolean;
+  readonly missing: readonly string[];
+}
+
+export type InitialSyncResult = { readonly isOver: false; readonly nextMs: number } | SyncOutcome;

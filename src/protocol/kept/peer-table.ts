@@ -1,5 +1,5 @@
 /** The table of other plexuses that have sent control messages about one topic. */
-import type { Channel, Route } from "./channel.ts";
+import { type Channel, type Route, relays } from "./channel.ts";
 import type { PlexusId } from "./control-messages.ts";
 import { Peer } from "./peer.ts";
 
@@ -54,7 +54,7 @@ export class PeerTable extends Map<PlexusId, Peer> {
       if (!remote.isSubscribed(nowMs)) continue;
       const route = remote.routeToSubscriber;
       const { channel } = route;
-      if (channel === except) continue;
+      if (!relays(except, channel)) continue;
       const peer = channel.isShared ? undefined : route.peer;
       const peers = known.get(channel) ?? new Set();
       if (!peers.has(peer)) routes.push({ channel, peer });

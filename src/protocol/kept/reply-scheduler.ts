@@ -172,12 +172,17 @@ export class ReplyScheduler {
     const [first] = follows.values();
     const channels = first === undefined ? [] : this.#parts.forwardChannels(first, route);
     if (channels.some(({ isOpening }) => isOpening)) return false;
+    const areListed = channels.every(({ peers }) => peers !== undefined);
+    const isDiscovering = areListed && channels.some((channel) => channel.isDiscovering);
+    const hasUnreachable = channels.some((each) => each.hasUnreachable || each.isDisconnected);
     this.#sink.send(route, {
       kind: "here",
       ...this.#headerTo([...follows.keys()]),
       names: [...new Set(this.#sink.channels.map(({ name }) => name))],
       others: [...new Set(channels.flatMap(({ peers }) => [...(peers ?? [])]))],
-      isSure: channels.every(({ peers }) => peers !== undefined),
+      isSure: areListed && !isDiscovering,
+      ...(isDiscovering && { isDiscovering }),
+      ...(hasUnreachable && { hasUnreachable }),
       latest: this.#parts.heartbeats.cache?.latest ?? -1,
       answers: [...follows.values()].map(({ number }) => number),
     });

@@ -3,7 +3,7 @@
  * stores no values, only the route to each plexus.
  */
 
-import { type Channel, type Route, takesSubscriptions } from "./channel.ts";
+import { type Channel, type Route, relays, takesSubscriptions } from "./channel.ts";
 import type { RouteLost } from "./control-messages.ts";
 import {
   type Follow,
@@ -53,6 +53,7 @@ export class TopicProtocol<T> {
   #firstFollowNumber = 0;
   /** When to repeat an unacknowledged `follow`, in case a message was lost. */
   #retryAtMs: number = Number.POSITIVE_INFINITY;
+  #hasRetried = false;
 
   constructor(topic: string, owner: TopicProtocolOwner) {
     this.topic = topic;
@@ -156,6 +157,7 @@ export class TopicProtocol<T> {
       get channels() {
         return owner.channels.filter((channel) => takesSubscriptions(channel, topic));
       },
+      isInternal: owner.isInternal(topic),
       requestResync: (sender, since) => this.#requestResync(sender, since),
       valueReceived: (sender, value) => owner.valueReceived(topic, sender, value),
       isPaused: (sender) => {
@@ -173,6 +175,7 @@ export class TopicProtocol<T> {
     this.#firstFollowNumber = this.#followNumber;
     this.#followAtMs = nowMs + renewalMs;
     this.#retryAtMs = nowMs + retryMs;
+    this.#hasRetried = false;
   }
 
   /** Renews the lease early, so that a bridge that has just started learns of this subscriber. */
@@ -240,8 +243,8 @@ export class TopicProtocol<T> {
     for (const [from, remote] of this.#peerTable) {
       const leftMs = Math.ceil(remote.subscribedUntilMs - nowMs);
       // A plexus that has only requested a resync so far will send its own `follow`.
-      if (leftMs <= 0 || remote.follow === undefined || remote.follow.route.channel === channel)
-        continue;
+      if (leftMs <= 0 || remote.follow === undefined) continue;
+      if (!relays(remote.follow.route.channel, channel)) continue;
       const { topic } = this;
       const { number } = remote.follow;
       const hops = remote.follow.hops + 1;
@@ -330,13 +333,18 @@ export class TopicProtocol<T> {
       this.#followAtMs = nowMs + renewalMs;
       this.#sendFollow();
     }
-    if (nowMs >= this.#retryAtMs) {
-      this.#retryAtMs = Number.POSITIVE_INFINITY;
-      if (this.#subscriber?.isNew === true) this.#sendFollow();
-    }
+    if (nowMs >= this.#retryAtMs) this.#retry(nowMs);
     let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
     if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
     return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs));
+  }
+
+  /** Replies postpone `ready`, so there is only one retry before it. */
+  #retry(nowMs: number): void {
+    const { isNew = false, lateSync } = this.#subscriber ?? {};
+    if (isNew && (lateSync?.lacksReplies(this.#channels) ?? !this.#hasRetried)) this.#sendFollow();
+    this.#hasRetried = true;
+    this.#retryAtMs = isNew ? nowMs + 2 * retryMs : Number.POSITIVE_INFINITY;
   }
 
   // Incoming messages.
@@ -364,8 +372,9 @@ export class TopicProtocol<T> {
     // A long-standing subscriber that never got a snapshot from here has only just met this sender,
     // or was away so long that its entry expired. It would request a resync, but sending a small
     // cache right away is faster.
-    const needsSnapshot =
-      message.isNew || (!isKnown && remote.snapshotCount === 0 && this.#heartbeats.cache.isSmall);
+    // A sender of descriptions may be gone before a request could arrive.
+    const isUrgent = this.#heartbeats.cache.isSmall || this.#owner.isInternal(this.topic);
+    const needsSnapshot = message.isNew || (!isKnown && remote.snapshotCount === 0 && isUrgent);
     if (!wasSubscriber && needsSnapshot) this.#replies.schedule(message.from, { since: -1 });
     else if (!wasSubscriber || message.isNew)
       this.#replies.schedule(message.from, { wantsBeat: true });
@@ -435,7 +444,7 @@ export class TopicProtocol<T> {
   }
 
   #forwardChannels({ hops }: Follow, from: Route): Channel[] {
-    return hops >= keptHopsMax ? [] : this.#channels.filter((channel) => channel !== from.channel);
+    return hops >= keptHopsMax ? [] : this.#channels.filter((to) => relays(from.channel, to));
   }
 
   #forwardAddressed(message: FollowAck | Resync | Snapshot | Unicast, from: Route): void {

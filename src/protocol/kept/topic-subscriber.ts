@@ -11,7 +11,7 @@ import type {
   ReceivedValue,
   Snapshot,
 } from "./control-messages.ts";
-import { InitialSync, type InitialSyncResult } from "./initial-sync.ts";
+import { InitialSync, type InitialSyncResult, type SyncOutcome } from "./initial-sync.ts";
 import { SequenceTracker } from "./sequence-tracker.ts";
 import type {
   PutResult,
@@ -54,6 +54,8 @@ export interface TopicSubscriberOwner {
   /** The plexus's own id. It is also a sender if it keeps values itself. */
   readonly id: PlexusId;
   readonly channels: readonly Channel[];
+  /** True for a topic of plexo itself, whose sync continues after `ready` for slow plexuses. */
+  readonly isInternal?: boolean;
   requestResync(sender: PlexusId, since: number): void;
   /** A kept value has arrived, and must be passed to `put`. */
   valueReceived(sender: PlexusId, value: ReceivedValue): void;
@@ -117,6 +119,8 @@ class Sender {
 
 export class TopicSubscriber<T> {
   readonly view: SubscriberView<T>;
+  /** The outcome of the initial sync, as it was at `ready` or, later, with the late replies. */
+  outcome: SyncOutcome | undefined;
   readonly #owner: TopicSubscriberOwner;
   readonly #senders = new Map<PlexusId, Sender>();
   readonly #startedMs: number;
@@ -130,13 +134,19 @@ export class TopicSubscriber<T> {
     this.#owner = owner;
     this.#startedMs = nowMs;
     this.#checkAtMs = nowMs + rememberedMs;
-    this.#initialSync = new InitialSync(nowMs);
+    // Descriptions and offers show what can be reached.
+    this.#initialSync = new InitialSync(nowMs, owner.isInternal);
     this.#senderOf(owner.id);
   }
 
   /** True until the initial sync has finished or timed out. */
   get isNew(): boolean {
     return this.#initialSync !== undefined;
+  }
+
+  /** The initial sync, while it continues after `ready`. */
+  get lateSync(): InitialSync | undefined {
+    return this.outcome && this.#initialSync;
   }
 
   /** Stores a value from a `Snapshot`, or from a message that has just arrived. */
@@ -465,10 +475,18 @@ export class TopicSubscriber<T> {
   /** @returns When to check again whether the initial sync has finished. */
   #checkInitialSync(nowMs: number): number {
     if (this.#initialSync === undefined) return Number.POSITIVE_INFINITY;
-    const result = this.#initialSync.result(() => this.#owner.channels, nowMs);
-    if (!result.isOver) return result.nextMs;
+    if (this.outcome === undefined) {
+      const result = this.#initialSync.result(() => this.#owner.channels, nowMs);
+      if (!result.isOver) return result.nextMs;
+      this.outcome = result;
+      this.#owner.ready(result);
+    }
+    if (this.#owner.isInternal) {
+      const final = this.#initialSync.finalResult(this.#owner.channels, nowMs);
+      if (final === undefined) return this.#initialSync.endsMs;
+      this.outcome = final;
+    }
     this.#initialSync = undefined;
-    this.#owner.ready(result);
     return Number.POSITIVE_INFINITY;
   }
 }
@@ -487,7 +505,7 @@ class RouteProbe {
   constructor(senders: Iterable<PlexusId>, followNumber: number, nowMs: number) {
     this.senders = new Set(senders);
     this.followNumber = followNumber;
-    this.#replies = new InitialSync(nowMs);
+    this.#replies = new InitialSync(nowMs, true);
   }
 
   handleFollowAck(message: FollowAck, nowMs: number): void {

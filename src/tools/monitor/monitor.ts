@@ -77,6 +77,8 @@ const lossIntervalMs = 1_000;
 const reorderMs = 2_000;
 /** Programs on a new transport have described themselves within this time. */
 const discoveryMs = 3_000;
+/** The least time between two requests for the descriptions of new senders. */
+const renewalIntervalMs = 20;
 
 /**
  * Reports the messages, kept values, types, programs and losses of a network as one stream of
@@ -117,6 +119,8 @@ export class Monitor implements AsyncDisposable {
   #discoversUntilMs = this.#startedMs + discoveryMs;
   #lossCheckMs = this.#startedMs + lossIntervalMs;
   #timer: Pick<ClockTimer, "cancel">;
+  #renewal: Pick<ClockTimer, "cancel"> | undefined;
+  #renewableMs = 0;
   #ready: Promise<StateReadiness> | undefined;
   #closing: Promise<void> | undefined;
 
@@ -255,6 +259,7 @@ export class Monitor implements AsyncDisposable {
 
   async #close(): Promise<void> {
     this.#timer.cancel();
+    this.#renewal?.cancel();
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
     this.#directory?.descriptions.close();
     this.#directory?.network.close();
@@ -314,6 +319,7 @@ export class Monitor implements AsyncDisposable {
     const sequence = label && this.#topics.sequenceOf(record, label);
     const sender = sequence?.sender ?? (isOwn ? this.id : undefined);
     const timeMs = this.#queue.nowMs();
+    if (sequence?.last === -1 && !impulse.cameWithoutId) this.#requestDescription(sequence.sender);
     if (call !== undefined) record.hasCalls = true;
     if (sequence !== undefined && key !== undefined) sequence.isKept = true;
     const isNew = kept?.record(impulse, sender) ?? true;
@@ -341,6 +347,17 @@ export class Monitor implements AsyncDisposable {
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
     });
     return this.#queue.wait;
+  }
+
+  /** Behind a broker, a new sender would learn of this monitor only from its next renewal. */
+  #requestDescription(sender: string): void {
+    if (sender === this.id || this.#directory?.programs.hasAll([sender]) !== false) return;
+    if (this.#renewal !== undefined) return;
+    this.#renewal = background.startTimer(this.#renewableMs - systemClock.nowMs(), () => {
+      this.#renewal = undefined;
+      this.#renewableMs = systemClock.nowMs() + renewalIntervalMs;
+      this.#internals.control.services?.router.renew(networkNeuron.name);
+    });
   }
 
   /** A sender that does not describe itself may keep values, and have withdrawn one. */

@@ -13,6 +13,7 @@ import type { EventQueue } from "./event-queue.ts";
 import type { TypeEvent } from "./events.ts";
 
 type Described = Pick<TypeEvent, "schema" | "kept" | "answerTopic">;
+type BySender = ReadonlyMap<string | undefined, Described>;
 
 /** The descriptions of one type, by program. */
 export type TypeDescriptions = ReadonlyMap<string, TypeDescription>;
@@ -21,7 +22,9 @@ export class Types {
   readonly #queue: EventQueue;
   readonly #source: StateSource<Description>;
   /** By topic and sender. It has only what the state has too. */
-  readonly #reported = new Map<string, ReadonlyMap<string | undefined, Described>>();
+  readonly #reported = new Map<string, BySender>();
+  /** The descriptions that were stale when they were last compared. */
+  readonly #gone = new WeakSet<Description>();
   /** Gives each schema one object, so that comparing needs no look at its text. */
   readonly #schemas = new WeakMap<Description, SchemaText>();
 
@@ -42,9 +45,27 @@ export class Types {
 
   compare(topic: string, descriptions: TypeDescriptions): void {
     const before = this.#reported.get(topic);
-    const now = this.#describe(descriptions, this.#schemasOf(topic));
+    const now = this.#describe(descriptions, this.#schemasOf(topic, false));
+    this.#reportGone(topic, before);
     if (now.size === 0) this.#reported.delete(topic);
     else this.#reported.set(topic, now);
+    this.#report(topic, now, before);
+  }
+
+  /** A sender may already have closed when its description is processed. */
+  #reportGone(topic: string, before: BySender | undefined): void {
+    for (const { value, sender, isStale } of this.#source.all(keyOf.type(topic))) {
+      if (!isStale || value.kind !== "type" || sender === undefined) continue;
+      if (this.#gone.has(value) || !isSender(value)) continue;
+      this.#gone.add(value);
+      const schema = this.#schemasOf(topic, true).get(sender);
+      const answerTopic = before?.get(sender)?.answerTopic ?? value.answerTopic;
+      const described = { schema, kept: value.kept || undefined, answerTopic };
+      this.#report(topic, new Map([[sender, described]]), before);
+    }
+  }
+
+  #report(topic: string, now: BySender, before: BySender | undefined): void {
     for (const [sender, described] of now) {
       if (isSame(before?.get(sender), described)) continue;
       this.#queue.push({ kind: "type", timeMs: this.#queue.nowMs(), topic, sender, ...described });
@@ -75,10 +96,10 @@ export class Types {
     return described;
   }
 
-  #schemasOf(topic: string): ReadonlyMap<string, SchemaText> {
+  #schemasOf(topic: string, areStale: boolean): ReadonlyMap<string, SchemaText> {
     const schemas = new Map<string, SchemaText>();
     for (const { value, sender, isStale } of this.#source.all(keyOf.schema(topic))) {
-      if (value.kind !== "schema" || sender === undefined || isStale) continue;
+      if (value.kind !== "schema" || sender === undefined || isStale !== areStale) continue;
       let schema = this.#schemas.get(value);
       if (schema === undefined) {
         const { notation, text, typeName, descriptorSet } = value;

@@ -153,6 +153,7 @@ const partialCheckMs = 50;
  */
 export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   readonly #state: State<Description>;
+  readonly #plexus: Plexus;
   /** When each list of troubles arrived, because the clocks of other machines may be wrong. */
   readonly #arrivedMs = new WeakMap<Description, number>();
   /** When each description of a node arrived, by the monotonic clock. */
@@ -170,6 +171,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   /** @throws {ClosedError} if the plexus is closed. */
   constructor(plexus: Plexus) {
     this.#state = plexus.state(networkNeuron);
+    this.#plexus = plexus;
     this.#state.on("change", ({ key }) => {
       if (key === keyOf.node)
         for (const { value } of this.#liveEntries(key)) this.#nodeArrivalOf(value);
@@ -205,6 +207,18 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     }
     if (partialCount() === 0) return readiness;
     return { isComplete: false, missingCount: readiness.missingCount + partialCount() };
+  }
+
+  /** @internal Like `ready`, but also waits until a transport has discovered its slow peers. */
+  async discovered(): Promise<StateReadiness> {
+    const readiness = await this.ready;
+    const sync = this.#plexus.internals.control.services?.router.syncOf(networkNeuron.name);
+    const isPending = (): boolean => sync?.lateSync?.wasDiscovering === true && !this.#isClosed;
+    while (isPending() && !this.#plexus.internals.host.isClosing()) {
+      await new Promise<void>((resolve) => systemClock.startTimer(partialCheckMs, resolve));
+    }
+    if (sync?.outcome === undefined || this.nodes.some(({ isPartial }) => isPartial)) return readiness;
+    return { isComplete: sync.outcome.isSure, missingCount: sync.outcome.missing.length };
   }
 
   /** The current nodes and types. It returns the same object until they or the readiness change. */

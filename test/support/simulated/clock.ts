@@ -19,7 +19,7 @@ export function startVirtualTime(context: TestContext): () => void {
   // These bypass fake timers, or wait in real time.
   const spies = [
     vi.spyOn(clock.background, "startTimer").mockImplementation(startTimer),
-    vi.spyOn(clock, "nextRealTask").mockImplementation(nextImmediate),
+    vi.spyOn(clock, "nextRealTask").mockImplementation((ms) => (ms ? sleep(ms) : nextImmediate())),
     vi.spyOn(AbortSignal, "timeout").mockImplementation(timeoutSignal),
     ...[expect, context.expect].map((each) => vi.spyOn(each, "poll").mockImplementation(poll)),
   ];

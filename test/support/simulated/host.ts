@@ -20,14 +20,16 @@ import { MemoryUdp } from "./udp.ts";
 export { sleep } from "./clock.ts";
 
 /** Gives each test of the file a simulated host of its own. */
-export function useSimulatedHost(): void {
+export function useSimulatedHost(): { udp: MemoryUdp } {
+  const host = { udp: new MemoryUdp() };
   // Real time. The first test of a worker loads the transports, which takes seconds on a busy machine.
   vi.setConfig({ testTimeout: 60_000 });
   beforeEach((context) => {
     const real = { connect: net.connect, createServer: net.createServer };
     const realUdp = { createSocket: dgram.createSocket };
     const { connect, createServer } = new MemoryTcp();
-    install({ connect, createServer }, { createSocket: new MemoryUdp().createSocket });
+    host.udp = new MemoryUdp();
+    install({ connect, createServer }, { createSocket: host.udp.createSocket });
     const stopVirtualTime = startVirtualTime(context);
     // These callbacks run in reverse order, so the programs of the test close first.
     context.onTestFinished(() => {
@@ -35,6 +37,7 @@ export function useSimulatedHost(): void {
       install(real, realUdp);
     });
   });
+  return host;
 }
 
 function install(tcp: object, udp: object): void {

@@ -6,6 +6,8 @@ const host = "127.0.0.1";
 const anyHost = "0.0.0.0";
 
 export class MemoryUdp {
+  /** Carries a multicast packet from one interface to another. */
+  carry = (_from: string, _to: string, deliver: () => void): void => deliver();
   readonly sockets = new Set<MemoryDatagramSocket>();
   nextPort = 50_000;
 
@@ -17,6 +19,7 @@ class MemoryDatagramSocket extends EventEmitter {
   readonly #groups = new Set<string>();
   #address = anyHost;
   #port = 0;
+  #interface = host;
 
   constructor(udp: MemoryUdp) {
     super();
@@ -35,7 +38,12 @@ class MemoryDatagramSocket extends EventEmitter {
     return { address: this.#address, family: "IPv4", port: this.#port };
   }
 
-  addMembership(group: string): void {
+  setMulticastInterface(address: string): void {
+    this.#interface = address;
+  }
+
+  addMembership(group: string, address = host): void {
+    this.#interface = address;
     this.#groups.add(group);
   }
 
@@ -46,7 +54,11 @@ class MemoryDatagramSocket extends EventEmitter {
     setImmediate(() => {
       sent(null);
       for (const each of receivers) {
-        if (this.#udp.sockets.has(each)) each.emit("message", Buffer.from(copy), from);
+        const deliver = (): void => {
+          if (this.#udp.sockets.has(each)) each.emit("message", Buffer.from(copy), from);
+        };
+        if (address === host || each.#interface === this.#interface) deliver();
+        else this.#udp.carry(this.#interface, each.#interface, deliver);
       }
     });
   }
@@ -58,7 +70,6 @@ class MemoryDatagramSocket extends EventEmitter {
 
   readonly ref = (): this => this;
   readonly unref = this.ref;
-  readonly setMulticastInterface = this.ref;
   readonly setMulticastLoopback = this.ref;
   readonly setMulticastTTL = this.ref;
   readonly setRecvBufferSize = this.ref;

@@ -17,10 +17,12 @@ const flagBits = {
   calls: 32n,
   watches: 64n,
   probes: 128n,
+  declines: 256n,
 } as const;
 
 export function readHeartbeat(root: CapnpStruct, bytes: Uint8Array): Heartbeat {
   const flags = root.uint64(1);
+  const viewDigest = root.uint64(6);
   return {
     kind: "heartbeat",
     instanceId: root.uint64(0),
@@ -32,6 +34,8 @@ export function readHeartbeat(root: CapnpStruct, bytes: Uint8Array): Heartbeat {
     calls: (flags & flagBits.calls) !== 0n,
     watches: (flags & flagBits.watches) !== 0n,
     probes: (flags & flagBits.probes) !== 0n,
+    ...((flags & flagBits.declines) !== 0n && { declines: true }),
+    ...(viewDigest !== 0n && { viewDigest }),
     intervalMs: Number(root.uint64(2)),
     digest: root.uint64(3),
     listeningDigest: root.uint64(4),
@@ -49,7 +53,8 @@ export function writeHeartbeat(heartbeat: Heartbeat): CapnpWriter {
     (heartbeat.talks ? flagBits.talks : 0n) |
     (heartbeat.calls ? flagBits.calls : 0n) |
     (heartbeat.watches ? flagBits.watches : 0n) |
-    (heartbeat.probes ? flagBits.probes : 0n);
+    (heartbeat.probes ? flagBits.probes : 0n) |
+    (heartbeat.declines ? flagBits.declines : 0n);
   const data = [
     heartbeat.instanceId,
     flags,
@@ -57,6 +62,7 @@ export function writeHeartbeat(heartbeat: Heartbeat): CapnpWriter {
     heartbeat.digest,
     heartbeat.listeningDigest,
     BigInt(heartbeat.listeningCount),
+    heartbeat.viewDigest ?? 0n,
   ];
   const { listening } = heartbeat;
   const pointerCount = listening.length === 0 ? 0 : 1;

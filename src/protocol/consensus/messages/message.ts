@@ -30,6 +30,10 @@ export interface Heartbeat {
   readonly watches: boolean;
   /** The sender requests SPMs when periodic messages are overdue, and so needs no quick ones. */
   readonly probes: boolean;
+  /** The sender ignores invitations to the group for control messages between plexuses. */
+  readonly declines?: boolean | undefined;
+  /** See `Membership.viewDigest`. Absent until the sender knows all nodes. */
+  readonly viewDigest?: bigint | undefined;
   /** The digest of all the sender's records; see `record-table.ts`. */
   readonly digest: bigint;
   /** The digest of the names of all types that the sender listens to; see `listened-types.ts`. */

@@ -12,7 +12,7 @@ const pollMs = 50;
  * far away.
  */
 export async function awaitLateReplies(network: Network): Promise<void> {
-  const { isComplete, missingCount } = await network.ready;
+  const { isComplete, missingCount } = await network.discovered();
   if (isComplete || missingCount > 0) return;
   const deadlineMs = performance.now() + waitMsMax;
   const isAwaited = (): boolean => {

@@ -2,7 +2,7 @@
 import { type Ganglion, type Plexus, UsageError } from "plexo";
 import { report, type Shell } from "../shell.ts";
 import { topicHint } from "./topic-hint.ts";
-import { checkCanReceive, chooseVia, joinAll, withLoginHidden } from "./via.ts";
+import { asPassive, checkCanReceive, chooseVia, joinAll, withLoginHidden } from "./via.ts";
 import { whyHint } from "./why-hint.ts";
 
 /** All transports of a command are in one segment, so that it forwards nothing between them. */
@@ -12,11 +12,11 @@ export const segment = "plexo echo";
 const silenceMs = 1_000;
 
 /**
- * Like `chooseVia`, for a command that listens.
+ * Like `chooseVia`, for a command that listens; see `asPassive`.
  * @throws {UsageError} if a URL cannot receive messages.
  */
-export function chooseListenUrls(given: readonly string[], env: Shell["env"]): readonly string[] {
-  const via = chooseVia(given, env);
+export function chooseListenUrls(given: readonly string[], shell: Shell, serviceSuffix?: string): readonly string[] {
+  const via = asPassive(chooseVia(given, shell.env), shell, serviceSuffix);
   for (const url of via) checkCanReceive(url);
   return via;
 }

@@ -8,7 +8,7 @@ import { report, type Shell } from "../shell.ts";
 import { awaitLateReplies } from "./late-replies.ts";
 import { closeListener, describeTransports } from "./listen.ts";
 import { joinAsObserver } from "./observe.ts";
-import { chooseVia } from "./via.ts";
+import { asPassive, chooseVia } from "./via.ts";
 
 export interface ViewOptions {
   /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
@@ -27,13 +27,13 @@ export async function withNetworkView<T>(
   shell: Shell,
   action: (network: Network, places: string) => Promise<T>,
 ): Promise<T> {
-  const urls = chooseVia(via, shell.env);
+  const urls = asPassive(chooseVia(via, shell.env), shell);
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, { quiet });
   try {
     const places = describeTransports(await joinAsObserver(plexus, urls, shell.interruption), urls);
     const network = new Network(plexus);
-    const { isComplete, missingCount } = await network.ready;
+    const { isComplete, missingCount } = await network.discovered();
     await awaitLateReplies(network);
     if (missingCount > 0 && !quiet) {
       report(

@@ -3,6 +3,7 @@ import { type Ganglion, type OpenOptions, type Plexus, UsageError } from "plexo"
 import { makeGanglion } from "../../../ganglion/open.ts";
 import { traitsOf } from "../../../ganglion/openable.ts";
 import { unlessAborted } from "../../../util/waiting/abort.ts";
+import { report, type Shell } from "../shell.ts";
 
 /** The default. It needs no address, so commands without options reach each other. */
 const viaDefault = "multicast://239.255.0.0/16:5560";
@@ -15,6 +16,26 @@ export function chooseVia(
   if (given.length > 0) return given;
   const urls = splitUrls(env["PLEXO_VIA"] ?? "");
   return urls.length > 0 ? urls : [viaDefault];
+}
+
+/**
+ * Removes the parameters with which a command that only listens would take messages away from the
+ * programs that use the same URL.
+ * @param serviceSuffix If given, the command gets a durable position of its own instead of none.
+ */
+export function asPassive(urls: readonly string[], shell: Shell, serviceSuffix?: string): string[] {
+  return urls.map((url) => {
+    const [, place, query = ""] = /^(\s*(?:nats|mqtts?):[^?]*)\?(.*)$/i.exec(url) ?? [];
+    if (place === undefined) return url;
+    const parameters = query.split("&").flatMap((each) => {
+      if (!/^(?:group|service)=./.test(each)) return each;
+      const own = each.startsWith("service") && serviceSuffix ? [each + serviceSuffix] : [];
+      const change = own.length > 0 ? `becomes ${own.join()}` : "is ignored";
+      report(shell, `${each} ${change}, so that this command takes no messages from the programs`);
+      return own;
+    });
+    return parameters.length > 0 ? `${place}?${parameters.join("&")}` : place;
+  });
 }
 
 /** Splits at white space, and at commas before a scheme: other commas are part of a URL. */

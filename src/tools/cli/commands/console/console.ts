@@ -4,7 +4,7 @@ import { Plexus, UsageError } from "plexo";
 import { traitsOf } from "../../../../ganglion/openable.ts";
 import { closeListener, describeTransports } from "../../connect/listen.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
-import { chooseVia, withLoginHidden } from "../../connect/via.ts";
+import { asPassive, chooseVia, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
@@ -21,7 +21,7 @@ import { TransportTroubles } from "./troubles.ts";
 export async function runConsole(flags: ConsoleFlags, shell: Shell): Promise<number> {
   const { via = [], recordDir = ".", recordMb = recordMbDefault, quiet = false } = flags;
   await checkFolder(recordDir);
-  const urls = chooseVia(via, shell.env);
+  const urls = asPassive(chooseVia(via, shell.env), shell);
   const plexus = new Plexus({ name: "console", watches: "messages", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, { quiet });
   const troubles = new TransportTroubles(plexus);

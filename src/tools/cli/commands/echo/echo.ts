@@ -2,6 +2,7 @@
 import { PlexoError, Plexus, TransportError, UsageError } from "plexo";
 import { type MessageEvent, Monitor, type MonitorEvent, type StatusEvent } from "plexo/monitor";
 import { makeLatch } from "../../../../util/waiting/latch.ts";
+import { payloadFormatOf } from "../../../schemas/payload-format.ts";
 import {
   chooseListenUrls,
   closeListener,
@@ -45,7 +46,7 @@ export async function echo(
   options: EchoOptions,
   shell: Shell,
 ): Promise<number> {
-  const via = chooseListenUrls(options.via, shell.env);
+  const via = chooseListenUrls(options.via, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
@@ -89,6 +90,8 @@ export async function echo(
     // missed.
     for (const topic of topics) checkTopic(topic, kept, plexus);
     monitor = new Monitor(plexus, { topics, onEvent, onlyMessages: !kept });
+    // A sender may be gone by the time that its first message has prompted a request for its schema.
+    if (topics.some(mayNeedSchema)) void monitor.network;
     for (const topic of options.quiet ? [] : topics) {
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
@@ -138,6 +141,10 @@ function onWallClock(
   }
   const stale = event.stale && { ...event.stale, sinceMs: event.stale.sinceMs - leadMs };
   return { ...event, timeMs, stale };
+}
+
+function mayNeedSchema(topic: string): boolean {
+  return /[*>]$/.test(topic) || payloadFormatOf(topic).needsSchema;
 }
 
 /** @throws {UsageError} if a topic is malformed. The monitor's error would call it a pattern. */

@@ -66,7 +66,7 @@ const updateMs = 1_000;
  */
 export async function hz(topic: string, options: HzOptions, shell: Shell): Promise<number> {
   const { windowMs, once } = options;
-  const via = chooseListenUrls(options.via, shell.env);
+  const via = chooseListenUrls(options.via, shell);
   const isFaint = ({ messages }: Row): boolean => messages === 0;
   const output = new RowOutput(columns, { json: options.json, isFaint }, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });

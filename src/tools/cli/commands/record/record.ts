@@ -86,7 +86,7 @@ class Session {
     this.#flags = flags;
     this.#line = new StatusLine(shell);
     this.#shell = this.#line.shell;
-    this.#urls = chooseListenUrls(flags.via ?? [], shell.env);
+    this.#urls = chooseListenUrls(flags.via ?? [], shell, "-record");
   }
 
   async run(topics: readonly string[]): Promise<StopReason> {

@@ -5,10 +5,11 @@ import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import type { ExplainOptions } from "plexo/network";
 import { diagnose, type Finding, Network } from "plexo/network";
 import { loadSchema } from "plexo/schemas";
+import { traitsOf } from "../../../../ganglion/openable.ts";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
-import { chooseVia } from "../../connect/via.ts";
+import { asPassive, chooseVia } from "../../connect/via.ts";
 import { formatFindings } from "../../output/findings.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
@@ -34,7 +35,8 @@ const replyMs = 1_500;
  * @throws {Interruption} while it waits for a server.
  */
 export async function why(topic: string, options: WhyOptions, shell: Shell): Promise<number> {
-  const findings = await find(topic, chooseVia(options.via, shell.env), shell.interruption);
+  const urls = asPassive(chooseVia(options.via, shell.env), shell);
+  const findings = await find(topic, urls, shell.interruption);
   const isWrong = findings.some(({ state }) => state === "wrong");
   const output = new LineOutput(shell.stdout);
   if (options.json || shell.stdout.isTTY !== true) {
@@ -60,7 +62,11 @@ async function find(
     const joined = await join(plexus, urls, interruption);
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
-    const missingCount = await awaitReplies(network, replyMs);
+    const isMulticast = urls.every((url) => traitsOf(url).multicastOf !== undefined);
+    // Multicast lists only programs that are running, and its discovery ends by itself.
+    const missingCount = isMulticast
+      ? (await network.discovered()).missingCount
+      : await awaitReplies(network, replyMs);
     if (missingCount !== undefined) await awaitLateReplies(network);
     const obstacles = await obstaclesAmong(network, topic);
     const known = await diagnose(network, topic, { obstacles });
@@ -97,7 +103,7 @@ function asUncertain(finding: Finding): Finding {
  * @returns How many programs have not replied; undefined if that is still unknown at the timeout.
  */
 async function awaitReplies(network: Network, timeMs: number): Promise<number | undefined> {
-  const ready = network.ready.then(({ missingCount }) => missingCount);
+  const ready = network.discovered().then(({ missingCount }) => missingCount);
   const missingCount = await within(timeMs, ready);
   if (missingCount !== undefined || network.nodes.length === 0) return missingCount;
   // If some programs have replied, the others may only be slow.

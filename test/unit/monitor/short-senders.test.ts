@@ -1,0 +1,106 @@
+/** A monitor gets the description of a sender that closes right after its first message. */
+import { Neuron, openGanglion, type Plexus } from "plexo";
+import { avroCodec } from "plexo/avro";
+import { CustomGanglion } from "plexo/custom";
+import { describe, expect, test } from "vitest";
+import { freePort } from "../../support/free-port.ts";
+import { Count, home, observe, observerPlexus, urlOf } from "../../support/monitor/observed.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
+import { quietPlexus, wire } from "../../support/wired.ts";
+
+useSimulatedHost();
+
+const Flow = new Neuron("Flow", home, avroCodec("long"));
+
+/** Returns the functions that open the ganglia of the listening side, and of a sender. */
+async function networkOf(transport: string) {
+  if (transport === "broker") {
+    const members = new Set<CustomGanglion>();
+    const join = async () => {
+      const send = (message: Uint8Array) => {
+        const copy = message.slice();
+        for (const each of members) if (each !== member) setTimeout(() => each.receive(copy), 2);
+      };
+      const member = new CustomGanglion({ send, close: () => void members.delete(member) });
+      members.add(member);
+      return member;
+    };
+    return [join, join];
+  }
+  const address = `127.0.0.1:${await freePort()}`;
+  const multicast = await urlOf("multicast");
+  const urls = {
+    multicast: [multicast, multicast],
+    pair: [`pair://${address}?bind`, `pair://${address}`],
+    pubsub: [`pubsub://?peers=${address}`, `pubsub://${address}`],
+  }[transport];
+  return urls.map((url) => () => openGanglion(url));
+}
+
+async function runJob(ganglion, waitsForSubscriber: boolean): Promise<void> {
+  const job = quietPlexus({ name: "job", ganglia: [ganglion], lingerMs: 2_000 });
+  if (waitsForSubscriber) await job.ready(Flow, { receivers: 1, watchers: true });
+  await job.transmit(Flow, 4);
+  await job.close();
+}
+
+function schemasOf({ all }: ReturnType<typeof observe>) {
+  const types = all("type").filter(({ topic }) => topic === Flow.name);
+  return all("message")
+    .filter(({ topic }) => topic === Flow.name)
+    .map(({ sender }) => types.findLast((each) => each.sender === sender)?.schema?.notation);
+}
+
+describe.each(["multicast", "pair", "pubsub", "broker"])("over %s", (transport) => {
+  test.each(["directly", "behind a bridge"])("a monitor gets the schema %s", async (place) => {
+    const [listen, send] = await networkOf(transport);
+    const observed = observe(observerPlexus());
+    let edge: Plexus = observed.plexus;
+    if (place !== "directly") await wire((edge = quietPlexus()), observed.plexus);
+    edge.infuse(await listen());
+    await sleep(1_000);
+    for (let job = 0; job < 2; job += 1) await runJob(await send(), transport === "pubsub");
+    await sleep(500);
+    expect(schemasOf(observed)).toEqual(["avro", "avro"]);
+    expect(observed.programs()).toContain("job closed");
+  });
+
+  test("a monitor that starts beside a running sender gets the schema at once", async () => {
+    const [listen, send] = await networkOf(transport);
+    const sender = quietPlexus({ ganglia: [await send()] });
+    const timer = setInterval(() => void sender.transmit(Flow, 4).catch(() => {}), 200);
+    await sleep(1_000);
+    const observed = observe(observerPlexus());
+    await sleep(10);
+    observed.plexus.infuse(await listen());
+    await expect.poll(() => schemasOf(observed).length).toBeGreaterThan(0);
+    await sleep(300);
+    clearInterval(timer);
+    expect(schemasOf(observed)[0]).toBe("avro");
+  });
+
+  test("a type that is first sent just before the end is described", async () => {
+    const [listen, send] = await networkOf(transport);
+    const observed = observe(observerPlexus());
+    observed.plexus.infuse(await listen());
+    const sender = quietPlexus({ ganglia: [await send()], lingerMs: 2_000 });
+    await sleep(12_050);
+    await sender.transmit(Count, 1);
+    await sender.transmit(Flow, 4);
+    await sender.close();
+    await sleep(500);
+    expect(schemasOf(observed)).toEqual(["avro"]);
+  });
+});
+
+test("a sender that nobody observes loads no control code, and closes without delay", async () => {
+  const [listen, send] = await networkOf("pair");
+  quietPlexus({ ganglia: [await listen()] }).react(Flow, () => {});
+  const job = quietPlexus({ ganglia: [await send()] });
+  await job.ready(Flow);
+  await job.transmit(Flow, 4);
+  const startedMs = Date.now();
+  await job.close();
+  expect(Date.now() - startedMs).toBeLessThan(5);
+  expect(job.internals.control.services).toBeUndefined();
+});
