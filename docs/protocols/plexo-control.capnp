@@ -27,6 +27,7 @@ struct PlexoHeartbeat @0xca4c0d91830944a6 {
   # Bit 5: it calls others there that have something to say about the network.
   # Bit 6: it only watches, so that nobody need wait for it.
   # Bit 7: it requests an SPM when a periodic message is overdue.
+  # Bit 8: it ignores the call of bit 5.
   intervalMs @2 :UInt64;
   # Between its heartbeats.
   digest @3 :UInt64;
@@ -37,6 +38,9 @@ struct PlexoHeartbeat @0xca4c0d91830944a6 {
   # How many these are.
   listening @6 :List(Text);
   # Some of them, as many as there is room for.
+  viewDigest @7 :UInt64;
+  # The XOR of the ids of all nodes that it knows, its own included and the original's excluded.
+  # 0 while it may not know them all.
 }
 
 struct PlexoPreparation @0xa1bbbb8016d750ff {

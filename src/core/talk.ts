@@ -62,6 +62,8 @@ export interface Talk {
   call?(): void;
   /** @internal True while a peer asks passive peers to join; see `call`. */
   readonly isCalled?: boolean;
+  /** @internal True while it is too early to tell `isCalled`. */
+  readonly isNew?: boolean;
   /**
    * The size limit for a control message to one peer, or to all. A larger message is dropped and
    * reported. Absent if there is no limit.

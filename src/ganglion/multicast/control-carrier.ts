@@ -46,6 +46,9 @@ const joinStepsMax = 40;
 /** After this many steps, such a peer counts as hidden. Older releases do not announce that. */
 const hiddenSteps = discoveryMs / settling.stepMs;
 
+/** On a fast network, all nodes reply to a new one within this time. */
+const helloRepliesMs = 60;
+
 /** The names of Wi-Fi interfaces on Linux and Windows. */
 const wirelessName = /^(?:wl|wi-?fi)/i;
 
@@ -90,7 +93,7 @@ export class MulticastControlCarrier implements Talk {
   #peers: ReadonlySet<string> = new Set();
   #isOpening = true;
   #isDiscovering = false;
-  /** True while a peer that was asked to join may still do so. */
+  /** True while a peer that was asked to join may still do so, even one that is not known yet. */
   #awaitsInvited = false;
   /** The `controlPeersVersion` for which `#peers` was computed. */
   #controlPeersVersion = -1;
@@ -129,6 +132,10 @@ export class MulticastControlCarrier implements Talk {
 
   get isCalled(): boolean {
     return this.#parts.control.isAskedToJoin;
+  }
+
+  get isNew(): boolean {
+    return systemClock.nowMs() < this.#parts.control.openedMs + helloRepliesMs;
   }
 
   /** Whether the node stays out of the group even if it is asked to join. */
@@ -227,7 +234,8 @@ export class MulticastControlCarrier implements Talk {
     this.#stepCount = control.isJoining ? 0 : this.#stepCount + 1;
     const mayJoin = this.#isAskingToJoin && control.hasAbsentControlPeers;
     this.#isSettled ||= this.#stepCount >= (mayJoin ? joinStepsMax : settling.stepCount);
-    this.#awaitsInvited = mayJoin && this.#stepCount < hiddenSteps && !this.#isLoopback;
+    const mayBeLate = control.isDiscovering || (mayJoin && this.#stepCount < hiddenSteps);
+    this.#awaitsInvited = mayBeLate && this.#isAskingToJoin && !this.#isLoopback;
     if (!this.#isSettled || this.#awaitsInvited) this.#wait(settling.stepMs, () => this.#settle());
     if (this.#isSettled) this.refresh();
   }

@@ -164,7 +164,7 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
         for (const deliver of this.#early) deliver(services);
         waitMs = Math.max(waitMs, stepMs);
       }
-      if (waitMs <= 0) return;
+      if (waitMs <= 0 && !this.#carriers.some(({ isNew }) => isNew)) return;
       await nextRealTask(stepMs);
     }
   }

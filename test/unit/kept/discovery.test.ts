@@ -1,3 +1,4 @@
+// @module-tag long
 /** What a new node concludes from its list of peers, on networks that delay or lose multicast. */
 import { syncBuiltinESMExports } from "node:module";
 import os from "node:os";
@@ -82,10 +83,9 @@ describe.each([100, 300, 1_000])("with multicast held for %i ms", (periodMs) => 
   test("plexo nodes lists a program that has to be asked to join the control group", async () => {
     await open("eth0", { name: "idle" });
     await startCellar();
-    const shell = new TestShell();
-    await shell.run("nodes", "--json", "--via", urlAt("eth1"));
-    expect(shell.out.match(/(?<="name":")\w+/g)).toEqual(["cellar", "idle", "neighbour"]);
-    expect(shell.err).toBe("");
+    const { stdout, stderr } = await new TestShell().run("nodes", "--json", "--via", urlAt("eth1"));
+    expect(stdout.match(/(?<="name":")\w+/g)).toEqual(["cellar", "idle", "neighbour"]);
+    expect(stderr).toBe("");
   });
 });
 
@@ -104,7 +104,9 @@ test("a bridge that has just started passes its doubt on", async () => {
   holdMulticast(1_000);
   await startCellar();
   const client = quietPlexus();
-  await wire(await open("eth1"), client);
+  const bridge = await open("eth1");
+  await wire(bridge, client);
+  await bridge.adapt(">");
   const reply = client.ask(Stock, 1, { timeoutMs: 20_000 });
   expect(await client.state(Door).ready).toEqual({ isComplete: false, missingCount: 0 });
   expect(await reply).toBe("cellar");

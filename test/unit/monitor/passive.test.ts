@@ -37,15 +37,14 @@ test("a tool with two transports carries no values or offers from one to the oth
   const late = (await open(urls[1])).state(Door);
   expect(await late.ready).toEqual({ isComplete: true, missingCount: 0 });
   await expect(office.ask(Stock, 1)).rejects.toMatchObject({ reason: "nobody" });
-  await echo;
+  expect((await echo).stdout).toContain("open");
   expect([running.size, late.size]).toEqual([0, 0]);
-  expect(shell.out).toContain("open");
 });
 
 test("tools join no queue group, and share no durable position", () => {
   const shell = new TestShell();
   const urls = ["nats://h?group=a", "mqtt://h?qos=1&group=a", "nats://h?stream=S&service=a"];
   expect(asPassive(urls, shell)).toEqual(["nats://h", "mqtt://h?qos=1", "nats://h?stream=S"]);
-  expect(shell.err).toContain("group=a is ignored");
+  expect(String(shell.stderr.read())).toContain("group=a is ignored");
   expect(asPassive(urls, shell, "-record")[2]).toBe("nats://h?stream=S&service=a-record");
 });

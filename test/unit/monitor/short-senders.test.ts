@@ -58,6 +58,7 @@ describe.each(["multicast", "pair", "pubsub", "broker"])("over %s", (transport) 
     let edge: Plexus = observed.plexus;
     if (place !== "directly") await wire((edge = quietPlexus()), observed.plexus);
     edge.infuse(await listen());
+    await edge.adapt(">");
     await sleep(1_000);
     for (let job = 0; job < 2; job += 1) await runJob(await send(), transport === "pubsub");
     await sleep(500);
