@@ -28,6 +28,8 @@ struct PlexoHeartbeat @0xca4c0d91830944a6 {
   # Bit 6: it only watches, so that nobody need wait for it.
   # Bit 7: it requests an SPM when a periodic message is overdue.
   # Bit 8: it ignores the call of bit 5.
+  # Bits 32 to 63, the view digest: the lower half of the XOR of the ids of all nodes that it knows,
+  # with its own and without those of pyplexo. 0 while it may not know them all.
   intervalMs @2 :UInt64;
   # Between its heartbeats.
   digest @3 :UInt64;
@@ -38,9 +40,6 @@ struct PlexoHeartbeat @0xca4c0d91830944a6 {
   # How many these are.
   listening @6 :List(Text);
   # Some of them, as many as there is room for.
-  viewDigest @7 :UInt64;
-  # The XOR of the ids of all nodes that it knows, its own included and the original's excluded.
-  # 0 while it may not know them all.
 }
 
 struct PlexoPreparation @0xa1bbbb8016d750ff {

@@ -46,9 +46,6 @@ const joinStepsMax = 40;
 /** After this many steps, such a peer counts as hidden. Older releases do not announce that. */
 const hiddenSteps = discoveryMs / settling.stepMs;
 
-/** On a fast network, all nodes reply to a new one within this time. */
-const helloRepliesMs = 60;
-
 /** The names of Wi-Fi interfaces on Linux and Windows. */
 const wirelessName = /^(?:wl|wi-?fi)/i;
 
@@ -135,7 +132,7 @@ export class MulticastControlCarrier implements Talk {
   }
 
   get isNew(): boolean {
-    return systemClock.nowMs() < this.#parts.control.openedMs + helloRepliesMs;
+    return !this.#isClosed && this.#parts.control.isJoining;
   }
 
   /** Whether the node stays out of the group even if it is asked to join. */

@@ -93,8 +93,6 @@ export interface Assignment {
 
 export class ControlPlane {
   readonly instanceId: bigint = randomInstanceId();
-  /** When this node last announced itself on new sockets. */
-  openedMs: number = Number.NEGATIVE_INFINITY;
   readonly #owner: ControlPlaneOwner;
   readonly #space: AddressSpace;
   readonly #codec: ControlMessageCodec;
@@ -143,7 +141,6 @@ export class ControlPlane {
   /** Joins the control groups and announces this node. A repeated call switches to new sockets. */
   async open(node: EpgmNode): Promise<void> {
     await Promise.all(agreementChannels.map((channel) => this.#join(node, channel)));
-    this.openedMs = systemClock.nowMs();
     this.#agreement.start(this.#clock.nowMs());
     this.#driver.performOutputs();
   }

@@ -158,9 +158,9 @@ export class Membership {
     return this.#nodes.values();
   }
 
-  /** The XOR of the ids of all plexo nodes in view, including this one. */
+  /** The lower 32 bits of the XOR of the ids of all plexo nodes in view, including this one. */
   get viewDigest(): bigint {
-    return this.#viewDigest;
+    return BigInt.asUintN(32, this.#viewDigest);
   }
 
   /** The number of other nodes in view. */

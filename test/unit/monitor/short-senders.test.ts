@@ -1,3 +1,4 @@
+// @module-tag long
 /** A monitor gets the description of a sender that closes right after its first message. */
 import { Neuron, openGanglion, type Plexus } from "plexo";
 import { avroCodec } from "plexo/avro";

@@ -20,9 +20,12 @@ const flagBits = {
   declines: 256n,
 } as const;
 
+/** The upper half of the flags holds the view digest, so that the struct keeps its size. */
+const viewDigestShift = 32n;
+
 export function readHeartbeat(root: CapnpStruct, bytes: Uint8Array): Heartbeat {
   const flags = root.uint64(1);
-  const viewDigest = root.uint64(6);
+  const viewDigest = flags >> viewDigestShift;
   return {
     kind: "heartbeat",
     instanceId: root.uint64(0),
@@ -54,7 +57,8 @@ export function writeHeartbeat(heartbeat: Heartbeat): CapnpWriter {
     (heartbeat.calls ? flagBits.calls : 0n) |
     (heartbeat.watches ? flagBits.watches : 0n) |
     (heartbeat.probes ? flagBits.probes : 0n) |
-    (heartbeat.declines ? flagBits.declines : 0n);
+    (heartbeat.declines ? flagBits.declines : 0n) |
+    ((heartbeat.viewDigest ?? 0n) << viewDigestShift);
   const data = [
     heartbeat.instanceId,
     flags,
@@ -62,7 +66,6 @@ export function writeHeartbeat(heartbeat: Heartbeat): CapnpWriter {
     heartbeat.digest,
     heartbeat.listeningDigest,
     BigInt(heartbeat.listeningCount),
-    heartbeat.viewDigest ?? 0n,
   ];
   const { listening } = heartbeat;
   const pointerCount = listening.length === 0 ? 0 : 1;

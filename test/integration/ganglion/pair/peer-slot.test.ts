@@ -197,6 +197,15 @@ describe("the peer that has the seat", () => {
     expect(await messages.take()).toBe("message");
   });
 
+  test("does not lose it to a passive peer, however long it is silent", async () => {
+    await sitter();
+    const identity = { version: "1", instanceId: "0123456789abcdef", watches: "messages" } as const;
+    const tool = await newcomer(hexOf(encodeCommand("READY", encodeMetadata("PAIR", identity))));
+    const name = nameOf(tool);
+    clock.advance(10_000);
+    expect(await told()).toEqual([`${name} is refused: ${taken}`]);
+  });
+
   test("keeps it by sending anything, even part of a message", async () => {
     const busy = await sitter();
     const surplus = await newcomer(readyPair);
