@@ -682,7 +682,11 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     if (observers !== undefined) await observers;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if ((observers ?? closeNotice) !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
+    if (
+      (observers ?? closeNotice) !== undefined ||
+      this.#hasDrained ||
+      this.#requests.service !== undefined
+    ) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));

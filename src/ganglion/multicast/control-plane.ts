@@ -67,7 +67,7 @@ export interface ControlPlaneOwner {
   /** Whether this node is a passive subscriber, which other nodes need not wait for. */
   watches(): boolean;
   /** Whether this node ignores invitations to the plexus control group. */
-  declines(): boolean;
+  declines?(): boolean;
 }
 
 /** Another node of the multicast network, as this node sees it. */
@@ -133,7 +133,7 @@ export class ControlPlane {
       heartbeatIntervalMs,
       matches,
       watches: () => owner.watches(),
-      declines: () => owner.declines(),
+      declines: () => owner.declines?.() === true,
     });
     this.#driver = new Driver(this.#agreement, (output) => this.#perform(output), this.#clock);
   }

@@ -95,7 +95,8 @@ export class Selection {
         const link = this.next(nowMs);
         if (link !== undefined) return [link];
       } else if (directory.isComplete && links.length > 0) {
-        if (directory.awaitsLateOffers && nowMs < (request.startedMs + request.endsMs) / 2) continue;
+        if (directory.awaitsLateOffers && nowMs < (request.startedMs + request.endsMs) / 2)
+          continue;
         // Frames that are sent together share one message on NATS.
         openingMs ??= nowMs;
         const states = links.map((link) => stateOf(link, nowMs));

@@ -217,7 +217,8 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     while (isPending() && !this.#plexus.internals.host.isClosing()) {
       await new Promise<void>((resolve) => systemClock.startTimer(partialCheckMs, resolve));
     }
-    if (sync?.outcome === undefined || this.nodes.some(({ isPartial }) => isPartial)) return readiness;
+    if (sync?.outcome === undefined || this.nodes.some(({ isPartial }) => isPartial))
+      return readiness;
     return { isComplete: sync.outcome.isSure, missingCount: sync.outcome.missing.length };
   }
 

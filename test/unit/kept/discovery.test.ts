@@ -76,7 +76,8 @@ describe.each([100, 300, 1_000])("with multicast held for %i ms", (periodMs) => 
     expect(await (await open("eth1")).ask(Stock, 1, options)).toBe("cellar");
     neighbour.answer(Stock, () => "neighbour");
     const values: unknown[] = [];
-    for await (const { value } of (await open("eth1")).askAll(Stock, 1, options)) values.push(value);
+    for await (const { value } of (await open("eth1")).askAll(Stock, 1, options))
+      values.push(value);
     expect(values).toEqual(["neighbour", "cellar"]);
   });
 

@@ -4,7 +4,14 @@ import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { asPassive } from "../../../src/tools/cli/connect/via.ts";
 import { TestShell } from "../../support/cli/shell.ts";
-import { Count, Door, home, observeAt, startProgram, urlOf } from "../../support/monitor/observed.ts";
+import {
+  Count,
+  Door,
+  home,
+  observeAt,
+  startProgram,
+  urlOf,
+} from "../../support/monitor/observed.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus } from "../../support/wired.ts";
 
@@ -32,7 +39,14 @@ test("a tool with two transports carries no values or offers from one to the oth
   await cellar.transmit(Door, "open");
   const running = office.state(Door);
   const shell = new TestShell();
-  const echo = shell.run("echo", ">", "--kept", "--for", "5s", ...urls.flatMap((url) => ["--via", url]));
+  const echo = shell.run(
+    "echo",
+    ">",
+    "--kept",
+    "--for",
+    "5s",
+    ...urls.flatMap((url) => ["--via", url]),
+  );
   await sleep(1_000);
   const late = (await open(urls[1])).state(Door);
   expect(await late.ready).toEqual({ isComplete: true, missingCount: 0 });

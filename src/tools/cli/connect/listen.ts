@@ -15,7 +15,11 @@ const silenceMs = 1_000;
  * Like `chooseVia`, for a command that listens; see `asPassive`.
  * @throws {UsageError} if a URL cannot receive messages.
  */
-export function chooseListenUrls(given: readonly string[], shell: Shell, serviceSuffix?: string): readonly string[] {
+export function chooseListenUrls(
+  given: readonly string[],
+  shell: Shell,
+  serviceSuffix?: string,
+): readonly string[] {
   const via = asPassive(chooseVia(given, shell.env), shell, serviceSuffix);
   for (const url of via) checkCanReceive(url);
   return via;
