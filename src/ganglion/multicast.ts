@@ -84,7 +84,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       refused: (reason) => this.#reporter.refused(reason),
       failed: (cause) => this.#reporter.failed(cause),
       watches: () => this.junction?.watches !== undefined,
-      declines: () => this.#controlCarrier.declines,
+      declines: () => this.junction !== undefined && this.#controlCarrier.declines,
     });
     this.#sockets = new NodeSockets(epgmOptionsOf(options, network, port), {
       rejoin: () => this.#rejoin(),
