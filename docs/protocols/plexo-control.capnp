@@ -27,6 +27,9 @@ struct PlexoHeartbeat @0xca4c0d91830944a6 {
   # Bit 5: it calls others there that have something to say about the network.
   # Bit 6: it only watches, so that nobody need wait for it.
   # Bit 7: it requests an SPM when a periodic message is overdue.
+  # Bit 8: it ignores the call of bit 5.
+  # Bits 32 to 63, the view digest: the lower half of the XOR of the ids of all nodes that it knows,
+  # with its own and without those of pyplexo. 0 while it may not know them all.
   intervalMs @2 :UInt64;
   # Between its heartbeats.
   digest @3 :UInt64;

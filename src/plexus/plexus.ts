@@ -651,6 +651,12 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     return this.#control.close(loaders, hasPublisher, endsMs);
   }
 
+  #awaitObservers(endsMs: number): Wait {
+    const { sent, hasNewSchema } = this.#introspection;
+    if (sent.length === 0) return undefined;
+    return this.#control.awaitObservers(sent.some(hasNewSchema), endsMs);
+  }
+
   /** This plexus, and all that close with it. */
   #closingTogether(): Plexus[] {
     const open = this.#nested.filter((each) => !each.isClosing);
@@ -665,10 +671,15 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const syncing = this.#kept.synced(endsMs);
-    const closeNotice = syncing?.then(() => this.forgetKept(endsMs)) ?? this.forgetKept(endsMs);
+    const observers = joinWaits(this.#awaitObservers(endsMs), this.#kept.synced(endsMs));
+    if (observers !== undefined) await observers;
+    const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
+    if (
+      (observers ?? closeNotice) !== undefined ||
+      this.#hasDrained ||
+      this.#requests.service !== undefined
+    ) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
