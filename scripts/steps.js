@@ -198,6 +198,12 @@ export const releaseStages = [
     minutesMax: 30,
   },
   {
+    name: "brewery",
+    proves: "fresh values are true and requests run at most once, while an operator disturbs all",
+    command: `node build/test/release/brewery/main.js --seed ${seed} --minutes 5`,
+    minutesMax: 30,
+  },
+  {
     name: "soak",
     proves: "memory does not grow with messages and reconnects",
     command: "npm run bench -- soak --quick",

@@ -1,0 +1,263 @@
+/** Checks: the promises that every history must keep. None of them knows an action or a transport. */
+import type { History, Item, Run, Trouble } from "./history.ts";
+import { fits, groupBy, type Sent, type Showing, type Truth } from "./truth.ts";
+
+/** How long a calm reader may lag behind a calm sender. It covers a lost message and its repair. */
+const delayMs = 4_000;
+/** plexo notices a silent sender after about four seconds. */
+const silenceMs = 4_000;
+/** A request may start this long after its end, since the cancellation has to travel. */
+const cancelMs = 1_500;
+
+type Where = { run: Run; atMs: number; type?: string };
+export type Finding = Where & { text: string; tag?: string };
+/** Judges one case. `tag` is for the list of known cases. */
+type Expect = (isRight: boolean, where: Where, text: string, tag?: string) => void;
+
+export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
+  "a value arrives as it was sent, with its key and unit"({ history, fresh, sent }, expect) {
+    for (const item of [...fresh, ...history.all("received", "recorded")]) {
+      const real = sent.get(item.serial);
+      const isSame = real?.type === item.type && real.key === item.key && real.value === item.value;
+      const text = `has ${describe(item)}, but the truth is ${describe(real)}`;
+      if (!isSame) expect(false, item, text, String(item.value));
+      else expect(item.unit === undefined || item.unit === real.unit, item, text, "unit");
+    }
+  },
+
+  "a refused value never shows"({ history, refusalOf }, expect) {
+    for (const item of history.all("shown", "received", "recorded")) {
+      const error = refusalOf(item);
+      expect(!error, item, `has ${describe(item)}, which transmit refused: ${error}`);
+    }
+  },
+
+  "a fresh value fits the schema of the program that serves it"({ history, fresh }, expect) {
+    for (const shown of fresh) {
+      const sender = history.runs.find(({ name }) => name === shown.senderName);
+      const text = `shows ${describe(shown)} from ${sender?.name}, which allows ${sender?.valueMax}`;
+      if (sender) expect(fits(shown, sender), shown, text);
+    }
+  },
+
+  "an old value never replaces a newer one"({ views, sent, isConfirmed, isNewer }, expect) {
+    for (const view of views) {
+      let newest: Sent | undefined;
+      for (const shown of view) {
+        const value = sent.get(shown.serial);
+        if (!value || !isConfirmed(value)) continue;
+        const isOlder = newest !== undefined && isNewer(newest, value);
+        const text = `shows ${describe(value)} as fresh after the newer ${describe(newest)}`;
+        expect(!isOlder || !shown.isFresh, shown, text);
+        if (!isOlder) newest = value;
+      }
+    }
+  },
+
+  "a fresh value is the current one"(truth, expect) {
+    for (const [shown, value, text] of lastingLongerThan(delayMs, truth)) {
+      const isReachable = ({ run, atMs }: Where) =>
+        truth.connectedMs(shown.run, [run], Math.max(atMs, shown.atMs), shown.untilMs) > delayMs;
+      const newer = truth.newerThan(value, shown.untilMs);
+      const missed = newer.find((each) => truth.holdersOf(each).some(isReachable));
+      const tag = newer.some(({ isSilent }) => isSilent) ? "silent" : undefined;
+      expect(!missed, shown, `${text}, despite ${describe(missed)}`, tag);
+    }
+  },
+
+  "a value is stale when its sender has gone"(truth, expect) {
+    for (const [shown, value, text] of lastingLongerThan(delayMs, truth)) {
+      const named = truth.history.runs.find(({ name }) => name === shown.senderName);
+      // A restored value has another sender than at first.
+      const sender = value.run.store === undefined ? value.run : named;
+      if (!sender) continue;
+      const fromMs = Math.max(sender.endMs, shown.atMs);
+      const calmMs = truth.calmMs(truth.pathOf(shown.run, sender), fromMs, shown.untilMs);
+      expect(calmMs <= silenceMs + delayMs, shown, `${text}, long after the end of ${sender.name}`);
+    }
+  },
+
+  "staleAfterMs takes effect, or an incident names it"(truth, expect) {
+    const warnings = truth.history.all("incident").filter((at) => /staleAfterMs/.test(at.message));
+    for (const [shown, value, text] of lastingLongerThan(0, truth)) {
+      const { run, limitMs, atMs, untilMs } = shown;
+      if (limitMs === undefined || warnings.some((each) => each.run === run)) continue;
+      const isLate =
+        untilMs > atMs + limitMs && truth.calmMs([run.place], atMs + limitMs, untilMs) > 2_000;
+      // At rest, a device repeats its last value.
+      const isRight = !isLate || truth.newerThan(value, untilMs).length === 0;
+      expect(isRight, shown, `${text}, with a limit of ${limitMs} ms`);
+    }
+  },
+
+  "a state that is called complete is complete"(truth, expect) {
+    for (const ready of truth.history.all("ready").filter(({ isComplete }) => isComplete)) {
+      const { run: reader, type, keys, atMs: readyMs } = ready;
+      const isReachable = ({ run, atMs }: Where) => {
+        const path = [run.place, ...truth.pathOf(reader, run).filter((at) => at !== reader.place)];
+        const isUp = atMs < reader.startMs && run.endMs > readyMs;
+        return isUp && truth.troublesOf(path, reader.startMs, readyMs).length === 0;
+      };
+      for (const values of truth.series.values()) {
+        const value = values.findLast(({ atMs }) => atMs < reader.startMs - delayMs);
+        if (value?.type !== type || value.isSilent || !truth.isConfirmed(value)) continue;
+        const text = `calls its state complete without ${describe(value)}`;
+        if (truth.holdersOf(value).some(isReachable)) expect(keys.includes(value.key), ready, text);
+      }
+    }
+  },
+
+  "a request runs at most once, and as its outcome says"({ history }, expect) {
+    for (const { asked, starts, outcome, text } of requestsOf(history)) {
+      const countMax = ["nobody", "busy", "unheard"].includes(outcome) ? 0 : 1;
+      const isCountRight = outcome === "replied" ? starts.length === 1 : starts.length <= countMax;
+      expect(isCountRight && outcome !== "wrong-reply", asked, text);
+    }
+  },
+
+  "a request does not start after it was cancelled or has timed out"(truth, expect) {
+    for (const { asked, starts, outcome, endMs, text } of requestsOf(truth.history)) {
+      if (outcome !== "cancelled" && outcome !== "timed-out") continue;
+      const late = starts.find(({ atMs }) => atMs > endMs + cancelMs);
+      // A stall may fall between the responder's decision and the handler's report. A pause is no excuse.
+      const troubles = late ? truth.troublesOf(["machine", late.run.place], endMs, late.atMs) : [];
+      const isStalled = troubles.length > 0 && troubles.every(({ cause }) => cause === "stall");
+      expect(!late || isStalled, asked, text);
+    }
+  },
+
+  "a request reaches a responder that is there"({ history, connectedMs }, expect) {
+    const offers = history.all("answers");
+    for (const { asked, starts, endMs, text } of requestsOf(history)) {
+      const responders = offers.flatMap(({ type, run }) => (type === asked.type ? run : []));
+      // The request may have gone to any of them.
+      const present = responders.filter((run) => run.startMs < endMs && run.endMs > asked.atMs);
+      if (present.length === 0) continue;
+      const waitedMs = starts.length > 0 ? 0 : connectedMs(asked.run, present, asked.atMs, endMs);
+      expect(waitedMs <= delayMs, asked, text);
+    }
+  },
+
+  "a message arrives once, or is counted as lost"({ history, isConfirmed, connectedMs }, expect) {
+    const received = groupBy(history.all("received"), ({ run, serial }) => run.name + serial);
+    const losses = history.all("incident").filter(({ lostCount }) => lostCount > 0);
+    for (const { run, type } of history.all("subscribes")) {
+      for (const sent of history.all("sent").filter((each) => each.type === type)) {
+        const count = received.get(run.name + sent.serial)?.length ?? 0;
+        // Delivery is at most once, and nobody counts what a disconnected subscriber misses.
+        const isDue = () =>
+          connectedMs(run, [sent.run], sent.atMs, sent.atMs + delayMs) > delayMs - 1;
+        if (count === 0 && !(isConfirmed(sent) && isDue())) continue;
+        const isItsLoss = (loss: Where) =>
+          [run, sent.run].includes(loss.run) && Math.abs(loss.atMs - sent.atMs) < 10_000;
+        const isRight = count === 1 || (count === 0 && losses.some(isItsLoss));
+        expect(isRight, { ...sent, run }, `got ${describe(sent)} ${count} times`);
+      }
+    }
+  },
+
+  "a recording has the schema of each sender"({ history, sent, troublesOf, pathOf }, expect) {
+    for (const item of history.all("recorded", "undecoded")) {
+      const [{ run }, value] = [item, sent.get(item.serial)];
+      if (!value || value.atMs < run.upMs) continue;
+      const path = [value.run.place, ...pathOf(run, value.run)];
+      // That the sender has just started or soon closes is no excuse.
+      const isExcuse = ({ place, cause }: Trouble) => place !== value.run.place || cause !== "down";
+      const isRight =
+        "value" in item || troublesOf(path, value.atMs, value.atMs + delayMs).some(isExcuse);
+      expect(isRight, { ...value, run }, `cannot decode ${describe(value)}`);
+    }
+  },
+
+  "a recording counts its gaps"({ history, isConfirmed, calmMs }, expect) {
+    const types = new Set(history.all("subscribes").map(({ type }) => type));
+    const events = history.all("sent").filter((each) => types.has(each.type) && isConfirmed(each));
+    const streams = [...groupBy(events, ({ run, type }) => run.name + type).values()];
+    for (const items of groupBy(
+      history.all("recorded", "undecoded"),
+      (at) => at.run.name,
+    ).values()) {
+      const [{ run }, serials] = [items[0], new Set(items.map(({ serial }) => serial))];
+      const has = ({ serial }: Sent) => serials.has(serial);
+      // A gap is counted two seconds after the message that ends it.
+      const endsGap = (at: Sent) => has(at) && calmMs([run.place], at.atMs, run.endMs) > delayMs;
+      const spans = streams.map((all) =>
+        all.slice(all.findIndex(has), all.findLastIndex(endsGap) + 1),
+      );
+      const missing = spans.flat().filter((each) => !has(each));
+      const incidents = history.all("incident").filter((each) => each.run === run);
+      const lostCount = incidents.reduce((sum, each) => sum + each.lostCount, 0);
+      const text = `lacks ${missing.length} messages from ${missing[0]?.serial} on, and counts ${lostCount}`;
+      expect(missing.length <= lostCount, { ...(missing[0] ?? items[0]), run }, text);
+    }
+  },
+
+  "all readers converge"({ views, series, endMs, isConfirmed, isNewer, holdersOf }, expect) {
+    const last = views.flatMap((view) => view.slice(-1)).filter(({ run }) => run.endMs >= endMs);
+    for (const entries of groupBy(last, ({ run, view }) => run.name + view).values()) {
+      const where = { ...entries[0], atMs: endMs };
+      for (const values of series.values()) {
+        const value = values[values.length - 1];
+        if (value.type !== where.type || value.isUnusable || !isConfirmed(value)) continue;
+        if (!holdersOf(value).some(({ run }) => run.endMs >= endMs)) continue;
+        const isFresh = (at: Showing) => at.isFresh && at.type + at.key === value.type + value.key;
+        // Concurrent values have no right order, but all readers must choose the same.
+        const isNewest = values.every((each) => each === value || isNewer(value, each));
+        const [shown, wanted] = [entries.find(isFresh), isNewest ? value : last.find(isFresh)];
+        const text = `ends with ${describe(shown)} as fresh, instead of ${describe(wanted)}`;
+        if (isNewest || shown) expect(shown?.serial === wanted?.serial, where, text);
+      }
+    }
+  },
+
+  "no program crashes or hangs"({ history }, expect) {
+    for (const run of history.runs) {
+      const broke = history.all("broke").find((each) => each.run === run);
+      expect(!broke, { run, atMs: broke?.atMs ?? 0 }, broke?.message ?? "");
+    }
+  },
+};
+
+/** Findings that are printed, but do not fail the run. Remove a case when plexo handles it. */
+export const knownCases: Record<string, (finding: Finding) => boolean> = {
+  "a silent thermometer stays fresh": ({ tag }) => tag === "silent",
+  "an adapter that starts sends a fresh null": (at) => at.type === "Reading" && at.tag === "null",
+  "the console mixes the units of senders": (at) => at.run.place === "console" && at.tag === "unit",
+};
+
+/** @returns The findings of a check, oldest first, and the number of cases that it has judged. */
+export function runCheck(name: string, truth: Truth): { findings: Finding[]; count: number } {
+  const findings: Finding[] = [];
+  let count = 0;
+  checks[name](truth, (isRight, where, text, tag) => {
+    count += 1;
+    if (!isRight) findings.push({ ...where, text, tag });
+  });
+  return { findings: findings.sort((a, b) => a.atMs - b.atMs), count };
+}
+
+function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, string]> {
+  for (const shown of truth.fresh) {
+    const [value, shownMs] = [truth.sent.get(shown.serial), Math.round(shown.untilMs - shown.atMs)];
+    if (value && shownMs > ms)
+      yield [shown, value, `shows ${describe(value)} as fresh for ${shownMs} ms`];
+  }
+}
+
+function requestsOf(history: History) {
+  const allStarts = groupBy(history.all("ran"), ({ serial }) => serial);
+  const ends = new Map(history.all("ended").map((each) => [each.serial, each]));
+  return history.all("asked").map((asked) => {
+    const starts = allStarts.get(asked.serial) ?? [];
+    const { outcome = "open", atMs: endMs = asked.atMs } = ends.get(asked.serial) ?? {};
+    const after = ({ atMs }: { atMs: number }) => `after ${Math.round(atMs - asked.atMs)} ms`;
+    const where = starts.map((start) => `${start.run.name} ${after(start)}`).join(", ") || "nobody";
+    const text = `got "${outcome}" for ${asked.serial} ${after({ atMs: endMs })}; started by ${where}`;
+    return { asked, starts, outcome, endMs, text };
+  });
+}
+
+function describe(item: Item | undefined): string {
+  if (item === undefined) return "nothing";
+  return `${item.type} ${item.key} = ${item.value}${item.unit ?? ""} (${item.serial})`;
+}

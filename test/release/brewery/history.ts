@@ -1,0 +1,93 @@
+/** History: everything that happened in the brewery. The checks read nothing else. */
+
+/** A monotonic clock that all processes of a machine share, and that the operator cannot step. */
+export const nowMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
+
+/** One process. Its `name`, `PLACE#NUMBER`, is also that of its plexus. */
+export interface Run {
+  readonly name: string;
+  readonly place: string;
+  readonly network: string;
+  /** The places of the servers and bridges through which it reaches its network. */
+  readonly needs: readonly string[];
+  /** The folder of its store, and the largest value that its schema allows. */
+  readonly store?: string | undefined;
+  readonly valueMax?: number | undefined;
+  readonly startMs: number;
+  upMs: number;
+  endMs: number;
+}
+
+/** A time in which a place did not work normally. `stall`: it sent no heartbeats. */
+export type Trouble = { place: string; cause: Cause; fromMs: number; toMs: number };
+type Cause = "down" | "fault" | "stall";
+
+/** A value, with a unique `serial`. It has no `unit` if its reader shows none. */
+export type Item = { type: string; key: string; serial: string; value: unknown; unit?: string };
+
+/** A thermometer sends no serial, but it never has the same temperature twice. */
+export function readingItem({ entity, value, unit = "" }: DeviceReading): Item {
+  return { type: "Reading", key: entity, serial: `${entity}/${value}`, value, unit };
+}
+type DeviceReading = { entity: string; value: number | null; unit?: string };
+
+export interface Reports {
+  /**
+   * Precedes `transmit`; for a device, the truth has changed. `clockMs` is the sender's wall clock.
+   * `isUnusable`: the value is too large, or the readers' schema lacks it.
+   */
+  sent: Item & { clockMs: number; isUnusable?: boolean; isSilent?: boolean };
+  /** `transmit` has resolved, or rejected with `error`. */
+  settled: { serial: string; error?: string };
+  /** A view shows this entry until its next report for the key. `limitMs` is its `staleAfterMs`. */
+  shown: Item & { view: string; isFresh: boolean; senderName?: string; limitMs?: number };
+  ready: { type: string; isComplete: boolean; keys: string[] };
+  /** The program handles the type's messages or requests, or serves its stored values. */
+  subscribes: { type: string };
+  answers: { type: string };
+  serves: { type: string };
+  received: Item;
+  asked: { type: string; serial: string };
+  ran: { serial: string };
+  /** `outcome` is `replied`, `wrong-reply`, `cancelled`, `error` or the reason of a `NoAnswerError`. */
+  ended: { serial: string; outcome: string };
+  incident: { message: string; lostCount: number };
+  /** A message in the run's recording, with or without its sender's schema. */
+  recorded: Item;
+  undecoded: { serial: string };
+  /** A program has ended by itself or hangs, or its recording is unreadable. */
+  broke: { message: string };
+}
+
+export type Kind = keyof Reports;
+export type Report<K extends Kind> = Reports[K] & { readonly run: Run; readonly atMs: number };
+
+export class History {
+  readonly runs: Run[] = [];
+  readonly troubles: Trouble[] = [];
+  readonly reports: Partial<Record<Kind, { run: Run; atMs: number }[]>> = {};
+
+  add<K extends Kind>(kind: K, run: Run, fields: Reports[K], atMs = nowMs()): void {
+    (this.reports[kind] ??= []).push({ ...fields, run, atMs });
+  }
+
+  /** Within a kind, the reports of each run are in order. */
+  all<K extends Kind>(...kinds: K[]): Report<K>[] {
+    return kinds.flatMap((kind) => this.reports[kind] ?? []) as Report<K>[];
+  }
+
+  /** Set `toMs` of the result when the trouble is over. */
+  trouble(place: string, cause: Cause, fromMs = nowMs(), toMs = Infinity): Trouble {
+    const trouble = { place, cause, fromMs, toMs };
+    this.troubles.push(trouble);
+    return trouble;
+  }
+
+  /** @returns A function to call with the time of each heartbeat. They come every 250 ms. */
+  stallDetector(place: string, lastMs = nowMs()): (atMs?: number) => void {
+    return (atMs = nowMs()) => {
+      if (atMs - lastMs > 750) this.trouble(place, "stall", lastMs, atMs);
+      lastMs = atMs;
+    };
+  }
+}

@@ -1,0 +1,168 @@
+/** Member: one of the brewery's own programs. Its argument is a `Launch`, which names its role. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { Neuron, NoAnswerError, openGanglion, Plexus } from "plexo";
+import { Reading } from "plexo/mqtt";
+import { fileStore } from "plexo/store";
+import { Random } from "plexo/testing";
+import { type Item, type Kind, nowMs, type Reports, readingItem } from "./history.ts";
+import { host } from "./host.ts";
+import type { Launch } from "./places.ts";
+import type { Message } from "./types.ts";
+import * as types from "./types.ts";
+
+const { name, place, version, url, store, valueMax, seed } = JSON.parse(process.argv[2]) as Launch;
+const random = new Random(seed);
+let serialCount = 0;
+const ganglia = [await openGanglion(url)];
+const plexus = new Plexus({ name, ganglia, store: store ? fileStore(store) : undefined });
+plexus.on("incident", ({ kind, message, count = 1 }) => {
+  report("incident", { message, lostCount: kind === "dropped" ? count : 0 });
+});
+const terminated = new Promise((resolve) => process.once("SIGTERM", resolve));
+const keepAlive = setInterval(() => {}, 60_000);
+console.log("up");
+
+/** A program closes when the function of its role resolves. */
+const roles: Record<string, () => Promise<unknown>> = { controller, tank, panel, visitor, job };
+await roles[place.replace(/-.*/, "")]();
+host.isResting = true;
+await plexus.close();
+clearInterval(keepAlive);
+
+/** Keeps the set-points in its store. The second controller uses that type only in a handler. */
+function controller() {
+  const SetPoint = types.setPointUpTo(valueMax);
+  if (place !== "controller-b") {
+    void watch(SetPoint);
+    report("serves", { type: "SetPoint" });
+  }
+  handle(types.Adjust, async ({ tank: key, value }) => {
+    // No transport of the brewery carries a message with this note.
+    const note = random.onceIn(8) ? "x".repeat(100_000) : undefined;
+    const facts = { unit: "°C", isUnusable: note !== undefined };
+    await send(SetPoint, { tank: key, value: Math.min(value, valueMax ?? 99), note }, facts);
+    report("serves", { type: "SetPoint" });
+  });
+  handle(types.Dose);
+  if (place === "controller-a") handle(types.Rinse);
+  return terminated;
+}
+
+/** The version `jams` has a valve position that the readers lack. */
+function tank() {
+  const own = { tank: place.slice(-1).toUpperCase() };
+  const positions: [string, ...string[]] = ["open", "closed"];
+  if (version === "jams") positions.push("jammed");
+  const unit = version === "psi" ? "psi" : "bar";
+  const [Valve, Pressure] = [types.valveWith(positions), types.pressureIn(unit)];
+  const reading = () => ({ ...own, value: random.below(200) / 2 });
+  repeat(6_000, () => {
+    const value = random.pick(positions);
+    return send(Valve, { ...own, value }, { isUnusable: value === "jammed" });
+  });
+  repeat(2_000, () => send(Pressure, reading(), { unit }));
+  repeat(300, () => send(types.Bubble, reading()));
+  // plexo 0.3 does not call the `encode` of a zod codec.
+  if (version !== "released") repeat(4_000, () => send(types.Level, reading()));
+  return terminated;
+}
+
+/** Reads all state once. */
+function visitor() {
+  const Valve = types.valveWith(["open", "closed"]);
+  const own = [types.setPointUpTo(), Valve, types.pressureIn("bar"), types.Level] as Neuron[];
+  return Promise.all([...own, Reading].map((neuron) => watch(neuron)));
+}
+
+/** Shows all state, and sends requests. */
+function panel() {
+  void visitor();
+  const { typeName, namespace, codec } = Reading;
+  const options = { keep: ({ entity }: { entity: string }) => entity, staleAfterMs: 3_000 };
+  void watch(new Neuron(typeName, namespace, codec, options), options.staleAfterMs);
+  plexus.react(types.Bubble, (message) => report("received", itemOf("Bubble", message)));
+  report("subscribes", { type: "Bubble" });
+  repeat(6_000, () => ask(types.Adjust));
+  repeat(500, () => ask(types.Dose));
+  repeat(700, () => ask(types.Rinse));
+  return terminated;
+}
+
+/** Sends three samples, as from cron. Nobody can decode them without its schema. */
+async function job() {
+  const { avroCodec } = await import("plexo/avro");
+  const columns = { tank: "string", value: random.pick(["int", "double"]), serial: "string" };
+  const fields = Object.entries(columns).map(([field, type]) => ({ name: field, type }));
+  const codec = avroCodec<Message>({ type: "record", name: "Sample", fields });
+  const Sample = new Neuron("Sample", types.brewery, codec);
+  // Over pub/sub, the logger must connect first.
+  if (url.startsWith("pubsub:")) await sleep(5_000);
+  for (const value of [1, 2, 3]) await sleep(300, await send(Sample, { tank: "A", value }));
+}
+
+function report<K extends Kind>(kind: K, fields: Reports[K]): void {
+  process.send?.({ kind, fields, atMs: nowMs() }, () => {});
+}
+
+/** Calls `act` now, and then about every `periodMs` until the brewery rests. */
+function repeat(periodMs: number, act: () => unknown): void {
+  if (host.isResting) return;
+  act();
+  setTimeout(repeat, random.between(periodMs / 2, periodMs * 1.5), periodMs, act).unref();
+}
+
+function itemOf(type: string, message: unknown): Item {
+  const { tank: key, serial, value } = message as Message<unknown>;
+  return type === "Reading" ? readingItem(message as never) : { type, key, serial, value };
+}
+
+async function send<T>(neuron: Neuron<T>, content: Omit<T, "serial">, facts = {}) {
+  const serial = `${name}/${++serialCount}`;
+  const message = { ...content, serial } as T;
+  report("sent", { ...itemOf(neuron.typeName, message), ...facts, clockMs: Date.now() });
+  const sending = plexus.transmit(neuron, message).then(() => undefined, String);
+  report("settled", { serial, error: await sending });
+}
+
+/** Opens a state, and reports all that it shows. Resolves when it is ready. */
+async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
+  const type = neuron.typeName;
+  const view = limitMs === undefined ? type : `${type} with staleAfterMs`;
+  const state = plexus.state(neuron);
+  const last = new Map<string, unknown>();
+  const look = (): void => {
+    for (const key of new Set([...state.keys(), ...last.keys()])) {
+      const entry = state.entry(key);
+      if (entry === last.get(key)) continue;
+      last.set(key, entry);
+      const facts = { isFresh: entry?.isStale === false, senderName: entry?.senderName, limitMs };
+      report("shown", { ...itemOf(type, entry?.value ?? {}), ...facts, key, view });
+    }
+  };
+  state.on("change", look);
+  // A sender's name can arrive without a change.
+  setInterval(look, 500).unref();
+  const readiness = await state.ready.catch(() => undefined);
+  if (readiness) report("ready", { type, ...readiness, keys: [...state.keys()] });
+}
+
+function handle(question: typeof types.Dose, act?: (request: Message) => Promise<void>): void {
+  plexus.answer(question, async (request) => {
+    report("ran", { serial: request.serial });
+    await act?.(request);
+    return request;
+  });
+  report("answers", { type: question.asked.typeName });
+}
+
+async function ask(question: typeof types.Dose) {
+  const serial = `${name}/${++serialCount}`;
+  const request = { tank: random.pick(["A", "B", "C"]), serial, value: random.below(60) };
+  const timeoutMs = random.pick([1_000, 2_500, 15_000]);
+  const signal = random.onceIn(3) ? AbortSignal.timeout(random.below(1_500)) : undefined;
+  report("asked", { type: question.asked.typeName, serial });
+  const result = await plexus.ask(question, request, { timeoutMs, signal }).catch((error) => error);
+  let outcome = result.serial === serial ? "replied" : "wrong-reply";
+  if (result instanceof Error) outcome = result === signal?.reason ? "cancelled" : "error";
+  report("ended", { serial, outcome: result instanceof NoAnswerError ? result.reason : outcome });
+}

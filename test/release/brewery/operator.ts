@@ -1,0 +1,127 @@
+/** Operator: disturbs the brewery. The seed decides the actions, their targets and their durations. */
+import { cpSync, rmSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Random } from "plexo/testing";
+import { nowMs } from "./history.ts";
+import type { HostChange } from "./host.ts";
+import { places } from "./places.ts";
+import { devices, folder, history, programs, servers, start, stop } from "./site.ts";
+import { thermometers } from "./thermometers.ts";
+
+/** `ms` is the duration of the disturbance. `note` adds a detail to the log. */
+type Turn = { target: string; random: Random; ms: number; note: (text: string) => void };
+/** Its weight, its possible targets, and a function that resolves when the disturbance is over. */
+type Action = [weight: number, targets: () => string[], act: (turn: Turn) => Promise<unknown>];
+
+const named = (pattern: RegExp) => () => Object.keys(places).filter((name) => pattern.test(name));
+/** Controllers count twice, since they have the stores and handle the requests. */
+const residents = () => [...named(/./)().filter((at) => !places[at].isGuest), ...controllers()];
+const controllers = named(/^controller-.$/);
+const brokers = () => [...servers.keys()];
+
+const actions: Readonly<Record<string, Action>> = {
+  restart: [3, residents, (turn) => replace(turn, "SIGTERM")],
+  kill: [3, residents, (turn) => replace(turn, "SIGKILL")],
+  deploy: [4, named(/^(controller|tank)-.$/), deploy],
+  pause: [4, residents, pause],
+  "cut the link of": [2, residents, (turn) => changeHost(turn, { isCut: true })],
+  "delay the link of": [1, residents, (turn) => changeHost(turn, { delayMs: turn.ms / 4 })],
+  "set forward the clock of": [1, residents, (turn) => changeHost(turn, { clockErrorMs: 60_000 })],
+  "set back the clock of": [1, residents, (turn) => changeHost(turn, { clockErrorMs: -60_000 })],
+  "restart the server": [1, brokers, (turn) => disturbServer(turn, "stop", "restart")],
+  "pause the server": [1, brokers, (turn) => disturbServer(turn, "pause", "resume")],
+  silence: [1, () => thermometers, silence],
+  "start the second copy": [1, named(/^controller-copy$/), startCopy],
+  run: [5, named(/^(visitor|job|tool)/), visit],
+};
+
+export const log: { readonly atMs: number; text: string }[] = [];
+
+/** Starts some actions, which overlap unless they have the same target. Resolves when all are over. */
+export async function round(random: Random): Promise<void> {
+  const names = Object.entries(actions).flatMap(([name, [weight]]) => Array(weight).fill(name));
+  const pending = new Map<string, Promise<void>>();
+  for (let count = random.pick([3, 5, 8]); count > 0; count -= 1) {
+    const name = pick(random, names);
+    const target = pick(random, actions[name][1]());
+    pending.set(target, act(name, target, random.uint32(), pending.get(target)));
+    await sleep(random.between(500, 4_000));
+  }
+  await Promise.all(pending.values());
+}
+
+/** With a seed of its own, the timing of an action does not change later ones. */
+export async function act(name: string, target: string, seed: number, after?: Promise<void>) {
+  await after;
+  const [entry, random] = [{ atMs: nowMs(), text: `${name} ${target}` }, new Random(seed)];
+  log.push(entry);
+  const note = (text: string): void => void (entry.text += ` ${text}`);
+  await actions[name][2]({ target, random, ms: random.pick([500, 2_000, 5_000, 9_000]), note });
+  note(`(${((nowMs() - entry.atMs) / 1_000).toFixed(1)} s)`);
+}
+
+async function replace(turn: Turn, signal: "SIGTERM" | "SIGKILL", version?: string) {
+  await stop(turn.target, signal);
+  await sleep(turn.ms);
+  const { run } = await start(turn.target, turn.random, version);
+  turn.note(`→ ${run.name} ${run.version}`.trim());
+}
+
+function deploy(turn: Turn) {
+  const running = programs.get(turn.target)?.run.version;
+  const others = places[turn.target].versions?.filter((version) => version !== running);
+  return replace({ ...turn, ms: 0 }, "SIGTERM", pick(turn.random, others));
+}
+
+async function fault({ target, ms }: Turn, change: (isOn: boolean) => unknown) {
+  const trouble = history.trouble(target, "fault");
+  await change(true);
+  await sleep(ms);
+  await change(false);
+  trouble.toMs = nowMs();
+}
+
+function pause(turn: Turn) {
+  return fault(turn, (isOn) => programs.get(turn.target)?.child.kill(isOn ? "SIGSTOP" : "SIGCONT"));
+}
+
+function disturbServer(turn: Turn, begin: "stop" | "pause", end: "restart" | "resume") {
+  return fault(turn, (isOn) => servers.get(turn.target)?.[isOn ? begin : end]());
+}
+
+function changeHost(turn: Turn, change: HostChange) {
+  const normal = { isCut: false, delayMs: 0, clockErrorMs: 0 };
+  const { child } = programs.get(turn.target) ?? {};
+  // A wrong clock is no excuse for any check.
+  const target = change.clockErrorMs === undefined ? turn.target : "a clock";
+  return fault({ ...turn, target }, (isOn) => child?.send(isOn ? change : normal, () => {}));
+}
+
+async function silence({ target, ms }: Turn) {
+  devices.silent.add(target);
+  await sleep(ms + 6_000);
+  devices.silent.delete(target);
+}
+
+async function startCopy({ target, random, ms, note }: Turn) {
+  if (random.chance(0.5)) {
+    note("with the store of controller-a");
+    rmSync(`${folder}/${target}`, { recursive: true, force: true });
+    cpSync(`${folder}/controller-a/values.db`, `${folder}/${target}/values.db`);
+  }
+  await start(target, random);
+  await sleep(ms + 4_000);
+  await stop(target, random.pick(["SIGTERM", "SIGKILL"]));
+}
+
+/** Runs a guest until it ends. Half of the visitors have the delay of Wi-Fi, which is no excuse. */
+async function visit({ target, random, note }: Turn) {
+  const delayMs = target.startsWith("visitor") ? random.pick([0, 300]) : 0;
+  const program = await start(target, random, pick(random, places[target].versions), delayMs);
+  note(`→ ${program.run.name} ${program.run.version}${delayMs > 0 ? "on Wi-Fi" : ""}`.trim());
+  await program.until("end");
+}
+
+function pick(random: Random, choices: readonly string[] = [""]): string {
+  return random.pick(choices as [string, ...string[]]);
+}

@@ -1,0 +1,118 @@
+/** Each check of the brewery test passes a right history, and fails one that differs in one fact. */
+import { expect, test } from "vitest";
+import { checks, runCheck } from "../release/brewery/checks.ts";
+import { History } from "../release/brewery/history.ts";
+import { truthOf } from "../release/brewery/truth.ts";
+
+/** A sender has sent the value 1, which a reader shows. Times are in seconds, and end at 60. */
+function scene() {
+  const history = new History();
+  const [sender, reader] = ["sender", "reader"].map((name) => {
+    const times = { startMs: 0, upMs: 0, endMs: Infinity };
+    return { name, place: name, network: "cellar", needs: [], valueMax: 99, ...times };
+  });
+  history.runs.push(sender, reader);
+  const item = (value: number) => ({ type: "T", key: "A", serial: `${value}`, value, unit: "°C" });
+  const by = (run) => (kind, at: number, fields) => history.add(kind, run, fields, at * 1_000);
+  const [bySender, byReader] = [by(sender), by(reader)];
+  const send = (at: number, value: number, error?: string) => {
+    bySender("sent", at, { ...item(value), clockMs: at * 1_000 });
+    bySender("settled", at, { serial: `${value}`, error });
+  };
+  const show = (at: number, value: number, more = {}) => {
+    byReader("shown", at, {
+      ...item(value),
+      view: "T",
+      isFresh: true,
+      senderName: "sender",
+      ...more,
+    });
+  };
+  const ask = (outcome: string, at: number, ...starts: number[]) => {
+    bySender("answers", 0, { type: "Q" });
+    byReader("asked", 10, { type: "Q", serial: "q" });
+    byReader("ended", at, { serial: "q", outcome });
+    for (const start of starts) bySender("ran", start, { serial: "q" });
+  };
+  send(1, 1);
+  show(1, 1);
+  return { history, sender, reader, item, bySender, byReader, send, show, ask };
+}
+
+type Story = (it: ReturnType<typeof scene>, isWrong: boolean) => void;
+
+const stories: Record<string, Story> = {
+  "a value arrives as it was sent, with its key and unit"({ show }, isWrong) {
+    show(2, 1, { unit: isWrong ? "°F" : "°C" });
+  },
+  "a refused value never shows"({ send, show }, isWrong) {
+    send(2, 2, isWrong ? "UsageError: too large" : "StoreError: the disk is full");
+    show(2, 2);
+  },
+  "a fresh value fits the schema of the program that serves it"({ sender }, isWrong) {
+    sender.valueMax = isWrong ? 0 : 1;
+  },
+  "an old value never replaces a newer one"({ send, show }, isWrong) {
+    send(2, 2);
+    show(2, 2);
+    show(3, 1, { isFresh: isWrong });
+  },
+  "a fresh value is the current one"({ history, send, show }, isWrong) {
+    send(2, 2);
+    show(20, 2);
+    history.trouble(isWrong ? "another place" : "reader", "stall", 3_000, 15_000);
+  },
+  "a value is stale when its sender has gone"({ sender, show }, isWrong) {
+    sender.endMs = 10_000;
+    show(isWrong ? 30 : 14, 1, { isFresh: false });
+  },
+  "staleAfterMs takes effect, or an incident names it"({ send, show, byReader }, isWrong) {
+    show(1, 1, { view: "guarded", limitMs: 3_000 });
+    send(2, 2);
+    if (!isWrong) byReader("incident", 1, { message: "staleAfterMs is ignored", lostCount: 0 });
+  },
+  "a state that is called complete is complete"({ reader, byReader }, isWrong) {
+    reader.startMs = 10_000;
+    byReader("ready", 11, { type: "T", isComplete: true, keys: isWrong ? [] : ["A"] });
+  },
+  "a request runs at most once, and as its outcome says"({ ask }, isWrong) {
+    ask("replied", 12, ...(isWrong ? [10, 11] : [10]));
+  },
+  "a request does not start after it was cancelled or has timed out"({ history, ask }, isWrong) {
+    ask("cancelled", 11, 15);
+    history.trouble("sender", isWrong ? "fault" : "stall", 10_000, 15_000);
+  },
+  "a request reaches a responder that is there"({ history, ask }, isWrong) {
+    ask("timed-out", 25);
+    history.trouble("sender", "fault", 9_000, isWrong ? 11_000 : 20_000);
+  },
+  "a message arrives once, or is counted as lost"({ byReader }, isWrong) {
+    byReader("subscribes", 0, { type: "T" });
+    byReader("incident", 2, { message: "dropped", lostCount: isWrong ? 0 : 1 });
+  },
+  "a recording has the schema of each sender"({ byReader, item }, isWrong) {
+    if (isWrong) byReader("undecoded", 1, { serial: "1" });
+    else byReader("recorded", 1, item(1));
+  },
+  "a recording counts its gaps"({ byReader, item, send }, isWrong) {
+    byReader("subscribes", 0, { type: "T" });
+    for (const value of [2, 3]) send(value, value);
+    for (const value of [1, 3]) byReader("recorded", value, item(value));
+    byReader("incident", 5, { message: "gap", lostCount: isWrong ? 0 : 1 });
+  },
+  "all readers converge"({ show }, isWrong) {
+    show(59, 1, { isFresh: !isWrong });
+  },
+  "no program crashes or hangs"({ bySender }, isWrong) {
+    if (isWrong) bySender("broke", 5, { message: "ended (1)" });
+  },
+};
+
+test.each(Object.keys(checks))("the brewery test notices unless %s", (name) => {
+  const counts = [false, true].map((isWrong) => {
+    const it = scene();
+    stories[name](it, isWrong);
+    return runCheck(name, truthOf(it.history, 60_000)).findings.length;
+  });
+  expect(counts).toEqual([0, 1]);
+});
