@@ -177,7 +177,8 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       history.all("recorded", "undecoded"),
       (at) => at.run.name,
     ).values()) {
-      const [{ run }, serials] = [items[0], new Set(items.map(({ serial }) => serial))];
+      const [first] = items as [Where];
+      const [{ run }, serials] = [first, new Set(items.map(({ serial }) => serial))];
       const has = ({ serial }: Sent) => serials.has(serial);
       // A gap is counted two seconds after the message that ends it.
       const endsGap = (at: Sent) => has(at) && calmMs([run.place], at.atMs, run.endMs) > delayMs;
@@ -188,7 +189,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       const incidents = history.all("incident").filter((each) => each.run === run);
       const lostCount = incidents.reduce((sum, each) => sum + each.lostCount, 0);
       const text = `lacks ${missing.length} messages from ${missing[0]?.serial} on, and counts ${lostCount}`;
-      expect(missing.length <= lostCount, { ...(missing[0] ?? items[0]), run }, text);
+      expect(missing.length <= lostCount, { ...(missing[0] ?? first), run }, text);
     }
   },
 
@@ -259,5 +260,5 @@ function requestsOf(history: History) {
 
 function describe(item: Item | undefined): string {
   if (item === undefined) return "nothing";
-  return `${item.type} ${item.key} = ${item.value}${item.unit ?? ""} (${item.serial})`;
+  return `${item.type} ${item.key} = ${String(item.value)}${item.unit ?? ""} (${item.serial})`;
 }

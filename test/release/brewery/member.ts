@@ -161,8 +161,10 @@ async function ask(question: typeof types.Dose) {
   const timeoutMs = random.pick([1_000, 2_500, 15_000]);
   const signal = random.onceIn(3) ? AbortSignal.timeout(random.below(1_500)) : undefined;
   report("asked", { type: question.asked.typeName, serial });
-  const result = await plexus.ask(question, request, { timeoutMs, signal }).catch((error) => error);
-  let outcome = result.serial === serial ? "replied" : "wrong-reply";
+  const result: unknown = await plexus
+    .ask(question, request, { timeoutMs, signal })
+    .catch((error: unknown) => error);
+  let outcome = (result as Message).serial === serial ? "replied" : "wrong-reply";
   if (result instanceof Error) outcome = result === signal?.reason ? "cancelled" : "error";
   report("ended", { serial, outcome: result instanceof NoAnswerError ? result.reason : outcome });
 }

@@ -67,7 +67,7 @@ export async function readRecording(program: Program): Promise<void> {
       const schema = schemas.get(event.topic + event.sender);
       if (schema === undefined) {
         // JSON and Avro both have the serial as plain text.
-        const [serial = ""] = /[a-z-]+#\d+\/\d+/.exec(`${Buffer.from(event.payload)}`) ?? [];
+        const [serial = ""] = /[a-z-]+#\d+\/\d+/.exec(Buffer.from(event.payload).toString()) ?? [];
         history.add("undecoded", run, { serial }, run.upMs);
         continue;
       }

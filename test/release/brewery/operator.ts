@@ -39,7 +39,9 @@ export const log: { readonly atMs: number; text: string }[] = [];
 
 /** Starts some actions, which overlap unless they have the same target. Resolves when all are over. */
 export async function round(random: Random): Promise<void> {
-  const names = Object.entries(actions).flatMap(([name, [weight]]) => Array(weight).fill(name));
+  const names = Object.entries(actions).flatMap(([name, [weight]]) =>
+    Array<string>(weight).fill(name),
+  );
   const pending = new Map<string, Promise<void>>();
   for (let count = random.pick([3, 5, 8]); count > 0; count -= 1) {
     const name = pick(random, names);

@@ -11,7 +11,7 @@ import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { History, nowMs, type Trouble } from "./history.ts";
-import { places, valueMaxOf } from "./places.ts";
+import { type Place, places, valueMaxOf } from "./places.ts";
 import { Program } from "./program.ts";
 import { startThermometers } from "./thermometers.ts";
 
@@ -58,7 +58,8 @@ export const transports: Record<string, (network: string) => Promise<Wiring>> = 
       if (where === network || place === "bridge") at.set(place, `127.0.0.1:${await freePort()}`);
     }
     const peersOf = (place: string) => [...at.values()].filter((each) => each !== at.get(place));
-    const urlOf = (place: string) => `pubsub://${at.get(place)}?peers=${peersOf(place)}&${limit}`;
+    const urlOf = (place: string) =>
+      `pubsub://${at.get(place)}?peers=${peersOf(place).join()}&${limit}`;
     return { needs: [], urlOf };
   },
   async nats(network) {
@@ -93,7 +94,7 @@ export async function open(cellar: string, office: string, random: Random): Prom
 
 /** Resolves when the program is up. Without a `version`, it has that of its predecessor. */
 export async function start(place: string, random: Random, version?: string, delayMs = 0) {
-  const { args, versions, hasStore, isGuest, isUp, observe } = places[place];
+  const { args, versions, hasStore, isGuest, isUp, observe } = places[place] as Place;
   const name = `${place}#${history.runs.filter((run) => run.place === place).length + 1}`;
   const network = networkOf.get(place) as "cellar" | "office";
   const [cellar, office] = [...wirings.values()].map(({ urlOf }) => urlOf(place));
