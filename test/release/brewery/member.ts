@@ -60,8 +60,8 @@ function tank() {
     const value = random.pick(positions);
     return send(Valve, { ...own, value }, { isUnusable: value === "jammed" });
   });
-  repeat(2_000, () => send(Pressure, reading(), { unit }));
-  repeat(300, () => send(types.Bubble, reading()));
+  repeat(3_000, () => send(Pressure, reading(), { unit }));
+  repeat(600, () => send(types.Bubble, reading()));
   // plexo 0.3 does not call the `encode` of a zod codec.
   if (version !== "released") repeat(4_000, () => send(types.Level, reading()));
   return terminated;
@@ -83,8 +83,8 @@ function panel() {
   plexus.react(types.Bubble, (message) => report("received", itemOf("Bubble", message)));
   report("subscribes", { type: "Bubble" });
   repeat(6_000, () => ask(types.Adjust));
-  repeat(500, () => ask(types.Dose));
-  repeat(700, () => ask(types.Rinse));
+  repeat(1_500, () => ask(types.Dose));
+  repeat(1_000, () => ask(types.Rinse));
   return terminated;
 }
 
@@ -141,7 +141,7 @@ async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
   };
   state.on("change", look);
   // A sender's name can arrive without a change.
-  setInterval(look, 500).unref();
+  setInterval(look, 1_000).unref();
   const readiness = await state.ready.catch(() => undefined);
   if (readiness) report("ready", { type, ...readiness, keys: [...state.keys()] });
 }

@@ -89,7 +89,8 @@ export async function open(cellar: string, office: string, random: Random): Prom
   }
   wirings.set("cellar", await transports[cellar]("cellar"));
   wirings.set("office", await transports[office]("office"));
-  for (const place of Object.keys(places)) if (!places[place].isGuest) await start(place, random);
+  const residents = Object.keys(places).filter((place) => !places[place].isGuest);
+  await Promise.all(residents.map((place) => start(place, random)));
 }
 
 /** Resolves when the program is up. Without a `version`, it has that of its predecessor. */
