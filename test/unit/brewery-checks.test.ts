@@ -36,7 +36,7 @@ function scene() {
   };
   send(1, 1);
   show(1, 1);
-  return { history, sender, reader, item, bySender, byReader, send, show, ask };
+  return { history, sender, item, bySender, byReader, send, show, ask };
 }
 
 type Story = (it: ReturnType<typeof scene>, isWrong: boolean) => void;
@@ -63,7 +63,7 @@ const stories: Record<string, Story> = {
     history.trouble(isWrong ? "another place" : "reader", "stall", 3_000, 15_000);
   },
   "a value is stale when its sender has gone"({ sender, show }, isWrong) {
-    sender.endMs = 10_000;
+    sender.exitMs = 10_000;
     show(isWrong ? 30 : 14, 1, { isFresh: false });
   },
   "staleAfterMs takes effect, or an incident names it"({ send, show, byReader }, isWrong) {
@@ -71,9 +71,13 @@ const stories: Record<string, Story> = {
     send(2, 2);
     if (!isWrong) byReader("incident", 1, { message: "staleAfterMs is ignored", lostCount: 0 });
   },
-  "a state that is called complete is complete"({ reader, byReader }, isWrong) {
-    reader.startMs = 10_000;
-    byReader("ready", 11, { type: "T", isComplete: true, keys: isWrong ? [] : ["A"] });
+  "a state that is called complete is complete"({ byReader }, isWrong) {
+    byReader("ready", 11, {
+      type: "T",
+      isComplete: true,
+      openedMs: 10_000,
+      keys: isWrong ? [] : ["A"],
+    });
   },
   "a request runs at most once, and as its outcome says"({ ask }, isWrong) {
     ask("replied", 12, ...(isWrong ? [10, 11] : [10]));

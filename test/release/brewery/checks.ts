@@ -71,7 +71,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       // A restored value has another sender than at first.
       const sender = value.run.store === undefined ? value.run : named;
       if (!sender) continue;
-      const fromMs = Math.max(sender.endMs, shown.atMs);
+      const fromMs = Math.max(sender.exitMs ?? Infinity, shown.atMs);
       const calmMs = truth.calmMs(truth.pathOf(shown.run, sender), fromMs, shown.untilMs);
       expect(calmMs <= silenceMs + delayMs, shown, `${text}, long after the end of ${sender.name}`);
     }
@@ -92,14 +92,14 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
 
   "a state that is called complete is complete"(truth, expect) {
     for (const ready of truth.history.all("ready").filter(({ isComplete }) => isComplete)) {
-      const { run: reader, type, keys, atMs: readyMs } = ready;
+      const { run: reader, type, keys, openedMs, atMs: readyMs } = ready;
       const isReachable = ({ run, atMs }: Where) => {
         const path = [run.place, ...truth.pathOf(reader, run).filter((at) => at !== reader.place)];
-        const isUp = atMs < reader.startMs && run.endMs > readyMs;
-        return isUp && truth.troublesOf(path, reader.startMs, readyMs).length === 0;
+        const isUp = atMs < openedMs && run.endMs > readyMs;
+        return isUp && truth.troublesOf(path, openedMs, readyMs).length === 0;
       };
       for (const values of truth.series.values()) {
-        const value = values.findLast(({ atMs }) => atMs < reader.startMs - delayMs);
+        const value = values.findLast(({ atMs }) => atMs < openedMs - delayMs);
         if (value?.type !== type || value.isSilent || !truth.isConfirmed(value)) continue;
         const text = `calls its state complete without ${describe(value)}`;
         if (truth.holdersOf(value).some(isReachable)) expect(keys.includes(value.key), ready, text);
@@ -131,7 +131,9 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
     for (const { asked, starts, endMs, text } of requestsOf(history)) {
       const responders = offers.flatMap(({ type, run }) => (type === asked.type ? run : []));
       // The request may have gone to any of them.
-      const present = responders.filter((run) => run.startMs < endMs && run.endMs > asked.atMs);
+      const present = responders.filter(
+        (run) => run.startMs < endMs && (run.exitMs ?? Infinity) > asked.atMs,
+      );
       if (present.length === 0) continue;
       const waitedMs = starts.length > 0 ? 0 : connectedMs(asked.run, present, asked.atMs, endMs);
       expect(waitedMs <= delayMs, asked, text);

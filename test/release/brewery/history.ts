@@ -15,7 +15,9 @@ export interface Run {
   readonly valueMax?: number | undefined;
   readonly startMs: number;
   upMs: number;
+  /** When it was told to end, and when it was gone. */
   endMs: number;
+  exitMs?: number;
 }
 
 /** A time in which a place did not work normally. `stall`: it sent no heartbeats. */
@@ -41,7 +43,7 @@ export interface Reports {
   settled: { serial: string; error?: string };
   /** A view shows this entry until its next report for the key. `limitMs` is its `staleAfterMs`. */
   shown: Item & { view: string; isFresh: boolean; senderName?: string; limitMs?: number };
-  ready: { type: string; isComplete: boolean; keys: string[] };
+  ready: { type: string; isComplete: boolean; keys: string[]; openedMs: number };
   /** The program handles the type's messages or requests, or serves its stored values. */
   subscribes: { type: string };
   answers: { type: string };

@@ -3,6 +3,7 @@
  * operator control of the link and the clock, without root, and sends heartbeats that reveal stalls.
  */
 import { Socket as UdpSocket } from "node:dgram";
+import { readFileSync } from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { Socket as TcpSocket } from "node:net";
 import os from "node:os";
@@ -21,7 +22,15 @@ process.on("message", (change: HostChange) => {
   release();
 });
 process.channel?.unref();
-setInterval(() => process.send?.({ atMs: nowMs() }, () => {}), 250).unref();
+
+// A process that runs or waits for a CPU most of the time has a backlog, and sends no heartbeat.
+let last = { atMs: nowMs(), busyMs: 0 };
+setInterval(() => {
+  const [runNs, waitNs] = readFileSync("/proc/self/schedstat", "utf8").split(" ").map(Number);
+  const [atMs, busyMs] = [nowMs(), (runNs + waitNs) / 1e6];
+  if (busyMs - last.busyMs < (atMs - last.atMs) * 0.6) process.send?.({ atMs }, () => {});
+  last = { atMs, busyMs };
+}, 250).unref();
 
 const trueNow = Date.now;
 Date.now = () => trueNow() + host.clockErrorMs;
@@ -63,12 +72,11 @@ function pass(act: () => unknown, delayMs: number): unknown {
   return true;
 }
 
-/** Each piece gets an event-loop tick of its own, as on a real link. */
 function release(): void {
   clearTimeout(timer);
   if (waiting[0] === undefined || host.isCut) return;
   const next = (): void => {
-    waiting.shift()?.act();
+    while (waiting[0]?.dueMs <= nowMs()) waiting.shift()?.act();
     release();
   };
   timer = setTimeout(next, Math.max(0, waiting[0].dueMs - nowMs()));

@@ -128,7 +128,7 @@ async function send<T>(neuron: Neuron<T>, content: Omit<T, "serial">, facts = {}
 async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
   const type = neuron.typeName;
   const view = limitMs === undefined ? type : `${type} with staleAfterMs`;
-  const state = plexus.state(neuron);
+  const [openedMs, state] = [nowMs(), plexus.state(neuron)];
   const last = new Map<string, unknown>();
   const look = (): void => {
     for (const key of new Set([...state.keys(), ...last.keys()])) {
@@ -143,7 +143,7 @@ async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
   // A sender's name can arrive without a change.
   setInterval(look, 1_000).unref();
   const readiness = await state.ready.catch(() => undefined);
-  if (readiness) report("ready", { type, ...readiness, keys: [...state.keys()] });
+  if (readiness) report("ready", { type, openedMs, ...readiness, keys: [...state.keys()] });
 }
 
 function handle(question: typeof types.Dose, act?: (request: Message) => Promise<void>): void {

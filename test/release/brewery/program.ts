@@ -6,7 +6,7 @@ import { type History, type Kind, nowMs, type Reports } from "./history.ts";
 import type { Launch } from "./places.ts";
 
 /** Only ends a program that hangs, even on an overloaded machine. */
-const patienceMs = 90_000;
+const patienceMs = 300_000;
 
 export class Program {
   readonly history: History;
@@ -36,7 +36,8 @@ export class Program {
     });
     this.child.on("close", (code, signal) => {
       this.hasEnded = true;
-      run.endMs = Math.min(run.endMs, nowMs());
+      run.exitMs = nowMs();
+      run.endMs = Math.min(run.endMs, run.exitMs);
       heartbeat();
       if (!this.mayEnd || /\nNode\.js v/.test(this.output)) this.broke(`ended (${signal ?? code})`);
     });

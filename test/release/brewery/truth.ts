@@ -33,7 +33,9 @@ export function truthOf(history: History, endMs: number) {
     let max = -Infinity;
     for (const each of values) clockMsMax.set(each, (max = Math.max(max, each.clockMs)));
   }
-  const shown = history.all("shown").map((each) => ({ ...each, untilMs: endMs }));
+  const shown = history
+    .all("shown")
+    .flatMap((each) => (each.atMs > endMs ? [] : { ...each, untilMs: endMs }));
   /** For each reader, view and key, the entries in their order. */
   const views = [...groupBy(shown, ({ run, view, key }) => run.name + view + key).values()];
   for (const view of views) {
