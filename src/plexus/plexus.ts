@@ -671,15 +671,12 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const observers = joinWaits(this.#awaitObservers(endsMs), this.#kept.synced(endsMs));
-    if (observers !== undefined) await observers;
+    const readers = joinWaits(this.#awaitObservers(endsMs), this.#kept.synced(endsMs));
+    if (readers !== undefined) await readers;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (
-      (observers ?? closeNotice) !== undefined ||
-      this.#hasDrained ||
-      this.#requests.service !== undefined
-    ) {
+    const hasWaited = (readers ?? closeNotice) !== undefined || this.#hasDrained;
+    if (hasWaited || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));
