@@ -26,8 +26,8 @@ export const keptMutations: readonly Mutation[] = [
     broken: "this.send(this.#peerTable.subscriberRoutes(nowMs));",
   }),
   mutation("never-silent", "a sender that is not heard is stale", "topic-subscriber.js", {
-    code: "beatsMissedMax * sender.intervalMs",
-    broken: "100 * sender.intervalMs",
+    code: "nowMs + beatsMissedMax * sender.intervalMs",
+    broken: "nowMs + 100 * sender.intervalMs",
   }),
   mutation("no-goodbye", "a sender that closes says so", "heartbeats.js", {
     code: "this.#sendAll(routes, { ...this.#message(), intervalMs: 0, isForAll });",
@@ -93,8 +93,8 @@ export const keptMutations: readonly Mutation[] = [
     },
   ),
   mutation("impatient-reader", "who does not read takes nobody for gone", "topic-subscriber.js", {
-    code: "this.#owner.isPaused(id)",
-    broken: "false",
+    code: "if (this.#owner.isPaused(id))",
+    broken: "if (false)",
   }),
   mutation(
     "endless-news",
