@@ -148,10 +148,9 @@ export class KeptValues implements ControlHandler {
 
   /** Lets the cache know whether another sender has replaced its durable value. */
   #contested({ neuron, view, stored }: Replica, key: string): void {
-    const values = view.all(key);
-    const own = values.find(({ sender }) => sender === this.#host.origin.text);
+    const own = view.all(key).find(({ sender }) => sender === this.#host.origin.text);
     if (own === undefined || this.#host.isClosing()) return;
-    const isReplaced = own !== values.at(-1) || stored.byKey.has(key);
+    const isReplaced = own.replacedStale !== undefined || stored.byKey.has(key);
     this.#cache.setReplaced(neuron.name, key, own.sequence, isReplaced);
   }
 

@@ -50,10 +50,12 @@ export interface ViewedValue<T> {
   readonly sequence: number;
   /** Starts as in `details`, and is corrected by snapshots. */
   readonly keptAtMs: number;
+  /** Set if another sender has sent a later durable value, and has not withdrawn it. */
+  readonly replacedStale: ViewedStaleness | undefined;
 }
 
 /** A value that has arrived. */
-export interface Arrival<T> extends Omit<ViewedValue<T>, "sequence" | "stale" | "keptAtMs"> {
+export interface Arrival<T> extends Pick<ViewedValue<T>, "key" | "value" | "sender" | "details"> {
   /** True if its sender is stale. */
   readonly isStale: boolean;
   /** The sequence number of the message; undefined if the message had no id. */
@@ -74,8 +76,9 @@ interface StoredValue<T> extends ViewedValue<T>, Timing {
   senderStale: ViewedStaleness | undefined;
   /** Set for good when the value is marked, or a later one cannot be read. */
   ownStale: ViewedStaleness | undefined;
-  /** Set while another sender has a later durable value. */
   replacedStale: ViewedStaleness | undefined;
+  /** True if a later durable value has gone without a withdrawal. */
+  isOutdated: boolean;
   /** Set while a later change by its sender does not arrive. */
   missedStale: ViewedStaleness | undefined;
 }
@@ -207,6 +210,7 @@ export class SubscriberView<T> {
         : undefined,
       ownStale: undefined,
       replacedStale: undefined,
+      isOutdated: false,
       missedStale: undefined,
     };
   }
@@ -226,7 +230,8 @@ export class SubscriberView<T> {
     this.#byKey.set(key, values);
     const isDurable = values.some(isDurableValue);
     for (const each of values) {
-      if (isDurable && each !== values.at(-1)) each.replacedStale ??= this.#since("replaced", 0);
+      if (each.isOutdated || (isDurable && each !== values.at(-1)))
+        each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
       updateStaleness(each);
     }
@@ -416,9 +421,15 @@ export class SubscriberView<T> {
     return [...this.#staleSenders.keys()].flatMap((id) => (id && this.hasValuesOf(id) ? id : []));
   }
 
-  /** Removes the values of a stale sender. It sends them again if it comes back. */
-  evictSender(sender: PlexusId): void {
+  /**
+   * Removes the values of a stale sender that its successor does not have. It sends them again if it
+   * comes back. The successor may merely be unable to read one, so the values that it has replaced stay stale.
+   */
+  evictSender(sender: PlexusId, successor: PlexusId): void {
     for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
+      const values = this.#byKey.get(stored.key) ?? [];
+      for (const older of values.slice(0, values.indexOf(stored)))
+        older.isOutdated ||= older.sender !== successor;
       this.#evict(stored);
       this.#changed(stored.key);
     }

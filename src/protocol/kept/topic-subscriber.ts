@@ -275,7 +275,7 @@ export class TopicSubscriber<T> {
       this.#checkInitialSync(nowMs);
     if (sender.hasSnapshot && sender.received.upTo >= latest) {
       this.#confirm(from, sender);
-      this.#evictPredecessors(sender);
+      this.#evictPredecessors(from, sender);
     }
     this.#resyncIfNeeded(from, sender, latest, nowMs);
     this.requestAges(from, nowMs);
@@ -501,10 +501,10 @@ export class TopicSubscriber<T> {
   }
 
   /** A restarted sender has sent all that its store holds, so it has withdrawn any other value. */
-  #evictPredecessors({ storeId }: Sender): void {
+  #evictPredecessors(successor: PlexusId, { storeId }: Sender): void {
     if (storeId === undefined || this.#storeOwners.get(storeId) === "copied") return;
     for (const id of this.view.staleSendersWithValues()) {
-      if (this.#senders.get(id)?.storeId === storeId) this.view.evictSender(id);
+      if (this.#senders.get(id)?.storeId === storeId) this.view.evictSender(id, successor);
     }
   }
 

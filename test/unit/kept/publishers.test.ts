@@ -137,6 +137,26 @@ describe("a durable value", () => {
     }
   });
 
+  test.each([false, true])(
+    "stays stale if the newer one is missing after a restart (its sender reads: %s)",
+    async (reads) => {
+      const { controller, panel } = network();
+      const store = memoryStore();
+      const [a, b, early] = [
+        await controller({ reads }),
+        await controller({ store }),
+        await panel(),
+      ];
+      await b.set(1, "B");
+      const backup = store.copy();
+      await a.set(20);
+      await b.set(4);
+      await b.stop();
+      await controller({ store: backup });
+      expect([early.shown(), early.handled]).toEqual(["20 replaced", [1, 20, 4]]);
+    },
+  );
+
   test("wins after restarts despite a slow clock, if its sender has seen the older one", async () => {
     const { controller, panel } = network();
     const [a, b] = [await controller(), await controller({ offsetMs: -hourMs, reads: true })];
