@@ -46,6 +46,12 @@ await close();
 
 const truth = truthOf(history, endMs);
 const results = Object.keys(checks).map(judge);
+const stalls = history.troubles.filter(({ cause }) => cause === "stall");
+const stalledMs = stalls.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+const livedMs = history.runs.reduce((sum, run) => sum + (run.exitMs ?? 0) - run.startMs, 0);
+console.log(
+  `the programs were stalled for ${Math.round((100 * stalledMs) / livedMs)} % of their time`,
+);
 const isPassed = results.every(({ ok }) => ok);
 console.log(
   timed(endMs, `${isPassed ? "passed" : "FAILED"} after ${log.length} actions: ${title}`),
