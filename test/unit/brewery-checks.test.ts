@@ -71,6 +71,9 @@ const stories: Record<string, Story> = {
     send(2, 2);
     if (!isWrong) byReader("incident", 1, { message: "staleAfterMs is ignored", lostCount: 0 });
   },
+  "a value does not expire early"({ show }, isWrong) {
+    show(isWrong ? 2 : 4, 1, { isFresh: false, why: "expired", limitMs: 3_000 });
+  },
   "a state that is called complete is complete"({ byReader }, isWrong) {
     byReader("ready", 11, {
       type: "T",

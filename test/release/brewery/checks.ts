@@ -90,6 +90,14 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
     }
   },
 
+  "a value does not expire early"({ views, sent }, expect) {
+    for (const shown of views.flat()) {
+      const ageMs = Math.round(shown.atMs - (sent.get(shown.serial)?.atMs ?? -Infinity));
+      const text = `shows ${describe(shown)} as expired ${ageMs} ms after it was sent`;
+      if (shown.why === "expired") expect(ageMs > (shown.limitMs ?? Infinity) - 100, shown, text);
+    }
+  },
+
   "a state that is called complete is complete"(truth, expect) {
     for (const ready of truth.history.all("ready").filter(({ isComplete }) => isComplete)) {
       const { run: reader, type, keys, openedMs, atMs: readyMs } = ready;

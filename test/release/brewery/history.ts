@@ -41,8 +41,14 @@ export interface Reports {
   sent: Item & { clockMs: number; isUnusable?: boolean; isSilent?: boolean };
   /** `transmit` has resolved, or rejected with `error`. */
   settled: { serial: string; error?: string };
-  /** A view shows this entry until its next report for the key. `limitMs` is its `staleAfterMs`. */
-  shown: Item & { view: string; isFresh: boolean; senderName?: string; limitMs?: number };
+  /** A view shows this entry until its next report for the key. `limitMs` is its `staleAfterMs`; `why` is the stale reason. */
+  shown: Item & {
+    view: string;
+    isFresh: boolean;
+    senderName?: string;
+    limitMs?: number;
+    why?: string;
+  };
   ready: { type: string; isComplete: boolean; keys: string[]; openedMs: number };
   /** The program handles the type's messages or requests, or serves its stored values. */
   subscribes: { type: string };

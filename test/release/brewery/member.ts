@@ -136,7 +136,13 @@ async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
       if (entry === last.get(key)) continue;
       last.set(key, entry);
       const facts = { isFresh: entry?.isStale === false, senderName: entry?.senderName, limitMs };
-      report("shown", { ...itemOf(type, entry?.value ?? {}), ...facts, key, view });
+      report("shown", {
+        ...itemOf(type, entry?.value ?? {}),
+        ...facts,
+        key,
+        view,
+        why: entry?.stale?.reason,
+      });
     }
   };
   state.on("change", look);

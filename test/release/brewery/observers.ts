@@ -41,7 +41,7 @@ export async function pollConsole(program: Program): Promise<void> {
     for (const [index, topic] of keptTopics.entries()) {
       for (const { key, unit, content, stale } of results[index]?.output?.entries ?? []) {
         const item = parseItem(topic, content.json ?? "{}", unit);
-        const shown = { ...item, key, view: item.type, isFresh: !stale };
+        const shown = { ...item, key, view: item.type, isFresh: !stale && "json" in content };
         if (last.get(topic + key) !== JSON.stringify(shown)) history.add("shown", run, shown);
         last.set(topic + key, JSON.stringify(shown));
       }
