@@ -655,13 +655,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const plexuses = this.#closingTogether();
     const loaders = plexuses.map((each) => each.#control);
     const hasPublisher = plexuses.some((each) => each.#kept.isPublisher);
-    return this.#control.close(loaders, hasPublisher, endsMs);
-  }
-
-  #awaitObservers(endsMs: number): Wait {
-    const { sent, hasNewSchema } = this.#introspection;
-    if (sent.length === 0) return undefined;
-    return this.#control.awaitObservers(sent.some(hasNewSchema), endsMs);
+    return this.#control.close(loaders, hasPublisher, endsMs, this.#introspection);
   }
 
   /** This plexus, and all that close with it. */
@@ -678,15 +672,9 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const observers = this.#awaitObservers(endsMs);
-    if (observers !== undefined) await observers;
     const closeNotice = this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    if (
-      (observers ?? closeNotice) !== undefined ||
-      this.#hasDrained ||
-      this.#requests.service !== undefined
-    ) {
+    if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));

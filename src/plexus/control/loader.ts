@@ -11,6 +11,7 @@ import { ClosedError } from "../../util/errors.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusHost } from "../host.ts";
+import type { Introspection } from "../network/introspection.ts";
 import type { sendCloseNotices } from "./close-notice.ts";
 import { NestedControl } from "./nested-control.ts";
 import type { ControlRouter } from "./router.ts";
@@ -20,6 +21,8 @@ const observersMsMax = 1_000;
 /** An observer reacts within this time, apart from the delay of the network. */
 const replyMs = 30;
 const stepMs = 5;
+
+type SentTypes = Pick<Introspection, "sent" | "hasNewSchema">;
 
 /** What the loader needs from the lazily loaded module. */
 interface LoadedModule {
@@ -128,12 +131,10 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     return undefined;
   }
 
-  /**
-   * Lets a sender that closes describe itself to observers whose subscriptions are still in flight.
-   * @param hasNewSchema True if observers may not have a schema yet, so it is worth looking for them.
-   */
-  awaitObservers(hasNewSchema: boolean, endsMs: number): Wait {
-    const isDue = hasNewSchema || this.#early.size > 0 || this.#isObserverJoining;
+  /** Lets a sender that closes describe itself to observers whose subscriptions are still in flight. */
+  #describe({ sent, hasNewSchema }: SentTypes, endsMs: number): Wait {
+    if (sent.length === 0) return undefined;
+    const isDue = sent.some(hasNewSchema) || this.#early.size > 0 || this.#isObserverJoining;
     const timeMs = Math.min(observersMsMax, (endsMs - systemClock.nowMs()) / 2);
     if (!isDue || timeMs <= 0) return undefined;
     return this.#awaitObservers(timeMs).catch((cause: unknown) => this.#reportFailure(cause));
@@ -207,9 +208,19 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
    * Sends the close notice, and closes the router.
    * @param all This loader, and those of the nested plexuses that close with this one.
    * @param hasPublisher True if any of those plexuses has sent kept values.
-   * @returns A promise if the notice has to wait for the code, a transport or a nested plexus.
+   * @returns A promise if the notice has to wait for an observer, the code, a transport or a nested plexus.
    */
   close(
+    all: readonly ControlLoader<Module, Services>[],
+    hasPublisher: boolean,
+    endsMs: number,
+    types: SentTypes,
+  ): Wait {
+    const close = (): Wait => this.#close(all, hasPublisher, endsMs);
+    return this.#describe(types, endsMs)?.then(close) ?? close();
+  }
+
+  #close(
     all: readonly ControlLoader<Module, Services>[],
     hasPublisher: boolean,
     endsMs: number,

@@ -20,7 +20,8 @@ async function networkOf(transport: string) {
     const join = async () => {
       const send = (message: Uint8Array) => {
         const copy = message.slice();
-        for (const each of members) if (each !== member) setTimeout(() => each.receive(copy), 2);
+        for (const each of members)
+          if (each !== member) setTimeout(() => void each.receive(copy), 2);
       };
       const member = new CustomGanglion({ send, close: () => void members.delete(member) });
       members.add(member);

@@ -1,8 +1,8 @@
 /** `plexo echo`: prints every message of the given topics as a line of JSON. */
 import { PlexoError, Plexus, TransportError, UsageError } from "plexo";
 import { type MessageEvent, Monitor, type MonitorEvent, type StatusEvent } from "plexo/monitor";
+import { type Decoder, loadDecoder, payloadFormatOf, textDecoderOf } from "plexo/schemas";
 import { makeLatch } from "../../../../util/waiting/latch.ts";
-import { payloadFormatOf } from "../../../schemas/payload-format.ts";
 import {
   chooseListenUrls,
   closeListener,
