@@ -11,7 +11,7 @@ import { ClosedError } from "../../util/errors.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusHost } from "../host.ts";
-import type { Introspection } from "../network/introspection.ts";
+import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { sendCloseNotices } from "./close-notice.ts";
 import { NestedControl } from "./nested-control.ts";
 import type { ControlRouter } from "./router.ts";
@@ -22,7 +22,11 @@ const observersMsMax = 1_000;
 const replyMs = 30;
 const stepMs = 5;
 
-type SentTypes = Pick<Introspection, "sent" | "hasNewSchema">;
+/** The types that observers may want to know. */
+interface SentTypes {
+  readonly sent: readonly PlexusSynapse[];
+  readonly hasNewSchema: (synapse: PlexusSynapse) => boolean;
+}
 
 /** What the loader needs from the lazily loaded module. */
 interface LoadedModule {

@@ -1,7 +1,7 @@
 /** `plexo echo`: prints every message of the given topics as a line of JSON. */
 import { PlexoError, Plexus, TransportError, UsageError } from "plexo";
 import { type MessageEvent, Monitor, type MonitorEvent, type StatusEvent } from "plexo/monitor";
-import { type Decoder, loadDecoder, payloadFormatOf, textDecoderOf } from "plexo/schemas";
+import { payloadFormatOf } from "plexo/schemas";
 import { makeLatch } from "../../../../util/waiting/latch.ts";
 import {
   chooseListenUrls,
