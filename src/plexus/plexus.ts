@@ -648,13 +648,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const plexuses = this.#closingTogether();
     const loaders = plexuses.map((each) => each.#control);
     const hasPublisher = plexuses.some((each) => each.#kept.isPublisher);
-    return this.#control.close(loaders, hasPublisher, endsMs);
-  }
-
-  #awaitObservers(endsMs: number): Wait {
-    const { sent, hasNewSchema } = this.#introspection;
-    if (sent.length === 0) return undefined;
-    return this.#control.awaitObservers(sent.some(hasNewSchema), endsMs);
+    return this.#control.close(loaders, hasPublisher, endsMs, this.#introspection);
   }
 
   /** This plexus, and all that close with it. */
@@ -671,12 +665,10 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     this.closeQuestions();
     this.#introspection.activity.stop();
     let { lingerMs = this.#lingerMsOfAll } = options;
-    const readers = joinWaits(this.#awaitObservers(endsMs), this.#kept.synced(endsMs));
-    if (readers !== undefined) await readers;
-    const closeNotice = this.forgetKept(endsMs);
+    const syncing = this.#kept.synced(endsMs);
+    const closeNotice = syncing?.then(() => this.forgetKept(endsMs)) ?? this.forgetKept(endsMs);
     if (closeNotice !== undefined) await closeNotice;
-    const hasWaited = (readers ?? closeNotice) !== undefined || this.#hasDrained;
-    if (hasWaited || this.#requests.service !== undefined) {
+    if (closeNotice !== undefined || this.#hasDrained || this.#requests.service !== undefined) {
       lingerMs &&= Math.max(0, Math.ceil(endsMs - systemClock.nowMs()));
     }
     const closes = this.#ganglia.all.map(({ ganglion }) => ganglion.close({ lingerMs }));

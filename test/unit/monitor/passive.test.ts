@@ -60,5 +60,5 @@ test("tools join no queue group, and share no durable position", () => {
   const urls = ["nats://h?group=a", "mqtt://h?qos=1&group=a", "nats://h?stream=S&service=a"];
   expect(asPassive(urls, shell)).toEqual(["nats://h", "mqtt://h?qos=1", "nats://h?stream=S"]);
   expect(String(shell.stderr.read())).toContain("group=a is ignored");
-  expect(asPassive(urls, shell, "-record")[2]).toBe("nats://h?stream=S&service=a-record");
+  expect(asPassive(urls, shell, true)[2]).toBe("nats://h?stream=S&service=a");
 });

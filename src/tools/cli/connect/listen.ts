@@ -18,9 +18,9 @@ const silenceMs = 1_000;
 export function chooseListenUrls(
   given: readonly string[],
   shell: Shell,
-  serviceSuffix?: string,
+  keepsService = false,
 ): readonly string[] {
-  const via = asPassive(chooseVia(given, shell.env), shell, serviceSuffix);
+  const via = asPassive(chooseVia(given, shell.env), shell, keepsService);
   for (const url of via) checkCanReceive(url);
   return via;
 }

@@ -21,18 +21,17 @@ export function chooseVia(
 /**
  * Removes the parameters with which a command that only listens would take messages away from the
  * programs that use the same URL.
- * @param serviceSuffix If given, the command gets a durable position of its own instead of none.
+ * @param keepsService True for a recorder, whose durable position lets it resume after a restart.
  */
-export function asPassive(urls: readonly string[], shell: Shell, serviceSuffix?: string): string[] {
+export function asPassive(urls: readonly string[], shell: Shell, keepsService = false): string[] {
   return urls.map((url) => {
     const [, place, query = ""] = /^(\s*(?:nats|mqtts?):[^?]*)\?(.*)$/i.exec(url) ?? [];
     if (place === undefined) return url;
     const parameters = query.split("&").flatMap((each) => {
-      if (!/^(?:group|service)=./.test(each)) return each;
-      const own = each.startsWith("service") && serviceSuffix ? [each + serviceSuffix] : [];
-      const change = own.length > 0 ? `becomes ${own.join()}` : "is ignored";
-      report(shell, `${each} ${change}, so that this command takes no messages from the programs`);
-      return own;
+      const takes = /^group=./.test(each) || (/^service=./.test(each) && !keepsService);
+      if (!takes) return each;
+      report(shell, `${each} is ignored, so that this command takes no messages from the programs`);
+      return [];
     });
     return parameters.length > 0 ? `${place}?${parameters.join("&")}` : place;
   });
