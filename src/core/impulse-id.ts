@@ -54,13 +54,15 @@ export function originOfText(text: string): Pick<Label, "originHigh" | "originLo
 
 /** The identity of one sender, from which it creates message ids. */
 export class Origin {
+  #text: string | undefined;
   readonly high: number = randomUint32() | 0;
   // On the wire, origin 0 means "no id".
   readonly low: number = randomUint32() | 0 || 1;
 
   /** The 64 bits in hexadecimal. */
   get text(): string {
-    return textOfOrigin({ originHigh: this.high, originLow: this.low });
+    this.#text ??= textOfOrigin({ originHigh: this.high, originLow: this.low });
+    return this.#text;
   }
 
   label(sequence: number): Label {

@@ -26,6 +26,8 @@ interface SenderMetadata {
   readonly staleAfterMs?: number | undefined;
   /** @internal Orders the values of one key among senders; see `protocol/kept/version.ts`. */
   readonly version?: number | undefined;
+  /** @internal All of the above as wire fields, if they have been encoded already. */
+  readonly fields?: Uint8Array | undefined;
 }
 
 /** What a transport knows about an incoming message besides its payload and id. */
@@ -169,6 +171,11 @@ export class Impulse<T = unknown> {
   /** @internal The version of a kept value. */
   get version(): number | undefined {
     return this.marks?.version;
+  }
+
+  /** @internal See `fieldsOf`. */
+  get encodedFields(): Uint8Array | undefined {
+    return this.marks?.fields;
   }
 
   /** @internal Attaches metadata to a message that is sent locally. */

@@ -14,7 +14,9 @@ const dateMsMax = 8.64e15;
 export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
   const { trace, sentAtMs, call, key, staleAfterMs, version } = impulse;
   if ((trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined) return undefined;
-  return encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs, version });
+  return (
+    impulse.encodedFields ?? encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs, version })
+  );
 }
 
 export function metadataOf({

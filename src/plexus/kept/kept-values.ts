@@ -169,7 +169,7 @@ export class KeptValues implements ControlHandler {
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs);
       if (!isNew) return;
-      const key = this.#put(replica, detached(neuron, value, impulse), impulse, id, nowMs);
+      const key = this.#put(replica, detached(neuron, value, impulse), impulse, id);
       // If its age is requested, the reply decides.
       if (key === undefined || (id && this.#subscriberOf(topic)?.requestAges(id.sender, nowMs)))
         return;
@@ -231,14 +231,7 @@ export class KeptValues implements ControlHandler {
       isStored: fields?.isStored,
       isReplaced: fields?.isReplaced,
     };
-    const key = this.#put(
-      replica,
-      value,
-      impulse,
-      { sender, sequence },
-      systemClock.nowMs(),
-      history,
-    );
+    const key = this.#put(replica, value, impulse, { sender, sequence }, history);
     if (key === undefined) return;
     replica.valueReceived(value, impulse);
     // Reactants get each sender's value of such a type.
@@ -293,9 +286,10 @@ export class KeptValues implements ControlHandler {
     value: unknown,
     impulse: Impulse,
     id: MessageId | undefined,
-    nowMs: number,
     history?: ValueHistory,
   ): string | undefined {
+    // Not the protocol's clock, which stops while the process stands still.
+    const nowMs = systemClock.nowMs();
     const { neuron, view } = replica;
     const details = this.#detailsOf(neuron, impulse, id, nowMs, history);
     let key: string | undefined;

@@ -358,7 +358,19 @@ function addMetadata(
 ): void {
   const sendsKey = hasKeys && codec.isSecret !== true && key.length <= sentKeyLengthMax;
   const { trace, call, sentAtMs = isDurable ? Date.now() : undefined } = impulse;
-  impulse.mark({ trace, call, sentAtMs, key: sendsKey ? key : undefined, staleAfterMs, version });
+  const sentKey = sendsKey ? key : undefined;
+  const { traceparent, tracestate } = trace ?? {};
+  // The cache and each transport need them.
+  const fields = encodeFields({
+    traceparent,
+    tracestate,
+    call,
+    sentAtMs,
+    key: sentKey,
+    staleAfterMs,
+    version,
+  });
+  impulse.mark({ trace, call, sentAtMs, key: sentKey, staleAfterMs, version, fields });
 }
 
 function stalenessOf(

@@ -80,7 +80,7 @@ export const keptMutations: readonly Mutation[] = [
     broken: "renewalMs;",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-protocol.js", {
-    code: "this.#channels.filter((channel) => channel !== from.channel)",
+    code: "this.#channels.filter((to) => relays(from.channel, to))",
     broken: "[]",
   }),
   mutation(

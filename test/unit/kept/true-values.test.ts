@@ -8,6 +8,7 @@ import { durableNeurons, Neuron } from "../../../src/core/neuron.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
 import { PairGanglion } from "../../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../../src/ganglion/pubsub.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { Network } from "../../../src/tools/network/network.ts";
 import { UsageError } from "../../../src/util/errors.ts";
 import { memoryStore } from "../../support/memory-store.ts";
@@ -120,6 +121,17 @@ test("an update that never arrives makes the values before it stale, until it is
   await send(cellar, Valve, "drain", "closed");
   await sleep(3_000);
   expect(shown(state)).toEqual(["drain closed fresh", "inlet open fresh"]);
+});
+
+test("a value that arrives after its subscriber has stood still is no older for that", async () => {
+  const [Valve, cellar] = [valve({ staleAfterMs: 3_000 }), quietPlexus()];
+  const state = await stateAt(cellar, Valve);
+  await send(cellar, Valve, "drain", "open");
+  const nowMs = systemClock.nowMs.bind(systemClock);
+  vi.spyOn(systemClock, "nowMs").mockImplementation(() => nowMs() + 60_000);
+  await sleep(5_000);
+  await send(cellar, Valve, "drain", "closed");
+  expect(shown(state)).toEqual(["drain closed fresh"]);
 });
 
 describe("transmit", () => {
