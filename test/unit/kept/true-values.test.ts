@@ -130,8 +130,11 @@ test("a value that arrives after its subscriber has stood still is no older for 
   const nowMs = systemClock.nowMs.bind(systemClock);
   vi.spyOn(systemClock, "nowMs").mockImplementation(() => nowMs() + 60_000);
   await sleep(5_000);
-  await send(cellar, Valve, "drain", "closed");
-  expect(shown(state)).toEqual(["drain closed fresh"]);
+  for (const name of ["drain", "inlet"]) {
+    await send(cellar, Valve, name, "closed");
+    await sleep(2_000);
+  }
+  expect(shown(state)).toEqual(["drain closed expired", "inlet closed fresh"]);
 });
 
 describe("transmit", () => {
