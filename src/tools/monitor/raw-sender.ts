@@ -87,10 +87,12 @@ export class RawSender {
    * Gives up a value that another sender has replaced. It would otherwise return, and look fresh, when
    * that sender ends.
    */
-  observe({ topic, key = "", sender, payload, role, timeMs }: MessageEvent): void {
+  observe({ topic, key = "", sender, payload, role, timeMs, stale }: MessageEvent): void {
     const byKey = this.#held.get(topic);
     const held = byKey?.get(key);
     if (held === undefined || role === "request" || role === "reply") return;
+    // Such as the older value that a restarted sender has restored.
+    if (stale?.reason === "replaced") return;
     const { internals } = this.#owner.plexus;
     if (sender === internals.host.origin.text) return;
     if (timeMs <= (role === "snapshot" ? held.settledMs : held.timeMs)) return;

@@ -7,6 +7,7 @@ import { Monitor } from "plexo/monitor";
 import { expect, test, vi } from "vitest";
 import { z } from "zod";
 import { Impulse } from "../../../src/core/impulse.ts";
+import { memoryStore } from "../../support/memory-store.ts";
 import {
   Count,
   Door,
@@ -301,4 +302,21 @@ test("a sent value is withdrawn on request, and when another sender writes its k
   await program.close();
   await expect.poll(() => tanks.entry("A")?.isStale).not.toBe(false);
   expect(tanks.get("A")?.celsius).not.toBe(50);
+});
+
+test("a sent value stays when a restarted sender restores an older one", async () => {
+  const SetPoint = new Neuron("SetPoint", home, jsonCodec(), { keep: "tank", durable: true });
+  const [hub, store] = [quietPlexus(), memoryStore()];
+  const { plexus, monitor } = observe(observerPlexus());
+  const [state, first] = [hub.state(SetPoint), quietPlexus({ store })];
+  for (const each of [plexus, first]) await wire(hub, each);
+  await first.transmit(SetPoint, { tank: "A", celsius: 20 });
+  await sleep(2_000);
+  await first.close();
+  const payload = new TextEncoder().encode('{"tank":"A","celsius":4}');
+  await monitor.send(SetPoint.name, payload, { key: "A" });
+  await sleep(2_000);
+  await wire(hub, quietPlexus({ store }));
+  await sleep(3_000);
+  expect(state.entry("A")).toMatchObject({ value: { celsius: 4 }, isStale: false });
 });
