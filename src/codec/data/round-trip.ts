@@ -32,7 +32,12 @@ export class Differences {
       for (const index of sent.keys()) this.#enter(sent, received, index, isReshaped);
     } else if (kind === "[object Object]") {
       this.#compareMembers(sent as Members, received as Members, isReshaped);
-    } else this.#changed(isReshaped);
+    } else {
+      // A tuple gains its defaults at the end.
+      const isExtended =
+        Array.isArray(sent) && isSame(sent, (received as unknown[]).slice(0, sent.length));
+      this.#changed(isReshaped || isExtended);
+    }
   }
 
   #compareMembers(sent: Members, received: Members, isReshaped: boolean): void {

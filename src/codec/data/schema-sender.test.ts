@@ -216,3 +216,23 @@ describe("undeclared members", () => {
     expect(() => codec.encode(Object.assign(value, { self: value }))).toThrow(CodecError);
   });
 });
+
+test("a toWire that renames a member must be the inverse too", () => {
+  const schema = z.object({ tenths: z.number() }).transform(({ tenths }) => ({ c: tenths / 10 }));
+  const wrong = jsonCodec(schema, { toWire: ({ c }) => ({ tenths: c }) });
+  expect(() => wrong.encode({ c: 11.5 })).toThrow(/would turn 11.5 into 1.15/);
+  const rounding = jsonCodec(schema, { toWire: ({ c }) => ({ tenths: Math.round(c * 10) }) });
+  expect(rounding.decode(rounding.encode({ c: 11.54 }))).toEqual({ c: 11.5 });
+});
+
+test("toWire may leave out a member that the schema generates", () => {
+  let count = 0;
+  const schema = z.object({ a: z.number() }).transform(({ a }) => ({ a, id: ++count }));
+  const codec = jsonCodec(schema, { toWire: ({ a }) => ({ a }) });
+  expect(codec.decode(codec.encode({ a: 1, id: 0 }))).toMatchObject({ a: 1 });
+});
+
+test("a tuple may gain its defaults", () => {
+  const codec = jsonCodec(z.tuple([z.number(), z.number().default(0)]));
+  expect(codec.decode(codec.encode([1] as never))).toEqual([1, 0]);
+});

@@ -91,16 +91,24 @@ export class SchemaSender {
     if (hasOnlyLost && wire === value && !strips) return stripOrNote(wire, differences.lost, false);
     // What `toWire` leaves out is not sent.
     const isSent = (path: Path): boolean => partAt(wire, path) !== undefined;
-    const changes = differences.changes.filter(({ path }) => isSent(path));
+    const changes = [...differences.changes];
     const lost = differences.lost.filter(isSent);
     const isRenamed = differences.mayBeRenamed && this.#reads(lost, wire, output);
     if (isRenamed) changes.push(...lost.map((path) => ({ path, isReshaped: true })));
     const inverse = this.#inverse ?? ((same) => same);
     if (changes.length > 0) {
       const again = this.#tryCheck(() => inverse(output));
+      let rerun: unknown;
       const isAllowed = ({ path, isReshaped }: Change): boolean => {
         const [sent, received] = [partAt(value, path), partAt(output, path)];
-        if (again === undefined || !isClose(received, partAt(again, path))) return false;
+        const isStable = again !== undefined && isClose(received, partAt(again, path));
+        if (!isSent(path)) {
+          // `toWire` has renamed the part, or the schema generates it, differently in each run.
+          if (isStable || again === undefined) return true;
+          rerun ??= this.check(wire);
+          return !isSame(received, partAt(rerun, path));
+        }
+        if (!isStable) return false;
         if (failure !== undefined) return isReshaped && typeof sent !== typeof received;
         return isReshaped || this.#inverse !== undefined;
       };
