@@ -28,10 +28,9 @@ import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import type { LastValueCache } from "./last-value-cache.ts";
 import { reportOtherSchema } from "./other-schema.ts";
 import { unreadable } from "./pending-source.ts";
-import { Replica } from "./replica.ts";
+import { idOfValue, Replica } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { SnapshotReplay } from "./snapshot-replay.ts";
-import { durableIdOf } from "./store.ts";
 
 /** A message that arrived while this code was loading. */
 export interface EarlyMessage {
@@ -315,10 +314,7 @@ export class KeptValues implements ControlHandler {
     this.#compareKey(replica, key, value);
     const { durableId } = details;
     const isRepeat =
-      durableId !== undefined &&
-      view.all(key).some((each) => {
-        return (each.details?.durableId ?? durableIdOf(each.sender, each.sequence)) === durableId;
-      });
+      durableId !== undefined && view.all(key).some((each) => idOfValue(each) === durableId);
     const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
     if (result === "full") replica.droppedAsFull();
     if (result === "taken") replica.checkExpiry(key, nowMs);

@@ -18,6 +18,7 @@ import {
   type ViewedValue,
 } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
+import { versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
 import { isReserved } from "../control/reserved-topics.ts";
@@ -26,6 +27,7 @@ import { Expiry } from "./expiry.ts";
 import { repeats } from "./out-of-order-filter.ts";
 import { ServerValues, type ServerValuesOwner } from "./server-values.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
+import { durableIdOf } from "./store.ts";
 
 /** The most values that a replica holds, of all senders together. */
 const replicaValuesMax = 100_000;
@@ -47,8 +49,13 @@ interface User {
   /** The `change` listeners of a state. */
   readonly watchers: Map<Registration, (key: string) => unknown>;
   readonly listener: ValueListener | undefined;
-  /** The keys whose values the listener has not been given. It gets them if they become current. */
-  readonly withheld: Set<string>;
+  /** By key, the ids of the values that the listener gets if they become current. */
+  readonly withheld: Map<string, Set<string>>;
+}
+
+/** A value keeps this id when its sender restores it. */
+export function idOfValue({ sender, sequence, details }: ViewedValue<unknown>): string {
+  return details?.durableId ?? durableIdOf(sender, sequence);
 }
 
 /** Also reports the changes of senders. */
@@ -147,7 +154,7 @@ export class Replica {
 
   #addUser({ staleAfterMs }: Neuron, listener?: ValueListener): User {
     const expiry = new Expiry(this.view, staleAfterMs, (key) => this.#change(key, user));
-    const user: User = { expiry, watchers: new Map(), listener, withheld: new Set() };
+    const user: User = { expiry, watchers: new Map(), listener, withheld: new Map() };
     this.#users.add(user);
     return user;
   }
@@ -177,10 +184,15 @@ export class Replica {
     const key = this.neuron.keyOfReceived(value, impulse.key);
     if ((this.stored.byKey.get(key) ?? this.stored.byKey.get(""))?.impulse === impulse) return true;
     const sender = label && textOfOrigin(label);
-    const entry = user.expiry.all(key).find((each) => {
-      const isSame = label ? each.sequence === label.sequence : Object.is(each.value, value);
-      return each.sender === sender && isSame;
-    });
+    const entries = user.expiry.all(key);
+    const version = versionOf(impulse);
+    const entry =
+      entries.find((each) => {
+        const isSame = label ? each.sequence === label.sequence : Object.is(each.value, value);
+        return each.sender === sender && isSame;
+      }) ??
+      // Its sender may have restarted and restored it meanwhile.
+      entries.find(({ details }) => details?.durableId && version && details.version === version);
     return entry !== undefined && this.#admits(user, entry);
   }
 
@@ -189,7 +201,8 @@ export class Replica {
     const { key, isStale } = entry;
     const isCurrent = !this.neuron.hasKeys || entry === expiry.current(key);
     const isAdmitted = !isStale && isCurrent && !this.stored.byKey.has(key);
-    if (!isAdmitted) withheld.add(key);
+    if (!isAdmitted)
+      withheld.set(key, (withheld.get(key) ?? new Set<string>()).add(idOfValue(entry)));
     return isAdmitted;
   }
 
@@ -198,9 +211,26 @@ export class Replica {
       if (this.#admits(user, entry)) user.listener?.(entry.value, this.#impulseOf(entry));
   }
 
+  #replayWithheld(user: User, key: string): void {
+    const ids = user.withheld.get(key);
+    if (ids === undefined) return;
+    user.withheld.delete(key);
+    const entries = user.expiry.all(key);
+    const due = entries.filter((each) => ids.has(idOfValue(each)) && this.#admits(user, each));
+    const last = due.at(-1);
+    if (last === undefined) return;
+    // This withholds the other values, so that a newer one follows when it is fresh again.
+    if (this.neuron.hasKeys) this.#replayKey(user, key);
+    else {
+      for (const entry of due) user.listener?.(entry.value, this.#impulseOf(entry));
+      this.#repeatTo(user, key, last.sender);
+    }
+  }
+
   #impulseOf({ key, value, sender, sequence, details }: ViewedValue<unknown>): Impulse {
     const impulse = Impulse.ofValue(this.neuron, value);
-    impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs: details?.sentAtMs });
+    const { sentAtMs, version } = details ?? {};
+    impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs, version });
     if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
     return impulse;
   }
@@ -208,13 +238,15 @@ export class Replica {
   /** Reactants have got a value of this sender. If it is not the current one, they get that again. */
   repeatCurrent(key: string, sender: string | undefined): void {
     if (this.view.all(key).length < 2) return;
-    for (const { expiry, listener } of this.#users) {
-      const current = listener && expiry.current(key);
-      if (current === undefined || current.sender === sender) continue;
-      const impulse = this.#impulseOf(current);
-      repeats.add(impulse);
-      listener?.(current.value, impulse);
-    }
+    for (const user of this.#users) this.#repeatTo(user, key, sender);
+  }
+
+  #repeatTo({ expiry, listener }: User, key: string, sender: string | undefined): void {
+    const current = listener && expiry.current(key);
+    if (current === undefined || current.sender === sender) return;
+    const impulse = this.#impulseOf(current);
+    repeats.add(impulse);
+    listener?.(current.value, impulse);
   }
 
   checkExpiry(key: string, nowMs: number): void {
@@ -318,7 +350,7 @@ export class Replica {
     if (isContested || this.#contested.delete(key)) this.#owner.contested(key);
     for (const user of [...(only ?? this.#users)]) {
       for (const changed of [...user.watchers.values()]) this.#notify(changed, key);
-      if (user.withheld.delete(key)) this.#replayKey(user, key);
+      this.#replayWithheld(user, key);
     }
   }
 

@@ -55,6 +55,8 @@ export class SnapshotReplay {
       this.#waiting.delete(slot);
       if (!this.#isKept(waiting)) continue;
       const { value, impulse, context } = waiting;
+      // Of a type with keys, only the current value is due.
+      if (this.#neuron.hasKeys) repeats.add(impulse);
       void context.runInAsyncScope(() => this.#receptor.take(value, impulse, this.#recorder));
     }
     this.#isRunning = false;

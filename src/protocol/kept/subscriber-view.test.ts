@@ -96,3 +96,15 @@ test("a full view gives up what has been stale for longest, and nothing else", (
   expect(view.put(arrival("z", 1, { key: "3" }))).toBe("taken");
   expect([...view.keys]).toEqual(["1", "3"]);
 });
+
+test("a durable value is fresh again when a restarted sender withdraws the newer one", () => {
+  const view = viewOf();
+  const durable = (version, durableId) => ({ details: { isDurable: true, version, durableId } });
+  view.put(arrival("other", 1, durable(1)));
+  view.put(arrival("crashed", 1, durable(2)));
+  view.put(arrival("restarted", 0, durable(2, "crashed.1")));
+  view.setStale("crashed", true);
+  view.evictSender("crashed", "restarted");
+  view.withdraw("restarted", 0);
+  expect(view.current("a")).toMatchObject({ value: "other1", isStale: false });
+});

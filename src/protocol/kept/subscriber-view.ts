@@ -74,8 +74,10 @@ interface StoredValue<T> extends ViewedValue<T>, Timing {
   measuredCount: number;
   /** Set while its sender is stale. Only such a value can be evicted. */
   senderStale: ViewedStaleness | undefined;
-  /** Set for good when the value is marked, or a later one cannot be read. */
+  /** Set for good when the value is marked, or a later one of its sender cannot be read. */
   ownStale: ViewedStaleness | undefined;
+  /** Set while any sender has a later value that cannot be read. */
+  unreadableStale: ViewedStaleness | undefined;
   replacedStale: ViewedStaleness | undefined;
   /** True if a later durable value has gone without a withdrawal. */
   isOutdated: boolean;
@@ -85,6 +87,8 @@ interface StoredValue<T> extends ViewedValue<T>, Timing {
 
 /** An age that contradicts a version is requested twice, since the first reply may have been delayed. */
 const measuredCountMin = 2;
+/** Of how many senders the unreadable values of one key are remembered. */
+const unreadableSendersMax = 8;
 
 export class SubscriberView<T> {
   readonly #valuesMax: number;
@@ -110,8 +114,8 @@ export class SubscriberView<T> {
   readonly #doubtful = new Map<PlexusId | undefined, WeakSet<StoredValue<T>>>();
   /** The values that seem later than their versions say, until snapshots have given their ages. */
   readonly #disputed = new Set<StoredValue<T>>();
-  /** By key, the last value that could not be read, until a later one arrives. */
-  readonly #unreadable = new Map<string, Timing>();
+  /** By key, the values that could not be read, until their senders replace or withdraw them. */
+  readonly #unreadable = new Map<string, readonly StoredValue<T>[]>();
   #count = 0;
   #arrivalCount = 0;
 
@@ -167,9 +171,6 @@ export class SubscriberView<T> {
     const agoMs = details?.markedAgoMs;
     const mark = details?.isReplaced === true ? "replaced" : "marked";
     if (agoMs !== undefined) stored.ownStale = this.#since(mark, agoMs);
-    const unreadable = this.#unreadable.get(key);
-    if (unreadable && isLater(unreadable, stored)) stored.ownStale ??= this.#since("unreadable", 0);
-    else if (unreadable) this.#unreadable.delete(key);
     if (isStale) this.#stale.add(stored);
     this.#count += 1;
     let ofSender = this.#bySender.get(sender);
@@ -177,6 +178,7 @@ export class SubscriberView<T> {
       this.#bySender.set(sender, (ofSender = new Map<number, StoredValue<T>>()));
     ofSender.set(number, stored);
     this.#insert(stored);
+    this.#dropUnreadable(key, sender, sequence ?? Number.POSITIVE_INFINITY);
     this.#changed(key);
     return "taken";
   }
@@ -209,6 +211,7 @@ export class SubscriberView<T> {
         ? (this.#staleSenders.get(sender) ?? this.#since("silent", 0))
         : undefined,
       ownStale: undefined,
+      unreadableStale: undefined,
       replacedStale: undefined,
       isOutdated: false,
       missedStale: undefined,
@@ -222,19 +225,42 @@ export class SubscriberView<T> {
       this.#noteDispute(stored, other);
       this.#noteDispute(other, stored);
     }
+    for (const other of this.#unreadable.get(stored.key) ?? []) this.#noteDispute(stored, other);
     values.splice(values.findLastIndex((each) => isLater(stored, each)) + 1, 0, stored);
     this.#setValues(stored.key, values);
   }
 
-  #setValues(key: string, values: readonly StoredValue<T>[]): void {
+  /** @returns True if the staleness of a value has changed. */
+  #setValues(key: string, values: readonly StoredValue<T>[]): boolean {
     this.#byKey.set(key, values);
+    const unreadable = this.#unreadable.get(key);
+    let hasChanged = false;
     const isDurable = values.some(isDurableValue);
     for (const each of values) {
       if (each.isOutdated || (isDurable && each !== values.at(-1)))
         each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
-      updateStaleness(each);
+      if (unreadable?.some((other) => isLater(other, each)) === true)
+        each.unreadableStale ??= this.#since("unreadable", 0);
+      else each.unreadableStale = undefined;
+      hasChanged = updateStaleness(each) || hasChanged;
     }
+    return hasChanged;
+  }
+
+  #setUnreadable(key: string, unreadable: readonly StoredValue<T>[]): void {
+    if (unreadable.length === 0) this.#unreadable.delete(key);
+    else this.#unreadable.set(key, unreadable.slice(-unreadableSendersMax));
+    evictOldest(this.#unreadable, this.#valuesMax);
+    const values = this.#byKey.get(key);
+    if (values !== undefined && this.#setValues(key, values)) this.#changed(key);
+  }
+
+  #dropUnreadable(key: string, sender: PlexusId | undefined, upTo: number): void {
+    const rest = this.#unreadable
+      .get(key)
+      ?.filter((each) => each.sender !== sender || each.sequence > upTo);
+    if (rest !== undefined) this.#setUnreadable(key, rest);
   }
 
   #noteDispute(low: StoredValue<T>, high: StoredValue<T>): void {
@@ -260,15 +286,14 @@ export class SubscriberView<T> {
         if (each.sequence < sequence) this.#setOwnStale(each, "unreadable", 0);
       return;
     }
-    const values = this.#byKey.get(key) ?? [];
-    const before = values.find((each) => each.sender === sender);
+    const before = this.#byKey.get(key)?.find((each) => each.sender === sender);
     if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= sequence) return;
     // "as": only its timing is used.
     const timing = this.#storedValueOf({ ...arrival, key, value: undefined as T }, sequence);
-    this.#unreadable.set(key, timing);
-    evictOldest(this.#unreadable, this.#valuesMax);
-    for (const each of values)
-      if (each === before || isLater(timing, each)) this.#setOwnStale(each, "unreadable", 0);
+    const known = this.#unreadable.get(key) ?? [];
+    const others = known.filter((each) => each.sender !== sender || each.sequence > sequence);
+    if (before !== undefined) this.#setOwnStale(before, "unreadable", 0);
+    this.#setUnreadable(key, [...others, timing]);
     if (before === undefined || sender === undefined) return;
     // The old value stands in for the new one, so that it goes when that is withdrawn.
     ofSender?.delete(before.sequence);
@@ -313,8 +338,9 @@ export class SubscriberView<T> {
     stored.measuredCount += 1;
     this.#disputed.delete(stored);
     const place = this.all(stored.key).indexOf(stored);
+    const { stale } = stored;
     this.#insert(stored);
-    if (this.all(stored.key)[place] === stored) return stored;
+    if (this.all(stored.key)[place] === stored && stored.stale === stale) return stored;
     this.#evictReplaced(stored);
     this.#changed(stored.key);
     return stored;
@@ -339,6 +365,7 @@ export class SubscriberView<T> {
     if (stored === undefined) return false;
     const values = this.#byKey.get(stored.key) ?? [];
     this.#remove(stored, sequence);
+    this.#dropUnreadable(stored.key, sender, sequence);
     // A value that has replaced the withdrawn one is not from a predecessor.
     for (const other of values.slice(0, values.indexOf(stored))) {
       if (other.senderStale) this.#evict(other);
@@ -373,6 +400,10 @@ export class SubscriberView<T> {
     const kept = new Set(alive);
     for (const sequence of [...(this.#bySender.get(sender)?.keys() ?? [])]) {
       if (sequence <= upTo && !kept.has(sequence)) this.withdraw(sender, sequence);
+    }
+    for (const { key, sequence, sender: from } of [...this.#unreadable.values()].flat()) {
+      if (from === sender && sequence <= upTo && !kept.has(sequence))
+        this.#dropUnreadable(key, sender, sequence);
     }
   }
 
@@ -428,8 +459,9 @@ export class SubscriberView<T> {
   evictSender(sender: PlexusId, successor: PlexusId): void {
     for (const stored of [...(this.#bySender.get(sender)?.values() ?? [])]) {
       const values = this.#byKey.get(stored.key) ?? [];
-      for (const older of values.slice(0, values.indexOf(stored)))
-        older.isOutdated ||= older.sender !== successor;
+      const place = values.indexOf(stored);
+      if (values.findIndex((each) => each.sender === successor) < place)
+        for (const older of values.slice(0, place)) older.isOutdated ||= older.sender !== successor;
       this.#evict(stored);
       this.#changed(stored.key);
     }
@@ -517,7 +549,8 @@ export function earlierOf(
 
 /** Derives `stale` and `isStale` from the causes. Returns true if they have changed. */
 function updateStaleness(stored: StoredValue<unknown>): boolean {
-  const { senderStale, ownStale, replacedStale, missedStale, stale: before } = stored;
+  const { senderStale, replacedStale, missedStale, stale: before } = stored;
+  const ownStale = earlierOf(stored.ownStale, stored.unreadableStale);
   stored.stale = earlierOf(earlierOf(replacedStale, ownStale), earlierOf(senderStale, missedStale));
   stored.isStale = stored.stale !== undefined;
   return stored.stale !== before;

@@ -61,7 +61,7 @@ function network(neuron = SetPoint) {
     await state.ready;
     await sleep(100);
     const shown = (tank = "A") => shownIn(state, neuron.hasKeys ? tank : undefined);
-    return { shown, handled, changes, close: () => plexus.close() };
+    return { plexus, shown, handled, changes, close: () => plexus.close() };
   };
   return { controller, panel };
 }
@@ -69,6 +69,16 @@ function network(neuron = SetPoint) {
 function shownIn(state, key) {
   const entry = state.entry(key);
   return entry && `${entry.value.celsius} ${entry.stale?.reason ?? "fresh"}`;
+}
+
+function handledBy(plexus, neuron, busyMs = 0) {
+  const handled = [];
+  const handle = async ({ celsius }) => {
+    handled.push(celsius);
+    if (busyMs > 0) await sleep(busyMs);
+  };
+  plexus.react(neuron, handle, { kept: true });
+  return handled;
 }
 
 describe("a durable value", () => {
@@ -225,6 +235,71 @@ describe.each([SetPoint, Level, Mode])("with $typeName", (neuron) => {
     const key = neuron.hasKeys ? "A" : undefined;
     const all = [shownIn(a.state, key), shownIn(b.state, key), (await panel()).shown()];
     expect(all).toEqual(["2 fresh", "2 fresh", "2 fresh"]);
+  });
+});
+
+describe("a handler with kept", () => {
+  test("does not get the newer of two durable values again after a restart", async () => {
+    const { controller, panel } = network();
+    const [a, b, late] = [await controller(), await controller(), await panel()];
+    await a.set(20);
+    await b.set(4);
+    const handled = handledBy(late.plexus, SetPoint);
+    await sleep(100);
+    await b.stop().then(b.start);
+    expect(handled).toEqual([4]);
+  });
+
+  test("gets the values that were waiting for it while their sender restarted", async () => {
+    const { controller, panel } = network();
+    const [a, { plexus }] = [await controller(), await panel()];
+    for (const [index, tank] of ["A", "B", "C"].entries()) await a.set(index, tank);
+    const handled = handledBy(plexus, SetPoint, 5_000);
+    await sleep(100);
+    await a.stop().then(a.start);
+    await sleep(20_000);
+    expect(handled).toEqual([0, 1, 2]);
+  });
+
+  test("ends with the newer value when its sender is back", async () => {
+    const { controller, panel } = network(Level);
+    const [a, b, { plexus, shown }] = [await controller(), await controller(), await panel()];
+    await a.set(20);
+    await b.set(4);
+    const handled = handledBy(plexus, Level);
+    await sleep(100);
+    b.cable.cut();
+    await sleep(5_000);
+    b.cable.restore();
+    await sleep(5_000);
+    expect([shown(), handled]).toEqual(["4 fresh", [4, 20, 4]]);
+  });
+
+  test("ends with the newer value of a type without keys when the older is fresh again", async () => {
+    const { controller, panel } = network(Mode);
+    const [a, b, { plexus }] = [await controller(), await controller(), await panel()];
+    await a.set(20);
+    await b.set(4);
+    a.cable.cut();
+    await sleep(5_000);
+    const handled = handledBy(plexus, Mode);
+    await sleep(100);
+    a.cable.restore();
+    await sleep(5_000);
+    expect(handled).toEqual([4, 20, 4]);
+  });
+
+  test("gets no value again because of a stale one", async () => {
+    const { controller, panel } = network(Mode);
+    const [a, b] = [await controller(), await controller()];
+    await a.set(20);
+    await b.set(4);
+    a.plexus.markStale(Mode);
+    a.cable.cut();
+    const late = await panel();
+    a.cable.restore();
+    await sleep(12_000);
+    expect(late.handled).toEqual([4]);
   });
 });
 

@@ -74,6 +74,36 @@ describe("an update that cannot be read", () => {
     expect(shown(state)).toEqual(["drain closed fresh"]);
   });
 
+  test.each([false, true])(
+    "leaves another sender's value fresh once it is withdrawn (after a readable one: %s)",
+    async (hasSent) => {
+      const [first, second] = [quietPlexus(), quietPlexus()];
+      await wire(first, second);
+      const state = await stateAt(first, Old);
+      if (hasSent) await send(second, New, "drain", "closed");
+      await send(first, New, "drain", "open");
+      await send(second, New, "drain", "jammed");
+      await sleep(3_000);
+      expect(shown(state)).toEqual(["drain open unreadable"]);
+      second.withdraw(New, "drain");
+      await sleep(4_000);
+      expect(shown(state)).toEqual(["drain open fresh"]);
+    },
+  );
+
+  test("leaves later values fresh, even if the clock of its sender is fast", async () => {
+    const [first, second] = [quietPlexus(), quietPlexus()];
+    await wire(first, second);
+    const state = await stateAt(first, Old);
+    vi.setSystemTime(Date.now() + 3_600_000);
+    await send(second, New, "drain", "jammed");
+    vi.setSystemTime(Date.now() - 3_600_000);
+    await sleep(3_000);
+    await send(first, New, "drain", "open");
+    await sleep(3_000);
+    expect(shown(state)).toEqual(["drain open fresh"]);
+  });
+
   test("makes another sender's older value stale, in whichever order they arrive", async () => {
     const [first, second, late] = [quietPlexus(), quietPlexus(), quietPlexus()];
     await wire(first, second);
