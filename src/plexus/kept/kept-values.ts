@@ -169,10 +169,11 @@ export class KeptValues implements ControlHandler {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs);
       if (!isNew) return;
       const key = this.#put(replica, detached(neuron, value, impulse), impulse, id, nowMs);
+      if (key === undefined) return;
       // If its age is requested, the reply decides.
-      if (key === undefined || (id && this.#subscriberOf(topic)?.requestAges(id.sender, nowMs)))
-        return;
-      replica.repeatCurrent(key, id?.sender);
+      if (id && replica.view.isDisputed(key, id.sender))
+        this.#subscriberOf(topic)?.requestAges(id.sender, nowMs);
+      else replica.repeatCurrent(key, id?.sender);
     });
   }
 

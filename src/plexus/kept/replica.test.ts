@@ -89,3 +89,21 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
   expect(source.current("delivered").stale.reason).toBe("connection-lost");
   expect(reacted).toEqual([]);
 });
+
+test("a withheld value does not make a reactant get the messages of others again", async () => {
+  const Lamp = new Neuron("Lamp", new Namespace("dev.home"), jsonCodec(), { keep: true });
+  const replica = new Replica(Lamp, undefined, owner);
+  const message = { key: "", sender: undefined, sequence: undefined, isStale: false };
+  replica.view.put({
+    key: "",
+    value: "on",
+    sender: "0000000000000002",
+    sequence: 0,
+    isStale: true,
+  });
+  const got = [];
+  replica.listen(Lamp, (value) => got.push(value));
+  replica.view.put({ ...message, value: "off" });
+  await Promise.resolve();
+  expect(got).toEqual([]);
+});

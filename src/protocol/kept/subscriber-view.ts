@@ -268,6 +268,11 @@ export class SubscriberView<T> {
     if (canBeMeasured && contradicts(low, low.keptAtMs, high)) this.#disputed.add(low);
   }
 
+  isDisputed(key: string, sender: PlexusId): boolean {
+    const values = this.#disputed.size > 0 ? (this.#byKey.get(key) ?? []) : [];
+    return values.some((each) => each.sender === sender && this.#disputed.has(each));
+  }
+
   /** The numbers of a sender's messages whose ages must be requested. */
   disputedOf(sender: PlexusId): number[] {
     if (this.#disputed.size === 0) return [];

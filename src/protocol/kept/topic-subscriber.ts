@@ -182,16 +182,15 @@ export class TopicSubscriber<T> {
   /**
    * Requests the ages of a sender's values that have arrived later than their versions say. Either
    * they were delayed, or a clock is wrong.
-   * @returns False if it has no such values.
    */
-  requestAges(id: PlexusId, nowMs: number): boolean {
-    const [disputed, sender] = [this.view.disputedOf(id), this.#senders.get(id)];
-    if (disputed.length === 0 || sender === undefined) return false;
-    if (nowMs < sender.agesRequestedAtMs + retryMs) return true;
+  requestAges(id: PlexusId, nowMs: number): void {
+    const sender = this.#senders.get(id);
+    if (sender === undefined || nowMs < sender.agesRequestedAtMs + retryMs) return;
+    const disputed = this.view.disputedOf(id);
+    if (disputed.length === 0) return;
     sender.agesRequestedAtMs = nowMs;
     const since = disputed.reduce((min, each) => Math.min(min, each - 1), sender.received.upTo);
     this.#owner.requestResync(id, since);
-    return true;
   }
 
   /**

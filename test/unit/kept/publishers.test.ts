@@ -1,9 +1,10 @@
 /** Which value counts when several programs publish one key, restart, or have wrong clocks. */
 import fc from "fast-check";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
+import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import { memoryStore } from "../../support/memory-store.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
@@ -301,6 +302,22 @@ describe("a handler with kept", () => {
     await sleep(12_000);
     expect(late.handled).toEqual([4]);
   });
+});
+
+test("a burst from a sender with a slow clock does not scan the keys for each message", async () => {
+  const { controller, panel } = network(Level);
+  const [a, b, early] = [
+    await controller(),
+    await controller({ offsetMs: -hourMs }),
+    await panel(),
+  ];
+  const tanks = Array.from({ length: 200 }, (_, index) => `${index}`);
+  await Promise.all(tanks.map((tank) => a.set(20, tank)));
+  const scans = vi.spyOn(SubscriberView.prototype, "disputedOf");
+  onTestFinished(() => scans.mockRestore());
+  await Promise.all(tanks.map((tank) => b.set(4, tank)));
+  expect(early.shown("199")).toBe("4 fresh");
+  expect(scans.mock.calls.length).toBeLessThan(50);
 });
 
 test("a value that a broker replays does not replace one that was sent as a message", async () => {
