@@ -483,7 +483,7 @@ async function sendInOrder(route: ChannelRoute, messages: Iterator<KeptMessage>)
 
 /**
  * Yields the encoded parts. A value that is too large by itself is followed by the same part
- * without it; otherwise the subscriber would request it forever. The transport reports the
+ * without its payload; otherwise the subscriber would request it forever. The transport reports the
  * oversized part.
  */
 function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Array> {
@@ -495,7 +495,13 @@ function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Ar
     yield bytes;
   } else if (upTo === undefined) {
     yield bytes;
-    yield encodeKeptMessage({ ...snapshot, values: [] });
+    const omitted = values.map((each) => ({
+      ...each,
+      payload: new Uint8Array(0),
+      isOmitted: true,
+    }));
+    const notice = encodeKeptMessage({ ...snapshot, values: omitted });
+    yield notice.length <= bytesMax ? notice : encodeKeptMessage({ ...snapshot, values: [] });
   } else {
     const first = { values: values.slice(0, middle), upTo, isLast: false };
     yield* splitSnapshot({ ...snapshot, ...first }, bytesMax);

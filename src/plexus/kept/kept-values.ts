@@ -39,7 +39,7 @@ export interface EarlyMessage {
 }
 
 /** What only a snapshot says about a value. */
-type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs"> &
+type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs" | "isOmitted"> &
   Pick<MessageFields, "durableId" | "isStored" | "isReplaced">;
 
 export class KeptValues implements ControlHandler {
@@ -146,11 +146,10 @@ export class KeptValues implements ControlHandler {
   }
 
   /** Lets the cache know whether another sender has replaced its durable value. */
-  #contested({ neuron, view, stored }: Replica, key: string): void {
+  #contested({ neuron, view }: Replica, key: string): void {
     const own = view.all(key).find(({ sender }) => sender === this.#host.origin.text);
     if (own === undefined || this.#host.isClosing()) return;
-    const isReplaced = own.replacedStale !== undefined || stored.byKey.has(key);
-    this.#cache.setReplaced(neuron.name, key, own.sequence, isReplaced);
+    this.#cache.setReplaced(neuron.name, key, own.sequence, view.isReplaced(own));
   }
 
   /** Whether a replica records the messages of a topic. */
@@ -205,7 +204,7 @@ export class KeptValues implements ControlHandler {
     const replica = this.#replicas.get(topic);
     if (replica === undefined) return;
     const { neuron } = replica;
-    const { sequence, payload, ageMs, markedAgoMs } = received;
+    const { sequence, payload, ageMs, markedAgoMs, isOmitted } = received;
     if (sender !== this.#lastSender.text)
       this.#lastSender = { ...originOfText(sender), text: sender };
     const { originHigh, originLow } = this.#lastSender;
@@ -219,7 +218,7 @@ export class KeptValues implements ControlHandler {
         fields = decodeFields(received.fields);
         impulse.mark(metadataOf(fields));
       }
-      value = impulse.valueBy(neuron);
+      value = isOmitted ? unreadable : impulse.valueBy(neuron);
     } catch (cause) {
       replica.recorder.unreadable(impulse, cause);
       value = unreadable;
@@ -230,6 +229,7 @@ export class KeptValues implements ControlHandler {
       durableId: fields?.durableId,
       isStored: fields?.isStored,
       isReplaced: fields?.isReplaced,
+      isOmitted,
     };
     const key = this.#put(replica, value, impulse, { sender, sequence }, history);
     if (key === undefined) return;
@@ -345,6 +345,7 @@ export class KeptValues implements ControlHandler {
       isStored,
       isDurable: isDurable || durableId !== undefined || hasStore,
       isReplaced,
+      isOmitted: history?.isOmitted,
     };
   }
 

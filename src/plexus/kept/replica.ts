@@ -39,7 +39,7 @@ export type ValueListener = (value: unknown, impulse: Impulse) => void;
 export interface ReplicaOwner extends Pick<ServerValuesOwner, "covers" | "failed"> {
   /** The last user has been removed. */
   unused(): void;
-  /** Several senders have a value for this key, or had one at its last change. */
+  /** A value of this key is replaced by another sender's, or was so at its last change. */
   contested(key: string): void;
 }
 
@@ -309,7 +309,7 @@ export class Replica {
       current: (key) => (stored.get(key) ?? expiry.current(key)) as SourceEntry<T> | undefined,
       all: (key) => {
         const entry = stored.get(key);
-        return (entry ? [entry] : expiry.all(key)) as SourceEntry<T>[];
+        return (entry ? [...expiry.all(key), entry] : expiry.all(key)) as SourceEntry<T>[];
       },
       nameOf: (sender) => view.nameOf(sender),
       watch: (changed, includesExisting) => {
@@ -344,8 +344,8 @@ export class Replica {
   }
 
   #notifyChange(key: string, only: Set<User> | undefined): void {
-    const count = this.view.all(key).length;
-    const isContested = count > (this.stored.byKey.has(key) ? 0 : 1);
+    const values = this.view.all(key);
+    const isContested = values.some((each) => each.isStale && this.view.isReplaced(each));
     if (isContested) this.#contested.add(key);
     if (isContested || this.#contested.delete(key)) this.#owner.contested(key);
     for (const user of [...(only ?? this.#users)]) {

@@ -12,7 +12,7 @@ import type { Talk } from "../../core/talk.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
-import { versionOf } from "../../protocol/kept/version.ts";
+import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
@@ -130,8 +130,14 @@ export class ServerValues {
       return;
     }
     const decoded = this.#decode(key, impulse);
-    if (decoded === undefined) return;
     const { view } = this.#owner;
+    if (decoded === undefined) {
+      if (!this.#isNewest(key, impulse, storedAt.getTime())) return;
+      const keptAtMs = systemClock.nowMs() - (Date.now() - storedAt.getTime());
+      const details = { version: versionOf(impulse), keptAtMs };
+      if (id !== undefined) view.putUnreadable(key, { ...id, isStale: true, details });
+      return;
+    }
     const followsAll =
       id !== undefined && view.all(key).every(({ sender }) => sender === id.sender);
     if (isNewer || followsAll) view.supersede(key);
@@ -142,7 +148,7 @@ export class ServerValues {
     const value = { ...entry, details: { sentAtMs }, impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);
-    if (view.all(key).length > 0) this.hiddenKeys.add(key);
+    if (view.all(key).length > 0) this.#hide(key);
     this.#owner.added(value, isForReactants);
   }
 
@@ -155,8 +161,13 @@ export class ServerValues {
     return this.#owner.view.all(key).every((each) => {
       const { isDurable, durableId, version = Number.POSITIVE_INFINITY } = each.details ?? {};
       const isOlder = isDurable === true && version < (versionOf(impulse) ?? 0);
-      return isOlder && (durableId !== undefined || each.keptAtMs < keptAtMs);
+      return isOlder && (durableId !== undefined || each.keptAtMs < keptAtMs + skewMsMax);
     });
+  }
+
+  #hide(key: string): void {
+    this.hiddenKeys.add(key);
+    this.#owner.view.outdate(key);
   }
 
   #delete(key: string): boolean {
@@ -204,7 +215,7 @@ export class ServerValues {
     const stored = this.byKey.get(key);
     const hasValues = this.#owner.view.all(key).length > 0;
     if (stored && hasValues && this.#isNewest(key, stored.impulse, stored.stale?.sinceMs ?? 0)) {
-      this.hiddenKeys.add(key);
+      this.#hide(key);
     } else if (stored) this.#delete(key);
     const awaited = this.#awaited.get(key);
     if (awaited !== undefined && this.#hasArrived(key, awaited.id)) this.#awaited.delete(key);

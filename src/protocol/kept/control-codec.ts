@@ -31,7 +31,7 @@ const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7
 const followFlags = { isNew: 1 } as const;
 const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
-const snapshotFlags = { isLast: 1, alive: 2, details: 4 } as const;
+const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
 /** Further flags of both `beat` and `told`. */
 export const senderFlags = { name: 16, storeId: 32 } as const;
 
@@ -154,11 +154,15 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
 }
 
 function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {
-  const { values, after, upTo, latest, isLast, alive, marks } = snapshot;
+  const { after, upTo, latest, isLast, alive, marks } = snapshot;
+  // Earlier releases would decode an empty payload, so these go where they do not read.
+  const omitted = snapshot.values.filter(({ isOmitted }) => isOmitted && marks);
+  const values = snapshot.values.filter(({ isOmitted }) => !isOmitted);
   writer.byte(
     (isLast ? snapshotFlags.isLast : 0) |
       (alive ? snapshotFlags.alive : 0) |
       (marks ? snapshotFlags.details : 0) |
+      (omitted.length > 0 ? snapshotFlags.omitted : 0) |
       (marks ? senderFlagsOf(snapshot) : 0),
   );
   writer.varint(after + 1);
@@ -179,6 +183,12 @@ function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {
     writer.varint(agoMs);
   }
   writeSenderInfo(writer, snapshot);
+  if (omitted.length > 0) writer.varint(omitted.length);
+  for (const { sequence, fields, ageMs = 0 } of omitted) {
+    writer.varint(sequence);
+    writer.block(fields);
+    writer.varint(ageMs);
+  }
 }
 
 function readSnapshot(
@@ -197,14 +207,19 @@ function readSnapshot(
   const alive = (flags & snapshotFlags.alive) === 0 ? undefined : readAscending(reader);
   const range = { after, upTo, latest, isLast: (flags & snapshotFlags.isLast) !== 0, alive };
   if ((flags & snapshotFlags.details) === 0) return { values, ...range };
-  const aged = values.map(({ sequence, fields, payload }) => {
+  const aged: KeptValue[] = values.map(({ sequence, fields, payload }) => {
     return { sequence, fields, payload, ageMs: reader.varint() };
   });
   const marks: StaleMark[] = [];
   for (let left = reader.varint(); left > 0; left--) {
     marks.push({ sequence: reader.varint(), agoMs: reader.varint() });
   }
-  return { values: aged, ...range, marks, ...readSenderInfo(reader, flags) };
+  const sender = readSenderInfo(reader, flags);
+  for (let left = flags & snapshotFlags.omitted ? reader.varint() : 0; left > 0; left--) {
+    const [sequence, fields, ageMs] = [reader.varint(), reader.block(), reader.varint()];
+    aged.push({ sequence, fields, ageMs, payload: new Uint8Array(0), isOmitted: true });
+  }
+  return { values: aged, ...range, marks, ...sender };
 }
 
 function senderFlagsOf({ name, storeId }: SenderInfo): number {

@@ -148,6 +148,8 @@ export interface KeptValue {
   readonly fields: Uint8Array;
   /** The time since the message was sent, if known. An age, because clocks are never compared. */
   readonly ageMs?: number | undefined;
+  /** True if the payload is empty, because it is too large for a transport on the way. */
+  readonly isOmitted?: boolean | undefined;
 }
 
 /** A kept value as a subscriber receives it. */

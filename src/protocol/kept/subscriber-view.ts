@@ -33,6 +33,8 @@ export interface ValueDetails {
   readonly isDurable?: boolean | undefined;
   /** True if its sender has marked it because of a newer value. */
   readonly isReplaced?: boolean | undefined;
+  /** True if its payload has not arrived. */
+  readonly isOmitted?: boolean | undefined;
 }
 
 /** A value as a subscriber stores it. */
@@ -240,8 +242,8 @@ export class SubscriberView<T> {
       if (each.isOutdated || (isDurable && each !== values.at(-1)))
         each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
-      if (unreadable?.some((other) => isLater(other, each)) === true)
-        each.unreadableStale ??= this.#since("unreadable", 0);
+      const later = unreadable?.find((other) => isLater(other, each));
+      if (later) each.unreadableStale ??= this.#since(whyUnusable(later.details), 0);
       else each.unreadableStale = undefined;
       hasChanged = updateStaleness(each) || hasChanged;
     }
@@ -288,7 +290,7 @@ export class SubscriberView<T> {
     const ofSender = this.#bySender.get(sender);
     if (key === undefined) {
       for (const each of ofSender?.values() ?? [])
-        if (each.sequence < sequence) this.#setOwnStale(each, "unreadable", 0);
+        if (each.sequence < sequence) this.#setOwnStale(each, whyUnusable(arrival.details), 0);
       return;
     }
     const before = this.#byKey.get(key)?.find((each) => each.sender === sender);
@@ -297,13 +299,31 @@ export class SubscriberView<T> {
     const timing = this.#storedValueOf({ ...arrival, key, value: undefined as T }, sequence);
     const known = this.#unreadable.get(key) ?? [];
     const others = known.filter((each) => each.sender !== sender || each.sequence > sequence);
-    if (before !== undefined) this.#setOwnStale(before, "unreadable", 0);
+    if (before !== undefined) this.#setOwnStale(before, whyUnusable(arrival.details), 0);
     this.#setUnreadable(key, [...others, timing]);
     if (before === undefined || sender === undefined) return;
     // The old value stands in for the new one, so that it goes when that is withdrawn.
     ofSender?.delete(before.sequence);
     before.sequence = sequence;
     ofSender?.set(sequence, before);
+  }
+
+  /** Whether another plexus keeps a later value for the key of this one, readable or not. */
+  isReplaced({ key, sender, replacedStale }: ViewedValue<T>): boolean {
+    const stored = this.#byKey.get(key)?.find((each) => each.sender === sender);
+    const isLaterKept = (other: StoredValue<T>): boolean =>
+      stored !== undefined &&
+      other.sender !== sender &&
+      other.version !== undefined &&
+      isLater(other, stored);
+    return replacedStale !== undefined || (this.#unreadable.get(key) ?? []).some(isLaterKept);
+  }
+
+  /** Makes the values of a key stale, because a server has a later one. The caller reports the change. */
+  outdate(key: string): void {
+    const values = this.#byKey.get(key);
+    for (const each of values ?? []) each.isOutdated = true;
+    if (values !== undefined) this.#setValues(key, values);
   }
 
   /** Makes the values stale that a sender's missing change may have replaced; -1 if none is missing. */
@@ -327,7 +347,7 @@ export class SubscriberView<T> {
   /** Applies a sender's mark to one value. Returns false if the value is not present. */
   mark(sender: PlexusId, sequence: number, agoMs: number): boolean {
     const stored = this.#bySender.get(sender)?.get(sequence);
-    if (stored !== undefined) this.#setOwnStale(stored, "marked", agoMs);
+    if (stored) this.#setOwnStale(stored, stored.replacedStale ? "replaced" : "marked", agoMs);
     return stored !== undefined;
   }
 
@@ -351,7 +371,7 @@ export class SubscriberView<T> {
     return stored;
   }
 
-  #setOwnStale(stored: StoredValue<T>, reason: "marked" | "unreadable", agoMs: number): void {
+  #setOwnStale(stored: StoredValue<T>, reason: ViewedStaleness["reason"], agoMs: number): void {
     stored.ownStale ??= this.#since(reason, agoMs);
     if (updateStaleness(stored)) this.#changed(stored.key);
   }
@@ -539,6 +559,10 @@ export function currentOf<V extends { readonly isStale: boolean }>(
 /** The age of a restored value depends on its sender's clock, and that of a replayed one is unknown. */
 function hasTrueAge(details: ValueDetails | undefined): boolean {
   return details?.durableId === undefined && details?.isStored !== true;
+}
+
+function whyUnusable(details: ValueDetails | undefined): "missed" | "unreadable" {
+  return details?.isOmitted === true ? "missed" : "unreadable";
 }
 
 function isDurableValue({ details }: ViewedValue<unknown>): boolean {

@@ -10,7 +10,7 @@ import type { MessageFields } from "../compact/fields.ts";
 /** Leaves room for the versions that must exceed it. */
 const versionMax = 9e15;
 /** Clocks that seem to differ by less count as right, since delays make ages inexact. */
-const skewMsMax = 500;
+export const skewMsMax = 500;
 
 /** The age of a restored value whose sender's clock has been set back. Every `staleAfterMs` is shorter. */
 export const unknownAgeMs: number = 2 ** 40;

@@ -380,3 +380,16 @@ describe("requests", () => {
     expect(result.failedRequestCount).toBe(1);
   });
 });
+
+test("the older value of a restarted sender does not replace a newer one", async () => {
+  const recording = await recordingOf([
+    level(0, "A", 12, { key: "A", sender: second, sentAtMs: startMs }),
+    level(1_000, "A", 10, { key: "A", sender: first, sentAtMs: startMs - 5_000, role: "snapshot" }),
+  ]);
+  const plexus = plexusOf();
+  const state = plexus.state(Level);
+  await state.ready;
+  await play(recording, plexus, fast);
+  await expect.poll(() => summaryOf(state)).toEqual(["A10", "A12"]);
+  expect(state.get("A").percent).toBe(12);
+});

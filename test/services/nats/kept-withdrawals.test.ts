@@ -3,7 +3,9 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join as joinPath } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { z } from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
+import { Impulse } from "../../../src/core/impulse.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { fileStore } from "../../../src/store/index.ts";
@@ -112,6 +114,21 @@ test("a restarted program leaves the newer values of another on the server, and 
   expect(state.size).toBe(2);
   await again.transmit(SetPoint, { tank: "A", celsius: 5 });
   await expect.poll(() => valuesIn(panel)).toEqual({ A: 5, B: 4 });
+});
+
+test("a newer value on the server that a panel cannot read makes the older one stale", async () => {
+  const server = await startServer({ jetstream: true });
+  const [first, client] = [await program(server), await StoreClient.open(server)];
+  await first.transmit(SetPoint, { tank: "A", celsius: 20 });
+  const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number().max(30) }));
+  const Narrow = new Neuron("SetPoint", SetPoint.namespace, codec, { keep: "tank", durable: true });
+  const state = (await program(server)).state(Narrow);
+  await untilStatus(state, "A", "fresh");
+  const newer = client.impulseOf('{"tank":"A","celsius":99}', "A");
+  const metadata = { key: "A", version: (Date.now() + 1) * 1_000 };
+  const versioned = Impulse.ofBytes(SetPoint.name, newer.bytes, undefined, newer.label, metadata);
+  await client.store.put(SetPoint.name, "A", versioned);
+  await untilStatus(state, "A", "unreadable");
 });
 
 test("the keys of an encrypted type stay off the server when a store is compared with it", async () => {

@@ -143,9 +143,9 @@ describe("a durable value", () => {
     a.plexus.markStale(SetPoint, "B");
     for (const tank of ["A", "B"]) b.plexus.withdraw(SetPoint, tank);
     await sleep(2_000);
-    for (const { shown } of [early, await panel()]) {
-      expect([shown("A"), shown("B")]).toEqual(["20 fresh", "20 marked"]);
-    }
+    const late = await panel();
+    expect([early.shown("A"), early.shown("B")]).toEqual(["20 fresh", "20 replaced"]);
+    expect([late.shown("A"), late.shown("B")]).toEqual(["20 fresh", "20 marked"]);
   });
 
   test.each([false, true])(

@@ -153,6 +153,36 @@ test("an update that never arrives makes the values before it stale, until it is
   expect(shown(state)).toEqual(["drain closed fresh", "inlet open fresh"]);
 });
 
+test("a value that is too large for a subscriber makes the previous one stale", async () => {
+  const [Valve, publisher] = [valve(), new PubSubGanglion({ bind: anyPort })];
+  const cellar = quietPlexus({ ganglia: [publisher] });
+  await publisher.opened;
+  const narrowState = () => {
+    const ganglion = new PubSubGanglion({ peers: [addressOf(publisher)], messageBytesMax: 5_000 });
+    return quietPlexus({ ganglia: [ganglion] }).state(Valve);
+  };
+  const early = narrowState();
+  await early.ready;
+  for (const name of ["drain", "inlet"]) await send(cellar, Valve, name, "open");
+  await send(cellar, Valve, "drain", "x".repeat(2_000_000));
+  await sleep(5_000);
+  expect(shown(early)).toEqual(["drain open missed", "inlet open fresh"]);
+  expect(await narrowState().ready).toEqual({ isComplete: false, missingCount: 0 });
+  await send(cellar, Valve, "drain", "closed");
+  expect(shown(early)).toEqual(["drain closed fresh", "inlet open fresh"]);
+});
+
+test("a durable value is replaced also by one that its sender cannot read", async () => {
+  const [Old, New] = [valve({ durable: true }, jsonCodec(oldSchema)), valve({ durable: true })];
+  const [first, second] = [0, 1].map(() => quietPlexus({ store: memoryStore() }));
+  await wire(first, second);
+  await first.state(Old).ready;
+  await send(first, Old, "drain", "open");
+  await send(second, New, "drain", "jammed");
+  await second.close();
+  expect(shown(await stateAt(first, New))).toEqual(["drain open replaced"]);
+});
+
 test("a value that arrives after its subscriber has stood still is no older for that", async () => {
   const [Valve, cellar] = [valve({ staleAfterMs: 3_000 }), quietPlexus()];
   const state = await stateAt(cellar, Valve);

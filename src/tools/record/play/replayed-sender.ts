@@ -12,6 +12,7 @@ import type { PlexusInternals } from "../../../plexus/internals.ts";
 import { nextVersion } from "../../../plexus/kept/next-version.ts";
 import { Plexus } from "../../../plexus/plexus.ts";
 import type { PlexusSynapse } from "../../../plexus/plexus-synapse.ts";
+import { encodeFields } from "../../../protocol/compact/fields.ts";
 import type { MessageEvent } from "../../monitor/events.ts";
 
 export type Value = Pick<MessageEvent, "topic" | "payload" | "key" | "sentAtMs">;
@@ -48,9 +49,15 @@ export class ReplayedSender extends Plexus {
   /**
    * Creates the message for a value. It has an id already, so no other plexus keeps or stores it.
    * @param cacheKey Where this sender keeps it; undefined if it does not.
+   * @param isOlder True if it must not replace the values that other senders have for its key.
    * @throws {UsageError} if the cache is full.
    */
-  prepare(neuron: Neuron | undefined, value: Value, cacheKey: string | undefined): Impulse {
+  prepare(
+    neuron: Neuron | undefined,
+    value: Value,
+    cacheKey: string | undefined,
+    isOlder = false,
+  ): Impulse {
     const { topic, payload, key, sentAtMs } = value;
     const synapse = this.#synapseOf(topic);
     // Assigned directly, because a type's description can change during a recording.
@@ -59,8 +66,10 @@ export class ReplayedSender extends Plexus {
     // Without the neuron, which the outer plexus would adopt.
     const impulse = Impulse.ofBytes(topic, payload);
     // The order of the replay counts, not that of the recorded clocks.
-    const version = cacheKey === undefined ? undefined : nextVersion();
-    if ((key ?? sentAtMs ?? version) !== undefined) impulse.mark({ key, sentAtMs, version });
+    const version = cacheKey === undefined ? undefined : isOlder ? 1 : nextVersion();
+    const fields = isOlder ? encodeFields({ key, sentAtMs, version, isStored: true }) : undefined;
+    if ((key ?? sentAtMs ?? version) !== undefined)
+      impulse.mark({ key, sentAtMs, version, fields });
     if (cacheKey === undefined) impulse.label = this.impulseOrigin.label(synapse.sequence++);
     else this.#internals.cache().keepInMemory(synapse, cacheKey, impulse);
     // A recording usually has types that nobody wants now.

@@ -55,16 +55,23 @@ export class ReplayedValues {
     neuron: Neuron | undefined,
     value: Value,
     key: string | undefined,
+    isSnapshot = false,
   ): Impulse {
     const { topic, sentAtMs } = value;
     const values = this.#topics.get(topic) ?? new TopicValues();
     this.#topics.set(topic, values);
     const cacheKey = key ?? `${unknownKeyPrefix}${values.unknownKeyCount++}`;
-    const impulse = sender.prepare(neuron, value, cacheKey);
+    // Such as the value that a restarted program has restored.
+    const isNewer = (other: Held): boolean =>
+      other.sender !== sender &&
+      !other.isOld &&
+      (other.sentAtMs ?? 0) > (sentAtMs ?? Number.POSITIVE_INFINITY);
+    const isOlder = isSnapshot && (values.byKey.get(cacheKey) ?? []).some(isNewer);
+    const impulse = sender.prepare(neuron, value, cacheKey, isOlder);
     for (const other of values.byKey.get(cacheKey) ?? []) {
       if (other.sender === sender) this.#unlist(values, other);
       // As in a state, the value of a restarted program replaces that of its predecessor.
-      else if (isOfSender(other.status)) this.#withdraw(values, other);
+      else if (isOfSender(other.status) && !isOlder) this.#withdraw(values, other);
     }
     const held: Held = {
       topic,
@@ -90,7 +97,7 @@ export class ReplayedValues {
     value: Value,
     key: string | undefined,
   ): void {
-    const { label } = this.keep(sender, neuron, value, key);
+    const { label } = this.keep(sender, neuron, value, key, true);
     const topics = this.#unpublished.get(sender) ?? new Map<string, number>();
     if (!topics.has(value.topic)) topics.set(value.topic, (label?.sequence ?? 0) - 1);
     this.#unpublished.set(sender, topics);
