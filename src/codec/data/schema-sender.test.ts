@@ -218,7 +218,7 @@ describe("undeclared members", () => {
 });
 
 test("a toWire that renames a member must be the inverse too", () => {
-  const schema = z.object({ tenths: z.number() }).transform(({ tenths }) => ({ c: tenths / 10 }));
+  const schema = z.object({ tenths: z.number() }).transform((wire) => ({ c: wire.tenths / 10 }));
   const wrong = jsonCodec(schema, { toWire: ({ c }) => ({ tenths: c }) });
   expect(() => wrong.encode({ c: 11.5 })).toThrow(/would turn 11.5 into 1.15/);
   const rounding = jsonCodec(schema, { toWire: ({ c }) => ({ tenths: Math.round(c * 10) }) });
