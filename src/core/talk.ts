@@ -60,6 +60,8 @@ export interface Talk {
   expect?(topic: string): void;
   /** Asks passive peers (see `expect`) to join, because a control message for them will follow. */
   call?(): void;
+  /** @internal Ends the request of `call` early. */
+  endCall?(): void;
   /** @internal True while a peer asks passive peers to join; see `call`. */
   readonly isCalled?: boolean;
   /** @internal True while it is too early to tell `isCalled`. */

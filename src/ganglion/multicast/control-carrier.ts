@@ -75,8 +75,8 @@ export class MulticastControlCarrier implements Talk {
   /** True if this node joins the group as soon as another node asks it to. */
   #isExpected = false;
   #isClosed = false;
-  /** The time until which this node asks peers to join. */
-  #asksUntilMs = Number.NEGATIVE_INFINITY;
+  /** Runs while heartbeats ask peers to join. */
+  #askTimer: ClockTimer | undefined;
   /** The sockets with which the group is joined, or being joined. */
   #node: EpgmNode | undefined;
   /** Undefined until the group is joined. */
@@ -153,11 +153,21 @@ export class MulticastControlCarrier implements Talk {
   }
 
   call(): void {
+    if (this.#isClosed) return;
     const wasAsking = this.#isAskingToJoin;
-    this.#asksUntilMs = systemClock.nowMs() + askToJoinMs;
+    this.#askTimer?.cancel();
+    this.#askTimer = systemClock.startTimer(askToJoinMs, () => this.endCall());
+    this.#askTimer.unref();
     if (this.#channel === undefined) return;
     this.#parts.control.setControlMembership(true, true);
     if (!wasAsking) this.#restartSettling();
+  }
+
+  /** A closing sender waits for an observer as long as some node asks it to join. */
+  endCall(): void {
+    this.#askTimer?.cancel();
+    this.#askTimer = undefined;
+    if (this.#channel !== undefined) this.#parts.control.setControlMembership(true, false);
   }
 
   #joinIfAsked(): void {
@@ -166,7 +176,7 @@ export class MulticastControlCarrier implements Talk {
   }
 
   get #isAskingToJoin(): boolean {
-    return systemClock.nowMs() < this.#asksUntilMs;
+    return this.#askTimer !== undefined;
   }
 
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
@@ -271,6 +281,7 @@ export class MulticastControlCarrier implements Talk {
     this.#node = undefined;
     this.#channel = undefined;
     this.#timer?.cancel();
+    this.#askTimer?.cancel();
     // Withdraw the membership, so that no new node waits for a reply.
     this.#parts.control.setControlMembership(false, false);
     const graceMs = this.#peers.size > 0 ? closeNoticeGraceMs : 0;

@@ -153,8 +153,10 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     const timeout = makeLatch();
     const timer = background.startTimer(timeMs, timeout.open);
     // A peer sends its subscription before it confirms a message.
-    const flushes = this.#host.ganglia().map(({ ganglion }) => ganglion.flush());
-    await Promise.race([Promise.allSettled(flushes), timeout.opened]);
+    const flushes = this.#host.ganglia().map(({ ganglion, control }) => {
+      return control && whileConnected(control, Promise.race([ganglion.flush(), timeout.opened]));
+    });
+    await Promise.allSettled(flushes);
     timer.cancel();
     const flushMs = systemClock.nowMs() - startedMs;
     // Behind a broker, an observer subscribes when the message shows it this sender.
@@ -251,4 +253,17 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     const router = this.services?.router;
     return router === undefined || hasNested || (router.isNewSender && router.isOpening);
   }
+}
+
+/** Ends the wait early once a transport is known to have no peer, and so no observer. */
+async function whileConnected(control: Talk, wait: Promise<void>): Promise<void> {
+  const absent = makeLatch();
+  const check = (): void => {
+    const peers = control.neighbours ?? control.peers;
+    const isAlone = peers ? peers.size === 0 : control.calls?.reaches("") === false;
+    if (isAlone && !control.isOpening) absent.open();
+    else timer = background.startTimer(stepMs, check);
+  };
+  let timer = background.startTimer(stepMs, check);
+  await Promise.race([wait, absent.opened]).finally(() => timer.cancel());
 }

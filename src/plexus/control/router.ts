@@ -157,6 +157,13 @@ export class ControlRouter implements ClosingRouter {
     this.#subscribed.delete(topic);
     this.driverOf(topic).act((protocol, nowMs) => protocol.unsubscribe(topic, nowMs));
     if (!this.#served.has(topic) && !this.#subscribed.has(topic)) this.#setInterest(topic, false);
+    this.#endInvitations(topic);
+  }
+
+  /** Stops inviting peers once the last subscriber of such a topic has left. */
+  #endInvitations(topic: string): void {
+    if (!reservedTopicOf(topic)?.invitesPeers || this.hasSubscribers(topic)) return;
+    for (const { control } of this.#channels) control.endCall?.();
   }
 
   /** The progress of the subscription to a topic; undefined if there is none. */
@@ -308,6 +315,7 @@ export class ControlRouter implements ClosingRouter {
     const line =
       driver === this.#perConnection ? this.#neighbours.channelTo(channel, peer) : channel;
     driver.receive({ message: onlyPermitted(message, isAllowed), route: { channel: line, peer } });
+    if (message.kind === "follow") this.#endInvitations(message.topic);
     if (message.kind !== "told" || !message.to.includes(this.#id)) return;
     for (const handler of this.#handlers)
       handler.snapshotReceived?.(message.topic, message.from, message.values);

@@ -7,6 +7,7 @@ import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { ReplyHandler, RequestFailure } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import { stallMs } from "../../protocol/requests/call-frame.ts";
 import type { Leg, PendingRequest } from "./pending-request.ts";
 import { handlerError, noReplyError } from "./request-errors.ts";
 
@@ -104,7 +105,10 @@ export class InboxLeg implements Leg, ReplyHandler {
     const { question } = request;
     if (refusal === "handed-back") {
       const ageMs = Number(new TextDecoder().decode(failure.data));
-      if (Number.isSafeInteger(ageMs)) request.clockOffsetMs = (request.clockOffsetMs ?? 0) + ageMs;
+      // One age may be a delay. A difference of the clocks shows in every attempt.
+      const isRepeated = Math.abs(ageMs - request.refusedAgeMs) <= stallMs / 2;
+      if (isRepeated) request.clockOffsetMs = (request.clockOffsetMs ?? 0) + ageMs;
+      request.refusedAgeMs = !isRepeated && Number.isSafeInteger(ageMs) ? ageMs : Number.NaN;
       this.#giveBack(true);
       return;
     }

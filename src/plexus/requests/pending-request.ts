@@ -55,6 +55,8 @@ export class PendingRequest {
   handedBackMs: number = Number.NEGATIVE_INFINITY;
   /** For native requests: how far the responder's wall clock is ahead of this one. */
   clockOffsetMs: number | undefined = undefined;
+  /** The age for which the last native attempt was handed back. */
+  refusedAgeMs: number = Number.NaN;
   readonly #owner: RequestOwner;
   #legs: readonly Leg[] = noLegs;
   #hasResult = false;

@@ -76,6 +76,24 @@ test.each([3_600_000, -3_600_000])(
   },
 );
 
+test("one delay is not taken for a difference of the clocks, which would hide the next delay", async () => {
+  const { requester, runs } = await openAccounts();
+  const aborter = new AbortController();
+  const take = Reflect.get(Endpoint.prototype, "take");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const spy = vi.spyOn(Endpoint.prototype, "take").mockImplementation(function (request) {
+    const nowMs = Date.now();
+    const clock = vi.spyOn(Date, "now").mockReturnValue(nowMs + 2_000);
+    take.call(this, request);
+    clock.mockRestore();
+    if (spy.mock.calls.length === 2) aborter.abort();
+  });
+  await requester.ask(Pay, "cancelled", { ...patient, signal: aborter.signal }).catch(() => {});
+  spy.mockRestore();
+  await requester.ask(Pay, "last", patient);
+  expect(runs).toEqual(["last"]);
+});
+
 async function openBridged() {
   const [server, pair] = [await startServer(), await createNetwork("pair")];
   const bridge = await openBridge([await pair(0), (await connect(server)).ganglion]);

@@ -1,8 +1,9 @@
 // @module-tag long
 /** A monitor gets the description of a sender that closes right after its first message. */
-import { Neuron, openGanglion, type Plexus } from "plexo";
+import { Neuron, openGanglion, Plexus } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { CustomGanglion } from "plexo/custom";
+import { Network } from "plexo/network";
 import { describe, expect, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 import { Count, home, observe, observerPlexus, urlOf } from "../../support/monitor/observed.ts";
@@ -107,3 +108,35 @@ test("a sender that nobody observes loads no control code, and closes without de
   expect(Date.now() - startedMs).toBeLessThan(5);
   expect(job.internals.control.services).toBeUndefined();
 });
+
+/** How long a sender takes to close right after its first message. */
+async function closingMsOf(job: Plexus): Promise<number> {
+  await job.transmit(Flow, 4);
+  const startedMs = Date.now();
+  await job.close().catch(() => {});
+  return Date.now() - startedMs;
+}
+
+test("a sender without a peer closes within the linger time of its ganglion", async () => {
+  const ganglion = await openGanglion(`pair://127.0.0.1:${await freePort()}`, { lingerMs: 100 });
+  const job = new Plexus({ ganglia: [ganglion] });
+  job.on("incident", () => {});
+  expect(await closingMsOf(job)).toBeLessThan(200);
+});
+
+test.each(["directly", "behind a bridge", "behind a bridge, and has closed"])(
+  "a sender does not wait for a former observer that was connected %s",
+  async (place) => {
+    const [listen, send] = await networkOf("multicast");
+    const edge = quietPlexus({ ganglia: [await listen()] });
+    const observer = place === "directly" ? edge : quietPlexus();
+    if (observer !== edge) await wire(edge, observer);
+    const network = new Network(observer);
+    await network.ready;
+    if (place.endsWith("closed")) await observer.close();
+    else network.close();
+    await sleep(1_000);
+    const job = quietPlexus({ ganglia: [await send()], lingerMs: 2_000 });
+    expect(await closingMsOf(job)).toBeLessThan(700);
+  },
+);
