@@ -236,3 +236,14 @@ test("a tuple may gain its defaults", () => {
   const codec = jsonCodec(z.tuple([z.number(), z.number().default(0)]));
   expect(codec.decode(codec.encode([1] as never))).toEqual([1, 0]);
 });
+
+test("a one-way transform to another type takes its input, but not beside a conversion", () => {
+  const at = z.string().transform((text) => new Date(text));
+  const value = { at: new Date(0).toISOString(), c: 50 };
+  expect(arrived(jsonCodec(z.object({ at, c: z.number() })), value)).toEqual({
+    at: new Date(0),
+    c: 50,
+  });
+  const converting = jsonCodec(z.object({ at, c: z.number().transform((f) => (f - 32) / 1.8) }));
+  expect(() => converting.encode(value)).toThrow(/at \/c: .*toWire/);
+});

@@ -108,7 +108,9 @@ export class SchemaSender {
           rerun ??= this.check(wire);
           return !isSame(received, partAt(rerun, path));
         }
-        if (!isStable) return false;
+        // A part that cannot be an output was given in the form of the input, to be converted.
+        if (!isStable)
+          return !this.#inverse && again === undefined && typeof sent !== typeof received;
         if (failure !== undefined) return isReshaped && typeof sent !== typeof received;
         return isReshaped || this.#inverse !== undefined;
       };

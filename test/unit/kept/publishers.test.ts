@@ -198,13 +198,8 @@ describe.each([SetPoint, Level, Mode])("with $typeName", (neuron) => {
     async (offsetMs) => {
       const { controller, panel } = network(neuron);
       const [a, b, early] = [await controller(), await controller({ offsetMs }), await panel()];
-      for (const [sender, celsius] of [
-        [a, 1],
-        [b, 2],
-        [a, 3],
-        [b, 4],
-      ]) {
-        await sender.set(celsius);
+      for (const celsius of [1, 2, 3, 4]) {
+        await (celsius % 2 === 1 ? a : b).set(celsius);
         const late = await panel();
         expect([early.shown(), late.shown()]).toEqual([`${celsius} fresh`, `${celsius} fresh`]);
         expect(late.handled.at(-1)).toBe(celsius);
