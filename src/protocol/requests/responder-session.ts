@@ -170,6 +170,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     const endsMs = nowMs + timeoutMs;
     const call = new SessionCall(this, id, message, endsMs - delayMs, endsMs);
     call.resumedMs = this.#resumedMs;
+    call.wasHeld = this.confirmedMs < call.resumedMs;
     this.#calls.add(id, call);
     if (this.#isDraining) return call.refuse("handed-back");
     this.queue.add(call);
@@ -198,9 +199,12 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   #resumed(nowMs: number): void {
     this.#resumedMs = nowMs;
     this.#resumedBeat = this.beat;
-    // A call that is already held keeps its time, so that repeated stalls cannot starve it.
+    // A call that is already held keeps its time, so that repeated stalls cannot starve it. Nor can
+    // repeated blocks of this event loop, which do not count as silence.
     for (const call of this.#calls.values()) {
-      if (call.resumedMs <= this.confirmedMs) call.resumedMs = nowMs;
+      if (call.resumedMs > this.confirmedMs || (call.wasHeld && !this.isSilent)) continue;
+      call.resumedMs = nowMs;
+      call.wasHeld = true;
     }
   }
 

@@ -73,3 +73,20 @@ test("a request that was held up starts at a later `hello`, as plexo 0.3 sends i
   receive({ ...hello, sentMs: 2_400 }, 2_400);
   expect(queue.next(2_400, 2_400)).toMatchObject({ id: 0 });
 });
+
+test("a responder that is blocked again and again starts a request that was confirmed", () => {
+  const { queue, sessions, channel, sent } = openResponder();
+  const receive = (frame, nowMs) => sessions.receive({ address, ...frame }, nowMs, () => channel);
+  receive({ ...request, timeoutMs: 10_000 }, 1_500);
+  receive({ kind: "hello", token: 1, endedBelow: 0, sentMs: 1_100 }, 1_500);
+  expect(queue.next(1_500, 1_500)).toBeUndefined();
+  // The next read has the confirmation, and the heartbeats that were sent during the block.
+  const calls = [{ id: 0, received: 0, consumed: 0 }];
+  receive({ kind: "check", token: 1, beat: sent.at(-1).beat, fromId: 0, belowId: 1, calls }, 3_500);
+  for (const sentMs of [1_600, 2_100, 2_600, 3_100])
+    receive({ kind: "hello", token: 1, endedBelow: 0, sentMs }, 3_500);
+  sessions.tick();
+  sessions.tick();
+  receive({ kind: "hello", token: 1, endedBelow: 0, sentMs: 3_600 }, 5_500);
+  expect(queue.next(5_500, 5_500)).toMatchObject({ id: 0 });
+});

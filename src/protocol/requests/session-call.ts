@@ -50,6 +50,8 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   reservedCost = 0;
   /** When the link returned after a stall. The cancellation may still be on its way then. */
   resumedMs: number = Number.NEGATIVE_INFINITY;
+  /** True if it has had to wait for a confirmation before. */
+  wasHeld = false;
   readonly #session: CallSession<M>;
   /** The frames that were sent but not consumed, starting with part `#consumed`. */
   #sent: SentFrame<M>[] = [];
