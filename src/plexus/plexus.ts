@@ -42,6 +42,7 @@ import { Deduplicator } from "./deduplicator.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
 import { completeKeptOptions } from "./kept/options.ts";
+import type { Replay } from "./kept/replay.ts";
 import { KeptFacade } from "./kept-facade.ts";
 import { localSenderOf } from "./local-sender.ts";
 import { ArrivalSample } from "./loops/arrival-sample.ts";
@@ -246,6 +247,11 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     if (!neuron.isKept) return;
     this.#wrapConduct();
     this.#kept.register(neuron, synapse);
+  }
+
+  /** Stores a message of a kept topic in the last-value cache, without sending it. */
+  protected keepImpulse(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
+    return this.#kept.keep(synapse, impulse, replay);
   }
 
   // Request/reply.
@@ -723,7 +729,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
         if (this.#stamper === undefined) impulse.mark(marks);
         else this.#stamper.stamp(impulse, marks.call);
       },
-      keep: (synapse, impulse, replay) => void this.#kept.keep(synapse, impulse, replay),
+      keep: (synapse, impulse, replay) => void this.keepImpulse(synapse, impulse, replay),
       transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
     };

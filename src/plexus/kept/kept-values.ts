@@ -244,14 +244,16 @@ export class KeptValues implements ControlHandler {
     if (replica === undefined) return;
     replica.stored.snapshotReceived(sender);
     const nowMs = systemClock.nowMs();
+    const sentAfterMs = this.#subscriberOf(topic)?.sentAfterMsOf(sender) ?? nowMs;
     const disputed = new Set(replica.view.disputedOf(sender));
     for (const { sequence, ageMs = 0 } of values) {
       if (ageMs >= unknownAgeMs) continue;
-      const value = replica.view.measured(sender, sequence, nowMs - ageMs);
+      const value = replica.view.measured({ sender, sequence }, nowMs - ageMs, sentAfterMs - ageMs);
       if (value === undefined) continue;
       replica.checkExpiry(value.key, nowMs);
       // Reactants have got its message, and it may have turned out to be older.
-      if (disputed.has(sequence) && !value.details?.age) replica.repeatCurrent(value.key, sender);
+      const isDecided = disputed.has(sequence) && !replica.view.isDisputed(value.key, sender);
+      if (isDecided && !value.details?.age) replica.repeatCurrent(value.key, sender);
     }
   }
 
@@ -333,12 +335,15 @@ export class KeptValues implements ControlHandler {
     } = history ?? {};
     const isOwn = id?.sender === this.#host.origin.text;
     const isExact = history !== undefined || isOwn;
-    const hasStore = id !== undefined && this.#subscriberOf(topic)?.hasStore(id.sender) === true;
+    const subscriber = this.#subscriberOf(topic);
+    const hasStore = id !== undefined && subscriber?.hasStore(id.sender) === true;
+    const sentAfterMs = history && id && !isOwn ? subscriber?.sentAfterMsOf(id.sender) : undefined;
     return {
       sentAtMs: impulse.sentAtMs,
       version: versionOf(impulse),
       keptAtMs: ageMs < unknownAgeMs ? nowMs - ageMs : nowMs,
       age: ageMs >= unknownAgeMs ? "unknown" : isExact ? "exact" : undefined,
+      provenMs: (sentAfterMs ?? nowMs) - ageMs,
       staleAfterMs: impulse.staleAfterMs || undefined,
       markedAgoMs,
       durableId,

@@ -10,6 +10,7 @@ import type { DeliveryRecorder } from "../../core/receptor.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
 import { Registration } from "../../core/subscription.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
+import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import {
@@ -121,6 +122,7 @@ export class Replica {
     view.renamed = () => this.#observers.changed();
     // Deferred, because the protocol is still running, and listeners may transmit.
     view.senderLost = (sender) => defer(() => this.stored.senderLost(sender));
+    view.nowMs = () => systemClock.nowMs();
     view.ignoresGaps = isReserved(neuron.name);
     this.view = view;
     this.stored = new ServerValues({

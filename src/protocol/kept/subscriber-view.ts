@@ -20,6 +20,8 @@ export interface ValueDetails {
   readonly keptAtMs?: number | undefined;
   /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
   readonly age?: "exact" | "unknown" | undefined;
+  /** For an exact age: it was not sent before then, however long its snapshot has waited. */
+  readonly provenMs?: number | undefined;
   readonly version?: number | undefined;
   /** The age at which its sender wants it to become stale. */
   readonly staleAfterMs?: number | undefined;
@@ -72,6 +74,7 @@ interface StoredValue<T> extends ViewedValue<T>, Timing {
   sequence: number;
   keptAtMs: number;
   provenMs: number;
+  isDurable: boolean;
   /** How many snapshots have given its age. */
   measuredCount: number;
   /** Set while its sender is stale. Only such a value can be evicted. */
@@ -87,12 +90,14 @@ interface StoredValue<T> extends ViewedValue<T>, Timing {
   missedStale: ViewedStaleness | undefined;
 }
 
-/** An age that contradicts a version is requested twice, since the first reply may have been delayed. */
-const measuredCountMin = 2;
+/** An age that contradicts a version is requested this often, since a reply may be delayed. */
+const measuredCountMax = 3;
 /** Of how many senders the unreadable values of one key are remembered. */
 const unreadableSendersMax = 8;
 
 export class SubscriberView<T> {
+  /** The clock of `keptAtMs`. Unlike that of the protocol, it runs while the process is paused. */
+  nowMs: () => number = () => 0;
   readonly #valuesMax: number;
   readonly #changed: (key: string) => void;
   readonly #byKey = new Map<string, readonly StoredValue<T>[]>();
@@ -191,6 +196,11 @@ export class SubscriberView<T> {
     const origin = durableId?.split(".")[0] ?? sender ?? "";
     // A restored value keeps what was known about it.
     const earlier = before ?? this.#byKey.get(key)?.find((each) => each.origin === origin);
+    const isDurable = details?.isDurable === true;
+    const provenMs =
+      age === "exact" && hasTrueAge(details)
+        ? this.#provenMsOf({ key, isDurable, keptAtMs }, details?.provenMs)
+        : Number.NEGATIVE_INFINITY;
     return {
       key,
       value,
@@ -201,10 +211,8 @@ export class SubscriberView<T> {
       version: sender === undefined ? undefined : version,
       origin,
       keptAtMs,
-      provenMs:
-        age === "exact" && hasTrueAge(details)
-          ? keptAtMs
-          : (earlier?.provenMs ?? Number.NEGATIVE_INFINITY),
+      provenMs: Math.max(earlier?.provenMs ?? Number.NEGATIVE_INFINITY, provenMs),
+      isDurable,
       measuredCount: 0,
       arrival: this.#arrivalCount++,
       isStale: false,
@@ -218,6 +226,25 @@ export class SubscriberView<T> {
       isOutdated: false,
       missedStale: undefined,
     };
+  }
+
+  /**
+   * A snapshot that has waited makes its values seem younger. Among durable values that mistake would
+   * last, so they need proof.
+   */
+  #provenMsOf(
+    { key, isDurable, keptAtMs }: Pick<StoredValue<T>, "key" | "isDurable" | "keptAtMs">,
+    provenMs = keptAtMs,
+  ): number {
+    return isDurable || this.#byKey.get(key)?.some(isDurableValue) ? provenMs : keptAtMs;
+  }
+
+  /** A sender has turned out to have a store. */
+  setDurable(sender: PlexusId): void {
+    for (const stored of this.#bySender.get(sender)?.values() ?? []) {
+      stored.isDurable = true;
+      if (this.#setValues(stored.key, this.#byKey.get(stored.key) ?? [])) this.#changed(stored.key);
+    }
   }
 
   /** Gives a value its place among those of its key. */
@@ -266,13 +293,20 @@ export class SubscriberView<T> {
   }
 
   #noteDispute(low: StoredValue<T>, high: StoredValue<T>): void {
-    const canBeMeasured = low.measuredCount < measuredCountMin && hasTrueAge(low.details);
+    const canBeMeasured = low.measuredCount < measuredCountMax && hasTrueAge(low.details);
     if (canBeMeasured && contradicts(low, low.keptAtMs, high)) this.#disputed.add(low);
   }
 
   isDisputed(key: string, sender: PlexusId): boolean {
     const values = this.#disputed.size > 0 ? (this.#byKey.get(key) ?? []) : [];
     return values.some((each) => each.sender === sender && this.#disputed.has(each));
+  }
+
+  /** Whether the age of a sender's value needs proof; see `#provenMsOf`. */
+  needsProof(sender: PlexusId): boolean {
+    return [...this.#disputed].some(
+      (each) => each.sender === sender && this.#byKey.get(each.key)?.some(isDurableValue),
+    );
   }
 
   /** The numbers of a sender's messages whose ages must be requested. */
@@ -347,19 +381,27 @@ export class SubscriberView<T> {
   /** Applies a sender's mark to one value. Returns false if the value is not present. */
   mark(sender: PlexusId, sequence: number, agoMs: number): boolean {
     const stored = this.#bySender.get(sender)?.get(sequence);
-    if (stored) this.#setOwnStale(stored, stored.replacedStale ? "replaced" : "marked", agoMs);
+    if (stored) this.#setOwnStale(stored, this.isReplaced(stored) ? "replaced" : "marked", agoMs);
     return stored !== undefined;
   }
 
   /**
    * Corrects when a value was sent, by its age in a snapshot. Its message may have waited in a queue.
+   * @param provenMs See `ValueDetails`.
    * @returns The value, unless it is not present.
    */
-  measured(sender: PlexusId, sequence: number, keptAtMs: number): ViewedValue<T> | undefined {
+  measured(
+    { sender, sequence }: { readonly sender: PlexusId; readonly sequence: number },
+    keptAtMs: number,
+    provenMs: number,
+  ): ViewedValue<T> | undefined {
     const stored = this.#bySender.get(sender)?.get(sequence);
     if (stored === undefined) return undefined;
     stored.keptAtMs = Math.min(stored.keptAtMs, keptAtMs);
-    if (hasTrueAge(stored.details)) stored.provenMs = stored.keptAtMs;
+    if (hasTrueAge(stored.details)) {
+      const boundMs = Math.max(stored.provenMs, this.#provenMsOf(stored, provenMs));
+      stored.provenMs = Math.min(boundMs, stored.keptAtMs);
+    }
     stored.measuredCount += 1;
     this.#disputed.delete(stored);
     const place = this.all(stored.key).indexOf(stored);
@@ -565,8 +607,8 @@ function whyUnusable(details: ValueDetails | undefined): "missed" | "unreadable"
   return details?.isOmitted === true ? "missed" : "unreadable";
 }
 
-function isDurableValue({ details }: ViewedValue<unknown>): boolean {
-  return details?.isDurable === true;
+function isDurableValue({ isDurable }: StoredValue<unknown>): boolean {
+  return isDurable;
 }
 
 export function earlierOf(
@@ -579,7 +621,7 @@ export function earlierOf(
 /** Derives `stale` and `isStale` from the causes. Returns true if they have changed. */
 function updateStaleness(stored: StoredValue<unknown>): boolean {
   const { senderStale, replacedStale, missedStale, stale: before } = stored;
-  const ownStale = earlierOf(stored.ownStale, stored.unreadableStale);
+  const ownStale = earlierOf(stored.unreadableStale, stored.ownStale);
   stored.stale = earlierOf(earlierOf(replacedStale, ownStale), earlierOf(senderStale, missedStale));
   stored.isStale = stored.stale !== undefined;
   return stored.stale !== before;

@@ -159,6 +159,10 @@ export class TopicProtocol<T> {
       },
       isInternal: owner.isInternal(topic),
       requestResync: (sender, since) => this.#requestResync(sender, since),
+      probe: () => {
+        this.#sendFollow(true);
+        return this.#followNumber;
+      },
       valueReceived: (sender, value) => owner.valueReceived(topic, sender, value),
       isPaused: (sender) => {
         // A new sender may have sent only ordinary messages so far, on any channel.

@@ -58,6 +58,8 @@ export interface TopicSubscriberOwner {
   /** True for a topic of plexo itself, whose sync continues after `ready` for slow plexuses. */
   readonly isInternal?: boolean;
   requestResync(sender: PlexusId, since: number): void;
+  /** Sends a `Follow` that all plexuses acknowledge, and returns its number. */
+  probe(): number;
   /** A kept value has arrived, and must be passed to `put`. */
   valueReceived(sender: PlexusId, value: ReceivedValue): void;
   /** True while messages from the sender may be waiting here unread. */
@@ -113,6 +115,10 @@ class Sender {
   resyncedAtMs: number = Number.NEGATIVE_INFINITY;
   /** When the ages of its values were last requested. */
   agesRequestedAtMs: number = Number.NEGATIVE_INFINITY;
+  /** The `Follow` whose acknowledgement precedes that request, and its time by the view's clock. */
+  probe: { readonly number: number; readonly atMs: number } | undefined;
+  /** What arrives from it now was sent after this time, as its last such acknowledgement has shown. */
+  sentAfterMs: number | undefined;
   /** Where its messages have stopped arriving, and when a heartbeat first showed that. */
   gap: { readonly after: number; readonly sinceMs: number } | undefined;
   /** True while some of its values are stale because of that gap. */
@@ -133,6 +139,8 @@ export class TopicSubscriber<T> {
   /** By store, the sender that was last seen with it; `copied` if two have it at the same time. */
   readonly #storeOwners = new Map<string, PlexusId>();
   readonly #startedMs: number;
+  /** The same time by the view's clock. */
+  readonly #subscribedMs: number;
   #initialSync: InitialSync | undefined;
   #routeProbe: RouteProbe | undefined;
   /** When to check for senders that have timed out or can be forgotten. */
@@ -142,6 +150,7 @@ export class TopicSubscriber<T> {
     this.view = view;
     this.#owner = owner;
     this.#startedMs = nowMs;
+    this.#subscribedMs = view.nowMs();
     this.#checkAtMs = nowMs + rememberedMs;
     // Descriptions and offers show what can be reached.
     this.#initialSync = new InitialSync(nowMs, owner.isInternal);
@@ -186,11 +195,24 @@ export class TopicSubscriber<T> {
   requestAges(id: PlexusId, nowMs: number): void {
     const sender = this.#senders.get(id);
     if (sender === undefined || nowMs < sender.agesRequestedAtMs + retryMs) return;
-    const disputed = this.view.disputedOf(id);
-    if (disputed.length === 0) return;
+    if (this.view.disputedOf(id).length === 0) return;
     sender.agesRequestedAtMs = nowMs;
-    const since = disputed.reduce((min, each) => Math.min(min, each - 1), sender.received.upTo);
+    if (this.view.needsProof(id)) {
+      const probe = { atMs: this.view.nowMs(), number: this.#owner.probe() };
+      sender.probe ??= probe;
+    } else this.#requestDisputed(id, sender);
+  }
+
+  #requestDisputed(id: PlexusId, { received }: Sender): void {
+    const since = this.view
+      .disputedOf(id)
+      .reduce((min, each) => Math.min(min, each - 1), received.upTo);
     this.#owner.requestResync(id, since);
+  }
+
+  /** A snapshot that arrives from this sender now was made after this time, by the view's clock. */
+  sentAfterMsOf(id: PlexusId): number {
+    return this.#senders.get(id)?.sentAfterMs ?? this.#subscribedMs;
   }
 
   /**
@@ -236,7 +258,13 @@ export class TopicSubscriber<T> {
     if (this.#routeProbe !== undefined && followNumber >= this.#routeProbe.followNumber) {
       this.#routeProbe.handleFollowAck(message, nowMs);
     }
-    const upTo = this.#senders.get(message.from)?.received.upTo ?? -1;
+    const sender = this.#senders.get(message.from);
+    if (sender?.probe !== undefined && followNumber >= sender.probe.number) {
+      sender.sentAfterMs = sender.probe.atMs;
+      sender.probe = undefined;
+      this.#requestDisputed(message.from, sender);
+    }
+    const upTo = sender?.received.upTo ?? -1;
     this.#initialSync?.handleFollowAck(message, upTo, nowMs);
     this.#checkInitialSync(nowMs);
   }
@@ -481,6 +509,7 @@ export class TopicSubscriber<T> {
     const isKnown = sender.storeId !== undefined;
     sender.storeId = storeId;
     if (storeId === undefined) return;
+    if (!isKnown) this.view.setDurable(id);
     const last = this.#storeOwners.get(storeId) ?? id;
     const isCopied = last === "copied" || (last !== id && (isKnown || this.isNew));
     this.#storeOwners.set(storeId, isCopied ? "copied" : id);

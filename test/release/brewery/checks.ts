@@ -210,6 +210,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       for (const values of series.values()) {
         const value = values[values.length - 1];
         if (value.type !== where.type || value.isUnusable || !isConfirmed(value)) continue;
+        if (!fits(value, where.run)) continue;
         if (!holdersOf(value).some(({ run }) => run.endMs >= endMs)) continue;
         const isFresh = (at: Showing) => at.isFresh && at.type + at.key === value.type + value.key;
         // Concurrent values have no right order, but all readers must choose the same.

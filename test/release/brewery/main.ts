@@ -1,5 +1,5 @@
 /** Runs the brewery test. README.md has the options. */
-import { writeFileSync } from "node:fs";
+import { cpSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Random } from "plexo/testing";
@@ -7,7 +7,7 @@ import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { checks, type Finding, knownCases, runCheck } from "./checks.ts";
 import { nowMs } from "./history.ts";
 import { act, log, round } from "./operator.ts";
-import { close, devices, history, networkOf, open, programs, transports } from "./site.ts";
+import { close, devices, folder, history, networkOf, open, programs, transports } from "./site.ts";
 import { groupBy, recoveryMs, truthOf } from "./truth.ts";
 
 const text = { type: "string" } as const;
@@ -56,7 +56,10 @@ const isPassed = results.every(({ ok }) => ok);
 console.log(
   timed(endMs, `${isPassed ? "passed" : "FAILED"} after ${log.length} actions: ${title}`),
 );
-if (options.log !== undefined) writeFileSync(options.log, wholeLog().join("\n"));
+if (options.log !== undefined) {
+  writeFileSync(options.log, wholeLog().join("\n"));
+  cpSync(folder, `${options.log}.files`, { recursive: true, filter: (path) => !/lock/.test(path) });
+}
 writeCaseReport(results);
 process.exit(isPassed ? 0 : 1);
 

@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
+import { CustomGanglion } from "../../../src/ganglion/custom.ts";
 import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import { memoryStore } from "../../support/memory-store.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
@@ -167,6 +168,27 @@ describe("a durable value", () => {
       expect([early.shown(), early.handled]).toEqual(["20 replaced", [1, 20, 4]]);
     },
   );
+
+  test("does not replace a newer one because its snapshot has waited", async () => {
+    const [a, b] = [0, 1].map(() => quietPlexus({ store: memoryStore() }));
+    let held;
+    const ends = [
+      new CustomGanglion({ send: (bytes) => void ends[1].receive(bytes) }),
+      new CustomGanglion({ send: (bytes) => void (held?.push(bytes) ?? ends[0].receive(bytes)) }),
+    ];
+    a.infuse(ends[0]);
+    b.infuse(ends[1]);
+    await b.transmit(SetPoint, { tank: "A", celsius: 30 });
+    await sleep(2_000);
+    held = [];
+    const state = a.state(SetPoint);
+    await sleep(2_000);
+    await a.transmit(SetPoint, { tank: "A", celsius: 7 });
+    await sleep(20_000);
+    for (const bytes of held.splice(0)) await ends[0].receive(bytes);
+    await sleep(10_000);
+    expect(shownIn(state, "A")).toBe("7 fresh");
+  });
 
   test("wins after restarts despite a slow clock, if its sender has seen the older one", async () => {
     const { controller, panel } = network();
