@@ -58,7 +58,7 @@ export class Types {
       if (!isStale || value.kind !== "type" || sender === undefined) continue;
       if (this.#gone.has(value) || !isSender(value)) continue;
       this.#gone.add(value);
-      const schema = this.#schemasOf(topic, true).get(sender);
+      const schema = this.#schemasOf(topic, true).get(sender) ?? before?.get(sender)?.schema;
       const answerTopic = before?.get(sender)?.answerTopic ?? value.answerTopic;
       const described = { schema, kept: value.kept || undefined, answerTopic };
       this.#report(topic, new Map([[sender, described]]), before);
