@@ -153,8 +153,10 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     const timeout = makeLatch();
     const timer = background.startTimer(timeMs, timeout.open);
     // A peer sends its subscription before it confirms a message.
-    const flushes = this.#host.ganglia().map(({ ganglion, control }) => {
-      return control && whileConnected(control, Promise.race([ganglion.flush(), timeout.opened]));
+    const flushes = this.#host.ganglia().flatMap(({ ganglion, control }) => {
+      return control
+        ? whileConnected(control, Promise.race([ganglion.flush(), timeout.opened]))
+        : [];
     });
     await Promise.allSettled(flushes);
     timer.cancel();

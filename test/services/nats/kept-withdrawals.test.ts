@@ -129,6 +129,7 @@ test("a newer value on the server that a panel cannot read makes the older one s
   const versioned = Impulse.ofBytes(SetPoint.name, newer.bytes, undefined, newer.label, metadata);
   await client.store.put(SetPoint.name, "A", versioned);
   await untilStatus(state, "A", "unreadable");
+  expect(state.get("A").celsius).toBe(20);
 });
 
 test("the keys of an encrypted type stay off the server when a store is compared with it", async () => {

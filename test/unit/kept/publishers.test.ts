@@ -171,16 +171,19 @@ describe("a durable value", () => {
 
   test("does not replace a newer one because its snapshot has waited", async () => {
     const [a, b] = [0, 1].map(() => quietPlexus({ store: memoryStore() }));
-    let held;
+    const held = [];
+    let isHeld = false;
     const ends = [
       new CustomGanglion({ send: (bytes) => void ends[1].receive(bytes) }),
-      new CustomGanglion({ send: (bytes) => void (held?.push(bytes) ?? ends[0].receive(bytes)) }),
+      new CustomGanglion({
+        send: (bytes) => void (isHeld ? held.push(bytes) : ends[0].receive(bytes)),
+      }),
     ];
     a.infuse(ends[0]);
     b.infuse(ends[1]);
     await b.transmit(SetPoint, { tank: "A", celsius: 30 });
     await sleep(2_000);
-    held = [];
+    isHeld = true;
     const state = a.state(SetPoint);
     await sleep(2_000);
     await a.transmit(SetPoint, { tank: "A", celsius: 7 });
