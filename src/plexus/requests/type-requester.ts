@@ -200,10 +200,12 @@ export class TypeRequester implements RequestOwner {
       else await this.#selection.offersOfNewPeers(request);
     }
     const inboxes = await this.#openInboxes(this.#inboxes());
+    // The subscription of a bridge or logger hides that nobody takes a native request, so it cannot be retried.
+    const isDoubtful = !isMatched && inboxes.length > 0 && this.#clockOffsetMs === undefined;
+    const isFutile = isDoubtful && this.#selection.awaitsBridgedResponder;
+    if (isDoubtful && !isFutile) await this.#selection.successor(request);
     if (request.isOver) return;
     if (this.#selection.links.length > 0) return this.dispatch(request, systemClock.nowMs());
-    // The subscription of a bridge hides that nobody takes a native request, so it cannot be retried.
-    const isFutile = this.#clockOffsetMs === undefined && this.#selection.awaitsBridgedResponder;
     if (!isMatched && (inboxes.length === 0 || isFutile))
       return await this.#handleNoResponders(request);
     host.identify(this.synapse, request.impulse);

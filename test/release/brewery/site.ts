@@ -101,6 +101,8 @@ export async function start(place: string, random: Random, version?: string, del
   const [cellar, office] = [...wirings.values()].map(({ urlOf }) => urlOf(place));
   const urls = { cellar, office, devices: `${deviceBroker.url}?discover&waitForServer` };
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
+  // The URLs of plexo 0.3 have no size limit.
+  if (version === "released") urls[network] = urls[network].replace(`&${limit}`, "");
   const run = {
     ...{ name, place, version, valueMax: valueMaxOf[version], seed: random.uint32() },
     ...{ network, needs: wirings.get(network)?.needs ?? [], urls, url: urls[network] },
