@@ -26,7 +26,7 @@ export class DurableValues implements OpenStore {
   readonly #log: ValueLog;
   readonly #host: StoreHost;
   readonly #servers: ServerSync;
-  /** The restored topics whose neuron the plexus has not met, each with one that was used meanwhile. */
+  /** The restored topics, each with the neuron that has checked it before the program has used one. */
   readonly #unchecked = new Map<string, Neuron | undefined>();
   #neuronWait: ClockTimer | undefined;
   /** By topic and key: older records that a changed `keep` maps to the same key. */
@@ -70,6 +70,7 @@ export class DurableValues implements OpenStore {
       if (neuron === undefined || used !== undefined) continue;
       this.#unchecked.set(topic, neuron);
       this.#migrate(neuron);
+      this.#host.adopt(neuron);
     }
   }
 
@@ -158,8 +159,8 @@ export class DurableValues implements OpenStore {
   }
 
   check(neuron: Neuron): void {
-    const used = this.#unchecked.get(neuron.name);
-    if (this.#unchecked.delete(neuron.name) && used !== neuron) this.#migrate(neuron);
+    const isChecked = this.#unchecked.get(neuron.name) === neuron;
+    if (!isChecked && this.#unchecked.delete(neuron.name)) this.#migrate(neuron);
   }
 
   #migrate(neuron: Neuron): void {

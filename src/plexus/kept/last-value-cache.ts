@@ -84,6 +84,7 @@ export class LastValueCache {
         synapse.isRestored = true;
         if (fields.isReplaced) this.#markReplaced(synapse, key);
       },
+      adopt: (neuron) => void (this.#host.isClosing() || this.#host.synapseOf(neuron)),
       serversOf: (topic) => serverStoresOf(this.#host, topic),
       messageOf: (topic, key) => {
         const value = this.#topics.get(topic)?.byKey.get(key);

@@ -24,6 +24,8 @@ export interface StoreHost {
   restore(topic: string, key: string, message: StoredMessage, ageMs: number): void;
   /** Undoes `restore`. */
   remove(topic: string, key: string): void;
+  /** Makes the plexus use the neuron of restored values, and so announce their schema. */
+  adopt(neuron: Neuron): void;
   serversOf(topic: string): readonly ServerStore[];
   /** The message of a value that the plexus serves. */
   messageOf(topic: string, key: string): Impulse | undefined;

@@ -152,7 +152,10 @@ export class Monitor implements AsyncDisposable {
     this.#firstTransportCount = this.#transportCount = this.#countTransports();
     this.#losses = new Losses(plexus, topics, queue);
     const subscriber = new KeptSubscriber((message) => {
-      if (kept.find(message.topic) !== undefined) this.#losses.controlReceived(message);
+      if (kept.find(message.topic) === undefined) return;
+      this.#losses.controlReceived(message);
+      // A sender that has restored its values may send no message.
+      if (message.kind === "told") this.#requestDescription(message.from);
     });
     const kept = new KeptTopics({ subscriber, queue, topics }, failed);
     this.#subscriber = subscriber;

@@ -138,9 +138,9 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
     const offers = history.all("answers");
     for (const { asked, starts, endMs, text } of requestsOf(history)) {
       const responders = offers.flatMap(({ type, run }) => (type === asked.type ? run : []));
-      // The request may have gone to any of them.
+      // The request may have gone to any of them, also to one whose end has not been noticed yet.
       const present = responders.filter(
-        (run) => run.startMs < endMs && (run.exitMs ?? Infinity) > asked.atMs,
+        (run) => run.startMs < endMs && (run.exitMs ?? Infinity) + silenceMs > asked.atMs,
       );
       if (present.length === 0) continue;
       const waitedMs = starts.length > 0 ? 0 : connectedMs(asked.run, present, asked.atMs, endMs);

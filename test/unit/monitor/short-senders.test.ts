@@ -6,6 +6,7 @@ import { CustomGanglion } from "plexo/custom";
 import { Network } from "plexo/network";
 import { describe, expect, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
+import { memoryStore } from "../../support/memory-store.ts";
 import { Count, home, observe, observerPlexus, urlOf } from "../../support/monitor/observed.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
@@ -140,3 +141,19 @@ test.each(["directly", "behind a bridge", "behind a bridge, and has closed"])(
     expect(await closingMsOf(job)).toBeLessThan(700);
   },
 );
+
+test("a monitor gets the schema of a sender that only restores its values", async () => {
+  const Limit = new Neuron("Limit", home, avroCodec("long"), { keep: true, durable: true });
+  const [[join], store] = [await networkOf("broker"), memoryStore()];
+  const observed = observe(observerPlexus());
+  observed.plexus.infuse(await join());
+  const first = quietPlexus({ store, ganglia: [await join()] });
+  await first.transmit(Limit, 4);
+  await sleep(3_000);
+  await first.close();
+  const second = quietPlexus({ store, ganglia: [await join()] });
+  await sleep(1_000);
+  await second.close();
+  const described = observed.all("type").filter(({ sender, schema }) => sender && schema);
+  expect(new Set(described.map(({ sender }) => sender)).size).toBe(2);
+});
