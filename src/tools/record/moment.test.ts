@@ -1,3 +1,4 @@
+// @module-tag long
 import { expect, test } from "vitest";
 import { goldenEvents } from "../../../test/support/record/golden-events.ts";
 import { message, reading } from "../../../test/support/recording-files.ts";

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Which value counts when several programs publish one key, restart, or have wrong clocks. */
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";

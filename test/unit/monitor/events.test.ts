@@ -1,3 +1,4 @@
+// @module-tag long
 /** What a monitor reports in cases that do not depend on the transport. */
 import { Neuron, Plexus, Question } from "plexo";
 import { avroCodec } from "plexo/avro";

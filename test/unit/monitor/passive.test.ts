@@ -1,3 +1,4 @@
+// @module-tag long
 /** Starting or ending a passive tool changes nothing in other programs. */
 import { Neuron, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";

@@ -1,3 +1,4 @@
+// @module-tag long
 /** A responder that closes finishes its running requests, and hands back the others. */
 import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";

@@ -1,3 +1,4 @@
+// @module-tag long
 /** Plants a fault between two programs, and checks that `plexo why` names it, and nothing else. */
 import { Buffer } from "node:buffer";
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

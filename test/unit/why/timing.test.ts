@@ -1,3 +1,4 @@
+// @module-tag long
 /** What `diagnose` says of slow, irregular and stopped programs, in virtual time. */
 import { AnswerError, Neuron, Plexus, Question } from "plexo";
 import { CustomGanglion } from "plexo/custom";
