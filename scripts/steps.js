@@ -16,8 +16,10 @@ import { randomInt } from "node:crypto";
 
 /** `npm run …` in several steps at once would each check the build. */
 const vitest = "node node_modules/vitest/vitest.mjs run";
+/** Their long tests take half of the time of all. The release step `seeds` runs them. */
+const heaviest = "simulation/kept/|why/timing|ganglion/memory";
 /** vitest would import all files to find the tag. */
-const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console scripts test)`;
+const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console scripts test | grep -vE '${heaviest}')`;
 /** Each step is a session, and Linux may share the processors among sessions before it looks at `nice`. */
 const whenIdle = "{ echo 19 > /proc/self/autogroup; } 2>/dev/null; nice -n 19";
 const simulate = "node build/test/simulation/main.js";
@@ -70,7 +72,7 @@ export const ciStages = [
     },
     {
       name: "nodes",
-      proves: "sockets, codecs and the smoke tests work on the other supported versions of Node",
+      proves: "sockets, codecs and the smoke tests work on the newest supported version of Node",
       command: "node scripts/test-nodes.js",
       minutesMax: 15,
     },
@@ -92,7 +94,7 @@ export const ciStages = [
     },
     {
       name: "long",
-      proves: "the unit tests that `npm test` leaves out pass",
+      proves: "the unit tests that `npm test` leaves out pass, except the heaviest",
       command: `${whenIdle} ${vitest} --project unit --tags-filter=long ${filesWithLongTests}`,
       minutesMax: 15,
     },

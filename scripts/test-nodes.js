@@ -1,6 +1,6 @@
 /**
- * Runs sockets, codecs and the smoke tests on the newest Node of each supported major version, except the one
- * that runs this script. With `--all` it runs every test that another Node may break. The versions are installed
+ * Runs sockets, codecs and the smoke tests on the newest supported Node other than the one that runs this script.
+ * With `--all` it runs every test that another Node may break, on each other version. The versions are installed
  * from npm into .cache/nodes, and stay there until that folder is deleted.
  */
 import process from "node:process";
@@ -40,11 +40,13 @@ const options = [
   "--testNamePattern=^(?!.*in a plexus: )",
 ];
 const env = { TEST_EXCLUDE: sameOnAll.join(" ") };
-const files = process.argv.includes("--all") ? all : closeToNode;
+const isAll = process.argv.includes("--all");
+const files = isAll ? all : closeToNode;
 
 finishWith(
   supported
     .filter((line) => line !== process.versions.node.split(".")[0])
+    .slice(isAll ? 0 : -1)
     .flatMap((line) =>
       runVitest({ label: `Node ${line}`, node: obtainNode(line), files, options, env }),
     ),

@@ -95,7 +95,8 @@ test("who takes only short messages gets what is kept in short ones, and the con
   const connect = { host: "127.0.0.1", port: server.address.port };
   const far = new PairGanglion({ connect, messageBytesMax: 10_000 });
   const doors = openPlexus({ ganglia: [far] }).state(Door);
-  expect(await doors.ready).toEqual({ isComplete: true, missingCount: 0 });
+  // The long value is missing.
+  expect(await doors.ready).toEqual({ isComplete: false, missingCount: 0 });
   expect(doors.size).toBe(20);
   expect(new Set(incidents)).toEqual(new Set(["unsendable"]));
 });

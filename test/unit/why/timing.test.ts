@@ -1,4 +1,3 @@
-// @module-tag long
 /** What `diagnose` says of slow, irregular and stopped programs, in virtual time. */
 import { AnswerError, Neuron, Plexus, Question } from "plexo";
 import { CustomGanglion } from "plexo/custom";
