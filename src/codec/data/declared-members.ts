@@ -4,7 +4,8 @@
  */
 import { isSameList } from "../../util/collections/same-list.ts";
 import type { Path } from "../../util/encoding-context.ts";
-import { isMembers, partAt } from "./round-trip.ts";
+import { lookUp } from "../json-schema/subschema.ts";
+import { isMembers } from "./round-trip.ts";
 
 type Part = Readonly<Record<string, unknown>>;
 
@@ -90,7 +91,7 @@ export class DeclaredMembers {
     this.#parts.add(part);
     const { $ref, $dynamicRef, anyOf, oneOf, allOf, type, properties } = part;
     const reference = $ref ?? $dynamicRef;
-    if (typeof reference === "string") this.#add(this.#resolve(reference), isAlternative);
+    if (typeof reference === "string") this.#add(lookUp(this.#root, reference), isAlternative);
     for (const each of [anyOf ?? [], oneOf ?? []].flat()) this.#add(each, true);
     const dependent = Object.values(part["dependentSchemas"] ?? part["dependencies"] ?? {});
     const others = [allOf, part["if"], part["then"], part["else"], dependent].flat();
@@ -99,13 +100,6 @@ export class DeclaredMembers {
     const names = properties ?? reference ?? anyOf ?? oneOf ?? allOf ?? part["required"];
     const takesObjects = type === "object" || Object.keys(part).length === 0;
     this.#isOpen ||= isAlternative && takesObjects && names === undefined;
-  }
-
-  /** Undefined for an anchor, or a part of another document. */
-  #resolve(reference: string): unknown {
-    const [start, ...keys] = decodeURIComponent(reference).split("/");
-    const path = keys.map((key) => key.replaceAll("~1", "/").replaceAll("~0", "~"));
-    return start === "#" ? partAt(this.#root, path) : undefined;
   }
 
   #others(): unknown[] {

@@ -157,6 +157,11 @@ describe("undeclared members", () => {
   const person = { type: "object", properties: { name: { type: "string" } } };
   const crew = { type: "array", items: { $ref: "#/definitions/person" } };
   const document = { type: "object", properties: { crew }, definitions: { person } };
+  const encodedDocument = {
+    type: "object",
+    properties: { crew: { type: "array", items: { $ref: "#/definitions/crew%2Fperson" } } },
+    definitions: { "crew/person": person },
+  };
   const zodOf = (more) => z.object({ crew: z.array(z.object({ name: z.string(), ...more })) });
 
   async function incidentsOf(codec, value, isDirect = false) {
@@ -179,6 +184,7 @@ describe("undeclared members", () => {
     ["valibot", jsonCodec, v.object({ crew: v.array(v.object({ name: v.string() })) })],
     ["arktype", jsonCodec, type({ crew: type({ name: "string", "at?": "Date" }).array() })],
     ["JSON Schema", jsonSchemaCodec, document],
+    ["JSON Schema with a percent-encoded $ref", jsonSchemaCodec, encodedDocument],
   ])("with %s", (_, codecOf, schema) => {
     test("are sent, and reported once", async () => {
       expect(sent(codecOf(schema), row())).toEqual(row());
