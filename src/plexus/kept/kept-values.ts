@@ -290,7 +290,7 @@ export class KeptValues implements ControlHandler {
     id: MessageId | undefined,
     history?: ValueHistory,
   ): string | undefined {
-    // Not the protocol's clock, which stops while the process stands still.
+    // Not the protocol's clock, which stops while the process is paused.
     const nowMs = systemClock.nowMs();
     const { neuron, view } = replica;
     const details = this.#detailsOf(neuron, impulse, id, nowMs, history);

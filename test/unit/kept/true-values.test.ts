@@ -183,7 +183,7 @@ test("a durable value is replaced also by one that its sender cannot read", asyn
   expect(shown(await stateAt(first, New))).toEqual(["drain open replaced"]);
 });
 
-test("a value that arrives after its subscriber has stood still is no older for that", async () => {
+test("a value that arrives after its subscriber was paused is no older for that", async () => {
   const [Valve, cellar] = [valve({ staleAfterMs: 3_000 }), quietPlexus()];
   const state = await stateAt(cellar, Valve);
   await send(cellar, Valve, "drain", "open");
