@@ -81,11 +81,9 @@ export class RequestHost {
     );
   }
 
-  /** True if a multicast network has pyplexo or plexo 0.1, so that its messages have no call mark. */
-  mayLoseMarks(): boolean {
-    return this.#ganglia.some(
-      ({ control }) => control?.isShared === true && [...(control.strangers ?? [])].length > 0,
-    );
+  /** True if a transport has a peer that gets no call marks, such as pyplexo or plexo 0.1. */
+  hasStrangers(): boolean {
+    return this.#ganglia.some(({ control }) => [...(control?.strangers ?? [])].length > 0);
   }
 
   /** True while the offer of a plexus that is nested with this one is on its way. */

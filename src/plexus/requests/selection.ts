@@ -23,8 +23,7 @@ const returnMs = 1_500;
 const recentMs = 5_000;
 /** For this long, a responder that was lost behind a bridge counts as restarting. */
 const restartMsMax = 60_000;
-/** On a broker, a native service may take over, so the wait for a restart is shorter, and leaves it time. */
-const brokerRestartMsMax = 15_000;
+/** On a broker, a native service may take over, so the wait for a restart leaves it this much time. */
 const nativeReplyMs = 3_000;
 
 export class Selection {
@@ -163,13 +162,12 @@ export class Selection {
     return true;
   }
 
-  /** Waits for the successor of a responder that has just left, for a part of the request's time. */
+  /** Waits for the successor of a responder that has left, for a part of the request's time. */
   successor(request: PendingRequest): Promise<void> {
     const { startedMs, endsMs } = request;
     const loss = this.#parts.directory.lossOf(this.#question.asked.name);
     const latestMs = Math.max((startedMs + endsMs) / 2, endsMs - nativeReplyMs);
-    const untilMs = loss ? Math.min(latestMs, loss.atMs + brokerRestartMsMax) : 0;
-    return this.offers(request, untilMs - systemClock.nowMs());
+    return this.offers(request, loss ? latestMs - systemClock.nowMs() : 0);
   }
 
   /** Waits for an offer if a peer has just connected. */

@@ -213,7 +213,7 @@ export class TypeRequester implements RequestOwner {
     else this.#expectReplies(request, inboxes);
     request.isPublished ||= isMatched;
     this.#transmit(request, withCallMark(request.impulse, this.#openMarkOf(request)));
-    if (!isMatched || request.isOver || host.mayLoseMarks()) return;
+    if (!isMatched || request.isOver || host.hasStrangers()) return;
     this.#unaddressed.add(request);
     if (!this.#isWatching) await this.#watchForResponders();
   }
@@ -234,13 +234,21 @@ export class TypeRequester implements RequestOwner {
         const { links } = this.#selection;
         // A responder of plexo 0.2 does not read the mark, and may have executed the request.
         if (link === undefined || links.some(({ usesNotes }) => usesNotes)) break;
-        const mayBeTaken = this.#matchLegs.get(request)?.inbox?.isUnanswered === false;
-        if (mayBeTaken && !links.every(({ isBridged }) => isBridged)) continue;
+        if (this.#mayBeTaken(request, links)) continue;
         this.#unaddressed.delete(request);
         this.dispatch(request, nowMs);
       }
     }
     this.#isWatching = false;
+  }
+
+  /** True if a handler may have the request that was sent to all, so that a call would repeat it. */
+  #mayBeTaken(request: PendingRequest, links: readonly ResponderLink[]): boolean {
+    // On a broker, all subscribers would get the call too.
+    if (this.#parts.host.requests(this.synapse.topic).length > 0)
+      return this.#matchLegs.get(request)?.inbox?.isUnanswered !== true;
+    // Behind a bridge, the request may have lost its mark, or reached a broker.
+    return links.some(({ isOpening, isBridged }) => isOpening || isBridged);
   }
 
   async #handleNoResponders(request: PendingRequest): Promise<void> {

@@ -1,8 +1,10 @@
 /** Requests without a session start at most once, and not after their caller has given up. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect as connectBare } from "@nats-io/transport-node";
+import { connect as connectBare, type Msg } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { Directory } from "../../../src/plexus/requests/directory.ts";
 import { Endpoint } from "../../../src/plexus/requests/endpoint.ts";
+import { Selection } from "../../../src/plexus/requests/selection.ts";
 import { Relay } from "../../support/relay.ts";
 import {
   Charge,
@@ -152,4 +154,47 @@ test("a request waits for a restarting responder, although a logger subscribes",
   await sleep(2_500);
   second.answer(Pay, (request: string) => request);
   expect(await reply).toBe("during");
+});
+
+test("a request waits for a responder that has been away for an hour, although a logger subscribes", async () => {
+  const server = await startServer();
+  const [logger, first, second, requester] = await Promise.all(
+    [0, 1, 2, 3].map(() => join(server)),
+  );
+  await logger.react(Charge, () => {}).ready;
+  await first.answer(Pay, (request: string) => request).ready;
+  await discover(requester);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const lossOf = Reflect.get(Directory.prototype, "lossOf");
+  vi.spyOn(Directory.prototype, "lossOf").mockImplementation(function (topic) {
+    const loss = lossOf.call(this, topic);
+    return loss && { ...loss, atMs: loss.atMs - 3_600_000 };
+  });
+  const successor = vi.spyOn(Selection.prototype, "successor");
+  await first.close();
+  const reply = requester.ask(Pay, "during", patient);
+  await expect.poll(() => successor.mock.calls).not.toEqual([]);
+  await requester.flush();
+  second.answer(Pay, (request: string) => request);
+  expect(await reply).toBe("during");
+});
+
+test("a request with `match` that a NATS service works on does not go to a later responder", async () => {
+  const { server, runs, startBehind } = await openBridged();
+  const client = await connectBare({ servers: server.address });
+  onTestFinished(() => client.close());
+  const taken: Msg[] = [];
+  client.subscribe(Charge.name, {
+    callback: (_, message) => void (message.json() === "slow" && taken.push(message)),
+  });
+  await client.flush();
+  const requester = await join(server);
+  const match = (reply, request) => reply === request;
+  const reply = requester.ask(Pay, "slow", { ...patient, match });
+  await expect.poll(() => taken).toHaveLength(1);
+  await startBehind();
+  await discover(requester);
+  await requester.ask(Pay, "later", patient);
+  taken[0].respond('"slow"');
+  expect([await reply, runs, taken.length]).toEqual(["slow", ["later"], 1]);
 });
