@@ -34,6 +34,10 @@ export class Peer {
   resyncedMs: number = Number.NEGATIVE_INFINITY;
   /** How many snapshots were started for the peer. Only the latest is completed. */
   snapshotCount = 0;
+  /** The most plexuses that have forwarded a part of the peer's snapshot, or a later change. */
+  snapshotHops = 0;
+  /** When its whole snapshot was last requested again, by a shorter route. */
+  refetchedMs: number = Number.NEGATIVE_INFINITY;
   readonly #firstRoute: Route;
   /**
    * Heartbeats use only routes that `follow` messages have established. If heartbeats established

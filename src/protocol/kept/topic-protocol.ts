@@ -321,8 +321,10 @@ export class TopicProtocol<T> {
       remote.isReachableSender = message.kind === "told" || message.intervalMs > 0;
     }
     if (message.kind === "beat" || message.kind === "follow") {
+      const hopsBefore = message.kind === "beat" ? remote.snapshotHops : remote.follow?.hops;
       const result = remote.recordFlooded(message, route, nowMs);
       if (result === "old") return false;
+      if (message.hops < (hopsBefore ?? 0)) this.#routeShortened(message, remote, nowMs);
       if (message.kind === "beat") this.#handleHeartbeat(message, route, nowMs);
       else this.#handleFollow(message, remote, route, result === "news", nowMs);
     } else if (message.to.includes(this.#owner.id)) this.#handleAddressed(message, remote, nowMs);
@@ -352,6 +354,21 @@ export class TopicProtocol<T> {
   }
 
   // Incoming messages.
+
+  /**
+   * A bridge on the longer route may have filtered values out of an internal topic's snapshots, which
+   * leaves no gap. Both ends repeat the snapshot, since the other may be of an earlier version.
+   */
+  #routeShortened(message: Follow | Heartbeat, remote: Peer, nowMs: number): void {
+    if (!this.#owner.isInternal(this.topic)) return;
+    if (message.kind === "beat") {
+      if (this.#subscriber === undefined || nowMs < remote.refetchedMs + renewalMs / 4) return;
+      remote.refetchedMs = nowMs;
+      this.#requestResync(message.from, -1);
+    } else if (message.leaseMs > 0 && this.#heartbeats.cache !== undefined) {
+      this.#replies.schedule(message.from, { since: -1 });
+    }
+  }
 
   #handleFollow(
     message: Follow,
@@ -428,6 +445,7 @@ export class TopicProtocol<T> {
         this.#heartbeats.schedule(nowMs);
         break;
       case "told":
+        remote.snapshotHops = Math.max(message.after < 0 ? 0 : remote.snapshotHops, message.hops);
         this.#subscriber?.handleSnapshot(message, nowMs);
         break;
       case "letter":

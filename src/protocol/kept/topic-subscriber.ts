@@ -322,7 +322,9 @@ export class TopicSubscriber<T> {
     const hadSnapshot = sender.hasSnapshot;
     const knownUpTo = sender.received.upTo;
     // Skip values that earlier messages cover, because they may have been withdrawn since.
-    const unseen = values.filter(({ sequence }) => sequence > knownUpTo);
+    // An internal topic has no other messages, and a bridge may have filtered its earlier snapshots.
+    const isWhole = this.#owner.isInternal === true && latest >= sender.lateUpTo;
+    const unseen = values.filter(({ sequence }) => isWhole || sequence > knownUpTo);
     const markedAgo = new Map(marks.map(({ sequence, agoMs }) => [sequence, agoMs]));
     for (const value of unseen) {
       const markedAgoMs = markedAgo.get(value.sequence);

@@ -157,3 +157,23 @@ test("a monitor gets the schema of a sender that only restores its values", asyn
   const described = observed.all("type").filter(({ sender, schema }) => sender && schema);
   expect(new Set(described.map(({ sender }) => sender)).size).toBe(2);
 });
+
+test.each([
+  ["that closes at once", 0],
+  ["that keeps running", 3_000],
+])("a monitor gets the schema of a sender %s, first seen through a filter", async (_, stayMs) => {
+  const observed = observe(observerPlexus());
+  const filter = quietPlexus({ relevant: ["plexo.devices.>"] });
+  const sender = quietPlexus({ lingerMs: 2_000 });
+  await wire(filter, observed.plexus);
+  await wire(filter, sender);
+  await sender.transmit(Flow, 4);
+  await sleep(1_000);
+  await wire(sender, observed.plexus);
+  await sleep(50);
+  await sender.transmit(Flow, 5);
+  await sleep(stayMs);
+  await sender.close();
+  await sleep(500);
+  expect(schemasOf(observed)).toEqual(["avro"]);
+});
