@@ -33,6 +33,8 @@ export interface UrlTraits {
   readonly whyNothingSeen?: string;
   /** For a transport whose `opened` resolves although it could not connect: why it could not. */
   readonly connectErrorOf?: (ganglion: Ganglion) => Error | undefined;
+  /** For such a transport: resolves when it is connected, and rejects if the server refuses it. */
+  readonly untilConnected?: (ganglion: Ganglion) => Promise<void>;
 }
 
 /** A program that accepts connections, as its own URL describes it. */

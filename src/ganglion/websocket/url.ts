@@ -39,6 +39,18 @@ export const webSocketUrls: GanglionUrls<
     // "as": a server has no status.
     return (ganglion as Partial<WebSocketGanglion>).status?.getSnapshot().error;
   },
+  untilConnected: async (ganglion) => {
+    // "as": a server has no status.
+    const { status } = ganglion as Partial<WebSocketGanglion>;
+    if (status === undefined) return;
+    let unsubscribe: (() => void) | undefined;
+    await new Promise<void>((resolve) => {
+      unsubscribe = status.subscribe(({ state }) => state === "connecting" || resolve());
+    });
+    unsubscribe?.();
+    const { state, error } = status.getSnapshot();
+    if (state === "refused" && error !== undefined) throw error;
+  },
   tcpPeersOf: (url) => (isBound(url) ? [] : [withPort(partsOf(url).place, portDefaultOf(url))]),
 };
 

@@ -3,9 +3,10 @@ import { existsSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Ganglion, openGanglion, PlexoError, type Plexus } from "plexo";
 import { traitsOf, type UrlListener } from "../../../ganglion/openable.ts";
+import { unlessAborted } from "../../../util/waiting/abort.ts";
 import { connectToListener } from "./key-file.ts";
 import { checkSegments, segment } from "./listen.ts";
-import { openConnected } from "./via.ts";
+import { joinAll } from "./via.ts";
 
 /**
  * Opens all `urls` and adds them to `plexus`, which closes them. If a URL is that of a listening program,
@@ -20,17 +21,25 @@ export async function joinAsObserver(
 ): Promise<readonly Ganglion[]> {
   const ganglia: Ganglion[] = [];
   for (const url of urls) {
-    const ganglion = await openAsObserver(url, interruption);
-    plexus.infuse(ganglion);
-    ganglia.push(ganglion);
+    const listener = listenerOf(url);
+    if (listener !== undefined) {
+      const ganglion = await openAtListener(url, listener);
+      plexus.infuse(ganglion);
+      ganglia.push(ganglion);
+      continue;
+    }
+    for (const ganglion of await joinAll(plexus, [url], { segment }, interruption)) {
+      // Without its server, an observer would show an empty network.
+      const connected = traitsOf(url.trim()).untilConnected?.(ganglion);
+      if (connected !== undefined) await unlessAborted(connected, interruption);
+      ganglia.push(ganglion);
+    }
   }
   checkSegments(ganglia);
   return ganglia;
 }
 
-async function openAsObserver(url: string, interruption: AbortSignal): Promise<Ganglion> {
-  const listener = listenerOf(url);
-  if (listener === undefined) return await openConnected(url, { segment }, interruption);
+async function openAtListener(url: string, listener: UrlListener): Promise<Ganglion> {
   if (!listener.mayStandIn) return await connectToListener(listener);
   // Binding would probe the socket, which its owner reports as a failed connection.
   if (listener.isPath && isSocket(listener.address)) return await connectToListener(listener);

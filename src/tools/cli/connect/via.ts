@@ -58,7 +58,7 @@ export async function joinAll(
     // A transport that may wait forever joins first, so that the plexus reports why, and closes it.
     const waits = /[?&]waitForServer(?:=(?:true)?)?(?:&|$)/.test(url);
     const waiting = waits ? await makeGanglion(url, options) : undefined;
-    const ganglion = waiting ?? (await openConnected(url, options));
+    const ganglion = waiting ?? (await openConnected(url, options, interruption));
     plexus.infuse(ganglion);
     if (waiting !== undefined) await unlessAborted(Promise.resolve(waiting.opened), interruption);
     ganglia.push(ganglion);
