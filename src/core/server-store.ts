@@ -7,7 +7,12 @@ export interface StoreWatcher {
   stored(key: string, impulse: Impulse, storedAt: Date): void;
   /** @param isWithdrawal False if the server has lost its data. */
   deleted(key: string, isWithdrawal: boolean): void;
-  /** The existing values have been passed on, however late, or the server refuses to deliver them. */
+  /** The key has an entry that is not passed on. @param impulse Undefined if it is malformed. */
+  skipped?(key: string, impulse: Impulse | undefined, storedAt: Date): void;
+  /**
+   * The existing values have been passed on, however late, or the server refuses to deliver them.
+   * After a refusal the watch keeps trying.
+   */
   caughtUp?(isReadable: boolean): void;
 }
 

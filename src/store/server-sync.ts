@@ -2,6 +2,7 @@
  * Brings the servers of a plexus up to date with its store, which may have changed while they were
  * unreachable or not attached. A newer value of another sender stays on the server.
  */
+import type { Impulse } from "../core/impulse.ts";
 import type { ServerStore, StoreWatch } from "../core/server-store.ts";
 import type { StoreHost } from "../plexus/kept/store.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
@@ -85,14 +86,24 @@ export class ServerSync {
 
   #read(server: ServerStore, topic: string): void {
     const versions = new Map<string, number>();
+    const stored = (key: string, impulse: Impulse | undefined, at: Date): void => {
+      const version = (impulse && versionOf(impulse)) ?? at.getTime() * 1_000;
+      versions.set(key, Math.max(version, versions.get(key) ?? 0));
+    };
     const watch = server.watch(topic, {
-      stored: (key, impulse, at) => versions.set(key, versionOf(impulse) ?? at.getTime() * 1_000),
+      stored,
+      skipped: (key, impulse, at) => {
+        // The watch does not limit the number of these.
+        if (this.#noteOf(topic, key) || this.#log.topics.get(topic)?.has(key))
+          stored(key, impulse, at);
+      },
       deleted: (key) => versions.delete(key),
       caughtUp: (isReadable) => {
+        // The server may have newer values, so nothing is written until it delivers them.
+        if (!isReadable) return;
         watch.close();
         if (!this.#watches.delete(watch)) return;
-        for (const key of this.#keysOf(topic))
-          this.#sync(server, topic, key, isReadable ? versions.get(key) : 0);
+        for (const key of this.#keysOf(topic)) this.#sync(server, topic, key, versions.get(key));
       },
     });
     this.#watches.add(watch);
@@ -103,7 +114,7 @@ export class ServerSync {
     this.syncing = syncing;
   }
 
-  /** @param theirs The version on the server; undefined if it has no value, 0 if that is unknown. */
+  /** @param theirs The version on the server; undefined if it has no value. */
   #sync(server: ServerStore, topic: string, key: string, theirs: number | undefined): void {
     const message = this.#host.messageOf(topic, key);
     if (message !== undefined) {

@@ -105,13 +105,17 @@ export class BucketWatch implements StoreWatch {
       return;
     }
     const impulse = this.#impulseOf(message);
-    if (impulse === undefined) return;
+    if (impulse === undefined) {
+      this.#parts.watcher.skipped?.(key, undefined, new Date(message.storedAtMs));
+      return;
+    }
     const value = { impulse, storedAtMs: message.storedAtMs };
     const isDeleted = isMarker(message.headers);
     this.#fallback.entryRead(key, value, isDeleted);
     const keys = this.#snapshot ?? this.#known;
     if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
       this.#skip("too many", `a state holds at most ${keysMax} keys`);
+      this.#parts.watcher.skipped?.(key, impulse, new Date(message.storedAtMs));
     } else if (this.#snapshot === undefined) {
       if (isDeleted) this.#passDeletion(key);
       else this.#pass(key, value);
