@@ -135,14 +135,9 @@ export class KeptValues implements ControlHandler {
     this.#host.report({ topic: other.name, ganglion: this.#host.plexus.name, ...incident });
   }
 
-  /** The highest version that a subscriber in this plexus has of a key; 0 if there is none. */
+  /** The highest version that a subscriber in this plexus has seen of a key; 0 if there is none. */
   versionOf(topic: string, key: string): number {
-    const replica = this.#replicas.get(topic);
-    const stored = replica?.stored.byKey.get(key);
-    let max = (stored && versionOf(stored.impulse)) ?? 0;
-    for (const { details } of replica?.view.all(key) ?? [])
-      max = Math.max(max, details?.version ?? 0);
-    return max;
+    return this.#replicas.get(topic)?.versionOf(key) ?? 0;
   }
 
   /** Lets the cache know whether another sender has replaced its durable value. */
@@ -304,7 +299,9 @@ export class KeptValues implements ControlHandler {
       if (isReserved(neuron.name)) return undefined;
       replica.isIncomplete = true;
       const arrival = { sender: id?.sender, sequence: id?.sequence, isStale: false, details };
-      view.putUnreadable(keyOfUnreadable(replica, impulse), arrival);
+      key = keyOfUnreadable(replica, impulse);
+      replica.noteUnusable(key, impulse);
+      view.putUnreadable(key, arrival);
       return undefined;
     }
     replica.hasOtherKeys ||= key !== (impulse.key ?? key);
@@ -313,7 +310,10 @@ export class KeptValues implements ControlHandler {
     const isRepeat =
       durableId !== undefined && view.all(key).some((each) => idOfValue(each) === durableId);
     const result = this.#subscriberOf(neuron.name)?.put(key, value, id, details);
-    if (result === "full") replica.droppedAsFull();
+    if (result === "full") {
+      replica.droppedAsFull();
+      replica.noteUnusable(key, impulse);
+    }
     if (result === "taken") replica.checkExpiry(key, nowMs);
     return result === "taken" && !isRepeat ? key : undefined;
   }

@@ -108,6 +108,9 @@ export class Replica {
   /** The states and reactants that use this replica. */
   readonly #users = new Set<User>();
   readonly #contested = new Set<string>();
+  /** By key, the highest version of the values that it could not take. An unknown key may be any. */
+  readonly #unusableVersions = new Map<string, number>();
+  #unknownKeyVersion = 0;
   readonly #owner: ReplicaOwner;
 
   constructor(neuron: Neuron, recorder: DeliveryRecorder, owner: ReplicaOwner) {
@@ -139,6 +142,7 @@ export class Replica {
         if (isForReactants) this.valueReceived(value, impulse);
       },
       removed: (key) => this.#change(key),
+      unusable: (key, impulse) => this.noteUnusable(key, impulse),
     });
     this.ready = new Promise((resolve, reject) => {
       this.#resolveReady = resolve;
@@ -253,6 +257,24 @@ export class Replica {
 
   checkExpiry(key: string, nowMs: number): void {
     for (const { expiry } of this.#users) expiry.check(key, nowMs);
+  }
+
+  /** Remembers the version of a value that it cannot decode, or has no room for. */
+  noteUnusable(key: string | undefined, impulse: Impulse): void {
+    const version = versionOf(impulse) ?? 0;
+    const versions = this.#unusableVersions;
+    if (key === undefined || (versions.size >= replicaValuesMax && !versions.has(key)))
+      this.#unknownKeyVersion = Math.max(this.#unknownKeyVersion, version);
+    else versions.set(key, Math.max(versions.get(key) ?? 0, version));
+  }
+
+  /** The highest version that it has seen of a key; 0 if there is none. */
+  versionOf(key: string): number {
+    const stored = this.stored.byKey.get(key);
+    let max = Math.max(this.#unknownKeyVersion, this.#unusableVersions.get(key) ?? 0);
+    if (stored !== undefined) max = Math.max(max, versionOf(stored.impulse) ?? 0);
+    for (const { details } of this.view.all(key)) max = Math.max(max, details?.version ?? 0);
+    return max;
   }
 
   /** Counts a value for which there was no room. */

@@ -32,6 +32,8 @@ export interface ServerValuesOwner {
   added(value: ServerValue, isForReactants: boolean): void;
   removed(key: string): void;
   failed(key: string, cause: unknown): void;
+  /** A value cannot be decoded, or there is no room for it. */
+  unusable(key: string, impulse: Impulse): void;
 }
 
 /** A stored value whose message has not arrived from its sender. */
@@ -132,6 +134,7 @@ export class ServerValues {
     const decoded = this.#decode(key, impulse);
     const { view } = this.#owner;
     if (decoded === undefined) {
+      this.#owner.unusable(key, impulse);
       if (!this.#isNewest(key, impulse, storedAt.getTime())) return;
       const keptAtMs = systemClock.nowMs() - (Date.now() - storedAt.getTime());
       const details = { version: versionOf(impulse), keptAtMs };
@@ -142,7 +145,10 @@ export class ServerValues {
       id !== undefined && view.all(key).every(({ sender }) => sender === id.sender);
     if (isNewer || followsAll) view.supersede(key);
     if (!this.#isNewest(key, impulse, storedAt.getTime())) return;
-    if (!this.byKey.has(key) && !this.#owner.hasRoom()) return;
+    if (!this.byKey.has(key) && !this.#owner.hasRoom()) {
+      this.#owner.unusable(key, impulse);
+      return;
+    }
     const stale = { reason: "restored", sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
     const value = { ...entry, details: { sentAtMs }, impulse };

@@ -105,6 +105,26 @@ describe("an update that cannot be read", () => {
     expect(shown(state)).toEqual(["drain open fresh"]);
   });
 
+  test.each([
+    ["known", {}],
+    ["unknown", { isSecret: true }],
+  ])("has a lower version than the next value, if its key is %s", async (_, secrecy) => {
+    const [first, second] = [quietPlexus(), quietPlexus()];
+    await wire(first, second);
+    const Own = valve({}, msgpackCodec(oldSchema));
+    first.state(Own);
+    await sleep(100);
+    // Too little for the ages to overrule the versions.
+    vi.setSystemTime(Date.now() + 400);
+    const Other = valve({}, { ...msgpackCodec(), ...secrecy });
+    await send(second, Other, "drain", "jammed");
+    vi.setSystemTime(Date.now() - 400);
+    await send(first, Own, "drain", "open");
+    const state = await stateAt(second, Other);
+    await sleep(3_000);
+    expect(shown(state)).toEqual(["drain open fresh"]);
+  });
+
   test("makes another sender's older value stale, in whichever order they arrive", async () => {
     const [first, second, late] = [quietPlexus(), quietPlexus(), quietPlexus()];
     await wire(first, second);
