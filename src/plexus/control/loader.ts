@@ -4,7 +4,7 @@
  */
 
 import type { Ganglion } from "../../core/ganglion.ts";
-import { failureIncident } from "../../core/incident.ts";
+import { dropIncident, failureIncident } from "../../core/incident.ts";
 import type { Talk } from "../../core/talk.ts";
 import { background, nextRealTask, systemClock } from "../../io/clock.ts";
 import { ClosedError } from "../../util/errors.ts";
@@ -21,6 +21,9 @@ const observersMsMax = 1_000;
 /** An observer reacts within this time, apart from the delay of the network. */
 const replyMs = 30;
 const stepMs = 5;
+/** The limits for the messages that wait for the code. Further ones are dropped, and reported. */
+const earlyCountMax = 10_000;
+const earlyBytesMax = 64 * 2 ** 20;
 
 /** The types that observers may want to know. */
 interface SentTypes {
@@ -54,6 +57,7 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   #loading: Promise<Services> | undefined;
   /** Each passes on a control message that has arrived before the code was loaded. */
   readonly #early = new Set<(services: Services) => void>();
+  #earlyBytes = 0;
   /** Carries control messages to the parent plexus, if there is one. */
   #parent: Talk | undefined;
 
@@ -124,14 +128,26 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     topic?: string,
   ): Wait {
     if (this.services !== undefined) return this.services.receive(message, from, peer, topic);
+    if (this.#early.size >= earlyCountMax || this.#earlyBytes >= earlyBytesMax) {
+      const cause = new Error("too many requests and control messages arrived during startup");
+      const incident = dropIncident("queue-full", 1, cause);
+      this.#host.report({ ganglion: this.#host.plexus.name, ...incident });
+      return undefined;
+    }
     // A copy, because the transport may reuse its buffer.
     const copy = message.slice();
+    const remove = (): boolean => {
+      const wasWaiting = this.#early.delete(deliver);
+      if (wasWaiting) this.#earlyBytes -= copy.length;
+      return wasWaiting;
+    };
     const deliver = (services: Services): void => {
-      if (this.#early.delete(deliver)) void services.receive(copy, from, peer, topic);
+      if (remove()) void services.receive(copy, from, peer, topic);
     };
     this.#early.add(deliver);
+    this.#earlyBytes += copy.length;
     if (this.#host.isClosing()) return undefined;
-    void this.whenLoaded(deliver).then(() => this.#host.isClosing() || this.#early.delete(deliver));
+    void this.whenLoaded(deliver).then(() => this.#host.isClosing() || remove());
     return undefined;
   }
 
