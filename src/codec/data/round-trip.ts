@@ -6,8 +6,10 @@ type Members = Readonly<Record<string | number, unknown>>;
 /** A part that arrives as something else. */
 export interface Change {
   readonly path: Path;
-  /** True if the part has another type, or its object has gained members, as after an upgrade. */
+  /** True if the part has another type, or is a tuple that has gained its defaults. */
   readonly isReshaped: boolean;
+  /** True if an object around it has gained members, by an upgrade or by defaults. */
+  readonly isBesideGain?: boolean;
 }
 
 /** How a received value differs. Added members, such as defaults, do not count. */
@@ -23,30 +25,30 @@ export class Differences {
     this.#compare(sent, received, false);
   }
 
-  #compare(sent: unknown, received: unknown, isReshaped: boolean): void {
+  #compare(sent: unknown, received: unknown, isBesideGain: boolean): void {
     const kind = kindOf(sent);
-    if (kind !== kindOf(received)) this.#changed(true);
+    if (kind !== kindOf(received)) this.#changed(true, isBesideGain);
     else if (typeof sent === "string") {
-      if (folded(sent) !== folded(received as string)) this.#changed(isReshaped);
+      if (folded(sent) !== folded(received as string)) this.#changed(false, isBesideGain);
     } else if (Array.isArray(sent) && sent.length === (received as unknown[]).length) {
-      for (const index of sent.keys()) this.#enter(sent, received, index, isReshaped);
+      for (const index of sent.keys()) this.#enter(sent, received, index, isBesideGain);
     } else if (kind === "[object Object]") {
-      this.#compareMembers(sent as Members, received as Members, isReshaped);
+      this.#compareMembers(sent as Members, received as Members, isBesideGain);
     } else {
       // A tuple gains its defaults at the end.
       const isExtended =
         Array.isArray(sent) && isSame(sent, (received as unknown[]).slice(0, sent.length));
-      this.#changed(isReshaped || isExtended);
+      this.#changed(isExtended, isBesideGain);
     }
   }
 
-  #compareMembers(sent: Members, received: Members, isReshaped: boolean): void {
+  #compareMembers(sent: Members, received: Members, isBesideGain: boolean): void {
     let hasGained = false;
     for (const key in received)
       hasGained ||= received[key] !== undefined && sent[key] === undefined;
     for (const key in sent) {
       if (sent[key] === undefined || sent[key] === received[key]) continue;
-      if (Object.hasOwn(received, key)) this.#enter(sent, received, key, isReshaped || hasGained);
+      if (Object.hasOwn(received, key)) this.#enter(sent, received, key, isBesideGain || hasGained);
       else {
         const path = this.#path.length === 0 ? [key] : [...this.#path, key];
         if (Object.hasOwn(sent, key)) this.lost.push(path);
@@ -55,17 +57,17 @@ export class Differences {
     }
   }
 
-  #enter(sent: unknown, received: unknown, key: string | number, isReshaped: boolean): void {
+  #enter(sent: unknown, received: unknown, key: string | number, isBesideGain: boolean): void {
     const one = (sent as Members)[key];
     const other = (received as Members)[key];
     if (isSame(one, other)) return;
     this.#path.push(key);
-    this.#compare(one, other, isReshaped);
+    this.#compare(one, other, isBesideGain);
     this.#path.pop();
   }
 
-  #changed(isReshaped: boolean): void {
-    this.changes.push({ path: [...this.#path], isReshaped });
+  #changed(isReshaped: boolean, isBesideGain: boolean): void {
+    this.changes.push({ path: [...this.#path], isReshaped, isBesideGain });
   }
 }
 
@@ -115,6 +117,13 @@ export function isClose(one: unknown, other: unknown): boolean {
 
 export function partAt(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce((part, key) => (isMembers(part) ? Reflect.get(part, key) : undefined), value);
+}
+
+/** Returns a copy of `value` that has `part` at `path`. */
+export function withPart(value: unknown, [key, ...rest]: Path, part: unknown): unknown {
+  if (key === undefined) return part;
+  const copy = Array.isArray(value) ? value.slice() : { ...(value as object) };
+  return Object.assign(copy, { [key]: withPart(partAt(value, [key]), rest, part) });
 }
 
 /** Returns `value` without the members at `paths`. Copies only the objects that it changes. */

@@ -1,6 +1,7 @@
 /** Finds the conversions in a schema, and runs zod's codecs backwards. It imports no library. */
 /* oxlint-disable no-underscore-dangle -- `_zod` is where zod shows its schemas to libraries. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
+import type { Path } from "../../util/encoding-context.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { isMembers } from "./round-trip.ts";
 
@@ -43,6 +44,22 @@ export function hasZodCodec(schema: StandardSchemaV1): boolean {
     hasCodecBySchema.set(schema, has);
   }
   return has;
+}
+
+/** True if a `z.codec` produces the part of the output at `path`, with no transform of its own around it. */
+export function isByZodCodec(schema: StandardSchemaV1 | undefined, path: Path): boolean {
+  if (!schema || !hasZodCodec(schema)) return false;
+  const zod = schema as Zod;
+  if (isCodec(zod)) return true;
+  const { def, innerType = def.innerType } = zod._zod;
+  const [key, ...rest] = path;
+  const inner = [innerType, def.in, def.out, def.left, def.right, ...(def.options ?? [])];
+  if (key === undefined && inner.some((each) => each?._zod.def.type === "transform")) return false;
+  if (inner.some((each) => isByZodCodec(each, path))) return true;
+  if (key === undefined) return false;
+  const { shape = {}, items = [] } = def;
+  const named = Object.hasOwn(shape, key) ? shape[key] : items[Number(key)];
+  return isByZodCodec(named ?? def.element ?? def.rest ?? def.valueType ?? def.catchall, rest);
 }
 
 /** False only if the schema is known to have no conversion. */

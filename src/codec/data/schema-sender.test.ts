@@ -253,3 +253,39 @@ test("a one-way transform to another type takes its input, but not beside a conv
   const converting = jsonCodec(z.object({ at, c: z.number().transform((f) => (f - 32) / 1.8) }));
   expect(() => converting.encode(value)).toThrow(/at \/c: .*toWire/);
 });
+
+describe.each([
+  ["a default", { unit: z.string().default("C") }],
+  ["a generated default", { id: z.number().default(Math.random) }],
+  ["a z.codec", { at: time.optional() }],
+])("beside %s", (_, more) => {
+  const clamp = (n) => Math.max(1, Math.min(n, 20));
+  test.each([
+    ["rounding", z.number().transform(Math.round), 11.5],
+    ["clamping from above", z.int().transform(clamp), 25],
+    ["clamping from below", z.int().transform(clamp), 0],
+    ["clamping after a z.codec", tenths.transform(clamp), 25],
+    ["clamping in an array", z.array(z.number().overwrite(clamp)), [2, 25]],
+    ["catch", z.enum(["open"]).catch("open"), "jammed"],
+    ["truncation", z.string().transform((text) => text.slice(0, 2)), "jammed"],
+  ])("%s is refused", (_name, c, value) => {
+    const codec = jsonCodec(z.object({ c, ...more }));
+    expect(() => codec.encode({ c: value })).toThrow(/at \/c.*would turn/);
+  });
+});
+
+test.each([
+  [1, 2, z.string(), 10],
+  [1, 2, z.string().default("C"), 10],
+  ["v1", "v2", z.string().default("C"), 10],
+  [1, 2, z.string(), 50],
+])("an upgrade from %s to %s may keep all members: %#", (from, to, unit, c) => {
+  const convert = c === 50 ? fromFahrenheit : (same) => same;
+  const old = z
+    .object({ version: z.literal(from), c: z.number() })
+    .transform((value) => ({ version: to, c: convert(value.c), unit: "C" }));
+  const codec = jsonCodec(
+    z.union([z.object({ version: z.literal(to), c: z.number(), unit }), old]),
+  );
+  expect(arrived(codec, { version: from, c })).toEqual({ version: to, c: 10, unit: "C" });
+});

@@ -9,8 +9,16 @@ import { describe } from "../../util/text/describe-value.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import { DeclaredMembers } from "./declared-members.ts";
-import { type Change, Differences, isClose, isSame, partAt, without } from "./round-trip.ts";
-import { encodeByZod, hasZodCodec, mayConvert } from "./schema-inspection.ts";
+import {
+  type Change,
+  Differences,
+  isClose,
+  isSame,
+  partAt,
+  without,
+  withPart,
+} from "./round-trip.ts";
+import { encodeByZod, hasZodCodec, isByZodCodec, mayConvert } from "./schema-inspection.ts";
 import { validateWith } from "./standard-schema.ts";
 import { pointerOf, validationError } from "./validation-error.ts";
 
@@ -99,7 +107,7 @@ export class SchemaSender {
     if (changes.length > 0) {
       const again = this.#tryCheck(() => inverse(output));
       let rerun: unknown;
-      const isAllowed = ({ path, isReshaped }: Change): boolean => {
+      const isAllowed = ({ path, isReshaped, isBesideGain }: Change): boolean => {
         const [sent, received] = [partAt(value, path), partAt(output, path)];
         const isStable = again !== undefined && isClose(received, partAt(again, path));
         if (!isSent(path)) {
@@ -112,7 +120,9 @@ export class SchemaSender {
         if (!isStable)
           return !this.#inverse && again === undefined && typeof sent !== typeof received;
         if (failure !== undefined) return isReshaped && typeof sent !== typeof received;
-        return isReshaped || this.#inverse !== undefined;
+        if (isReshaped || this.#options.toWire || isByZodCodec(this.#schema, path)) return true;
+        const mayBeUpgraded = isBesideGain === true && isSame(sent, partAt(wire, path));
+        return mayBeUpgraded && this.#isUpgraded(path, wire, output);
       };
       const refused = changes.find((change) => !isAllowed(change));
       if (refused !== undefined) throw failure ?? this.#changeError(refused.path, value, output);
@@ -121,6 +131,20 @@ export class SchemaSender {
     const rest = stripOrNote(wire, lost, strips);
     if (rest !== wire) this.check(rest);
     return rest;
+  }
+
+  /** Tells a part that an upgrade changes from one that is rounded or clamped beside a default. */
+  #isUpgraded(path: Path, wire: unknown, output: unknown): boolean {
+    const [sent, received] = [partAt(wire, path), partAt(output, path)];
+    const outputFor = (part: unknown): unknown => this.#tryCheck(() => withPart(wire, path, part));
+    // The old shape has another meaning for the part, or the gained members depend on it.
+    const other = outputFor(received);
+    if (other === undefined || !isSame(received, partAt(other, path))) return true;
+    if (new Differences(output, other).lost.length > 0) return true;
+    // What remains is the version of a shape. The schema refuses a version that it does not know.
+    if (typeof sent === "string") return outputFor(`${sent}?`) === undefined;
+    const isRaised = Number.isInteger(sent) && Number(sent) < Number(received);
+    return isRaised && outputFor(Number(received) + 1) === undefined;
   }
 
   /** True if the schema's output depends on these members. */
