@@ -48,6 +48,7 @@ export {
   State,
   type StateChange,
   type StateEntry,
+  type StateOptions,
   type StateReadiness,
   type StateSnapshot,
 } from "./core/state.ts";

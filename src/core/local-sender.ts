@@ -4,16 +4,23 @@ import type { Wait } from "../util/waiting/wait.ts";
 import type { Neuron } from "./neuron.ts";
 import type { Subscription } from "./subscription.ts";
 
+/** Describes a value that is kept, but is no message. */
+export interface Replay {
+  readonly isStale: boolean;
+  /** When it arrived live, by the monotonic clock. Undefined if a broker has replayed it. */
+  readonly heardMs?: number | undefined;
+}
+
 /** @internal The plexus is the sender of these values. They are not routed back to the ganglion. */
 export interface LocalSender {
   /** @throws {CodecError | UsageError | ClosedError} as `transmit` rejects. */
   transmit<T>(neuron: Neuron<T>, value: T): Wait;
   /**
-   * Keeps a value that a broker has replayed. It reaches states, as `isStored`, and handlers with
-   * `kept` while it is fresh. It is no message. Call it again to make a stale value fresh.
+   * Keeps a value that a broker has replayed, or that is not new. It reaches states, and handlers
+   * with `kept` while it is fresh. It is no message. Call it again to make a stale value fresh.
    * @throws as `transmit` does.
    */
-  keepStored<T>(neuron: Neuron<T>, value: T, isStale: boolean): void;
+  keepStored<T>(neuron: Neuron<T>, value: T, replay: Replay): void;
   withdraw(neuron: Neuron, key?: string): boolean;
   markStale(neuron: Neuron, key?: string): boolean;
   /** Subscribes to the messages of this program and of all its transports. */

@@ -1,5 +1,6 @@
 /** State: a live table of the kept (retained) values of a neuron. */
 
+import { systemClock } from "../io/clock.ts";
 import type { MessageFields } from "../protocol/compact/fields.ts";
 import { checkFunction, wrongArgument } from "../util/checks/arguments.ts";
 import { UsageError } from "../util/errors.ts";
@@ -36,6 +37,15 @@ export interface Staleness {
   readonly since: Date;
 }
 
+/** Options of `Plexus.state`. */
+export interface StateOptions {
+  /**
+   * A value is stale in this state once it is this old, or if its age is unknown. It overrides the
+   * `staleAfterMs` of the neuron and of the senders.
+   */
+  readonly staleAfterMs?: number | undefined;
+}
+
 /** A kept value of one sender. */
 export interface StateEntry<T> {
   readonly key: string;
@@ -44,6 +54,11 @@ export interface StateEntry<T> {
   readonly isStale: boolean;
   /** Present if the value is stale. */
   readonly stale?: Staleness | undefined;
+  /**
+   * How long ago the value was sent, at the time of reading; no clocks are compared. Undefined if
+   * that is unknown, as for a device's retained message. It is a getter, which a spread omits.
+   */
+  readonly ageMs?: number | undefined;
   /** When the value was sent, by its sender's clock. Present if it is durable, or has a timestamp. */
   readonly sentAt?: Date | undefined;
   /**
@@ -72,6 +87,7 @@ export type StateChange<T> =
       readonly value: undefined;
       readonly isStale: false;
       readonly stale?: undefined;
+      readonly ageMs?: undefined;
       readonly sentAt?: undefined;
       readonly senderName?: undefined;
       readonly sender: undefined;
@@ -112,7 +128,13 @@ export type KeyedNeuron = Pick<Neuron, "name" | "hasKeys">;
 export interface SourceEntry<T>
   extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
-  readonly details?: Pick<MessageFields, "sentAtMs" | "isStored"> | undefined;
+  readonly details?:
+    | (Pick<MessageFields, "sentAtMs" | "isStored"> & {
+        readonly age?: "exact" | "unknown" | undefined;
+      })
+    | undefined;
+  /** When it was sent, by the monotonic clock. */
+  readonly keptAtMs?: number | undefined;
 }
 
 /** @internal The interface through which a state reads from its plexus. */
@@ -327,7 +349,8 @@ export class State<T>
 
   #changeOf(key: string): StateChange<T> {
     const entry = this.#source.current(key);
-    if (entry !== undefined) return { ...this.#copyOf(entry), isWithdrawn: false };
+    if (entry !== undefined)
+      return Object.assign(this.#copyOf(entry), { isWithdrawn: false } as const);
     const nothing = {
       value: undefined,
       isStale: false,
@@ -338,10 +361,11 @@ export class State<T>
   }
 
   /** Returns a copy, because the stored entry is modified when it becomes stale. */
-  #copyOf({ key, value, isStale, sender, stale, details }: SourceEntry<T>): StateEntry<T> {
+  #copyOf(entry: SourceEntry<T>): StateEntry<T> {
+    const { key, value, isStale, sender, stale, details } = entry;
     const senderName = this.#source.nameOf(sender);
     const sentAtMs = details?.sentAtMs;
-    return {
+    const copy = {
       key,
       value,
       isStale,
@@ -351,7 +375,14 @@ export class State<T>
       ...(sentAtMs !== undefined && { sentAt: new Date(sentAtMs) }),
       ...(senderName !== undefined && { senderName }),
     };
+    return Object.defineProperty(copy, "ageMs", { get: () => ageMsOf(entry) });
   }
+}
+
+function ageMsOf({ keptAtMs, stale, details }: SourceEntry<unknown>): number | undefined {
+  if (stale?.reason === "restored") return Math.max(0, Date.now() - stale.sinceMs);
+  if (keptAtMs === undefined || details?.isStored || details?.age === "unknown") return undefined;
+  return Math.round(systemClock.nowMs() - keptAtMs);
 }
 
 function snapshotOf<T>(

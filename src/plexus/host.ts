@@ -1,11 +1,11 @@
 /** The access that control messages, kept values and requests have to their plexus. */
 import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
+import type { Replay } from "../core/local-sender.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Receptor } from "../core/receptor.ts";
 import type { Subscription } from "../core/subscription.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { CallHost } from "./calls/call-host.ts";
-import type { Replay } from "./kept/replay.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 export interface PlexusHost extends CallHost {

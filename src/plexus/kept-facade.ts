@@ -4,13 +4,16 @@
  */
 import type { Ganglion } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
+import type { Replay } from "../core/local-sender.ts";
 import { durableNeurons, type Neuron } from "../core/neuron.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
-import { checkedKey, State, type StateSource } from "../core/state.ts";
+import { checkedKey, State, type StateOptions, type StateSource } from "../core/state.ts";
 import type { Subscription } from "../core/subscription.ts";
 import { systemClock } from "../io/clock.ts";
 import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkRange } from "../util/checks/ranges.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, settleAll, type Wait } from "../util/waiting/wait.ts";
@@ -22,7 +25,6 @@ import type { EarlyMessage } from "./kept/kept-values.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource, unreadable } from "./kept/pending-source.ts";
-import type { Replay } from "./kept/replay.ts";
 import type { Store } from "./kept/store.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
 import { waitAtMost } from "./wait-at-most.ts";
@@ -137,10 +139,15 @@ export class KeptFacade {
     if (synapse !== undefined) this.cache?.forget(synapse, key);
   }
 
-  state<T>(neuron: Neuron<T>): State<T> {
+  state<T>(neuron: Neuron<T>, options: StateOptions = {}): State<T> {
     this.#synapseOf("state", neuron);
-    const pending = this.#sourceOf(neuron);
-    return new State<T>(neuron, new PendingSource(pending, this.obtainCache().viewOf(neuron)));
+    checkOptions<StateOptions>("state", options, { staleAfterMs: "a number" });
+    const { staleAfterMs = neuron.staleAfterMs } = options;
+    if (staleAfterMs !== undefined)
+      checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
+    const pending = this.#sourceOf(neuron, staleAfterMs);
+    const own = this.obtainCache().viewOf(neuron, staleAfterMs);
+    return new State<T>(neuron, new PendingSource(pending, own));
   }
 
   /** Implements `react` with the option `kept`. */
@@ -169,7 +176,7 @@ export class KeptFacade {
   }
 
   /** Loads the source of a new state, and buffers the messages of its topic meanwhile. */
-  #sourceOf<T>(neuron: Neuron<T>): Promise<StateSource<T>> {
+  #sourceOf<T>(neuron: Neuron<T>, staleAfterMs: number | undefined): Promise<StateSource<T>> {
     // Non-plexo senders do not repeat the messages that arrive while the code is loading.
     const early = new Set<EarlyMessage>();
     const buffer = (value: unknown, impulse: Impulse): void => {
@@ -183,7 +190,7 @@ export class KeptFacade {
       : this.#host.addReceptor(neuron, new Receptor(neuron, buffer, {}, missed));
     const pending = this.#control
       .load()
-      .then(({ kept }) => kept.sourceOf(neuron, early))
+      .then(({ kept }) => kept.sourceOf(neuron, early, staleAfterMs))
       .finally(() => buffering?.unsubscribe());
     if (buffering !== undefined) this.#holdTransmitsUntil(pending);
     return pending;

@@ -1,7 +1,7 @@
 /** Lets a ganglion send values in the name of its plexus. */
 import type { Ganglion, Junction } from "../core/ganglion.ts";
 import { Impulse } from "../core/impulse.ts";
-import type { LocalSender } from "../core/local-sender.ts";
+import type { LocalSender, Replay } from "../core/local-sender.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { Receptor } from "../core/receptor.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -27,9 +27,9 @@ export function localSenderOf(
       impulse.claim();
       return plexus.arrive(impulse, from, host.patience);
     },
-    keepStored<T>(neuron: Neuron<T>, value: T, isStale: boolean) {
+    keepStored<T>(neuron: Neuron<T>, value: T, replay: Replay) {
       checkKept("keepStored", neuron);
-      host.keep(host.synapseOf(neuron), Impulse.ofValue(neuron, value), { isStale });
+      host.keep(host.synapseOf(neuron), Impulse.ofValue(neuron, value), replay);
     },
     withdraw: (neuron, key) => plexus.withdraw(neuron, key),
     markStale: (neuron, key) => plexus.markStale(neuron, key),

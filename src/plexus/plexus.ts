@@ -16,12 +16,12 @@ import {
 import type { Impulse } from "../core/impulse.ts";
 import { Origin } from "../core/impulse-id.ts";
 import { type DropReason, type Incident } from "../core/incident.ts";
-import type { LocalSender } from "../core/local-sender.ts";
+import type { LocalSender, Replay } from "../core/local-sender.ts";
 import { type Neuron, topicOf } from "../core/neuron.ts";
 import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../core/question.ts";
 import type { Patience } from "../core/queue.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
-import type { State } from "../core/state.ts";
+import type { State, StateOptions } from "../core/state.ts";
 import { addUp, type Counts, type Stats, sumOf } from "../core/stats.ts";
 import type { Subscription } from "../core/subscription.ts";
 import type { Talk } from "../core/talk.ts";
@@ -42,7 +42,6 @@ import { Deduplicator } from "./deduplicator.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
 import { completeKeptOptions } from "./kept/options.ts";
-import type { Replay } from "./kept/replay.ts";
 import { KeptFacade } from "./kept-facade.ts";
 import { localSenderOf } from "./local-sender.ts";
 import { ArrivalSample } from "./loops/arrival-sample.ts";
@@ -207,10 +206,10 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
    * Subscribes to the last values of a neuron with `keep`, like retained messages. The state has
    * the values of all senders, including those sent before this program started, and stays up to
    * date until it is closed.
-   * @throws {UsageError} if the neuron has no `keep`. @throws {ClosedError}
+   * @throws {UsageError} if the neuron has no `keep`, or an option is invalid. @throws {ClosedError}
    */
-  state<T>(neuron: Neuron<T>): State<T> {
-    return this.#kept.state(neuron);
+  state<T>(neuron: Neuron<T>, options?: StateOptions): State<T> {
+    return this.#kept.state(neuron, options);
   }
 
   /**

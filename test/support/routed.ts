@@ -5,7 +5,7 @@ import type { State, StateEntry } from "../../src/core/state.ts";
 import { routesAdapter } from "../../src/devices/routes/adapter.ts";
 import type { Route } from "../../src/devices/routes/index.ts";
 import { InprocGanglion } from "../../src/ganglion/inproc.ts";
-import type { Broker, BrokerMessage } from "../../src/ganglion/mqtt/devices.ts";
+import type { Broker, BrokerMessage, DeviceAdapter } from "../../src/ganglion/mqtt/devices.ts";
 import type { PlexusOptions } from "../../src/plexus/plexus.ts";
 import { quietPlexus } from "./wired.ts";
 import { ManualClock } from "./zmtp/manual-clock.ts";
@@ -25,6 +25,13 @@ function matches(filter: string, topic: string): boolean {
 }
 
 export function startRoutes(routes: readonly Route[], options: PlexusOptions = {}) {
+  return startAdapter((clock) => routesAdapter(routes, clock), options);
+}
+
+export function startAdapter(
+  make: (clock: ManualClock) => DeviceAdapter,
+  options: PlexusOptions = {},
+) {
   const ganglion = new InprocGanglion();
   const plexus = quietPlexus({ ganglia: [ganglion], ...options });
   const clock = new ManualClock();
@@ -49,10 +56,7 @@ export function startRoutes(routes: readonly Route[], options: PlexusOptions = {
       return () => watchers.delete(listener);
     },
   };
-  const adapter = routesAdapter(
-    routes,
-    clock,
-  )({
+  const adapter = make(clock)({
     broker,
     sender: plexus.senderFor(ganglion),
     dropped(reason, cause) {

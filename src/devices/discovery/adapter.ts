@@ -12,15 +12,18 @@ import { Press, SetFlag, SetNumber, SetText } from "./types.ts";
 export interface DiscoveryOptions {
   /** The first levels of the discovery topics. Default: `homeassistant`. */
   readonly prefix?: string | undefined;
+  /** The silence limit; see `MqttOptions`. */
+  readonly staleAfterMs?: number | undefined;
 }
 
 /** The adapter is ready when the plexus has the entities whose configs the broker has retained. */
 export function discoveryAdapter({
   prefix = "homeassistant",
+  staleAfterMs = Number.POSITIVE_INFINITY,
 }: DiscoveryOptions = {}): DeviceAdapter {
   return (host) => {
     const { broker, sender } = host;
-    const registry = new Registry(host, prefix);
+    const registry = new Registry(host, prefix, staleAfterMs);
     const receive = (message: BrokerMessage): void => {
       const text = textOfMessage(host, message, configBytesMax);
       const path = message.topic.slice(prefix.length + 1, -"/config".length);

@@ -10,14 +10,18 @@ import type { Definition, DeviceInfo, Source } from "./definition.ts";
 import type { Value } from "./platforms.ts";
 import { notDefined } from "./template/operations.ts";
 import type { Payload, Topics } from "./topics.ts";
-import { Entity } from "./types.ts";
+import { Entity, Reading } from "./types.ts";
 
 export interface EntityHost {
   readonly host: DeviceHost;
   readonly topics: Topics;
+  /** The silence limit; infinite if there is none. */
+  readonly staleAfterMs: number;
   /** Set at the first `ClosedError`, which spares the other entities theirs. */
   isPlexusClosed: boolean;
   deviceOf(definition: Definition): DeviceInfo;
+  /** The entities of the same device. */
+  siblingsOf(definition: Definition): Iterable<TrackedEntity>;
   /** Asks for a call of `refresh`. */
   changed(entity: TrackedEntity): void;
 }
@@ -39,6 +43,10 @@ export class TrackedEntity {
   #isLive = false;
   /** True if the config has arrived on the current connection. */
   #isAnnounced = true;
+  /** When a live message or a command gave the value. Undefined if its age is unknown. */
+  #heardMs: number | undefined;
+  /** When its device last reported a measurement. Undefined if it has reported none. */
+  #measuredMs: number | undefined;
   #alarm: Alarm | undefined;
   /** What the plexus has. */
   #kept: { isOutdated: boolean; isStale: boolean } | undefined;
@@ -73,8 +81,35 @@ export class TrackedEntity {
 
   get #expiresMs(): number {
     const { expireAfterMs } = this.#definition;
-    if (expireAfterMs === 0) return Number.POSITIVE_INFINITY;
-    return (this.#source?.arrival.arrivalMs ?? Number.NEGATIVE_INFINITY) + expireAfterMs;
+    if (expireAfterMs === 0) return this.#silentMs;
+    const arrivalMs = this.#source?.arrival.arrivalMs ?? Number.NEGATIVE_INFINITY;
+    return Math.min(arrivalMs + expireAfterMs, this.#silentMs);
+  }
+
+  /** Other entities report only changes, so their own silence means nothing. */
+  get #isMeasurement(): boolean {
+    const { neuron, description } = this.#definition;
+    return neuron === Reading && description.command === undefined;
+  }
+
+  /** When the silence limit is reached. A replay may be of any age, and so does not count. */
+  get #silentMs(): number {
+    const { staleAfterMs } = this.#owner;
+    if (staleAfterMs === Number.POSITIVE_INFINITY) return staleAfterMs;
+    const heardMs = this.#heardMs ?? Number.NEGATIVE_INFINITY;
+    if (this.#isMeasurement) return heardMs + staleAfterMs;
+    return Math.max(heardMs, this.#measuredMs ?? Number.POSITIVE_INFINITY) + staleAfterMs;
+  }
+
+  /** A live measurement shows that the whole device works. */
+  #noteMeasurement(atMs: number): void {
+    if (this.#owner.staleAfterMs === Number.POSITIVE_INFINITY) return;
+    for (const each of this.#owner.siblingsOf(this.#definition)) {
+      if (each.#isMeasurement) continue;
+      each.#measuredMs = atMs;
+      each.#setAlarm();
+      if (each.#kept?.isStale === true) this.#owner.changed(each);
+    }
   }
 
   get #turnsOffMs(): number {
@@ -90,6 +125,7 @@ export class TrackedEntity {
     if (meaningOf(old) !== meaningOf(definition)) {
       this.#value = null;
       this.#source = undefined;
+      this.#heardMs = undefined;
       this.#isInDoubt = false;
       this.#isLive = false;
     }
@@ -125,6 +161,8 @@ export class TrackedEntity {
   assume(value: Value): void {
     this.#value = value;
     this.#isLive = true;
+    this.#heardMs = systemClock.nowMs();
+    this.#setAlarm();
     this.#transmit();
   }
 
@@ -137,7 +175,7 @@ export class TrackedEntity {
     const { neuron, description } = this.#definition;
     this.#keep(isStale, () => {
       if (isStale && kept?.isOutdated === false) sender.markStale(neuron, description.entity);
-      else sender.keepStored(neuron, this.#message(), isStale);
+      else sender.keepStored(neuron, this.#message(), { isStale, heardMs: this.#heardMs });
     });
   }
 
@@ -197,7 +235,10 @@ export class TrackedEntity {
     this.#isInDoubt = false;
     this.#value = value;
     this.#source = { isReplay, arrival, value };
-    this.#isLive = !isReplay || (this.#isLive && arrival.serial === old?.arrival.serial);
+    const isReread = arrival.serial === old?.arrival.serial;
+    this.#isLive = !isReplay || (this.#isLive && isReread);
+    if (!isReread) this.#heardMs = isReplay ? undefined : arrival.arrivalMs;
+    if (isNews && this.#isMeasurement) this.#noteMeasurement(arrival.arrivalMs);
     this.#setAlarm();
     if (isNews) this.#transmit();
     else this.outdate();

@@ -28,6 +28,7 @@ interface Device {
 export class Registry implements EntityHost {
   readonly host: DeviceHost;
   readonly topics: Topics;
+  readonly staleAfterMs: number;
   isPlexusClosed = false;
   readonly #templates: TemplateCache;
   /** Only those that have entities, by their path. */
@@ -42,7 +43,8 @@ export class Registry implements EntityHost {
   #configsLength = 0;
   #descriptionsLength = 0;
 
-  constructor(host: DeviceHost, prefix: string) {
+  constructor(host: DeviceHost, prefix: string, staleAfterMs: number) {
+    this.staleAfterMs = staleAfterMs;
     this.host = host;
     this.topics = new Topics(host, prefix);
     this.#templates = new TemplateCache((error) => host.dropped("undecodable", error));
@@ -100,6 +102,10 @@ export class Registry implements EntityHost {
 
   deviceOf({ device }: Definition): DeviceInfo {
     return this.#devices.get(device.deviceId ?? "")?.info ?? device;
+  }
+
+  siblingsOf({ device }: Definition): Iterable<TrackedEntity> {
+    return this.#devices.get(device.deviceId ?? "")?.entities ?? [];
   }
 
   changed(entity: TrackedEntity): void {

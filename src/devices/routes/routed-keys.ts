@@ -27,6 +27,8 @@ interface Entry extends Pick<RoutedValue, "neuron" | "value" | "source" | "devic
   readonly id: string;
   readonly key: string;
   readonly byteCount: number;
+  /** When the value arrived, if it was live. */
+  readonly heardMs: number | undefined;
   /** Of the latest message about the key. */
   serial: number;
   /** From then on, only a new message makes the key fresh. */
@@ -85,7 +87,7 @@ export class RoutedKeys {
 
     const isFresh = !isReplay || (device !== undefined && this.#online.has(device));
     let wait: Wait;
-    if (isReplay) this.#sender.keepStored(neuron, value, !isFresh);
+    if (isReplay) this.#sender.keepStored(neuron, value, { isStale: !isFresh });
     else wait = this.#sender.transmit(neuron, value);
 
     if (old !== undefined) this.#forget(old);
@@ -98,6 +100,7 @@ export class RoutedKeys {
       value,
       byteCount,
       serial,
+      heardMs: isReplay ? undefined : this.#clock.nowMs(),
       expiresMs: this.#clock.nowMs() + (staleAfterMs ?? Number.POSITIVE_INFINITY),
       isReplayed: isReplay,
       isLive: !isReplay,
@@ -175,7 +178,7 @@ export class RoutedKeys {
     if (!entry.isReplayed || !this.#stale.has(entry)) return;
     if (entry.device === undefined || !this.#online.has(entry.device)) return;
     if (entry.expiresMs <= this.#clock.nowMs()) return;
-    this.#sender.keepStored(entry.neuron, entry.value, false);
+    this.#sender.keepStored(entry.neuron, entry.value, { isStale: false, heardMs: entry.heardMs });
     this.#stale.delete(entry);
     this.#startTimer(entry);
   }

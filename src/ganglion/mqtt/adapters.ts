@@ -3,6 +3,8 @@
 import type { Impulse } from "../../core/impulse.ts";
 import { routesAdapter } from "../../devices/routes/adapter.ts";
 import { isOfCall } from "../../protocol/requests/call-mark.ts";
+import { checkRange } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
@@ -12,6 +14,7 @@ export class DeviceAdapters {
   readonly isUsed: boolean;
   readonly #adapters: DeviceAdapter[] = [];
   readonly #discover: MqttOptions["discover"];
+  readonly #staleAfterMs: number | undefined;
   readonly #changed: () => void;
   #host: DeviceHost | undefined;
   readonly #running: RunningAdapter[] = [];
@@ -19,9 +22,14 @@ export class DeviceAdapters {
 
   /**
    * @param changed Called when `isReady` may have changed.
-   * @throws {UsageError} if a route is invalid.
+   * @throws {UsageError} if a route or `staleAfterMs` is invalid.
    */
-  constructor({ routes = [], discover = false }: MqttOptions, changed: () => void) {
+  constructor({ routes = [], discover = false, staleAfterMs }: MqttOptions, changed: () => void) {
+    if (staleAfterMs !== undefined) {
+      if (discover === false)
+        throw new UsageError("staleAfter needs discover; a route has its own option staleAfterMs");
+      this.#staleAfterMs = checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
+    }
     if (routes.length > 0) this.#adapters.push(routesAdapter(routes));
     this.isUsed = routes.length > 0 || discover !== false;
     this.#discover = discover;
@@ -47,7 +55,7 @@ export class DeviceAdapters {
     if (this.#discover === false) return;
     const { discoveryAdapter } = await import("../../devices/discovery/adapter.ts");
     const prefix = typeof this.#discover === "string" ? this.#discover : "homeassistant";
-    const adapter = discoveryAdapter({ prefix });
+    const adapter = discoveryAdapter({ prefix, staleAfterMs: this.#staleAfterMs });
     this.#adapters.push(adapter);
     if (this.#host !== undefined) this.#run(adapter, this.#host);
   }

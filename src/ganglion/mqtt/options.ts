@@ -59,6 +59,11 @@ export interface MqttOptions extends GanglionOptions, MqttConnectionOptions {
    * `true` stands for `homeassistant`.
    */
   readonly discover?: boolean | string | undefined;
+  /**
+   * With `discover`: a measurement is stale if its device has not reported it for this long. Entities
+   * that report only changes, such as switches, are stale while their whole device is silent.
+   */
+  readonly staleAfterMs?: number | undefined;
 }
 
 export const connectionOptionTable: OptionTable<MqttConnectionOptions> = {
@@ -92,6 +97,7 @@ export const mqttLimitTable: OptionTable<Omit<MqttOptions, "host" | "port">> = {
   traceContext: "a function",
   routes: "an array",
   discover: "a string",
+  staleAfterMs: "a number",
 };
 
 export const mqttOptionTable: OptionTable<MqttOptions> = {

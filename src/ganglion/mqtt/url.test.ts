@@ -7,6 +7,7 @@ test.each([
   ["mqtts://[::1]?ca=ca.pem", { host: "::1", port: 8883, tls: { caFile: "ca.pem" } }],
   ["mqtt://hall:1?discover&qos=1&group=a", { port: 1, discover: true, qos: 1, group: "a" }],
   ["mqtt://hall?discover=ha&waitForServer", { discover: "ha", waitForServer: true }],
+  ["mqtt://hall?discover&staleAfter=10m", { staleAfterMs: 600_000 }],
 ])("%s", (url, options) => {
   expect(withMqttUrl(url, {})).toMatchObject(options);
 });
@@ -22,6 +23,10 @@ test.each([
   ["?ca=ca.pem", {}, "begins with mqtts://"],
   ["?prefix=a/%2B", {}, "without wildcards"],
   ["?group=a/b", {}, "without /, + or #"],
+  ["?discover&staleAfter=0", {}, "a duration above 0"],
+  ["?discover&staleAfter=soon", {}, "such as 90s"],
+  ["?staleAfter=1m", {}, "needs discover"],
+  ["?discover", { staleAfterMs: -1 }, "staleAfterMs is -1"],
   ["?retain", {}, "retain is unknown"],
   ["/topic", {}, "nothing else"],
   ["", { password: "a" }, "without a user"],

@@ -1,5 +1,6 @@
 /** Parses and opens `mqtt://` and `mqtts://` URLs. */
 import { checkOptions } from "../../util/checks/options.ts";
+import { millisecondsOf } from "../../util/text/duration.ts";
 import type { MqttGanglion } from "../mqtt.ts";
 import { type GanglionUrls, hasLogin, parseAddressUrl, schemeOf, urlError } from "../url.ts";
 import {
@@ -25,7 +26,8 @@ export const mqttUrls: GanglionUrls<"mqtt" | "mqtts", OpenMqttOptions, MqttGangl
                                package mqtt
   mqtts://HOST:PORT            the same with TLS (default port 8883)
     ?user=NAME&passwordFile=FILE logs in
-    ?discover                    reads devices that Home Assistant would find`,
+    ?discover                    reads devices that Home Assistant would find
+    ?discover&staleAfter=10m     makes the values of a silent device stale`,
   async make(url, options) {
     checkOptions<OpenMqttOptions>("openGanglion", checkable(options), mqttLimitTable);
     const all = withMqttUrl(url, options);
@@ -48,6 +50,10 @@ const asDiscover: Reader<boolean | string> = (text, name) => {
   return flag ?? text;
 };
 
+const asDuration: Reader<number> = (text, name, refuse) =>
+  Math.round(millisecondsOf(text) ?? 0) ||
+  refuse(`its ${name} is ${text || "empty"}; write a duration above 0, such as 90s, 10m or 2h`);
+
 const parameters = {
   prefix: asText,
   group: asText,
@@ -58,6 +64,7 @@ const parameters = {
   key: asFile,
   qos: asQos,
   discover: asDiscover,
+  staleAfter: asDuration,
   waitForServer: asFlag,
   ...commonParameters,
 };
@@ -73,11 +80,12 @@ export function withMqttUrl(url: string, options: OpenMqttOptions): MqttOptions 
   }
   const isTls = schemeOf(url) === "mqtts";
   const { address, query } = parseAddressUrl(url, isTls ? 8883 : 1883);
-  const { ca, cert, key, ...others } = readParameters(url, query, parameters);
+  const { ca, cert, key, staleAfter, ...others } = readParameters(url, query, parameters);
   if (!isTls && (ca ?? cert ?? key ?? options.tls) !== undefined) {
     throw urlError(url, "certificates and the option tls need a URL that begins with mqtts://");
   }
   const files = withoutUndefined({ caFile: ca, certFile: cert, keyFile: key });
   const tls = isTls ? { ...options.tls, ...files } : undefined;
-  return { ...options, ...others, host: address.host, port: address.port, tls };
+  const limit = withoutUndefined({ staleAfterMs: staleAfter });
+  return { ...options, ...others, ...limit, host: address.host, port: address.port, tls };
 }

@@ -61,14 +61,18 @@ export class KeptValues implements ControlHandler {
    * Creates the source for a state of the neuron.
    * @param early Messages that arrived while this code was loading.
    */
-  sourceOf<T>(neuron: Neuron<T>, early: Iterable<EarlyMessage> = []): StateSource<T> {
+  sourceOf<T>(
+    neuron: Neuron<T>,
+    early: Iterable<EarlyMessage> = [],
+    staleAfterMs?: number,
+  ): StateSource<T> {
     const replica = this.#obtainReplica(neuron);
     for (const { value, impulse } of early) {
       // The replica already has the values that this plexus still keeps.
       const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#host.origin.text;
       if (isOwn !== true) this.#messageReceived(replica, value, impulse);
     }
-    return replica.sourceFor(neuron);
+    return replica.sourceFor<T>(staleAfterMs ?? neuron.staleAfterMs);
   }
 
   /** Replays the kept values of a neuron to a receptor, in addition to its live messages. */
@@ -342,7 +346,7 @@ export class KeptValues implements ControlHandler {
       sentAtMs: impulse.sentAtMs,
       version: versionOf(impulse),
       keptAtMs: ageMs < unknownAgeMs ? nowMs - ageMs : nowMs,
-      age: ageMs >= unknownAgeMs ? "unknown" : isExact ? "exact" : undefined,
+      age: ageMs >= unknownAgeMs || isStored ? "unknown" : isExact ? "exact" : undefined,
       provenMs: (sentAfterMs ?? nowMs) - ageMs,
       staleAfterMs: impulse.staleAfterMs || undefined,
       markedAgoMs,

@@ -5,6 +5,7 @@
 
 import { Impulse } from "../../core/impulse.ts";
 import { failureIncident, ignoredOptionIncident } from "../../core/incident.ts";
+import type { Replay } from "../../core/local-sender.ts";
 import { fieldsOf, metadataOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { ServerStore } from "../../core/server-store.ts";
@@ -24,9 +25,8 @@ import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import { nextVersion } from "./next-version.ts";
+import { nextVersion, replayVersion } from "./next-version.ts";
 import type { OwnValues } from "./pending-source.ts";
-import type { Replay } from "./replay.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { durableIdOf, type OpenStore, type Store, type StoredMessage } from "./store.ts";
 
@@ -127,16 +127,22 @@ export class LastValueCache {
     const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
     const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
     const known = this.watcher?.versionOf(topic, key) ?? 0;
-    // What a broker replays may be older than any message of another sender.
-    const version = replay ? own : Math.max(nextVersion(), own, known + 1);
+    const ageMs = replay?.heardMs === undefined ? undefined : systemClock.nowMs() - replay.heardMs;
+    const version = replay ? replayVersion(own, ageMs) : Math.max(nextVersion(), own, known + 1);
     addMetadata(impulse, neuron, { key, version, isDurable });
     const { key: sentKey, sentAtMs, staleAfterMs } = impulse;
     const fields = replay
-      ? encodeFields({ key: sentKey, sentAtMs, staleAfterMs, version, isStored: true })
+      ? encodeFields({
+          key: sentKey,
+          sentAtMs,
+          staleAfterMs,
+          version,
+          isStored: ageMs === undefined,
+        })
       : (fieldsOf(impulse) ?? noFields);
     // A copy, because the bytes may be a part of a larger buffer.
     const message = { payload: impulse.bytes.slice(), fields };
-    this.#add(synapse, key, message, version + 1);
+    this.#add(synapse, key, message, version + 1, ageMs, false);
     if (replay !== undefined) this.#announceReplay(synapse, key, replay);
     const { origin } = this.#host;
     impulse.label = origin.label(sequence);
@@ -177,14 +183,14 @@ export class LastValueCache {
     key: string,
     message: StoredMessage,
     versionMin: number,
-    restoredAgeMs?: number,
+    ageMs?: number,
+    isRestored = ageMs !== undefined,
   ): void {
     const { topic, sequence } = synapse;
     const known = this.#topics.get(topic);
     const topicCache = known ?? new TopicCache(topic, this.#space, () => systemClock.nowMs());
     const { payload, fields } = message;
-    const keptAtMs = systemClock.nowMs() - (restoredAgeMs ?? 0);
-    const isRestored = restoredAgeMs !== undefined;
+    const keptAtMs = systemClock.nowMs() - (ageMs ?? 0);
     topicCache.keep(key, { sequence, payload, fields, keptAtMs, versionMin }, isRestored);
     if (isRestored || synapse.kept?.isDurable) topicCache.storeId = this.store?.id;
     synapse.sequence += 1;
@@ -312,7 +318,7 @@ export class LastValueCache {
   }
 
   /** A live view of the values of one neuron. It decodes a value each time that it is read. */
-  viewOf<T>(neuron: Neuron<T>): OwnValues<T> {
+  viewOf<T>(neuron: Neuron<T>, staleAfterMs: number | undefined): OwnValues<T> {
     const values = (): TopicCache["byKey"] | undefined => this.#topics.get(neuron.name)?.byKey;
     // A state's entries keep their identity until they change.
     const known = new WeakMap<CachedValue, SourceEntry<T>>();
@@ -328,9 +334,11 @@ export class LastValueCache {
         const kept = values()?.get(key);
         if (kept === undefined) return undefined;
         const details = kept.fields.length > 0 ? decodeFields(kept.fields) : undefined;
+        const limitMs = staleAfterMs ?? details?.staleAfterMs;
+        // A replayed value may be of any age.
         const stale = stalenessOf(
           kept,
-          neuron.staleAfterMs ?? details?.staleAfterMs,
+          limitMs && details?.isStored ? 0 : limitMs,
           details?.isReplaced,
         );
         let entry = known.get(kept);
@@ -339,7 +347,8 @@ export class LastValueCache {
           // A copy, because the value may share its bytes.
           const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
           const sender = this.#host.origin.text;
-          entry = { key, value, sender, isStale: stale !== undefined, stale, details };
+          const { keptAtMs } = kept;
+          entry = { key, value, sender, isStale: stale !== undefined, stale, details, keptAtMs };
           known.set(kept, entry);
           return entry;
         } catch {

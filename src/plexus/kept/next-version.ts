@@ -10,3 +10,12 @@ export function nextVersion(): number {
   lastMs = nowMs;
   return nowMs * 1_000 + countInMs;
 }
+
+/**
+ * The version of a value that is kept without a message.
+ * @param own The least version that follows this sender's last one.
+ * @param ageMs Undefined if a broker has replayed it. It may then be older than any message.
+ */
+export function replayVersion(own: number, ageMs: number | undefined): number {
+  return ageMs === undefined ? own : Math.max(own, Math.round((Date.now() - ageMs) * 1_000));
+}

@@ -12,7 +12,7 @@ test("a value that becomes stale while nothing else happens is told", async () =
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: true });
   const replica = new Replica(Door, undefined, owner);
   const log = [];
-  const source = replica.sourceFor(replica.neuron);
+  const source = replica.sourceFor();
   source.watch((key) => log.push(source.current(key).isStale));
   const sender = "0000000000000002";
   replica.view.put({ key: "", value: {}, sender, sequence: 0, isStale: false });
@@ -73,7 +73,7 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
   };
   const reacted = [];
   replica.listen(Level, (value) => reacted.push(value));
-  const source = replica.sourceFor(replica.neuron);
+  const source = replica.sourceFor();
   const tanks = ["changed", "new", "delivered", "deleted"];
   const sequences = () => tanks.map((tank) => source.current(tank)?.value.sequence);
 

@@ -158,7 +158,7 @@ export class Replica {
     this.#observers.changed();
   }
 
-  #addUser({ staleAfterMs }: Neuron, listener?: ValueListener): User {
+  #addUser(staleAfterMs: number | undefined, listener?: ValueListener): User {
     const expiry = new Expiry(this.view, staleAfterMs, (key) => this.#change(key, user));
     const user: User = { expiry, watchers: new Map(), listener, withheld: new Map() };
     this.#users.add(user);
@@ -179,7 +179,7 @@ export class Replica {
     neuron: Neuron,
     listener: ValueListener,
   ): { isDue: (waiting: PendingValue) => boolean; close: () => void } {
-    const user = this.#addUser(neuron, listener);
+    const user = this.#addUser(neuron.staleAfterMs, listener);
     for (const { value, impulse } of this.stored.byKey.values()) listener(value, impulse);
     for (const key of [...this.view.keys]) this.#replayKey(user, key);
     return { isDue: (waiting) => this.#isDue(user, waiting), close: () => this.#removeUser(user) };
@@ -305,8 +305,8 @@ export class Replica {
   }
 
   /** Creates the source that a `State` reads from. */
-  sourceFor<T>(neuron: Neuron<T>): StateSource<T> {
-    const user = this.#addUser(neuron);
+  sourceFor<T>(staleAfterMs?: number): StateSource<T> {
+    const user = this.#addUser(staleAfterMs);
     const { expiry, watchers } = user;
     const { view } = this;
     const stored = this.stored.byKey;

@@ -1,17 +1,6 @@
 /** Parses durations such as `500ms`, `15min` and `7d`, for all options of the command. */
 import { InvalidArgumentError } from "commander";
-
-const dayMs = 86_400_000;
-const unitsMs = new Map([
-  ["ms", 1],
-  ["", 1_000],
-  ["s", 1_000],
-  ["m", 60_000],
-  ["min", 60_000],
-  ["h", 3_600_000],
-  ["d", dayMs],
-  ["w", 7 * dayMs],
-]);
+import { dayMs, millisecondsOf } from "../../util/text/duration.ts";
 
 /** The longest delay of a Node timer, about 24 days. A longer timer would fire at once. */
 export const timerMsMax = 2_147_483_647;
@@ -23,13 +12,6 @@ export const durationHelp =
 export interface Period {
   readonly lengthMs: number;
   readonly offsetMs: number;
-}
-
-/** Reads a number with a unit as milliseconds; undefined if `text` is not a duration. */
-export function millisecondsOf(text: string): number | undefined {
-  const [, digits, unit = ""] = /^(\d+(?:\.\d+)?)([a-z]*)$/.exec(text) ?? [];
-  const unitMs = unitsMs.get(unit);
-  return digits === undefined || unitMs === undefined ? undefined : Number(digits) * unitMs;
 }
 
 /** Returns whole milliseconds. @throws {InvalidArgumentError} as all parsers here do. */

@@ -1,6 +1,6 @@
 /** Parses `--from` and `--to`, which select a part of a recording. */
 import { UsageError } from "plexo";
-import { millisecondsOf } from "./duration.ts";
+import { millisecondsOf } from "../../util/text/duration.ts";
 
 const isoSyntax =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(Z|[+-]\d\d(?::?\d\d)?)?)?$/;

@@ -33,10 +33,10 @@ test("a replayed value reaches states, and handlers with kept once it is fresh",
   const states = [gateway.state(Door), panel.state(Door)];
   await sender.transmit(Door, { name: "back" });
   for (const state of states) await untilStatus(state, "back", "fresh");
-  sender.keepStored(Door, { name: "front" }, true);
+  sender.keepStored(Door, { name: "front" }, { isStale: true });
   for (const state of states) await untilStatus(state, "front", "marked");
   expect(kept).toEqual(["back"]);
-  sender.keepStored(Door, { name: "front" }, false);
+  sender.keepStored(Door, { name: "front" }, { isStale: false });
   for (const state of states) await untilStatus(state, "front", "fresh");
   expect(states.map((state) => state.entry("front").isStored)).toEqual([true, true]);
   await expect.poll(() => kept).toEqual(["back", "front"]);

@@ -345,7 +345,7 @@ test("a value that a broker replays does not replace one that was sent as a mess
   const { controller, panel } = network(Level);
   const [a, b, early] = [await controller(), await controller(), await panel()];
   await a.set(20);
-  b.plexus.senderFor(undefined).keepStored(Level, { tank: "A", celsius: 5 }, false);
+  b.plexus.senderFor(undefined).keepStored(Level, { tank: "A", celsius: 5 }, { isStale: false });
   await sleep(3_000);
   expect([early.shown(), (await panel()).shown(), early.handled]).toEqual([
     "20 fresh",

@@ -1,0 +1,81 @@
+/** The age, the silence limit and the order of discovered values. */
+import { describe, expect, test } from "vitest";
+import { discoveryAdapter } from "../../../src/devices/discovery/adapter.ts";
+import { Flag, Reading } from "../../../src/devices/discovery/types.ts";
+import { contentsOf, startAdapter } from "../../support/routed.ts";
+import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
+import { quietPlexus, wire } from "../../support/wired.ts";
+
+useSimulatedHost();
+
+const tank = { device: { ids: "tank" } };
+const configs = {
+  "sensor/celsius": { stat_t: "celsius", unit_of_meas: "°C", ...tank },
+  "switch/valve": { stat_t: "valve", cmd_t: "valve/set", ...tank },
+  "switch/relay": { stat_t: "relay", cmd_t: "relay/set" },
+  "number/target": { stat_t: "target", cmd_t: "target/set" },
+};
+
+async function startHouse({ staleAfterMs, retained = {}, ...options } = {}) {
+  const house = startAdapter(() => discoveryAdapter({ staleAfterMs }), options);
+  for (const [path, config] of Object.entries(configs))
+    house.replay(`homeassistant/${path}/config`, { ...config, avty_t: "status" });
+  await sleep(10);
+  for (const [topic, payload] of Object.entries({ status: "online", ...retained }))
+    house.replay(topic, payload);
+  await sleep(10);
+  return house;
+}
+
+function valuesIn(plexus, options = {}) {
+  const states = [Reading, Flag].map((neuron) => plexus.state(neuron, options));
+  return () => Object.assign({}, ...states.map((each) => contentsOf(each, ({ value }) => value)));
+}
+
+describe("a silence limit", () => {
+  test("at the adapter makes a silent device stale elsewhere, and spares lone switches", async () => {
+    const retained = { celsius: "5", valve: "ON", relay: "ON", target: "12" };
+    const { plexus, send } = await startHouse({ staleAfterMs: 1_000, retained });
+    const panel = quietPlexus();
+    await wire(plexus, panel, "pair");
+    const values = valuesIn(panel);
+    await sleep(500);
+    const others = { "switch/valve": true, "switch/relay": true, "number/target": 12 };
+    expect(values()).toEqual({ ...others, "sensor/celsius": { stale: 5 } });
+    for (const celsius of [16, 16, 17]) {
+      send("celsius", celsius);
+      await sleep(900);
+      expect(values()).toEqual({ ...others, "sensor/celsius": celsius });
+    }
+    await sleep(200);
+    const silent = { "sensor/celsius": { stale: 17 }, "switch/valve": { stale: true } };
+    expect(values()).toEqual({ ...others, ...silent });
+    send("celsius", 18);
+    await sleep(100);
+    expect(values()).toEqual({ ...others, "sensor/celsius": 18 });
+  });
+
+  test("of one state counts from the reading, also after its device was offline", async () => {
+    const { plexus, send } = await startHouse({ retained: { celsius: "5" } });
+    const [limited, all] = [plexus.state(Reading, { staleAfterMs: 1_000 }), plexus.state(Reading)];
+    const entry = () => limited.entry("sensor/celsius");
+    for (const _ of ["loading", "loaded"]) {
+      expect(entry()).toMatchObject({ stale: { reason: "expired" }, isStored: true });
+      expect(entry().ageMs).toBeUndefined();
+      await limited.ready;
+    }
+    send("celsius", 16);
+    for (const status of ["offline", "online", "online"]) {
+      await sleep(300);
+      send("status", status);
+    }
+    expect([entry().isStale, entry().isStored, entry().ageMs]).toEqual([false, false, 900]);
+    await sleep(200);
+    expect([entry().stale?.reason, entry().ageMs]).toEqual(["expired", 1_100]);
+    expect(all.entry("sensor/celsius").isStale).toBe(false);
+  });
+
+  test.each([{ staleAfterMs: 0 }, { staleAfter: 5 }])("%j is refused", (options) => {
+    expect(() => quietPlexus().state(Reading, options)).toThrow(/staleAfter/);
+  });
+});
