@@ -2,6 +2,8 @@
 
 import type { Wait } from "../util/waiting/wait.ts";
 import type { Neuron } from "./neuron.ts";
+import type { Answerer, Question } from "./question.ts";
+import type { State } from "./state.ts";
 import type { Subscription } from "./subscription.ts";
 
 /** Describes a value that is kept, but is no message. */
@@ -13,6 +15,8 @@ export interface Replay {
 
 /** @internal The plexus is the sender of these values. They are not routed back to the ganglion. */
 export interface LocalSender {
+  /** The id of the plexus. */
+  readonly id: string;
   /** @throws {CodecError | UsageError | ClosedError} as `transmit` rejects. */
   transmit<T>(neuron: Neuron<T>, value: T): Wait;
   /**
@@ -25,6 +29,12 @@ export interface LocalSender {
   markStale(neuron: Neuron, key?: string): boolean;
   /** Subscribes to the messages of this program and of all its transports. */
   react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
+  state<T>(neuron: Neuron<T>): State<T>;
+  /** Returns undefined if the plexus only watches, or already has a handler for the question. */
+  answer<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    handler: Answerer<Asked, Answered>,
+  ): Subscription | undefined;
   /** Returns a promise while a reactant of `react` is running or has queued messages. */
   idle(): Wait;
   /** Whether `react` was called for this topic, unless its values are kept or the plexus only watches. */

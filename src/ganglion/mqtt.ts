@@ -39,6 +39,8 @@ import { isTopicName, MqttTopics, topicErrorOf } from "./mqtt/topics.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
 
+export * from "../devices/discovery/fail-safe.ts";
+export { Fallback } from "../devices/discovery/fallback-types.ts";
 export * from "../devices/discovery/types.ts";
 export * from "../devices/routes/index.ts";
 export type { MqttConnectionOptions, MqttOptions, MqttTlsOptions } from "./mqtt/options.ts";
@@ -389,7 +391,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
 
   /** @internal Discovery needs an open plexus to start, and commands may be waiting for that. */
   protected override drain(endsMs: number): Wait {
-    const idle = this.#hasDrained ? undefined : this.#adapters.idle();
+    const idle = this.#hasDrained ? undefined : this.#adapters.drain();
     if (idle === undefined) return undefined;
     return closeWithin(endsMs, async (lingerOver) => {
       await Promise.race([idle, lingerOver]);

@@ -4,12 +4,13 @@ import { Impulse } from "../core/impulse.ts";
 import type { LocalSender, Replay } from "../core/local-sender.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { Receptor } from "../core/receptor.ts";
+import { UsageError } from "../util/errors.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { PlexusHost } from "./host.ts";
 import { checkKept } from "./kept/checks.ts";
 
 type SendingPlexus = Pick<Junction, "arrive" | "watches"> &
-  Pick<LocalSender, "withdraw" | "markStale">;
+  Pick<LocalSender, "withdraw" | "markStale" | "state" | "answer">;
 
 export function localSenderOf(
   plexus: SendingPlexus,
@@ -19,6 +20,7 @@ export function localSenderOf(
   const receptors: Receptor[] = [];
   const taken = new Set<string>();
   return {
+    id: host.origin.text,
     transmit<T>(neuron: Neuron<T>, value: T) {
       const impulse = Impulse.ofValue(neuron, value);
       // Always encoded, because that validates a value that has come from outside.
@@ -41,6 +43,16 @@ export function localSenderOf(
       receptors.push(receptor);
       if (!neuron.isKept) taken.add(neuron.name);
       return host.addReceptor(neuron, receptor);
+    },
+    state: (neuron) => plexus.state(neuron),
+    answer(question, handler) {
+      try {
+        return plexus.watches === undefined ? plexus.answer(question, handler) : undefined;
+      } catch (cause) {
+        // The plexus has a second adapter, or its filters exclude the question.
+        if (cause instanceof UsageError) return undefined;
+        throw cause;
+      }
     },
     takes: (topic) => taken.has(topic) && plexus.watches === undefined,
     idle() {

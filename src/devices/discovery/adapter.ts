@@ -4,6 +4,7 @@ import type { Neuron } from "../../core/neuron.ts";
 import type { BrokerMessage, DeviceAdapter } from "../../ganglion/mqtt/devices.ts";
 import { ClosedError } from "../../util/errors.ts";
 import { type AnyCommand, execute } from "./commands.ts";
+import { Fallbacks } from "./fallbacks.ts";
 import { configBytesMax } from "./limits.ts";
 import { Registry } from "./registry.ts";
 import { textOfMessage } from "./topics.ts";
@@ -60,11 +61,14 @@ export function discoveryAdapter({
         return starting !== undefined && broker.isConnected ? starting.then(run) : run();
       }),
     );
+    const fallbacks = new Fallbacks(registry, () => (broker.isConnected ? starting : undefined));
 
     return {
       ready,
+      drain: () => fallbacks.fireAll(),
       close: () => {
         isClosed = true;
+        fallbacks.close();
         stopWatching();
         for (const each of commands) each.unsubscribe();
         for (const each of configs) each.close();

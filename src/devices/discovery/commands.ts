@@ -14,53 +14,79 @@ export interface AnyCommand {
   readonly value?: Value;
 }
 
+/** Publishes a valid command. Rejects unless the broker confirms it. */
+export type PreparedCommand = () => Promise<void>;
+
+interface Refusal {
+  readonly reason: string;
+  readonly why: string;
+}
+
 const encoder = new TextEncoder();
 
 /** Never rejects. */
 export async function execute(
   registry: Registry,
   neuron: Neuron,
-  { entity: key, value = null }: AnyCommand,
+  given: AnyCommand,
 ): Promise<void> {
+  const prepared =
+    "fallback" in given
+      ? { reason: "not-armed", why: "its fallback is not armed; only FailSafe can do that" }
+      : prepare(registry, neuron, given);
+  try {
+    if ("why" in prepared) refuse(registry, neuron, given.entity, prepared);
+    else await prepared();
+  } catch (cause) {
+    refuse(registry, neuron, given.entity, { reason: "not-sent", why: reasonOf(cause) });
+  }
+}
+
+export function prepare(
+  registry: Registry,
+  neuron: Neuron,
+  { entity: key, value = null }: AnyCommand,
+): PreparedCommand | Refusal {
   const { host } = registry;
-  const refuse = async (reason: string, why: string): Promise<void> => {
-    const entity = textOf(key).slice(0, 2 * textLengthMax + 1);
-    const message = `${neuron.typeName} for ${quoted(entity)} was refused: ${why}`;
-    host.dropped("refused", new UsageError(message, { details: { entity, reason } }));
-    try {
-      await host.sender.transmit(CommandRefused, {
-        entity,
-        command: neuron.typeName,
-        reason,
-        message,
-      });
-    } catch {
-      // The incident has reported the refusal.
-    }
-  };
-  if (!host.broker.isConnected) return await refuse("unavailable", "the broker is not connected");
+  if (!host.broker.isConnected)
+    return { reason: "unavailable", why: "the broker is not connected" };
   const entity = registry.get(key);
-  if (entity === undefined) return await refuse("unknown-entity", "no such entity is announced");
+  if (entity === undefined) return { reason: "unknown-entity", why: "no such entity is announced" };
   const { command, description } = entity.definition;
   if (command?.neuron !== neuron) {
     const why = command ? `it takes ${command.neuron.typeName}` : description.problem;
-    return await refuse("unsupported", why ?? "it takes no commands");
+    return { reason: "unsupported", why: why ?? "it takes no commands" };
   }
-  if (!entity.isAvailable) return await refuse("unavailable", "its device is not online");
+  if (!entity.isAvailable) return { reason: "unavailable", why: "its device is not online" };
   let payload: string;
   try {
     // A message from this process has not been through its codec.
     neuron.codec.encode({ entity: key, value });
     payload = command.payloadOf(value);
   } catch (cause) {
-    return await refuse("invalid-value", reasonOf(cause));
+    return { reason: "invalid-value", why: reasonOf(cause) };
   }
-  try {
+  return async () => {
     // Never retained, whatever the config says: the device would repeat it at each reconnect.
     await host.broker.publish(command.topic, encoder.encode(payload));
-  } catch (cause) {
-    return await refuse("not-sent", reasonOf(cause));
-  }
-  const isCurrent = registry.get(key)?.definition.command === command;
-  if (command.isOptimistic && isCurrent) entity.assume(value);
+    const isCurrent = registry.get(key)?.definition.command === command;
+    if (command.isOptimistic && isCurrent) entity.assume(value);
+  };
+}
+
+/** Reports a refusal as an incident and as a message, and returns its text. */
+export function refuse(
+  { host }: Registry,
+  { typeName: command }: Neuron,
+  key: string,
+  { reason, why }: Refusal,
+): string {
+  const entity = textOf(key).slice(0, 2 * textLengthMax + 1);
+  const message = `${command} for ${quoted(entity)} was refused: ${why}`;
+  host.dropped("refused", new UsageError(message, { details: { entity, reason } }));
+  const transmit = async (): Promise<void> =>
+    await host.sender.transmit(CommandRefused, { entity, command, reason, message });
+  // The incident has reported the refusal.
+  transmit().catch(() => {});
+  return message;
 }

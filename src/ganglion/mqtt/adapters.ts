@@ -5,7 +5,7 @@ import { routesAdapter } from "../../devices/routes/adapter.ts";
 import { isOfCall } from "../../protocol/requests/call-mark.ts";
 import { checkRange } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
-import type { Wait } from "../../util/waiting/wait.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttOptions } from "./options.ts";
 
@@ -44,6 +44,13 @@ export class DeviceAdapters {
   /** Returns a promise while commands wait for an adapter to start, or to publish earlier ones. */
   idle(): Wait {
     return this.#host?.sender.idle();
+  }
+
+  /** Like `idle`, and then lets the adapters send their last commands. */
+  drain(): Wait {
+    const last = (): Wait =>
+      this.#running.reduce<Wait>((wait, each) => joinWaits(wait, each.drain?.()), undefined);
+    return this.idle()?.then(last) ?? last();
   }
 
   /** Whether the message is a command for one of these adapters. Requests and replies are none. */

@@ -1,6 +1,7 @@
 /** The interfaces between the MQTT ganglion and the code that adapts devices' own topics. */
 import type { DropReason, Incident } from "../../core/incident.ts";
 import type { LocalSender } from "../../core/local-sender.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 
 export interface BrokerMessage {
   readonly topic: string;
@@ -51,5 +52,7 @@ export type DeviceAdapter = (host: DeviceHost) => RunningAdapter;
 export interface RunningAdapter {
   /** Resolves when its first subscriptions are in effect. */
   readonly ready: Promise<void>;
+  /** Sends its last commands, before the ganglion closes. */
+  drain?(): Wait;
   close(): void;
 }

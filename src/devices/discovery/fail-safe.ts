@@ -1,0 +1,195 @@
+/** FailSafe: commands for one device, with a value that the adapter sends when this program has gone. */
+
+import type { Neuron } from "../../core/neuron.ts";
+import type { AskOptions, Question } from "../../core/question.ts";
+import type { State } from "../../core/state.ts";
+import { systemClock } from "../../io/clock.ts";
+import { randomUint32 } from "../../io/entropy.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { ClosedError, NoAnswerError } from "../../util/errors.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import { ArmFallback, Fallback, FallbackLease, silenceMsMax } from "./fallback-types.ts";
+import { SetFlag, SetNumber, SetText } from "./types.ts";
+
+/** The methods of a `Plexus` that a `FailSafe` uses. */
+export interface FailSafePlexus {
+  transmit<T>(neuron: Neuron<T>, value: T): Promise<void>;
+  withdraw(neuron: Neuron, key?: string): boolean;
+  state<T>(neuron: Neuron<T>): State<T>;
+  ask<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    value: Asked,
+    options?: AskOptions<Asked, Answered>,
+  ): Promise<Answered>;
+}
+
+/** Whether the adapter would send the fallback value if this program failed now. */
+export interface FailSafeStatus {
+  /** `fired`: the adapter has sent the fallback value, or is trying to. */
+  readonly status: "armed" | "not-armed" | "fired";
+  /** Why it is not armed, or has fired. */
+  readonly reason?: string | undefined;
+}
+
+/** Options of a `FailSafe`. */
+export interface FailSafeOptions<T> {
+  /** The key of the entity, such as `switch/chiller`. */
+  readonly entity: string;
+  /** The safe value. */
+  readonly fallback: T;
+  /** Called when the status or its reason changes. */
+  readonly onChange?: ((status: FailSafeStatus) => unknown) | undefined;
+}
+
+const optionTable: OptionTable<Omit<FailSafeOptions<unknown>, "fallback">> = {
+  entity: "a string",
+  onChange: "a function",
+};
+
+/** A device may have lost its state, as after a power cut. */
+const repeatMs = 30_000;
+
+/**
+ * Commands a discovered device so that it fails safe. The program with `?discover` sends `fallback`
+ * when this program closes, dies or falls silent, and when it closes itself.
+ *
+ * ```ts
+ * const chiller = new FailSafe(plexus, SetFlag, { entity: "switch/chiller", fallback: false });
+ * setInterval(() => chiller.set(isTooWarm()), 1_000);
+ * ```
+ */
+export class FailSafe<T extends boolean | number | string> implements Disposable {
+  readonly #plexus: FailSafePlexus;
+  readonly #command: Neuron<{ readonly entity: string; readonly value: T }>;
+  readonly #options: FailSafeOptions<T>;
+  readonly #lease = [randomUint32(), randomUint32()].map((part) => part.toString(16)).join("-");
+  readonly #state: State<Fallback>;
+  #status: FailSafeStatus = { status: "not-armed", reason: "no command has been sent" };
+  #hasLease = false;
+  #isClosed = false;
+  /** The command that is on its way. */
+  #pending: { value: T; cancel: AbortController; result: Promise<FailSafeStatus> } | undefined;
+  /** The command that the adapter has sent, while nothing has replaced it. */
+  #current: { readonly value: T; readonly atMs: number } | undefined;
+
+  /**
+   * @param command `SetFlag`, `SetNumber` or `SetText`.
+   * @throws {UsageError} if an argument is wrong. @throws {CodecError} if `fallback` has another type.
+   */
+  constructor(
+    plexus: FailSafePlexus,
+    command: Neuron<{ readonly entity: string; readonly value: T }>,
+    options: FailSafeOptions<NoInfer<T>>,
+  ) {
+    if (typeof plexus?.ask !== "function")
+      throw wrongArgument("the first argument of FailSafe", plexus, "a Plexus");
+    if (![SetFlag, SetNumber, SetText].some(({ name }) => name === command?.name))
+      throw wrongArgument(
+        "the command given to FailSafe",
+        command,
+        "SetFlag, SetNumber or SetText",
+      );
+    const { fallback, ...others } = options;
+    checkOptions("FailSafe", others, optionTable);
+    command.codec.encode({ entity: options.entity, value: fallback });
+    this.#plexus = plexus;
+    this.#command = command;
+    this.#options = options;
+    this.#state = plexus.state(Fallback);
+    this.#state.on("change", ({ key }) => key === options.entity && this.#adapterChanged());
+  }
+
+  get status(): FailSafeStatus {
+    return this.#status;
+  }
+
+  /**
+   * Sends the value, and arms the fallback. Call it in each cycle of a control loop: a value that is
+   * in effect is sent again only every 30 s. Nothing else rearms a fallback, since only the caller
+   * knows whether the value is still right.
+   * @returns The status afterwards. A failure of the network or the device does not reject.
+   * @throws {CodecError} (rejects) if the value has another type. @throws {ClosedError} (rejects)
+   */
+  async set(value: T): Promise<FailSafeStatus> {
+    if (this.#isClosed) throw new ClosedError("the FailSafe was closed");
+    this.#command.codec.encode({ entity: this.#options.entity, value });
+    if (this.#pending?.value === value) return await this.#pending.result;
+    if (this.#current?.value === value && systemClock.nowMs() < this.#current.atMs + repeatMs)
+      return this.#status;
+    this.#pending?.cancel.abort();
+    this.#current = undefined;
+    const cancel = new AbortController();
+    const result = this.#send(value, cancel.signal).finally(() => {
+      if (this.#pending?.cancel === cancel) this.#pending = undefined;
+    });
+    this.#pending = { value, cancel, result };
+    return await result;
+  }
+
+  /** Makes the adapter send the fallback value. Closing the plexus does that too. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#pending?.cancel.abort();
+    this.#state.close();
+    try {
+      this.#plexus.withdraw(FallbackLease, this.#lease);
+    } catch (cause) {
+      if (!(cause instanceof ClosedError)) throw cause;
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  async #send(value: T, signal: AbortSignal): Promise<FailSafeStatus> {
+    const { entity, fallback } = this.#options;
+    const [plexus, lease] = [this.#plexus, this.#lease];
+    const values = { value: JSON.stringify(value), fallback: JSON.stringify(fallback) };
+    const request = { entity, lease, command: this.#command.typeName, ...values };
+    try {
+      if (!this.#hasLease) await plexus.transmit(FallbackLease, { lease });
+      this.#hasLease = true;
+      const reply = await plexus.ask(ArmFallback, request, { timeoutMs: silenceMsMax, signal });
+      if (reply.status !== "refused") this.#current = { value, atMs: systemClock.nowMs() };
+      this.#setStatus(reply.status === "armed" ? "armed" : "not-armed", reply.reason);
+    } catch (cause) {
+      if (signal.aborted || cause instanceof ClosedError) return this.#status;
+      const isUnanswered = cause instanceof NoAnswerError;
+      const why = "no program with ?discover replies, or it has plexo 0.3";
+      this.#setStatus("not-armed", isUnanswered ? why : reasonOf(cause));
+      // Only plexo 0.3 executes a plain command with a fallback, so a newer adapter sends no late one.
+      const plain = value === fallback ? { entity, value } : { entity, value, fallback };
+      // The status has reported the failure.
+      if (isUnanswered) plexus.transmit(this.#command, plain).catch(() => {});
+    }
+    return this.#status;
+  }
+
+  #adapterChanged(): void {
+    const entry = this.#state.entry(this.#options.entity);
+    const isOwn = entry?.value.lease === this.#lease;
+    const hasFired = isOwn && entry.value.status.startsWith("fir");
+    if (isOwn && !hasFired && !entry.isStale) {
+      // The report of an earlier firing may have followed the reply.
+      if (entry.value.status === "armed") this.#setStatus("armed", undefined);
+      return;
+    }
+    this.#current = undefined;
+    if (hasFired) this.#setStatus("fired", entry.value.reason);
+    else if (this.#status.status !== "armed") return;
+    else if (entry?.isStale === false)
+      this.#setStatus("not-armed", "another sender has taken over");
+    else this.#setStatus("not-armed", "the adapter has closed, or cannot be reached");
+  }
+
+  #setStatus(status: FailSafeStatus["status"], reason: string | undefined): void {
+    if (status === this.#status.status && reason === this.#status.reason) return;
+    const changed = reason === undefined ? { status } : { status, reason };
+    this.#status = changed;
+    // An error of the listener must not count as a failed command.
+    queueMicrotask(() => this.#options.onChange?.(changed));
+  }
+}

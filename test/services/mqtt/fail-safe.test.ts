@@ -1,0 +1,126 @@
+/** `FailSafe` and the adapter's fallback values, against a real mosquitto. */
+import { expect, test } from "vitest";
+import {
+  CommandRefused,
+  FailSafe,
+  Fallback,
+  SetFlag,
+  SetNumber,
+} from "../../../src/ganglion/mqtt.ts";
+import { openGanglion } from "../../../src/index.ts";
+import { quietPlexus, wire } from "../../support/wired.ts";
+import { discover, expectSoon, startHouse } from "./house.ts";
+
+const entity = "switch/chiller";
+
+async function startCellar() {
+  const house = await startHouse();
+  await house.announce(entity, { cmd_t: "set/chiller", stat_t: "chiller", avty_t: "online" });
+  await house.announce("number/pump", { cmd_t: "set/pump", min: 10, max: 90 });
+  await house.retain("online", "online");
+  const commands = await house.record("set/#");
+  const adapter = await discover(house.broker);
+  const join = async (given?) => {
+    const plexus = given ?? quietPlexus();
+    if (given === undefined) await wire(adapter.plexus, plexus);
+    const changes: string[] = [];
+    const onChange = ({ status }) => changes.push(status);
+    const relay = new FailSafe(plexus, SetFlag, { entity, fallback: false, onChange });
+    return { plexus, relay, changes };
+  };
+  const values = () => commands.map((each) => each.split(" ")[1]).join();
+  return { ...house, values, adapter, join };
+}
+
+test.each(["relay", "plexus"])("closing the sender's %s fires the fallback", async (what) => {
+  const { values, join } = await startCellar();
+  const sender = await join();
+  expect(await sender.relay.set(true)).toEqual({ status: "armed" });
+  expect(await sender.relay.set(true)).toEqual({ status: "armed" });
+  await sender[what].close();
+  await expectSoon(values).toBe("ON,OFF");
+});
+
+test("a closing adapter fires, and the sender arms its successor on the same broker", async () => {
+  const { broker, values, adapter, join } = await startCellar();
+  const { relay, changes } = await join(quietPlexus({ ganglia: [await openGanglion(broker.url)] }));
+  await expectSoon(() => relay.set(true)).toEqual({ status: "armed" });
+  await adapter.plexus.close();
+  await expectSoon(values).toBe("ON,OFF");
+  await expectSoon(() => relay.status).toEqual({
+    status: "fired",
+    reason: "the adapter has closed",
+  });
+  await discover(broker);
+  await expectSoon(() => relay.set(true)).toEqual({ status: "armed" });
+  await expectSoon(values).toBe("ON,OFF,ON");
+  expect(changes).toEqual(["armed", "fired", "armed"]);
+});
+
+test("only a command with a fallback replaces a fallback", async () => {
+  const { values, join } = await startCellar();
+  const [first, second] = [await join(), await join()];
+  await first.relay.set(true);
+  await second.relay.set(true);
+  await expectSoon(() => first.relay.status.reason).toBe("another sender has taken over");
+  first.relay.close();
+  await first.plexus.transmit(SetFlag, { entity, value: true });
+  await expectSoon(values).toBe("ON,ON,ON");
+  second.relay.close();
+  await expectSoon(values).toBe("ON,ON,ON,OFF");
+});
+
+test("a fallback is sent again when its device is back", async () => {
+  const { values, adapter, join, retain } = await startCellar();
+  const { relay } = await join();
+  await relay.set(true);
+  await retain("online", "offline");
+  await expectSoon(() => adapter.entries().find(({ key }) => key === entity)?.isStale).toBe(true);
+  expect((await relay.set(false)).reason).toMatch(/its device is not online/);
+  relay.close();
+  await expectSoon(values).toBe("ON,OFF");
+  await retain("online", "online");
+  await expectSoon(values).toBe("ON,OFF,OFF");
+});
+
+test("a fallback waits for the broker", async () => {
+  const { broker, adapter, join } = await startCellar();
+  const { plexus, relay } = await join();
+  await relay.set(true);
+  const status = () => state.get(entity)?.status;
+  const state = plexus.state(Fallback);
+  await broker.stop();
+  relay.close();
+  await expectSoon(status).toBe("firing");
+  await broker.restart();
+  await expectSoon(status).toBe("fired");
+  expect(adapter.incidents.join()).not.toMatch(/may not have reached/);
+});
+
+test("an adapter in the same process sends the command, but is not armed", async () => {
+  const { values, adapter, join } = await startCellar();
+  const { relay } = await join(adapter.plexus);
+  expect(await relay.set(true)).toMatchObject({
+    status: "not-armed",
+    reason: expect.stringMatching(/crash/),
+  });
+  await relay.set(true);
+  await adapter.plexus.close();
+  await expectSoon(values).toBe("ON,OFF");
+});
+
+test("a command is refused if its fallback is invalid, or cannot be armed", async () => {
+  const { values, join, send } = await startCellar();
+  const { plexus } = await join();
+  const reasons: string[] = [];
+  await plexus.react(CommandRefused, ({ reason }) => reasons.push(reason)).ready;
+  const pump = new FailSafe(plexus, SetNumber, { entity: "number/pump", fallback: 0 });
+  expect((await pump.set(50)).status).toBe("not-armed");
+  await plexus.transmit(SetFlag, { entity, value: true, fallback: false });
+  await expectSoon(() => reasons).toEqual(["invalid-value", "not-armed"]);
+  await send("set/end", "end");
+  await expectSoon(values).toBe("end");
+  await expect(pump.set("50")).rejects.toThrow("must be a number");
+  expect(() => new FailSafe(plexus, SetFlag, { entity })).toThrow("must be a boolean");
+  expect(() => new FailSafe(plexus, CommandRefused, { entity })).toThrow("SetFlag, SetNumber");
+});
