@@ -59,6 +59,9 @@ test("shows a status line for each transport on a terminal", async () => {
 
 test.each([
   [["pair://127.0.0.1:1"], /at least two URLs/],
+  [["mqtt://127.0.0.1:1"], /at least two URLs/],
+  [["mqtt://127.0.0.1:1?discover=false"], /at least two URLs/],
+  [["mqtt://127.0.0.1:1", "--routes", "missing.js"], /missing.js cannot be loaded/],
   [["pair://127.0.0.1:1", "pair://127.0.0.1:1"], /is given twice/],
   [
     ["pair://127.0.0.1:1", "pair://127.0.0.1:2", "--routes", "a.js"],
@@ -100,3 +103,12 @@ test.each([
     expect((await ended).exitCode).toBe(code);
   },
 );
+
+test.each([
+  [true, []],
+  [false, ["--topic", "plexo.devices.>"]],
+])("warns of a key that ends at the broker: %s with %j", async (warns, args) => {
+  const urls = ["mqtt://127.0.0.1:1?discover", "multicast://?interface=127.0.0.1&key=a.key"];
+  const { stderr } = await new TestShell().run("bridge", ...urls, ...args);
+  expect(/anyone who can reach mqtt:.*--topic/s.test(stderr)).toBe(warns);
+});

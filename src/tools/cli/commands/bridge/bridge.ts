@@ -9,6 +9,7 @@ import { reportIncidents } from "../../output/incidents.ts";
 import { countText } from "../../output/quantity.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, Interruption, interrupted, report, type Shell } from "../../shell.ts";
+import { exposureWarning } from "./exposure.ts";
 import { loadRoutes } from "./routes-module.ts";
 
 export interface BridgeOptions {
@@ -36,8 +37,9 @@ export async function bridge(
   shell: Shell,
 ): Promise<number> {
   const { topics, ignored, routesFile, name, quiet } = options;
-  checkUrls(urls);
   const brokerUrl = urls.find((url) => /^mqtts?:/i.test(url));
+  const discovers = /[?&]discover(?!=false(?:&|$))(?:[=&]|$)/.test(brokerUrl ?? "");
+  checkUrls(urls, discovers || routesFile !== undefined);
   if (routesFile !== undefined && brokerUrl === undefined) {
     throw new UsageError("--routes is for MQTT devices; add a URL such as mqtt://127.0.0.1");
   }
@@ -50,6 +52,8 @@ export async function bridge(
   let status: BridgeStatus | undefined;
   try {
     for (const topic of topics) await plexus.adapt(topic);
+    const exposure = topics.includes(">") ? exposureWarning(urls) : undefined;
+    if (exposure !== undefined) report(shown, exposure);
     const ganglia: Ganglion[] = [];
     for (const url of urls) {
       // "as": only an MQTT transport has the option `routes`.
@@ -66,11 +70,9 @@ export async function bridge(
     const places = ganglia.map((each, index) => describeTransports([each], urls.slice(index)));
     const running = new BridgeStatus(ganglia, places);
     status = running;
-    if (!quiet)
-      report(
-        shown,
-        `forwarding ${topics.map((each) => (each === ">" ? "all topics" : each)).join(", ")} between ${places.join(" and ")}; Ctrl-C ends it`,
-      );
+    const what = topics.map((each) => (each === ">" ? "all topics" : each)).join(", ");
+    const where = `between ${places.length === 1 ? "the devices and " : ""}${places.join(" and ")}`;
+    if (!quiet) report(shown, `forwarding ${what} ${where}; Ctrl-C ends it`);
     if (screen?.canReplace) timer = setInterval(() => screen.replace(running.lines()), statusMs);
     await interrupted(shell.interruption);
   } catch (cause) {
@@ -86,10 +88,11 @@ export async function bridge(
 }
 
 /** @throws {UsageError} */
-function checkUrls(urls: readonly string[]): void {
-  if (urls.length < 2) {
+function checkUrls(urls: readonly string[], hasDevices: boolean): void {
+  if (urls.length < 2 && !hasDevices) {
     throw new UsageError(
-      "a bridge needs at least two URLs, as in: plexo bridge mqtt://127.0.0.1 multicast://",
+      "a bridge needs at least two URLs, as in: plexo bridge nats://127.0.0.1 multicast://; " +
+        "one MQTT URL is enough with ?discover or --routes",
     );
   }
   const repeated = urls.find((url, index) => urls.indexOf(url) !== index);

@@ -28,7 +28,7 @@ export function addBridge(
     .description(
       "Join two or more transports, and forward messages, state and requests between them.",
     )
-    .argument("<url...>", "the transports")
+    .argument("<url...>", "the transports; with MQTT devices, one is enough")
     .option("--topic <pattern>", "forward only these topics; repeatable (default: all)", append)
     .option("--ignore <pattern>", "do not forward these topics; repeatable", append)
     .option("--routes <file>", "a module whose default export is an array of MQTT routes")

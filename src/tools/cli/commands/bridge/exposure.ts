@@ -1,0 +1,35 @@
+/** Finds a bridge that opens a protected network to one with less protection. */
+import { withLoginHidden } from "../../connect/via.ts";
+
+const key = /[?&](?:key|curve)=/;
+const login = /[?&](?:user|credentials|nkey|tokenFile)=/;
+/** A Unix-domain socket admits only the same user. */
+const isLocal = (url: string): boolean => /^\s*\w+\+ipc:/i.test(url);
+const isServer = (url: string): boolean => /^\s*wss:.*[?&]bind(?:=true|=?)(?:&|$)/i.test(url);
+/** The key of a WebSocket server belongs to its certificate, and keeps nobody out. */
+const hasKey = (url: string): boolean => key.test(url) && !isServer(url);
+const hasTls = (url: string): boolean =>
+  /^\s*(?:mqtts|wss):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
+
+/** The warning for a bridge that forwards all topics between these URLs, if it needs one. */
+export function exposureWarning(urls: readonly string[]): string | undefined {
+  const others = urls.filter((url) => !hasKey(url) && !isLocal(url));
+  const keyed = urls.find(hasKey);
+  const guarded = keyed ?? urls.find((url) => login.test(url));
+  const open = others.find((url) => !login.test(url));
+  const clear = keyed === undefined ? undefined : others.find((url) => !hasTls(url));
+  const exposed = open ?? clear;
+  if (guarded === undefined || exposed === undefined) return undefined;
+  const risk =
+    open === undefined
+      ? `${placeOf(exposed)} is not encrypted, and its clients can read and send`
+      : `anyone who can reach ${placeOf(exposed)} can read and send`;
+  return (
+    `warning: ${risk} all topics of ${placeOf(guarded)}, without its ${keyed ? "key" : "login"}; ` +
+    'name those that may cross with --topic, such as --topic "plexo.devices.>"'
+  );
+}
+
+function placeOf(url: string): string {
+  return withLoginHidden(url).replace(/\?.*/s, "");
+}
