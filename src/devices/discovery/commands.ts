@@ -3,6 +3,7 @@
 import type { Neuron } from "../../core/neuron.ts";
 import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Message } from "./definition.ts";
 import { textLengthMax } from "./limits.ts";
 import type { Value } from "./platforms.ts";
 import type { Registry } from "./registry.ts";
@@ -58,19 +59,22 @@ export function prepare(
     return { reason: "unsupported", why: why ?? "it takes no commands" };
   }
   if (!entity.isAvailable) return { reason: "unavailable", why: "its device is not online" };
-  let payload: string;
+  let messages: readonly Message[];
   try {
     // A message from this process has not been through its codec.
     neuron.codec.encode({ entity: key, value });
-    payload = command.payloadOf(value);
+    messages = command.messagesOf(value);
   } catch (cause) {
     return { reason: "invalid-value", why: reasonOf(cause) };
   }
   return async () => {
     // Never retained, whatever the config says: the device would repeat it at each reconnect.
-    await host.broker.publish(command.topic, encoder.encode(payload));
+    await Promise.all(
+      messages.map(({ topic, payload }) => host.broker.publish(topic, encoder.encode(payload))),
+    );
     const isCurrent = registry.get(key)?.definition.command === command;
-    if (command.isOptimistic && isCurrent) entity.assume(value);
+    if (!isCurrent) return;
+    for (const [each, assumed] of command.assume(value)) registry.get(each)?.assume(assumed);
   };
 }
 

@@ -6,40 +6,47 @@ import { isObject } from "../../util/checks/is-object.ts";
 import { textLengthMax } from "./limits.ts";
 import { mismatch, numberOf, quoted, textOf } from "./template/values.ts";
 
-/** The abbreviations of the options that plexo reads. */
+/** The abbreviations of the options that plexo reads, apart from topics and templates. */
 const abbreviations = new Map(
   Object.entries({
     availability: "avty",
     availability_mode: "avty_mode",
-    availability_template: "avty_tpl",
-    availability_topic: "avty_t",
-    command_off_template: "cmd_off_tpl",
-    command_on_template: "cmd_on_tpl",
-    command_template: "cmd_tpl",
-    command_topic: "cmd_t",
+    brightness_scale: "bri_scl",
+    child_devices: "cdevs",
+    code_format: "cod_form",
     components: "cmps",
     connections: "cns",
     device: "dev",
     device_class: "dev_cla",
+    encoding: "e",
+    event_types: "evt_typ",
     expire_after: "exp_aft",
     identifiers: "ids",
     manufacturer: "mf",
     migrate_discovery: "migr_discvry",
-    mode_state_template: "mode_stat_tpl",
-    mode_state_topic: "mode_stat_t",
     model: "mdl",
     model_id: "mdl_id",
     off_delay: "off_dly",
+    on_command_type: "on_cmd_type",
     optimistic: "opt",
     options: "ops",
     origin: "o",
+    payload: "pl",
     payload_available: "pl_avail",
+    payload_close: "pl_cls",
+    payload_lock: "pl_lock",
     payload_not_available: "pl_not_avail",
     payload_off: "pl_off",
     payload_on: "pl_on",
+    payload_open: "pl_open",
     payload_press: "pl_prs",
     payload_reset: "pl_rst",
+    payload_stop: "pl_stop",
+    payload_unlock: "pl_unlk",
     platform: "p",
+    position_closed: "pos_clsd",
+    position_open: "pos_open",
+    reports_position: "pos",
     state_class: "stat_cla",
     state_closed: "stat_clsd",
     state_closing: "stat_closing",
@@ -51,17 +58,28 @@ const abbreviations = new Map(
     state_open: "stat_open",
     state_opening: "stat_opening",
     state_stopped: "stat_stopped",
-    state_template: "stat_tpl",
-    state_topic: "stat_t",
     state_unlocked: "stat_unlocked",
     state_unlocking: "stat_unlocking",
-    state_value_template: "stat_val_tpl",
+    subtype: "stype",
     suggested_display_precision: "sug_dsp_prc",
+    supported_color_modes: "sup_clrm",
+    temperature_unit: "temp_unit",
     topic: "t",
     unit_of_measurement: "unit_of_meas",
-    value_template: "val_tpl",
   }),
 );
+
+/** The names of topics and templates are abbreviated word by word. */
+const shortWords = new Map(
+  "action:act availability:avty brightness:bri command:cmd current:curr high:hi low:lo position:pos state:stat temperature:temp template:tpl topic:t value:val"
+    .split(" ")
+    .map((pair) => [pair.split(":")[0], pair.split(":")[1]]),
+);
+
+function abbreviationOf(name: string): string | undefined {
+  if (!/_(topic|template)$/.test(name)) return abbreviations.get(name);
+  return name.replace(/[a-z]+/g, (word) => shortWords.get(word) ?? word);
+}
 
 /** What the components of a device inherit. */
 const shared = new Set([
@@ -72,13 +90,11 @@ const shared = new Set([
   "availability_topic",
   "command_topic",
   "device",
+  "encoding",
   "payload_available",
   "payload_not_available",
   "state_topic",
 ]);
-
-/** These platforms describe triggers, not entities. */
-const triggers = new Set(["device_automation", "tag"]);
 
 /** An object of a config. Each getter throws a `CodecError` if its option is invalid. */
 export class Options {
@@ -96,12 +112,16 @@ export class Options {
   }
 
   own(name: string): unknown {
-    const short = abbreviations.get(name);
+    const short = abbreviationOf(name);
     return this.#own[short !== undefined && short in this.#own ? short : name];
   }
 
   get(name: string): unknown {
     return this.own(name) ?? (shared.has(name) ? this.#parent?.get(name) : undefined);
+  }
+
+  has(name: string): boolean {
+    return (this.get(name) ?? "") !== "";
   }
 
   /** Converts other scalars as Python does, so that `false` is `False`. */
@@ -118,7 +138,9 @@ export class Options {
   }
 
   isSet(name: string): boolean {
-    return /^(true|1|yes|on)$/i.test(this.text(name) ?? "");
+    const value = this.get(name);
+    if (typeof value === "number") return value !== 0;
+    return /^\s*(true|1|yes|on|enable)\s*$/i.test(this.text(name) ?? "");
   }
 
   /** A single value counts as a list of one. */
@@ -127,7 +149,8 @@ export class Options {
     return Array.isArray(value) ? value : [value];
   }
 
-  texts(name: string): readonly string[] {
+  texts(name: string, usual: readonly string[] = []): readonly string[] {
+    if (!this.has(name)) return usual;
     return this.list(name).map((each) => scalarText(each, name, textLengthMax));
   }
 
@@ -173,17 +196,21 @@ export function componentsOf(path: string, text: string): readonly Component[] {
   const isOwn = isObject(origin) && origin["name"] === "plexo";
   if (isOwn || config.size === 0 || config.isSet("migrate_discovery")) return [];
   const platform = path.slice(0, path.indexOf("/"));
-  if (triggers.has(platform)) return [];
+  if (platform === "tag") return [];
   if (platform !== "device") return [{ key: path, read: () => ({ platform, options: config }) }];
-  const components = config.get("components");
-  if (!isObject(components)) throw mismatch("components is not a JSON object");
-  return Object.entries(components).map(([id, own]) => ({
+  const children = config.list("child_devices").map((each) => new Options(each, "a child device"));
+  const components = [config, ...children].flatMap((each) => {
+    const given = each.get("components") ?? (children.length > 0 ? {} : undefined);
+    if (isObject(given)) return Object.entries(given);
+    throw mismatch("components is not a JSON object");
+  });
+  return components.map(([id, own]) => ({
     key: `${path}:${scalarText(id, "the id of a component", textLengthMax)}`,
     read: () => {
       const options = new Options(own, "the component", config);
       const given = options.text("platform");
       if (given === undefined) throw mismatch("platform is missing");
-      return options.size === 1 || triggers.has(given) ? undefined : { platform: given, options };
+      return options.size === 1 || given === "tag" ? undefined : { platform: given, options };
     },
   }));
 }

@@ -1,29 +1,37 @@
-/** Turns the options of one entity into its description, and the rules for its topics. */
+/** Turns the options of one component into the descriptions of its entities, and the rules for their topics. */
 import type { Neuron } from "../../core/neuron.ts";
 import { Options } from "./config.ts";
 import { availabilityTopicsMax } from "./limits.ts";
-import { behaviourOf, type CommandRule, type TemplateSource, type Value } from "./platforms.ts";
+import { behavioursOf } from "./platforms.ts";
+import type { Behaviour, Channel, CommandRule, Occurrence, StateRule, Value } from "./rules.ts";
 import type { TemplateCache } from "./template/cache.ts";
 import type { Input } from "./template/expression.ts";
 import type { Template } from "./template/template.ts";
-import { mismatch, textOf } from "./template/values.ts";
+import { mismatch } from "./template/values.ts";
 import type { Entity } from "./types.ts";
 
 /** A topic, and how to read its messages. Undefined means no change. `read` may throw. */
 export interface Source<T> {
   readonly topic: string;
-  read(input: Input): T | undefined;
+  read(input: Input, current?: Value): T | undefined;
 }
 
 export type DeviceInfo = Pick<Entity, "device" | "deviceId" | "manufacturer" | "model">;
 
+export interface Message {
+  readonly topic: string;
+  readonly payload: string;
+}
+
 interface Command {
   readonly neuron: Neuron;
   readonly topic: string;
-  /** True if the command itself sets the value. */
-  readonly isOptimistic: boolean;
-  /** @throws if the entity does not take the value. */
+  /** @throws if the entity does not take the value, or needs more than one message on `topic`. */
   payloadOf(value: Value): string;
+  /** In the order of sending. @throws if the entity does not take the value. */
+  messagesOf(value: Value): readonly Message[];
+  /** Call it after sending. Returns the values that no device will report, by the entity's key. */
+  assume(value: Value): readonly (readonly [string, Value])[];
 }
 
 export interface Definition {
@@ -32,6 +40,11 @@ export interface Definition {
   readonly description: Entity;
   readonly device: DeviceInfo;
   readonly state: Source<Value> | undefined;
+  /** Further topics that change the value. */
+  readonly otherStates: readonly Source<Value>[];
+  /** Must get each message before the states do. */
+  readonly inputs: readonly Source<unknown>[];
+  readonly event: Source<Occurrence> | undefined;
   readonly command: Command | undefined;
   readonly availability: readonly Source<boolean>[];
   readonly availabilityMode: string;
@@ -42,9 +55,10 @@ export interface Definition {
 }
 
 /** Returns undefined if the template cannot be read. */
-type Templates = (options: Options, source: TemplateSource | undefined) => Template | undefined;
+type Templates = (options: Options, channel: Omit<Channel, "topicOption">) => Template | undefined;
 
-const unchanged: Template = ({ value }) => textOf(value);
+const unchanged: Template = ({ value }) =>
+  Number.isInteger(value) ? `${String(value)}.0` : String(value);
 const namedByClass = new Set(["binary_sensor", "button", "event", "number", "sensor", "update"]);
 /** The device classes whose name is not simply their words. */
 const classNames = new Map(
@@ -59,41 +73,82 @@ const classNames = new Map(
   }),
 );
 
-/** @throws {CodecError} if an option is invalid. */
+/** The main entity comes first. @throws {CodecError} if an option is invalid. */
 export function define(
-  entity: string,
+  key: string,
   platform: string,
   options: Options,
   cache: TemplateCache,
+): readonly Definition[] {
+  return behavioursOf(platform, options).map((each) =>
+    defineOne(key, platform, options, each, cache),
+  );
+}
+
+function keyOf(mainKey: string, part: string | undefined): string {
+  return part ? `${mainKey}:${part}` : mainKey;
+}
+
+function defineOne(
+  mainKey: string,
+  platform: string,
+  options: Options,
+  behaviour: Behaviour,
+  cache: TemplateCache,
 ): Definition {
-  let problem: string | undefined;
-  const templates: Templates = (from, source) => {
+  const { part, neuron, details } = behaviour;
+  const entity = keyOf(mainKey, part);
+  let { problem } = behaviour;
+  if (!/^utf[-_]?8$/i.test(options.text("encoding") ?? "utf-8")) {
+    problem ??= "plexo reads and writes UTF-8, not its encoding";
+  }
+  const templates: Templates = (from, { template: source, variables = {} }) => {
     const text =
       source &&
       ("text" in source ? source.text : from.text(source.option, Number.POSITIVE_INFINITY));
-    const template = text ? cache.get(text, entity) : unchanged;
+    const template = text ? cache.get(text, entity, Object.keys(variables)) : unchanged;
     if (typeof template !== "string") return template;
     problem ??= template;
     return undefined;
   };
-  const { neuron, details, state: rule, command: commandRule } = behaviourOf(platform, options);
+  let isReadable = true;
+  const sourcesOf = <T>(rules: readonly (StateRule<T> | undefined)[]): Source<T>[] =>
+    rules.flatMap((rule) => {
+      const topic = rule && options.topic(rule.topicOption, "subscribe");
+      if (rule === undefined || topic === undefined) return [];
+      const template = templates(options, rule);
+      isReadable &&= template !== undefined;
+      const { variables } = rule;
+      const read = (input: Input, current: Value = null): T | undefined =>
+        template &&
+        rule.read(template(variables ? withVariables(input, variables) : input), current);
+      return [{ topic, read }];
+    });
+  const inputs = sourcesOf(behaviour.inputs ?? []);
+  const [event] = sourcesOf([behaviour.event]);
+  const states = sourcesOf([behaviour.state, ...(behaviour.otherStates ?? [])]);
+  const [state, ...otherStates] = isReadable ? states : [];
   const isSensor = platform === "sensor" || platform === "binary_sensor";
-  const topic = rule && options.topic(rule.topicOption, "subscribe");
-  if (isSensor && topic === undefined) throw mismatch("state_topic is missing");
-  const template = rule && templates(options, rule.template);
-  const state =
-    rule && topic && template
-      ? { topic, read: (input: Input) => rule.read(template(input)) }
-      : undefined;
-  const isOptimistic = rule !== undefined && (topic === undefined || options.isSet("optimistic"));
-  const command = commandRule && commandOf(options, commandRule, isOptimistic, templates);
+  const reader = behaviour.event ?? behaviour.state;
+  const isSilent = reader !== undefined && !options.has(reader.topicOption);
+  if (isSilent && (isSensor || behaviour.event)) throw mismatch(`${reader.topicOption} is missing`);
+  const isOptimistic = isSilent || (reader !== undefined && options.isSet("optimistic"));
+  const assume =
+    behaviour.command?.assume ?? ((value: Value) => (isOptimistic ? { [part ?? ""]: value } : {}));
+  const command =
+    behaviour.command && commandOf(options, { ...behaviour.command, assume }, mainKey, templates);
   const availability = availabilityOf(options, templates);
   const availabilityMode = options.text("availability_mode") ?? "latest";
   if (!["all", "any", "latest"].includes(availabilityMode)) {
     throw mismatch("availability_mode is none of all, any and latest");
   }
-  const deviceClass = options.text("device_class") || undefined;
-  const name = nameOf(options, platform, deviceClass);
+  const mainClass = options.text("device_class") || undefined;
+  const deviceClass = part?.includes("temperature") ? "temperature" : mainClass;
+  const name = [nameOf(options, platform, mainClass), part && words(part)]
+    .filter(Boolean)
+    .join(" ");
+  const offDelayMs =
+    isSensor && options.has("off_delay") ? millisecondsOf(options, "off_delay") || 1 : 0;
   return {
     neuron,
     description: {
@@ -107,11 +162,14 @@ export function define(
     },
     device: deviceOf(options),
     state,
+    otherStates: otherStates.filter(({ topic }) => topic !== state?.topic),
+    inputs,
+    event: isReadable ? event : undefined,
     command,
     availability,
     availabilityMode,
     expireAfterMs: isSensor ? millisecondsOf(options, "expire_after") : 0,
-    offDelayMs: isSensor ? millisecondsOf(options, "off_delay") : 0,
+    offDelayMs,
   };
 }
 
@@ -119,10 +177,24 @@ function millisecondsOf(options: Options, name: string): number {
   return Math.max(0, options.number(name) ?? 0) * 1_000;
 }
 
+/** Leaves the payload's JSON unparsed until a template reads it. */
+function withVariables(input: Input, variables: Input["variables"]): Input {
+  return {
+    value: input.value,
+    variables,
+    get json() {
+      return input.json;
+    },
+  };
+}
+
+function words(text: string): string {
+  return text.replaceAll("_", " ").replace(/^./, (first) => first.toUpperCase());
+}
+
 function nameOf(options: Options, platform: string, deviceClass: string | undefined): string {
   if (options.own("name") !== undefined) return options.text("name") ?? "";
-  const words = (text: string): string =>
-    text.replaceAll("_", " ").replace(/^./, (first) => first.toUpperCase());
+  if (platform === "device_automation") return `${options.text("type")} ${options.text("subtype")}`;
   if (deviceClass === undefined || !namedByClass.has(platform)) return `MQTT ${words(platform)}`;
   return classNames.get(deviceClass) ?? words(deviceClass);
 }
@@ -141,24 +213,48 @@ function deviceOf(options: Options): DeviceInfo {
 
 function commandOf(
   options: Options,
-  rule: CommandRule,
-  isOptimistic: boolean,
+  rule: CommandRule & Required<Pick<CommandRule, "assume">>,
+  mainKey: string,
   templates: Templates,
 ): Command | undefined {
-  const topic = options.topic("command_topic", "publish");
-  const template = templates(options, rule.template);
-  const offTemplate = rule.offTemplate ? templates(options, rule.offTemplate) : template;
-  if (topic === undefined || template === undefined || offTemplate === undefined) return undefined;
-  const payloadOf = (value: Value): string =>
-    (value === false ? offTemplate : template)({ value: rule.write(value), json: undefined });
-  return { neuron: rule.neuron, topic, isOptimistic, payloadOf };
+  const outputOf = (channel: Channel): { topic: string; template: Template } | undefined => {
+    const topic = options.topic(channel.topicOption, "publish");
+    const template = topic === undefined ? undefined : templates(options, channel);
+    return topic && template ? { topic, template } : undefined;
+  };
+  const outputs = new Map([rule, ...(rule.channels ?? [])].map((each) => [each, outputOf(each)]));
+  const topic = outputs.get(rule)?.topic;
+  if (topic === undefined) return undefined;
+  const messagesOf = (given: Value): readonly Message[] =>
+    rule.write(given).map(({ value, channel = rule, variables }) => {
+      const output = outputs.get(channel);
+      if (!output)
+        throw mismatch(`${channel.topicOption} is missing, or its template cannot be read`);
+      const all = { ...channel.variables, ...variables };
+      const payload = output.template({ value, json: undefined, variables: all });
+      if (output.template !== unchanged && /^b(['"]).*\1$/s.test(payload))
+        throw mismatch("its template gives bytes");
+      return { topic: output.topic, payload };
+    });
+  return {
+    neuron: rule.neuron,
+    topic,
+    messagesOf,
+    payloadOf: (value) => {
+      const [first, second] = messagesOf(value);
+      if (first?.topic === topic && second === undefined) return first.payload;
+      throw mismatch(`the value is not one message on ${topic}`);
+    },
+    assume: (value) =>
+      Object.entries(rule.assume(value)).map(([part, each]) => [keyOf(mainKey, part), each]),
+  };
 }
 
 function availabilityOf(options: Options, templates: Templates): readonly Source<boolean>[] {
   const sourceOf = (from: Options, topicOption: string, option: string): Source<boolean> => {
     const topic = from.topic(topicOption, "subscribe");
     if (topic === undefined) throw mismatch("an availability has no topic");
-    const template = templates(from, { option });
+    const template = templates(from, { template: { option } });
     const online = from.text("payload_available") ?? "online";
     const offline = from.text("payload_not_available") ?? "offline";
     const read = (input: Input): boolean | undefined => {

@@ -193,7 +193,7 @@ export class TrackedEntity {
 
   #listen(): void {
     const { topics } = this.#owner;
-    const { availability, availabilityMode, state } = this.#definition;
+    const { availability, availabilityMode, state, otherStates } = this.#definition;
     const old = this.#unlisten;
     this.#availability = new Availability(availability.length, availabilityMode);
     this.#currentAvailability = new Availability(availability.length, availabilityMode);
@@ -206,9 +206,9 @@ export class TrackedEntity {
         this.#owner.changed(this);
       }),
     );
-    if (state)
+    for (const source of state ? [state, ...otherStates] : [])
       added.push(
-        topics.listen(state.topic, (payload, isNews) => this.#receive(state, payload, isNews)),
+        topics.listen(source.topic, (payload, isNews) => this.#receive(source, payload, isNews)),
       );
     this.#unlisten = added;
     // Afterwards, so that a topic of both configs stays subscribed.
@@ -246,7 +246,7 @@ export class TrackedEntity {
 
   #read<T>(source: Source<T>, payload: Payload): T | undefined {
     try {
-      return source.read(payload);
+      return source.read(payload, this.#value);
     } catch (cause) {
       const isIgnored = cause === notDefined || payload.value === "";
       if (!isIgnored) this.#drop("undecodable", `cannot read a message of ${source.topic}`, cause);

@@ -9,7 +9,7 @@ import { isObject } from "../../util/checks/is-object.ts";
 type Scalar = "string" | "number" | "boolean";
 
 /** `?` marks an optional field. `strings` is an array. */
-export type FieldType = Scalar | `${Scalar | "strings"}?` | `${Scalar} or null`;
+export type FieldType = Scalar | "object" | `${Scalar | "strings"}?` | `${Scalar} or null`;
 
 interface Field {
   readonly name: string;
@@ -58,7 +58,8 @@ function checked(
   if (!isObject(wire)) throw validationError({ subject, pointer: "", reason: "must be an object" });
   for (const field of fields) {
     if (fits(field, wire[field.name])) continue;
-    const expected = field.base === "strings" ? "an array of strings" : `a ${field.base}`;
+    const expected =
+      { strings: "an array of strings", object: "an object" }[field.base] ?? `a ${field.base}`;
     throw validationError({ subject, pointer: `/${field.name}`, reason: `must be ${expected}` });
   }
   return wire;
@@ -67,6 +68,7 @@ function checked(
 function fits({ base, isOptional, isNullable }: Field, value: unknown): boolean {
   if (value === undefined) return isOptional;
   if (value === null) return isNullable;
+  if (base === "object") return isObject(value);
   const type: string = typeof value;
   if (base !== "strings") return type === base;
   return Array.isArray(value) && value.every((each) => typeof each === "string");

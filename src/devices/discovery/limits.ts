@@ -17,3 +17,7 @@ export const availabilityTopicsMax = 16;
 export const textLengthMax = 255;
 export const templateLengthMax = 2_000;
 export const templatesMax = 2_000;
+/** An `event` entity and a trigger report the same press within this time. */
+export const pressPairMs = 1_000;
+/** Of the presses that are remembered for that. */
+export const pressesMax = 1_000;

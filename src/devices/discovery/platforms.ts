@@ -1,54 +1,54 @@
 /**
- * How each of Home Assistant's platforms reads states and writes commands.
- * Source: the documentation of its MQTT Sensor, MQTT Switch and so on.
+ * The entities that a config of each of Home Assistant's platforms gives.
+ * Source: the documentation and the behaviour of its MQTT Sensor, MQTT Switch and so on.
  */
-import type { Neuron } from "../../core/neuron.ts";
 import type { Options } from "./config.ts";
 import { textLengthMax } from "./limits.ts";
-import { mismatch, numberOf, quoted } from "./template/values.ts";
+import { cover, valve } from "./platforms/cover.ts";
+import { event, trigger } from "./platforms/event.ts";
+import { light } from "./platforms/light.ts";
+import { thermostat } from "./platforms/thermostat.ts";
+import {
+  among,
+  type Behaviour,
+  type CommandRule,
+  channel,
+  commandChannel,
+  inRange,
+  readChoice,
+  readFlag,
+  readNumber,
+  readOption,
+  type StateRule,
+  stateChannel,
+  type Value,
+  type Write,
+  writeChoice,
+} from "./rules.ts";
+import { mismatch, quoted } from "./template/values.ts";
 import { Entity, Flag, Press, Reading, SetFlag, SetNumber, SetText, Text } from "./types.ts";
 
-export type Value = number | boolean | string | null;
+export type { Value } from "./rules.ts";
 
-/** A template, by the name of its option or as a fixed text. */
-export type TemplateSource = { readonly option: string } | { readonly text: string };
+const timeClasses = new Set(["date", "timestamp", "uptime"]);
+const isoTime =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d)?)(?:[.,]\d+)? ?(Z|[+-]\d\d:?\d\d)?)?$/;
 
-interface StateRule {
-  readonly topicOption: string;
-  readonly template: TemplateSource;
-  /** Undefined leaves the value as it is. @throws {CodecError} if the text is not a state. */
-  readonly read: (text: string) => Value | undefined;
+function stateRule(read: StateRule["read"]): StateRule {
+  return { ...stateChannel, read };
 }
 
-export interface CommandRule {
-  readonly neuron: Neuron;
-  /** Returns the template's input. @throws {CodecError} if the entity does not take the value. */
-  readonly write: (value: Value) => string | number;
-  readonly template?: TemplateSource;
-  /** Replaces `template` for the value false. */
-  readonly offTemplate?: TemplateSource;
+function commandRule(
+  neuron: CommandRule["neuron"],
+  write: (value: Value) => Write["value"],
+): CommandRule {
+  return { ...commandChannel, neuron, write: (value) => [{ value: write(value) }] };
 }
 
-export interface Behaviour {
-  readonly neuron: Neuron;
-  readonly details?: Pick<Reading & Text, "unit" | "min" | "max" | "step" | "options">;
-  readonly state?: StateRule;
-  readonly command?: CommandRule;
-}
-
-const commandTemplate = { option: "command_template" };
-const textClasses = new Set(["date", "enum", "timestamp", "uptime"]);
-
-function stateRule(read: StateRule["read"], option = "value_template"): StateRule {
-  return { topicOption: "state_topic", template: { option }, read };
-}
-
-function readNumber(text: string): number | null | undefined {
-  if (text === "") return undefined;
-  if (/^(-?nan|-?inf|none|null|unknown|unavailable)$/i.test(text)) return null;
-  const value = numberOf(text);
-  if (value !== undefined && Number.isFinite(value)) return value;
-  throw mismatch(`${quoted(text)} is not a number`);
+function ofLength(text: string, min: number, max: number): string {
+  const { length } = Array.from(text);
+  if (length >= min && length <= max) return text;
+  throw mismatch(`the text must have ${min} to ${max} characters`);
 }
 
 function readText(text: string): string | null {
@@ -56,36 +56,16 @@ function readText(text: string): string | null {
   return text === "None" ? null : text;
 }
 
-/** Reads one of a few payloads. If several are equal, the first counts. */
-function readChoice(choices: readonly (readonly [string, Value])[]): StateRule["read"] {
-  const values = new Map([...choices].reverse());
-  return (text) => {
-    if (values.has(text)) return values.get(text);
-    if (text === "") return undefined;
-    if (/^none$/i.test(text)) return null;
-    throw notAmong(
-      text,
-      choices.map(([payload]) => payload),
-    );
-  };
-}
-
-function notAmong(text: string, choices: readonly string[]): Error {
-  const more = choices.length > 10 ? ", …" : "";
-  return mismatch(
-    `${quoted(text)} is none of ${choices.slice(0, 10).map(quoted).join(", ")}${more}`,
-  );
-}
-
-function readFlag(on: string, off: string): StateRule["read"] {
-  return readChoice([
-    [on, true],
-    [off, false],
-  ]);
-}
-
-function readOption(options: readonly string[]): StateRule["read"] {
-  return readChoice(options.map((option) => [option, option]));
+/** Gives a date, or a time in UTC and whole seconds. */
+function readTime(text: string, isDate: boolean): string | null {
+  if (text === "" || text === "None") return null;
+  const [, date = "", time = "00:00", zone] = isoTime.exec(text) ?? [];
+  const ms = Date.parse(`${date}T${time}${zone ?? "Z"}`);
+  // `Date.parse` takes the 30th of February for a day in March.
+  if (Number.isNaN(ms) || !new Date(date).toISOString().startsWith(date)) return null;
+  if (isDate) return date;
+  if (zone === undefined) throw mismatch(`${quoted(text)} has no time zone`);
+  return new Date(ms).toISOString().replace(".000Z", "+00:00");
 }
 
 function payloadsOf(options: Options): readonly [string, string] {
@@ -93,11 +73,15 @@ function payloadsOf(options: Options): readonly [string, string] {
 }
 
 function sensor(config: Options): Behaviour {
-  const unit = config.text("unit_of_measurement") || undefined;
-  const deviceClass = config.text("device_class") || undefined;
+  const given = config.text("unit_of_measurement");
+  const unit = given?.trim() ? given : undefined;
+  const deviceClass = config.text("device_class")?.toLowerCase() || undefined;
+  if (timeClasses.has(deviceClass ?? "")) {
+    return { neuron: Text, state: stateRule((text) => readTime(text, deviceClass === "date")) };
+  }
   const hint =
     unit ?? deviceClass ?? config.get("state_class") ?? config.get("suggested_display_precision");
-  if (hint !== undefined && !textClasses.has(deviceClass ?? "")) {
+  if (hint !== undefined && deviceClass !== "enum") {
     return { neuron: Reading, details: { unit }, state: stateRule(readNumber) };
   }
   const options = config.texts("options");
@@ -109,140 +93,114 @@ function number(config: Options): Behaviour {
   const [min, max] = [config.number("min") ?? 0, config.number("max") ?? 100];
   if (min > max) throw mismatch("min is greater than max");
   const reset = config.text("payload_reset") ?? "None";
-  const inRange = (value: number): number => {
-    if (value >= min && value <= max) return value;
-    throw mismatch(`${value} is not between ${min} and ${max}`);
-  };
   const unit = config.text("unit_of_measurement") || undefined;
   return {
     neuron: Reading,
     details: { unit, min, max, step: config.number("step") ?? 1 },
     state: stateRule((payload) => {
-      const value = payload === reset ? null : readNumber(payload);
-      return typeof value === "number" ? inRange(value) : value;
+      const value = payload === reset && payload !== "" ? null : readNumber(payload);
+      return typeof value === "number" ? inRange(value, min, max) : value;
     }),
-    command: {
-      neuron: SetNumber,
-      write: (value) => inRange(Number(value)),
-      template: commandTemplate,
-    },
+    command: commandRule(SetNumber, (given) => {
+      const value = inRange(given, min, max);
+      return Number.isInteger(value) ? BigInt(value) : value;
+    }),
   };
 }
 
 function select(config: Options): Behaviour {
   const options = config.texts("options");
-  const write = (value: Value): string => {
-    if (options.includes(String(value))) return String(value);
-    throw notAmong(String(value), options);
-  };
+  const read = readOption(options.filter((option) => option.trim() !== ""));
   return {
     neuron: Text,
     details: { options },
-    state: stateRule(readOption(options)),
-    command: { neuron: SetText, write, template: commandTemplate },
+    state: stateRule((text) => (text.toLowerCase() === "none" ? null : read(text, null))),
+    command: commandRule(SetText, (value) => among(value, options)),
   };
 }
 
 function freeText(config: Options): Behaviour {
   const min = config.number("min") ?? 0;
   const max = Math.min(config.number("max") ?? textLengthMax, textLengthMax);
-  const write = (value: Value): string => {
-    const { length } = String(value);
-    if (length >= min && length <= max) return String(value);
-    throw mismatch(`the text must have ${min} to ${max} characters`);
+  const checked = (value: Value): string => ofLength(String(value), min, max);
+  return { neuron: Text, state: stateRule(checked), command: commandRule(SetText, checked) };
+}
+
+function fan(config: Options): Behaviour {
+  const [on, off] = payloadsOf(config);
+  return {
+    neuron: Flag,
+    state: { ...channel("state_topic", "state_value_template"), read: readFlag(on, off) },
+    command: commandRule(SetFlag, (value) => (value ? on : off)),
   };
+}
+
+function relay(config: Options): Behaviour {
+  const [on, off] = payloadsOf(config);
+  const read = readChoice([
+    [config.text("state_off") || off, false],
+    [config.text("state_on") || on, true],
+  ]);
+  return { ...fan(config), state: stateRule((text) => (text === "None" ? null : read(text))) };
+}
+
+/** If two have the same payload, the first counts. */
+const lockStates = ["jammed", "opening", "locking", "open", "unlocking", "locked", "unlocked"];
+
+function lock(config: Options): Behaviour {
+  const read = readChoice<Value>([
+    [config.text("payload_reset") ?? "None", null],
+    ...lockStates.map(
+      (name) => [config.text(`state_${name}`) ?? name.toUpperCase(), name] as const,
+    ),
+  ]);
+  const write = writeChoice({
+    locked: config.text("payload_lock") ?? "LOCK",
+    unlocked: config.text("payload_unlock") ?? "UNLOCK",
+    open: config.text("payload_open"),
+  });
+  const needsCode = config.has("code_format");
+  const command = { ...commandChannel, variables: { code: null }, neuron: SetText, write };
   return {
     neuron: Text,
-    state: stateRule(readText),
-    command: { neuron: SetText, write, template: commandTemplate },
+    details: { options: lockStates },
+    state: stateRule(read),
+    command: needsCode ? undefined : command,
+    problem: needsCode ? "its commands need a code" : undefined,
   };
-}
-
-function onOff(config: Options, templateOption: string): Behaviour {
-  const [on, off] = payloadsOf(config);
-  const read = readFlag(config.text("state_on") ?? on, config.text("state_off") ?? off);
-  return {
-    neuron: Flag,
-    state: stateRule(read, templateOption),
-    command: { neuron: SetFlag, write: (value) => (value ? on : off), template: commandTemplate },
-  };
-}
-
-function light(config: Options): Behaviour {
-  const schema = config.text("schema");
-  if (schema === "json") {
-    return {
-      neuron: Flag,
-      state: { ...stateRule(readFlag("ON", "OFF")), template: { text: "{{ value_json.state }}" } },
-      command: { neuron: SetFlag, write: (value) => `{"state":"${value ? "ON" : "OFF"}"}` },
-    };
-  }
-  if (schema !== "template") return onOff(config, "state_value_template");
-  return {
-    neuron: Flag,
-    state: stateRule(readFlag("on", "off"), "state_template"),
-    command: {
-      neuron: SetFlag,
-      write: (value) => (value ? "on" : "off"),
-      template: { option: "command_on_template" },
-      offTemplate: { option: "command_off_template" },
-    },
-  };
-}
-
-/** Each state has an option `state_NAME` for its payload. */
-function namedStates(
-  config: Options,
-  names: readonly string[],
-  payloadOf: (name: string) => string,
-): Behaviour {
-  const choices = names.map(
-    (name) => [config.text(`state_${name}`) ?? payloadOf(name), name] as const,
-  );
-  return { neuron: Text, details: { options: names }, state: stateRule(readChoice(choices)) };
-}
-
-function thermostat(): Behaviour {
-  const rule = stateRule(
-    (text) => (text === "" ? undefined : readText(text)),
-    "mode_state_template",
-  );
-  return { neuron: Text, state: { ...rule, topicOption: "mode_state_topic" } };
 }
 
 function button(config: Options): Behaviour {
   const payload = config.text("payload_press") ?? "PRESS";
-  return {
-    neuron: Entity,
-    command: { neuron: Press, write: () => payload, template: commandTemplate },
-  };
+  return { neuron: Entity, command: commandRule(Press, () => payload) };
 }
 
-const lockStates = ["locked", "unlocked", "locking", "unlocking", "open", "opening", "jammed"];
-const coverStates = ["open", "closed", "opening", "closing", "stopped"];
-
 const platforms = new Map(
-  Object.entries<(config: Options) => Behaviour>({
+  Object.entries<(config: Options, platform: string) => Behaviour | readonly Behaviour[]>({
     binary_sensor: (config) => ({
       neuron: Flag,
       state: stateRule(readFlag(...payloadsOf(config))),
     }),
     button,
     climate: thermostat,
-    cover: (config) => namedStates(config, coverStates, (name) => name),
-    fan: (config) => onOff(config, "state_value_template"),
+    cover,
+    device_automation: trigger,
+    event,
+    fan,
     light,
-    lock: (config) => namedStates(config, lockStates, (name) => name.toUpperCase()),
+    lock,
     number,
     select,
     sensor,
-    switch: (config) => onOff(config, "value_template"),
+    switch: relay,
     text: freeText,
+    valve,
     water_heater: thermostat,
   }),
 );
 
-/** Entities of other platforms have no value. @throws {CodecError} if an option is invalid. */
-export function behaviourOf(platform: string, config: Options): Behaviour {
-  return platforms.get(platform)?.(config) ?? { neuron: Entity };
+/** The main entity comes first. @throws {CodecError} if an option is invalid. */
+export function behavioursOf(platform: string, config: Options): readonly Behaviour[] {
+  const given = platforms.get(platform)?.(config, platform);
+  return [given ?? { neuron: Entity, problem: "plexo does not read this platform" }].flat();
 }

@@ -8,13 +8,15 @@ import { type Component, componentsOf } from "./config.ts";
 import { type Definition, type DeviceInfo, define } from "./definition.ts";
 import { type EntityHost, TrackedEntity } from "./entity.ts";
 import { configsLengthMax, descriptionsLengthMax, entitiesMax, topicsMax } from "./limits.ts";
+import { Presses } from "./presses.ts";
 import { TemplateCache } from "./template/cache.ts";
 import { quoted } from "./template/values.ts";
 import { Topics } from "./topics.ts";
 
 interface Config {
   readonly text: string;
-  readonly keys: ReadonlySet<string>;
+  /** Those of its entities, each with the key of its component. */
+  readonly keys: ReadonlyMap<string, string>;
   /** False if a limit has kept an entity out, so that the same text is worth another try. */
   readonly isComplete: boolean;
 }
@@ -34,6 +36,9 @@ export class Registry implements EntityHost {
   /** Only those that have entities, by their path. */
   readonly #configs = new Map<string, Config>();
   readonly #entities = new Map<string, TrackedEntity>();
+  readonly #presses: Presses;
+  /** By entity: ends the subscriptions to its inputs and events. */
+  readonly #unlisten = new Map<string, readonly (() => void)[]>();
   readonly #devices = new Map<string, Device>();
   /** Entities that wait for their retained messages, so that each appears once, with its value. */
   readonly #held = new Set<TrackedEntity>();
@@ -47,6 +52,7 @@ export class Registry implements EntityHost {
     this.staleAfterMs = staleAfterMs;
     this.host = host;
     this.topics = new Topics(host, prefix);
+    this.#presses = new Presses(host, (definition) => this.deviceOf(definition));
     this.#templates = new TemplateCache((error) => host.dropped("undecodable", error));
   }
 
@@ -61,7 +67,7 @@ export class Registry implements EntityHost {
   configure(path: string, text: string): void {
     const old = this.#configs.get(path);
     if (old?.text === text && old.isComplete) {
-      for (const key of old.keys) this.#entities.get(key)?.confirm();
+      for (const key of old.keys.keys()) this.#entities.get(key)?.confirm();
       return;
     }
     let components: readonly Component[];
@@ -76,10 +82,24 @@ export class Registry implements EntityHost {
       this.#reportLimit(path, `${configsLengthMax} characters of configs`);
       return;
     }
-    const named = new Set(components.map(({ key }) => key));
-    for (const key of old?.keys ?? []) if (!named.has(key)) this.#remove(key);
-    const refused = components.filter((component) => !this.#apply(component));
-    const keys = new Set([...named].filter((key) => this.#entities.has(key)));
+    const keys = new Map<string, string>();
+    const definitions = new Map<string, Definition>();
+    for (const component of components) {
+      const given = this.#define(component);
+      // An invalid component keeps its entities.
+      for (const [key, owner] of given ? [] : (old?.keys ?? [])) {
+        if (owner === component.key) keys.set(key, owner);
+      }
+      for (const definition of given ?? []) {
+        const key = definition.description.entity;
+        if (keys.has(key)) this.#reportMalformed(key, "two entities have this key");
+        keys.set(key, component.key);
+        definitions.set(key, definition);
+      }
+    }
+    for (const key of old?.keys.keys() ?? []) if (!keys.has(key)) this.#remove(key);
+    const refused = [...definitions.values()].filter((definition) => !this.#apply(definition));
+    for (const key of keys.keys()) if (!this.#entities.has(key)) keys.delete(key);
     if (keys.size > 0) this.#configs.set(path, { text, keys, isComplete: refused.length === 0 });
     else this.#configs.delete(path);
     this.#configsLength = otherLength + (keys.size > 0 ? text.length : 0);
@@ -120,27 +140,27 @@ export class Registry implements EntityHost {
       entity.connectionLost();
       entity.close();
     }
+    for (const key of this.#entities.keys()) this.#listen(key);
     this.#entities.clear();
     this.#held.clear();
     this.#changed.clear();
     this.#refresh.cancel();
   }
 
-  /** Returns false if a limit keeps the entity out. */
-  #apply(component: Component): boolean {
-    const { key } = component;
-    let definition: Definition | undefined;
+  /** Returns undefined if the component is invalid. */
+  #define(component: Component): readonly Definition[] | undefined {
     try {
       const given = component.read();
-      definition = given && define(key, given.platform, given.options, this.#templates);
+      return given ? define(component.key, given.platform, given.options, this.#templates) : [];
     } catch (cause) {
-      this.#reportMalformed(key, cause);
-      return true;
+      this.#reportMalformed(component.key, cause);
+      return undefined;
     }
-    if (definition === undefined) {
-      this.#remove(key);
-      return true;
-    }
+  }
+
+  /** Returns false if a limit keeps the entity out. */
+  #apply(definition: Definition): boolean {
+    const key = definition.description.entity;
     let entity = this.#entities.get(key);
     const growth = lengthOf(definition) - (entity ? lengthOf(entity.definition) : 0);
     const limit = this.#exceededLimit(definition, entity === undefined, growth);
@@ -149,6 +169,7 @@ export class Registry implements EntityHost {
       return false;
     }
     this.#descriptionsLength += growth;
+    this.#listen(key, definition);
     if (entity === undefined) {
       entity = new TrackedEntity(this, definition);
       this.#entities.set(key, entity);
@@ -162,8 +183,32 @@ export class Registry implements EntityHost {
     return true;
   }
 
+  /** Replaces the subscriptions to an entity's inputs and events. */
+  #listen(key: string, definition?: Definition): void {
+    const old = this.#unlisten.get(key) ?? [];
+    const added = (definition?.inputs ?? []).map((input) =>
+      this.topics.listen(input.topic, (payload) => {
+        try {
+          if (!payload.arrival.isSuperseded) input.read(payload);
+        } catch {
+          // An entity has this topic as its state, and reports the message.
+        }
+      }),
+    );
+    if (definition?.event) {
+      added.push(
+        this.topics.listen(definition.event.topic, (payload, isNews) => {
+          if (isNews) this.#presses.receive(definition, payload);
+        }),
+      );
+    }
+    if (added.length > 0) this.#unlisten.set(key, added);
+    else this.#unlisten.delete(key);
+    for (const unlisten of old) unlisten();
+  }
+
   #exceededLimit(
-    { state, availability }: Definition,
+    { state, otherStates, inputs, event, availability }: Definition,
     isNew: boolean,
     growth: number,
   ): string | undefined {
@@ -171,7 +216,9 @@ export class Registry implements EntityHost {
     if (this.#descriptionsLength + growth > descriptionsLengthMax) {
       return `${descriptionsLengthMax} characters of descriptions`;
     }
-    const filters = [...availability, ...(state ? [state] : [])].map(({ topic }) => topic);
+    const filters = [...availability, ...inputs, ...otherStates, state, event].flatMap(
+      (source) => source?.topic ?? [],
+    );
     return this.topics.hasRoomFor(filters) ? undefined : `${topicsMax} topics`;
   }
 
@@ -179,6 +226,7 @@ export class Registry implements EntityHost {
     const entity = this.#entities.get(key);
     if (entity === undefined) return;
     this.#entities.delete(key);
+    this.#listen(key);
     this.#held.delete(entity);
     this.#changed.delete(entity);
     this.#descriptionsLength -= lengthOf(entity.definition);

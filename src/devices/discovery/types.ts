@@ -5,7 +5,7 @@ import { flatCodec } from "./flat-codec.ts";
 
 /** One function of a device, as Home Assistant's MQTT discovery describes it. */
 export interface Entity {
-  /** The key, from the discovery topic: `sensor/koji/bed_temperature`, `device/steamer:lid`. */
+  /** The key, from the discovery topic: `sensor/koji/bed`, `device/steamer:lid`, `light/hall:brightness`. */
   readonly entity: string;
   /** The device's name, then the entity's, as Home Assistant shows them. */
   readonly name: string;
@@ -21,11 +21,11 @@ export interface Entity {
   readonly deviceId?: string | undefined;
   readonly manufacturer?: string | undefined;
   readonly model?: string | undefined;
-  /** Present if one of its templates cannot be read. */
+  /** Present if plexo cannot follow a part of its config, such as a template. */
   readonly problem?: string | undefined;
 }
 
-/** A numeric sensor, or a number that can be set. */
+/** A numeric sensor, a number that can be set, a set point, a position or a brightness. */
 export interface Reading extends Entity {
   /** Null if it is unknown. */
   readonly value: number | null;
@@ -42,12 +42,20 @@ export interface Flag extends Entity {
   readonly value: boolean | null;
 }
 
-/** A sensor that is not numeric, a select, a text, or the state of a lock, cover or thermostat. */
+/** A sensor that is not numeric, a select, a text, a mode, or the state of a lock, cover or valve. */
 export interface Text extends Entity {
   /** Null if it is unknown. */
   readonly value: string | null;
   /** The possible values, if the device lists them. */
   readonly options?: readonly string[] | undefined;
+}
+
+/** A device reports that something has happened, such as a press of its button. */
+export interface DeviceEvent extends Pick<Entity, "entity" | "name" | "device" | "deviceId"> {
+  /** What has happened: `single`, `button_long_press`. */
+  readonly value: string;
+  /** The other members of an event, or the `type` and `subtype` of a device trigger. */
+  readonly attributes: Readonly<Record<string, unknown>>;
 }
 
 /** Presses a button. */
@@ -66,7 +74,7 @@ export interface SetNumber extends Press {
   readonly value: number;
 }
 
-/** Chooses one of the `options` of a select, or sets a text. */
+/** Sets a text, an option, a mode, or the state that a lock, cover or valve should reach. */
 export interface SetText extends Press {
   readonly value: string;
 }
@@ -135,6 +143,20 @@ export const Text: Neuron<Text> = new Neuron(
   byEntity,
 );
 
+/** Sent once for each press. It is not kept, so no program gets a press of the past. */
+export const DeviceEvent: Neuron<DeviceEvent> = new Neuron(
+  "DeviceEvent",
+  devices,
+  flatCodec<DeviceEvent>({
+    entity: "string",
+    name: "string",
+    value: "string",
+    attributes: "object",
+    device: "string?",
+    deviceId: "string?",
+  }),
+);
+
 /** The command for buttons. */
 export const Press: Neuron<Press> = new Neuron(
   "Press",
@@ -149,14 +171,14 @@ export const SetFlag: Neuron<SetFlag> = new Neuron(
   flatCodec<SetFlag>({ entity: "string", value: "boolean" }),
 );
 
-/** The command for numbers. */
+/** The command for numbers, set points, positions and brightness. */
 export const SetNumber: Neuron<SetNumber> = new Neuron(
   "SetNumber",
   devices,
   flatCodec<SetNumber>({ entity: "string", value: "number" }),
 );
 
-/** The command for selects and texts. */
+/** The command for selects, texts, modes, locks, covers and valves. */
 export const SetText: Neuron<SetText> = new Neuron(
   "SetText",
   devices,

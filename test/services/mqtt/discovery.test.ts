@@ -133,7 +133,7 @@ test("components inherit from their device, and are removed one by one", async (
   await retain("my/home/device/n/d/config", { ...device, cmps: { t, lid, bad: 5 } });
   await retain("my/home/sensor/other/config", meter({ dev: { ids: ["d"] } }));
   await retain("my/home/sensor/own/config", meter({ o: { name: "plexo" } }));
-  await retain("my/home/device_automation/click/config", { t: "k" });
+  await retain("my/home/tag/reader/config", { t: "k" });
   await retain("up", "1");
   const { values, entries, incidents } = await discover(broker, "discover=my/home");
   await expectSoon(() => new Set(entries().map(({ value }) => value.name))).toEqual(

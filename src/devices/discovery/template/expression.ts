@@ -18,6 +18,8 @@ export interface Input {
   readonly value: unknown;
   /** The parsed payload; undefined if it is not JSON. */
   readonly json: unknown;
+  /** The platform's own, such as `position`. A bigint is Python's int, and a number its float. */
+  readonly variables?: Readonly<Record<string, unknown>> | undefined;
 }
 
 export type Expression = (input: Input) => unknown;
@@ -42,8 +44,8 @@ const defaultPositions = new Map([
 ]);
 
 /** @throws {CodecError} if the text is not in the supported subset. */
-export function parseExpression(text: string): Expression {
-  const parser = new Parser(text.match(token) ?? []);
+export function parseExpression(text: string, names: readonly string[]): Expression {
+  const parser = new Parser(text.match(token) ?? [], names);
   const expression = parser.expression();
   parser.expect("");
   return expression;
@@ -57,14 +59,17 @@ function negated(expression: Expression): Expression {
   return (input) => !isTruthy(expression(input));
 }
 
+const plain = (value: unknown): unknown => (typeof value === "bigint" ? Number(value) : value);
 const absent: Expression = () => undefined;
 
 class Parser {
   readonly #tokens: readonly string[];
+  readonly #names: readonly string[];
   #index = 0;
   #depth = 0;
 
-  constructor(tokens: readonly string[]) {
+  constructor(tokens: readonly string[], names: readonly string[]) {
+    this.#names = names;
     this.#tokens = tokens;
   }
 
@@ -166,7 +171,8 @@ class Parser {
 
   #primary(): Expression {
     const word = this.#next();
-    if (word === "value") return (input) => input.value;
+    if (word === "value") return (input) => plain(input.value);
+    if (this.#names.includes(word)) return (input) => plain(input.variables?.[word]);
     if (word === "value_json") return (input) => input.json;
     if (word === "(") {
       const inner = this.expression();

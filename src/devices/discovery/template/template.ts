@@ -9,12 +9,12 @@ export type Template = (input: Input) => string;
 const tag = /(\{\{.*?\}\}|\{%.*?%\})/s;
 
 /** @throws {CodecError} if the template is not in the supported subset of Jinja. */
-export function parseTemplate(source: string): Template {
+export function parseTemplate(source: string, names: readonly string[] = []): Template {
   if (source.length > templateLengthMax) throw mismatch("it is too long");
   // A minus sign in a tag removes the white space beside the tag.
   const trimmed = source.replace(/\s*(\{[{%])-/g, "$1").replace(/-([}%]\})\s*/g, "$1");
   const pieces = trimmed.split(tag).reverse();
-  const [body, end] = parseBlock(pieces);
+  const [body, end] = parseBlock(pieces, names);
   if (end !== undefined) throw mismatch(`${quoted(end)} is not supported`);
   return (input) => body(input).trim();
 }
@@ -23,7 +23,10 @@ export function parseTemplate(source: string): Template {
  * @param pieces The rest of the template, last piece first.
  * @returns Also the statement that has ended the block.
  */
-function parseBlock(pieces: string[]): readonly [Template, string | undefined] {
+function parseBlock(
+  pieces: string[],
+  names: readonly string[],
+): readonly [Template, string | undefined] {
   const parts: Expression[] = [];
   const block: Template = (input) =>
     parts.reduce((text, part) => joined(text, textOf(part(input))), "");
@@ -33,21 +36,26 @@ function parseBlock(pieces: string[]): readonly [Template, string | undefined] {
     if (!tag.test(text)) {
       if (/\{[{%#]/.test(text)) throw mismatch("it has a comment, or a tag without an end");
       if (text !== "") parts.push(() => text);
-    } else if (text.startsWith("{{")) parts.push(parseExpression(inner));
-    else if (/^if\b/.test(inner)) parts.push(parseBranches(inner.slice("if".length), pieces));
+    } else if (text.startsWith("{{")) parts.push(parseExpression(inner, names));
+    else if (/^if\b/.test(inner))
+      parts.push(parseBranches(inner.slice("if".length), pieces, names));
     else return [block, inner];
   }
   return [block, undefined];
 }
 
-function parseBranches(conditionText: string, pieces: string[]): Template {
-  const condition = parseExpression(conditionText);
-  const [yes, afterYes] = parseBlock(pieces);
+function parseBranches(
+  conditionText: string,
+  pieces: string[],
+  names: readonly string[],
+): Template {
+  const condition = parseExpression(conditionText, names);
+  const [yes, afterYes] = parseBlock(pieces, names);
   let end = afterYes;
   let no: Template = () => "";
-  if (end === "else") [no, end] = parseBlock(pieces);
+  if (end === "else") [no, end] = parseBlock(pieces, names);
   else if (end !== undefined && /^elif\b/.test(end)) {
-    [no, end] = [parseBranches(end.slice("elif".length), pieces), "endif"];
+    [no, end] = [parseBranches(end.slice("elif".length), pieces, names), "endif"];
   }
   if (end === undefined) throw mismatch("it has no endif");
   if (end !== "endif") throw mismatch(`${quoted(end)} is not supported`);
