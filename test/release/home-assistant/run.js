@@ -1,6 +1,6 @@
 /**
- * Installs Home Assistant once, then runs scenario.ts in a network
- * namespace with only loopback, because Home Assistant listens on all addresses and scans its network.
+ * Installs Home Assistant once, then runs this folder's tests, or those that the arguments name, in a
+ * network namespace with only loopback, because Home Assistant listens on all addresses and scans its network.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -69,7 +69,7 @@ install();
 if (!process.argv.includes("--install-only")) {
   const vitest = ["node_modules/vitest/vitest.mjs", "run"];
   // Each test builds on the one before it.
-  const config = ["--project", "release", "--bail", "1", "home-assistant"];
+  const config = ["--project", "release", "--bail", "1", ...process.argv.slice(2)];
   const shell = ["sh", "-c", 'ip link set lo up && "$@"', "sh"];
   const command = [...namespaces, ...shell, process.execPath, ...vitest, ...config];
   const env = { ...process.env, NETWORK_IS_ISOLATED: "true" };

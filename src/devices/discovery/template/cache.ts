@@ -13,13 +13,13 @@ export class TemplateCache {
     this.#report = report;
   }
 
-  /** Returns the template, or else a sentence about the problem. @param names Its variables. */
-  get(source: string, entity: string, names: readonly string[] = []): Template | string {
-    const key = `${names.join()};${source.slice(0, templateLengthMax + 1)}`;
+  /** Returns the template, or else a sentence about the problem. */
+  get(source: string, entity: string, variables: readonly string[] = []): Template | string {
+    const key = `${variables.join()};${source.slice(0, templateLengthMax + 1)}`;
     let result = this.#bySource.get(key);
     if (result !== undefined) return result;
     try {
-      result = parseTemplate(source, names);
+      result = parseTemplate(source, variables);
     } catch (cause) {
       result = because(`the template ${quoted(source)} cannot be read`, cause);
       this.#report(new CodecError(`${entity}: ${result}`, { details: { entity } }));

@@ -1,32 +1,46 @@
 /**
  * Parses the expressions of a template: paths into the payload, constants, and the operations of
- * operations.ts. There are no other names, no loops and no assignments.
+ * operations.ts. There are no other names, and no loops.
  */
 import {
+  type Callable,
   filters,
   functions,
   methods,
+  negative,
   type Operation,
-  type Operations,
   operators,
+  required,
   tests,
 } from "./operations.ts";
-import { isTruthy, memberOf, mismatch, operandOf, quoted } from "./values.ts";
+import { dictMethods, isTruthy, keyIn, memberOf, sized } from "./python.ts";
+import { mismatch, quoted } from "./values.ts";
 
 /** What a template reads. */
 export interface Input {
+  /** Here and among the variables, a bigint is Python's int, and a number its float. */
   readonly value: unknown;
+  /** The platform's own, such as `position`. */
+  readonly variables?: Readonly<Record<string, unknown>> | undefined;
   /** The parsed payload; undefined if it is not JSON. */
   readonly json: unknown;
-  /** The platform's own, such as `position`. A bigint is Python's int, and a number its float. */
-  readonly variables?: Readonly<Record<string, unknown>> | undefined;
 }
 
-export type Expression = (input: Input) => unknown;
+/** The variables of one rendering. */
+export type Scope = Map<string, unknown>;
+export type Expression = (scope: Scope) => unknown;
+
+/** What the tags of one template share while it is parsed. */
+export interface Context {
+  readonly names: Set<string>;
+  /** True once a variable may hold the result of `tojson`. */
+  hasMarkup: boolean;
+}
 
 const depthMax = 32;
-const token =
-  /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?<=\.)\d+|\d+(?:\.\d+)?(?:e-?\d+)?|not\s+in\b|\w+|[=!<>]=|\/\/|\S/g;
+const escapes = new Map(Object.entries({ n: "\n", r: "\r", t: "\t" }));
+/** These escape HTML in text that meets the result of `tojson`, or show its class. */
+const markupOperations = new Set(["+", "[", "{", "replace", "split", "truncate"]);
 const constants = new Map<string, unknown>([
   ["true", true],
   ["True", true],
@@ -35,42 +49,45 @@ const constants = new Map<string, unknown>([
   ["none", null],
   ["None", null],
 ]);
-/** The position of each filter's argument `default`, the only one that may be named. */
-const defaultPositions = new Map([
-  ["float", 0],
-  ["int", 0],
-  ["multiply", 1],
-  ["round", 2],
-]);
-
-/** @throws {CodecError} if the text is not in the supported subset. */
-export function parseExpression(text: string, names: readonly string[]): Expression {
-  const parser = new Parser(text.match(token) ?? [], names);
-  const expression = parser.expression();
-  parser.expect("");
-  return expression;
-}
 
 function applied(operation: Operation, first: Expression, rest: readonly Expression[]): Expression {
-  return (input) => operation(first(input), ...rest.map((each) => each(input)));
+  return (scope) => operation(first(scope), ...rest.map((each) => each(scope)));
 }
 
 function negated(expression: Expression): Expression {
-  return (input) => !isTruthy(expression(input));
+  return (scope) => !isTruthy(expression(scope));
 }
 
-const plain = (value: unknown): unknown => (typeof value === "bigint" ? Number(value) : value);
 const absent: Expression = () => undefined;
 
-class Parser {
+/** Reads the tokens of one tag. Each method throws a `CodecError` outside the supported subset. */
+export class Parser {
   readonly #tokens: readonly string[];
-  readonly #names: readonly string[];
   #index = 0;
   #depth = 0;
+  readonly #context: Context;
+  #hasMarkup: boolean;
 
-  constructor(tokens: readonly string[], names: readonly string[]) {
-    this.#names = names;
+  constructor(tokens: readonly string[], context: Context) {
     this.#tokens = tokens;
+    this.#context = context;
+    this.#hasMarkup = context.hasMarkup;
+  }
+
+  /** The rest of `{% set`. */
+  assignment(): Expression {
+    const name = this.#next();
+    if (!/^[a-z_]\w*$/i.test(name) || constants.has(name)) throw this.#unsupported(name);
+    this.expect("=");
+    const value = this.expression();
+    this.#context.names.add(name);
+    this.#context.hasMarkup = this.#hasMarkup;
+    return (scope) => void scope.set(name, value(scope));
+  }
+
+  /** The rest of `{% if`. */
+  condition(): Expression {
+    return this.#logical("or");
   }
 
   expression(): Expression {
@@ -79,7 +96,7 @@ class Parser {
     if (this.#accept("if")) {
       const [yes, condition] = [result, this.#logical("or")];
       const no = this.#accept("else") ? this.expression() : absent;
-      result = (input) => (isTruthy(condition(input)) ? yes(input) : no(input));
+      result = (scope) => (isTruthy(condition(scope)) ? yes(scope) : no(scope));
     }
     this.#depth -= 1;
     return result;
@@ -112,9 +129,9 @@ class Parser {
     const left = word === "or" ? this.#logical("and") : this.#not();
     if (!this.#accept(word)) return left;
     const right = this.#logical(word);
-    return (input) => {
-      const value = left(input);
-      return isTruthy(value) === (word === "or") ? value : right(input);
+    return (scope) => {
+      const value = left(scope);
+      return isTruthy(value) === (word === "or") ? value : right(scope);
     };
   }
 
@@ -127,7 +144,9 @@ class Parser {
     if (table === undefined) return this.#filtered();
     let result = this.#binary(level + 1);
     while (table.has(this.#peek())) {
-      result = applied(this.#lookUp(table, this.#next()), result, [this.#binary(level + 1)]);
+      const [name, right] = [this.#next(), this.#binary(level + 1)];
+      result = applied(this.#lookUp(table, name), result, [right]);
+      this.#checkMarkup(name);
       // Python reads `a < b < c` as two comparisons, so a chain is left unsupported.
       if (level === 0) break;
     }
@@ -137,16 +156,15 @@ class Parser {
   #filtered(): Expression {
     const isNegative = this.#accept("-");
     const path = this.#path();
-    let result: Expression = isNegative ? (input) => -operandOf(path(input)) : path;
+    let result = isNegative ? applied(negative, path, []) : path;
     for (;;) {
       if (this.#accept("|")) {
-        const name = this.#next();
-        const filter = this.#lookUp(filters, name);
-        const args = this.#accept("(") ? this.#list(")", defaultPositions.get(name)) : [];
-        result = applied(filter, result, args);
+        result = this.#call(filters, this.#next(), result, this.#accept("("));
       } else if (this.#accept("is")) {
         const isNegated = this.#accept("not");
-        const test = applied(this.#lookUp(tests, this.#next().toLowerCase()), result, []);
+        const test = applied(this.#lookUp(tests, this.#next()), result, []);
+        // Jinja would take such a word for the test's argument.
+        if (/^(if|in|is|not)\b/.test(this.#peek())) throw this.#unsupported(this.#peek());
         result = isNegated ? negated(test) : test;
       } else return result;
     }
@@ -160,32 +178,32 @@ class Parser {
         this.expect("]");
       } else if (this.#accept(".")) {
         const name = this.#next();
-        if (!/^\w+$/.test(name)) throw this.#unsupported(name);
-        const key = /^\d+$/.test(name) ? Number(name) : name;
-        result = this.#accept("(")
-          ? applied(this.#lookUp(methods, name), result, this.#list(")"))
-          : applied(memberOf, result, [() => key]);
+        if (this.#accept("(")) result = this.#call(methods, name, result, true);
+        else if (/^[\p{L}\w]+$/u.test(name) && !dictMethods.test(name)) {
+          const key = /^\d/.test(name) ? this.#constant(name) : name;
+          result = applied(memberOf, result, [() => key]);
+        } else throw this.#unsupported(name);
       } else return result;
     }
   }
 
   #primary(): Expression {
     const word = this.#next();
-    if (word === "value") return (input) => plain(input.value);
-    if (this.#names.includes(word)) return (input) => plain(input.variables?.[word]);
-    if (word === "value_json") return (input) => input.json;
+    if (this.#context.names.has(word)) return (scope) => scope.get(word);
     if (word === "(") {
       const inner = this.expression();
       this.expect(")");
       return inner;
     }
-    if (word === "[") {
-      const items = this.#list("]");
-      return (input) => items.map((item) => item(input));
+    if (word === "[" || word === "{") {
+      const literal = word === "[" ? this.#list() : this.#dict();
+      this.#checkMarkup(word);
+      return applied(sized, literal, []);
     }
     if (functions.has(word) && this.#accept("(")) {
-      const [first = absent, ...rest] = this.#list(")");
-      return applied(this.#lookUp(functions, word), first, rest);
+      const first = this.expression();
+      if (this.#peek() !== ")") this.expect(",");
+      return this.#call(functions, word, first, true);
     }
     const constant = this.#constant(word);
     return () => constant;
@@ -193,26 +211,79 @@ class Parser {
 
   #constant(word: string): unknown {
     if (constants.has(word)) return constants.get(word);
-    if (/^\d/.test(word)) return Number(word);
+    if (/^(0+|[1-9]\d*)$/.test(word)) return BigInt(word);
+    if (/^\d+[.e]/i.test(word) && Number.isFinite(Number(word))) return Number(word);
     // Escapes other than these would need Python's rules.
-    if (!/^(["'])(?:[^\\]|\\["'\\])*\1$/.test(word)) throw this.#unsupported(word);
-    return word.slice(1, -1).replace(/\\(.)/g, "$1");
+    if (!/^(["'])(?:[^\\]|\\["'\\nrt])*\1$/.test(word)) throw this.#unsupported(word);
+    return word
+      .slice(1, -1)
+      .replace(/\\(.)/g, (_, letter: string) => escapes.get(letter) ?? letter);
   }
 
-  #list(end: string, defaultPosition?: number): Expression[] {
-    const items: Expression[] = [];
+  #items<T>(end: string, item: () => T): T[] {
+    const items: T[] = [];
     while (!this.#accept(end)) {
-      if (items.length > 0) this.expect(",");
-      if (defaultPosition !== undefined && this.#peek() === "default" && this.#peek(1) === "=") {
-        this.#index += 2;
-        while (items.length < defaultPosition) items.push(absent);
-      }
-      items.push(this.expression());
+      items.push(item());
+      if (this.#peek() !== end) this.expect(",");
     }
     return items;
   }
 
-  #lookUp(table: Operations, name: string): Operation {
+  #list(): Expression {
+    const items = this.#items("]", () => this.expression());
+    return (scope) => items.map((item) => item(scope));
+  }
+
+  #dict(): Expression {
+    const entries = this.#items("}", () => {
+      const key = this.expression();
+      this.expect(":");
+      return [key, this.expression()] as const;
+    });
+    return (scope) => {
+      const dict = new Map<unknown, unknown>();
+      const pairs = entries.map(([key, value]) => [key(scope), value(scope)]);
+      // A Map would turn this key into 0.0.
+      if (pairs.some(([key]) => Object.is(key, -0))) throw mismatch("a key is -0.0");
+      for (const [key, value] of pairs) dict.set(keyIn(dict, key), value);
+      return dict;
+    };
+  }
+
+  /** Refuses each argument that the operation does not have. */
+  #call(
+    table: ReadonlyMap<string, Callable>,
+    name: string,
+    value: Expression,
+    hasArguments: boolean,
+  ): Expression {
+    const [operation, parameters = {}] = this.#lookUp(table, name);
+    const names = Object.keys(parameters);
+    const given = new Map<string, Expression>();
+    const misfit = (): Error => mismatch(`these arguments of ${quoted(name)} are not supported`);
+    let hasNamed = false;
+    const argument = (): void => {
+      hasNamed ||= this.#peek(1) === "=";
+      const key = (hasNamed ? this.#next() : names[given.size]) ?? "";
+      if (hasNamed && (key.startsWith("_") || !this.#accept("="))) throw misfit();
+      if (!names.includes(key) || given.has(key)) throw misfit();
+      given.set(key, this.expression());
+    };
+    if (hasArguments) this.#items(")", argument);
+    if (names.some((key) => parameters[key] === required && !given.has(key))) throw misfit();
+    if (name !== "replace" || table === methods) this.#checkMarkup(name);
+    this.#hasMarkup ||= name === "tojson";
+    const args = names.map((key) => given.get(key) ?? (() => parameters[key]));
+    return applied(operation, value, args);
+  }
+
+  #checkMarkup(name: string): void {
+    if (this.#hasMarkup && markupOperations.has(name)) {
+      throw mismatch(`${quoted(name)} after "tojson" is not supported`);
+    }
+  }
+
+  #lookUp<T>(table: ReadonlyMap<string, T>, name: string): T {
     const operation = table.get(name);
     if (operation === undefined) throw this.#unsupported(name);
     return operation;

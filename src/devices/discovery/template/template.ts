@@ -1,63 +1,105 @@
-/** Parses a template: text, `{{ expression }}`, and `{% if %}` with `elif` and `else`. */
+/** Parses a template: text, `{{ expression }}`, `{% set %}`, and `{% if %}` with `elif` and `else`. */
 import { templateLengthMax } from "../limits.ts";
-import { type Expression, type Input, parseExpression } from "./expression.ts";
-import { isTruthy, joined, mismatch, quoted, textOf } from "./values.ts";
+import { type Context, type Expression, type Input, Parser, type Scope } from "./expression.ts";
+import { readJson } from "./json.ts";
+import { isTruthy, strOf } from "./python.ts";
+import { joined, mismatch, quoted, space, stripped } from "./values.ts";
 
 /** @throws if the input does not fit the template. */
 export type Template = (input: Input) => string;
 
-const tag = /(\{\{.*?\}\}|\{%.*?%\})/s;
+/** Text, or a tag. */
+type Piece = string | { readonly isStatement: boolean; readonly tokens: readonly string[] };
+
+const token =
+  /\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?<=\.)\d+|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|not\s+in\b|[\p{L}\w]+|[=!<>]=|\/\/|\S)/suy;
+/** The entities of one topic share a payload, and its JSON. */
+const parsed = new WeakMap<Input, unknown>();
 
 /** @throws {CodecError} if the template is not in the supported subset of Jinja. */
-export function parseTemplate(source: string, names: readonly string[] = []): Template {
+export function parseTemplate(source: string, variables: readonly string[] = []): Template {
   if (source.length > templateLengthMax) throw mismatch("it is too long");
+  const pieces = piecesOf(source.replace(/\r\n?/g, "\n")).reverse();
+  if (pieces.length === 1) return () => stripped(source);
+  const names = new Set(["value", "value_json", ...variables]);
+  const [body, end] = parseBlock(pieces, { names, hasMarkup: false });
+  if (end !== undefined) throw mismatch(`${quoted(end.join(" "))} is not supported`);
+  return (input) => stripped(strOf(body(scopeOf(input))));
+}
+
+function scopeOf(input: Input): Scope {
+  const { value, variables, json } = input;
+  if (!parsed.has(input)) parsed.set(input, json === undefined ? json : readJson(String(value)));
+  return new Map(Object.entries({ ...variables, value, value_json: parsed.get(input) }));
+}
+
+function piecesOf(source: string): Piece[] {
+  const pieces: Piece[] = [];
+  let rest = source;
   // A minus sign in a tag removes the white space beside the tag.
-  const trimmed = source.replace(/\s*(\{[{%])-/g, "$1").replace(/-([}%]\})\s*/g, "$1");
-  const pieces = trimmed.split(tag).reverse();
-  const [body, end] = parseBlock(pieces, names);
-  if (end !== undefined) throw mismatch(`${quoted(end)} is not supported`);
-  return (input) => body(input).trim();
+  const start = new RegExp(`${space.source}*\\{[{%#]-|\\{[{%#]`, "u");
+  for (let match = start.exec(rest); match !== null; match = start.exec(rest)) {
+    if (match[0].includes("#")) throw mismatch("it has a comment");
+    const isStatement = match[0].includes("%");
+    const close = isStatement ? "%\\}" : "\\}\\}";
+    const end = new RegExp(`^\\s*(?:-${close}${space.source}*|${close})`, "u");
+    const tokens: string[] = [];
+    pieces.push(rest.slice(0, match.index), { isStatement, tokens });
+    token.lastIndex = match.index + match[0].length;
+    // Within a dict, two braces do not end the tag.
+    for (let depth = 0; depth > 0 || !end.test(rest.slice(token.lastIndex)); ) {
+      const word = token.exec(rest)?.[1];
+      if (word === undefined) throw mismatch("it has a tag without an end");
+      depth += Number(word === "{") - Number(word === "}");
+      tokens.push(word);
+    }
+    rest = rest.slice(token.lastIndex).replace(end, "");
+  }
+  return [...pieces, rest];
+}
+
+/** Parses all tokens of a tag. */
+function parseTag(
+  tokens: readonly string[],
+  context: Context,
+  part: "assignment" | "condition" | "expression",
+): Expression {
+  const parser = new Parser(tokens, context);
+  const expression = parser[part]();
+  parser.expect("");
+  return expression;
 }
 
 /**
  * @param pieces The rest of the template, last piece first.
- * @returns Also the statement that has ended the block.
+ * @returns Also the tokens of the statement that has ended the block.
  */
-function parseBlock(
-  pieces: string[],
-  names: readonly string[],
-): readonly [Template, string | undefined] {
+function parseBlock(pieces: Piece[], context: Context): [Expression, (readonly string[])?] {
   const parts: Expression[] = [];
-  const block: Template = (input) =>
-    parts.reduce((text, part) => joined(text, textOf(part(input))), "");
-  for (let piece = pieces.pop(); piece !== undefined; piece = pieces.pop()) {
-    const text = piece;
-    const inner = text.slice(2, -2).trim();
-    if (!tag.test(text)) {
-      if (/\{[{%#]/.test(text)) throw mismatch("it has a comment, or a tag without an end");
-      if (text !== "") parts.push(() => text);
-    } else if (text.startsWith("{{")) parts.push(parseExpression(inner, names));
-    else if (/^if\b/.test(inner))
-      parts.push(parseBranches(inner.slice("if".length), pieces, names));
-    else return [block, inner];
+  const block: Expression = (scope) =>
+    parts.reduce((text, part) => joined(text, strOf(part(scope))), "");
+  for (let next = pieces.pop(); next !== undefined; next = pieces.pop()) {
+    const piece = next;
+    if (typeof piece === "string") parts.push(() => piece);
+    else if (piece.isStatement) {
+      const [word, ...rest] = piece.tokens;
+      if (word === "if") parts.push(parseBranches(rest, pieces, context));
+      else if (word === "set") parts.push(parseTag(rest, context, "assignment"));
+      else return [block, piece.tokens];
+    } else parts.push(parseTag(piece.tokens, context, "expression"));
   }
-  return [block, undefined];
+  return [block];
 }
 
-function parseBranches(
-  conditionText: string,
-  pieces: string[],
-  names: readonly string[],
-): Template {
-  const condition = parseExpression(conditionText, names);
-  const [yes, afterYes] = parseBlock(pieces, names);
+function parseBranches(tokens: readonly string[], pieces: Piece[], context: Context): Expression {
+  const condition = parseTag(tokens, context, "condition");
+  const [yes, afterYes] = parseBlock(pieces, context);
   let end = afterYes;
-  let no: Template = () => "";
-  if (end === "else") [no, end] = parseBlock(pieces, names);
-  else if (end !== undefined && /^elif\b/.test(end)) {
-    [no, end] = [parseBranches(end.slice("elif".length), pieces, names), "endif"];
-  }
+  let no: Expression = () => "";
+  if (end?.join() === "else") [no, end] = parseBlock(pieces, context);
+  else if (end?.[0] === "elif")
+    [no, end] = [parseBranches(end.slice(1), pieces, context), ["endif"]];
   if (end === undefined) throw mismatch("it has no endif");
-  if (end !== "endif") throw mismatch(`${quoted(end)} is not supported`);
-  return (input) => (isTruthy(condition(input)) ? yes(input) : no(input));
+  if (end.join() !== "endif") throw mismatch(`${quoted(end.join(" "))} is not supported`);
+  return (scope) => (isTruthy(condition(scope)) ? yes(scope) : no(scope));
 }

@@ -1,5 +1,4 @@
-/** JSON values with the meaning that Python gives them in a template. Undefined is Jinja's. */
-import { isObject } from "../../../util/checks/is-object.ts";
+/** Reads the scalars of configs and payloads as Home Assistant does. */
 import { CodecError } from "../../../util/errors.ts";
 import { stateBytesMax } from "../limits.ts";
 
@@ -25,63 +24,36 @@ export function joined(left: string, right: string): string {
   return left + right;
 }
 
-/** Like Python's `str`, except that lists and objects are JSON, and `1.0` is `1`. */
+/** Python's `str` for a scalar of `JSON.parse`, which does not tell `1.0` from `1`. */
 export function textOf(value: unknown): string {
   if (typeof value === "string") return value;
   if (value === undefined) return "";
   if (value === null) return "None";
   if (typeof value === "boolean") return value ? "True" : "False";
-  return typeof value === "number" ? String(value) : JSON.stringify(value);
+  return typeof value === "number" || typeof value === "bigint"
+    ? String(value)
+    : JSON.stringify(value);
 }
 
-export function isTruthy(value: unknown): boolean {
-  if (Array.isArray(value)) return value.length > 0;
-  return isObject(value) ? Object.keys(value).length > 0 : Boolean(value);
-}
-
-/** Like Python's `float`; undefined where that fails. */
+/** Python's `float` of a number, a boolean or a text; undefined where that fails. */
 export function numberOf(value: unknown): number | undefined {
-  if (typeof value === "number" || typeof value === "boolean") return Number(value);
+  if (["number", "bigint", "boolean"].includes(typeof value)) return Number(value);
   if (typeof value !== "string") return undefined;
-  const text = value.trim();
+  const text = stripped(value, /\p{White_Space}/u).replace(/(?<=\d)_(?=\d)/g, "");
   if (/^[+-]?nan$/i.test(text)) return Number.NaN;
+  if (/^[+-]?inf(inity)?$/i.test(text)) return Number(text.replace(/i.*/i, "Infinity"));
   return decimal.test(text) ? Number(text) : undefined;
 }
 
-/** The operand of arithmetic, which may not be text. @throws {CodecError} */
-export function operandOf(value: unknown): number {
-  if (typeof value === "number" || typeof value === "boolean") return Number(value);
-  throw mismatch(`${quoted(textOf(value))} is not a number`);
-}
+/** Python's white space, which is not that of `trim`. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: they are white space in Python.
+export const space: RegExp = /[\p{White_Space}\x1c-\x1f]/u; // oxlint-disable-line no-control-regex
 
-export function areEqual(left: unknown, right: unknown): boolean {
-  const plain = (value: unknown): unknown => (typeof value === "boolean" ? Number(value) : value);
-  return plain(left) === plain(right);
-}
-
-/** Reads only own data, never a prototype or a method. @throws {CodecError} */
-export function memberOf(parent: unknown, key: unknown): unknown {
-  if (parent === undefined) throw mismatch(`the payload has no ${quoted(textOf(key))}`);
-  if (typeof key === "number") {
-    return Array.isArray(parent) || typeof parent === "string" ? parent.at(key) : undefined;
-  }
-  const isOwn = typeof key === "string" && isObject(parent) && Object.hasOwn(parent, key);
-  return isOwn ? parent[key] : undefined;
-}
-
-export function contains(whole: unknown, part: unknown): boolean {
-  if (Array.isArray(whole)) return whole.some((each) => areEqual(each, part));
-  if (typeof part !== "string") return false;
-  if (typeof whole === "string") return whole.includes(part);
-  return isObject(whole) && Object.hasOwn(whole, part);
-}
-
-/** Rounds a tie to the even digit, as Python does. */
-export function rounded(value: number, digits: number): number {
-  const scale = 10 ** digits;
-  // Only such a binary fraction lies exactly between two decimal ones.
-  const isTie = Math.abs(value * 2 ** (digits + 1)) % 2 === 1;
-  if (digits < 0) return Math.round(value * scale) * 10 ** -digits;
-  if (isTie) return (2 * Math.round((value * scale) / 2)) / scale;
-  return Number(value.toFixed(digits));
+/** Removes the characters that match, from both ends. */
+export function stripped(text: string, removed: Pick<RegExp, "test"> = space): string {
+  const characters = Array.from(text);
+  const start = characters.findIndex((each) => !removed.test(each));
+  let end = characters.length;
+  while (end > start + 1 && removed.test(characters[end - 1] ?? "")) end -= 1;
+  return start < 0 ? "" : characters.slice(start, end).join("");
 }
