@@ -6,7 +6,8 @@ import { behavioursOf } from "./platforms.ts";
 import type { Behaviour, Channel, CommandRule, Occurrence, StateRule, Value } from "./rules.ts";
 import type { TemplateCache } from "./template/cache.ts";
 import type { Input } from "./template/expression.ts";
-import type { Template } from "./template/template.ts";
+import { strOf } from "./template/python.ts";
+import { readLeniently, type Template } from "./template/template.ts";
 import { mismatch } from "./template/values.ts";
 import type { Entity } from "./types.ts";
 
@@ -57,8 +58,7 @@ export interface Definition {
 /** Returns undefined if the template cannot be read. */
 type Templates = (options: Options, channel: Omit<Channel, "topicOption">) => Template | undefined;
 
-const unchanged: Template = ({ value }) =>
-  Number.isInteger(value) ? `${String(value)}.0` : String(value);
+const unchanged: Template = ({ value }) => strOf(value);
 const namedByClass = new Set(["binary_sensor", "button", "event", "number", "sensor", "update"]);
 /** The device classes whose name is not simply their words. */
 const classNames = new Map(
@@ -119,9 +119,12 @@ function defineOne(
       const template = templates(options, rule);
       isReadable &&= template !== undefined;
       const { variables } = rule;
-      const read = (input: Input, current: Value = null): T | undefined =>
-        template &&
-        rule.read(template(variables ? withVariables(input, variables) : input), current);
+      const read = (given: Input, current: Value = null): T | undefined => {
+        const input = variables ? withVariables(given, variables) : given;
+        if (template === undefined) return undefined;
+        if (rule.isStrict) return rule.read(template(input), current);
+        return readLeniently(template, input, (text) => rule.read(text, current));
+      };
       return [{ topic, read }];
     });
   const inputs = sourcesOf(behaviour.inputs ?? []);
@@ -257,11 +260,9 @@ function availabilityOf(options: Options, templates: Templates): readonly Source
     const template = templates(from, { template: { option } });
     const online = from.text("payload_available") ?? "online";
     const offline = from.text("payload_not_available") ?? "offline";
-    const read = (input: Input): boolean | undefined => {
-      const text = template?.(input);
-      return text === online || text === offline ? text === online : undefined;
-    };
-    return { topic, read };
+    const read = (text: string): boolean | undefined =>
+      text === online || text === offline ? text === online : undefined;
+    return { topic, read: (input) => template && readLeniently(template, input, read) };
   };
   const list = options.own("availability_topic") ? [] : options.list("availability");
   if (list.length > availabilityTopicsMax) {

@@ -244,3 +244,22 @@ test("a command to a device that reports nothing sets all its entities", () => {
   reporting.send("", "open");
   expect(reporting.values).toMatchObject({ "": null, ":position": null });
 });
+
+test.each([
+  ["switch", {}, true],
+  ["text", {}, "ON"],
+  ["sensor", {}, null],
+  ["light", { schema: "json" }, null],
+])(
+  "after a template has failed on a missing field, a %s with %j has %j",
+  (platform, config, value) => {
+    const { receive, values } = device(platform, { val_tpl: "{{ value_json.state }}", ...config });
+    receive("s ON");
+    expect(values[""]).toBe(value);
+  },
+);
+
+test("an availability is its whole payload if its template fails on a missing field", () => {
+  const { get } = device("sensor", { avty_t: "a", avty_tpl: "{{ value_json.state }}" });
+  expect(get("").availability[0].read(new Payload("online", false, undefined))).toBe(true);
+});

@@ -73,20 +73,21 @@ function payloadsOf(options: Options): readonly [string, string] {
 }
 
 function sensor(config: Options): Behaviour {
+  const strict = (read: StateRule["read"]): StateRule => ({ ...stateRule(read), isStrict: true });
   const given = config.text("unit_of_measurement");
   const unit = given?.trim() ? given : undefined;
   const deviceClass = config.text("device_class")?.toLowerCase() || undefined;
   if (timeClasses.has(deviceClass ?? "")) {
-    return { neuron: Text, state: stateRule((text) => readTime(text, deviceClass === "date")) };
+    return { neuron: Text, state: strict((text) => readTime(text, deviceClass === "date")) };
   }
   const hint =
     unit ?? deviceClass ?? config.get("state_class") ?? config.get("suggested_display_precision");
   if (hint !== undefined && deviceClass !== "enum") {
-    return { neuron: Reading, details: { unit }, state: stateRule(readNumber) };
+    return { neuron: Reading, details: { unit }, state: strict(readNumber) };
   }
   const options = config.texts("options");
-  if (options.length === 0) return { neuron: Text, state: stateRule(readText) };
-  return { neuron: Text, details: { options }, state: stateRule(readOption(options)) };
+  if (options.length === 0) return { neuron: Text, state: strict(readText) };
+  return { neuron: Text, details: { options }, state: strict(readOption(options)) };
 }
 
 function number(config: Options): Behaviour {

@@ -18,6 +18,8 @@ export interface Channel {
   readonly template?: TemplateSource | undefined;
   /** Names all variables of the template. A message may replace their values. */
   readonly variables?: Variables | undefined;
+  /** True if a state is skipped when the template fails on a missing field. Otherwise the whole payload is read. */
+  readonly isStrict?: boolean;
 }
 
 export interface StateRule<T = Value> extends Channel {

@@ -7,6 +7,7 @@ import { CoalescedImmediate } from "../../io/immediate.ts";
 import { CodecError } from "../../util/errors.ts";
 import { lastPayloadsLengthMax, stateBytesMax, topicsMax } from "./limits.ts";
 import type { Input } from "./template/expression.ts";
+import { readJson } from "./template/json.ts";
 
 /** A device's message. Its JSON is parsed once, and only if a template asks for it. */
 export class Payload implements Input {
@@ -22,11 +23,7 @@ export class Payload implements Input {
   }
 
   get json(): unknown {
-    try {
-      this.#parsed ??= { json: JSON.parse(this.value) };
-    } catch {
-      this.#parsed = { json: undefined };
-    }
+    this.#parsed ??= { json: readJson(this.value) };
     return this.#parsed.json;
   }
 }

@@ -14,7 +14,7 @@ export function event(config: Options): Behaviour {
     if ((type === "" || type === null) && !types.includes(textOf(type))) return undefined;
     return { value: among(textOf(type), types), attributes };
   };
-  return { neuron: Entity, event: { ...stateChannel, read } };
+  return { neuron: Entity, event: { ...stateChannel, isStrict: true, read } };
 }
 
 export function trigger(config: Options): Behaviour {
@@ -30,5 +30,5 @@ export function trigger(config: Options): Behaviour {
   const read = (text: string): Occurrence | undefined =>
     !payload || text === payload.trim() ? occurrence : undefined;
   const template = payload ? stateChannel.template : undefined;
-  return { neuron: Entity, event: { topicOption: "topic", template, read } };
+  return { neuron: Entity, event: { topicOption: "topic", template, isStrict: true, read } };
 }

@@ -48,7 +48,8 @@ function basic(config: Options, scale: number): Schema {
   const convert = (value: number): number => Math.min(255, rounded((value / scale) * 255));
   return {
     state: { ...channel("state_topic", "state_value_template"), read: readFlag(on, off) },
-    level: problem || config.has(dimmer.topicOption) ? { ...from, convert } : undefined,
+    level:
+      problem || config.has(dimmer.topicOption) ? { ...from, isStrict: true, convert } : undefined,
     channels: [commands, dimmer],
     off: { value: off, channel: commands },
     on: (given, last) => {
@@ -68,7 +69,11 @@ function json(config: Options, scale: number): Schema {
   const modes = config.texts("supported_color_modes");
   const isDimmer =
     modes.length > 0 ? modes.some((mode) => mode !== "onoff") : config.isSet("brightness");
-  const from = (text: string): Channel => ({ topicOption: "state_topic", template: { text } });
+  const from = (text: string): Channel => ({
+    topicOption: "state_topic",
+    template: { text },
+    isStrict: true,
+  });
   const level = from("{{ (value_json.brightness or '') if value_json.state is defined else '' }}");
   const convert = (value: number): number => clamped((value * 255) / scale, 255);
   return {

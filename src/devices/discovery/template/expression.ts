@@ -22,7 +22,7 @@ export interface Input {
   readonly value: unknown;
   /** The platform's own, such as `position`. */
   readonly variables?: Readonly<Record<string, unknown>> | undefined;
-  /** The parsed payload; undefined if it is not JSON. */
+  /** The payload as `readJson` gives it. */
   readonly json: unknown;
 }
 

@@ -8,11 +8,13 @@ function fits64Bits(value: bigint): boolean {
   return value >= -(2n ** 63n) && value < 2n ** 64n;
 }
 
-/**
- * @param text Valid JSON.
- * @returns Undefined if Home Assistant's parser, which is stricter, does not accept the text.
- */
+/** Returns undefined unless Home Assistant's parser, which is stricter than ours, accepts the text. */
 export function readJson(text: string): unknown {
+  try {
+    JSON.parse(text);
+  } catch {
+    return undefined;
+  }
   const tokens = (text.match(token) ?? []).reverse();
   let isValid = true;
   const read = (depth: number): unknown => {

@@ -1,8 +1,7 @@
 /** Parses a template: text, `{{ expression }}`, `{% set %}`, and `{% if %}` with `elif` and `else`. */
 import { templateLengthMax } from "../limits.ts";
 import { type Context, type Expression, type Input, Parser, type Scope } from "./expression.ts";
-import { readJson } from "./json.ts";
-import { isTruthy, strOf } from "./python.ts";
+import { isTruthy, strOf, UndefinedError } from "./python.ts";
 import { joined, mismatch, quoted, space, stripped } from "./values.ts";
 
 /** @throws if the input does not fit the template. */
@@ -13,8 +12,6 @@ type Piece = string | { readonly isStatement: boolean; readonly tokens: readonly
 
 const token =
   /\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|(?<=\.)\d+|\d+(?:\.\d+)?(?:[eE][+-]?\d+)?|not\s+in\b|[\p{L}\w]+|[=!<>]=|\/\/|\S)/suy;
-/** The entities of one topic share a payload, and its JSON. */
-const parsed = new WeakMap<Input, unknown>();
 
 /** @throws {CodecError} if the template is not in the supported subset of Jinja. */
 export function parseTemplate(source: string, variables: readonly string[] = []): Template {
@@ -24,13 +21,29 @@ export function parseTemplate(source: string, variables: readonly string[] = [])
   const names = new Set(["value", "value_json", ...variables]);
   const [body, end] = parseBlock(pieces, { names, hasMarkup: false });
   if (end !== undefined) throw mismatch(`${quoted(end.join(" "))} is not supported`);
-  return (input) => stripped(strOf(body(scopeOf(input))));
+  const readsJson = source.includes("value_json");
+  return (input) => {
+    const scope: Scope = new Map(Object.entries(input.variables ?? {}));
+    scope.set("value", input.value).set("value_json", readsJson ? input.json : undefined);
+    return stripped(strOf(body(scope)));
+  };
 }
 
-function scopeOf(input: Input): Scope {
-  const { value, variables, json } = input;
-  if (!parsed.has(input)) parsed.set(input, json === undefined ? json : readJson(String(value)));
-  return new Map(Object.entries({ ...variables, value, value_json: parsed.get(input) }));
+/**
+ * Reads the template's result. If the template fails on a missing field, reads the whole payload
+ * instead, as most of Home Assistant's platforms do. @throws the template's error if neither fits.
+ */
+export function readLeniently<T>(template: Template, input: Input, read: (text: string) => T): T {
+  try {
+    return read(template(input));
+  } catch (cause) {
+    if (!(cause instanceof UndefinedError)) throw cause;
+    try {
+      return read(strOf(input.value));
+    } catch {
+      throw cause;
+    }
+  }
 }
 
 function piecesOf(source: string): Piece[] {
