@@ -43,6 +43,7 @@ const abbreviations = new Map(
     payload_reset: "pl_rst",
     payload_stop: "pl_stop",
     payload_unlock: "pl_unlk",
+    pattern: "ptrn",
     platform: "p",
     position_closed: "pos_clsd",
     position_open: "pos_open",

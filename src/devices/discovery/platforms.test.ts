@@ -218,6 +218,8 @@ test.each([
   ["sensor", { e: "utf-16" }, ""],
   ["cover", { ...blind, pos_tpl: "{{ now() }}" }, ""],
   ["switch", { cmd_tpl: "{{ position }}" }, ""],
+  ["text", { ptrn: "a+" }, ""],
+  ["climate", { ...both, opt: true, temp_lo_cmd_t: "c" }, ":target_temperature"],
   ["siren", {}, ""],
 ])("%s %j: %j has a problem", (platform, config, key) => {
   expect(device(platform, config).get(key).description.problem).toBeTypeOf("string");

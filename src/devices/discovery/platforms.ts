@@ -124,7 +124,10 @@ function freeText(config: Options): Behaviour {
   const min = config.number("min") ?? 0;
   const max = Math.min(config.number("max") ?? textLengthMax, textLengthMax);
   const checked = (value: Value): string => ofLength(String(value), min, max);
-  return { neuron: Text, state: stateRule(checked), command: commandRule(SetText, checked) };
+  // A regular expression from the broker could block the event loop.
+  const problem = config.has("pattern") ? "its pattern is not checked" : undefined;
+  const command = commandRule(SetText, checked);
+  return { neuron: Text, state: stateRule(checked), command, problem };
 }
 
 function fan(config: Options): Behaviour {

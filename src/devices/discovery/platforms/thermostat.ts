@@ -51,6 +51,12 @@ export function thermostat(config: Options, platform: string): readonly Behaviou
         typeof readNumber(text) === "number" ? null : undefined,
       ),
     ),
+    problem:
+      hasBoth &&
+      rivals.some((rival) => config.has(`${rival}_command_topic`)) &&
+      (config.isSet("optimistic") || !config.has(`${name}_state_topic`))
+        ? "plexo does not know whether the single set point or the range is in use"
+        : undefined,
     command: {
       ...channel(`${name}_command_topic`, `${name}_command_template`),
       neuron: SetNumber,
