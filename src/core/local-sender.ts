@@ -11,6 +11,8 @@ export interface Replay {
   readonly isStale: boolean;
   /** When it arrived live, by the monotonic clock. Undefined if a broker has replayed it. */
   readonly heardMs?: number | undefined;
+  /** True if it only describes a device that has not reported yet. */
+  readonly isUnknown?: boolean | undefined;
 }
 
 /** @internal The plexus is the sender of these values. They are not routed back to the ganglion. */

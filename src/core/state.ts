@@ -21,7 +21,7 @@ export type StaleReason =
   | "expired"
   /** Its sender has called `markStale`. */
   | "marked"
-  /** It is durable, and another sender has sent a newer value for its key. */
+  /** It is durable or a device's retained message, and another sender has a newer value for its key. */
   | "replaced"
   /** A newer value has arrived that this program's codec or schema refuses. */
   | "unreadable"

@@ -13,6 +13,8 @@ export interface PlexusHost extends CallHost {
   readonly givenName: string | undefined;
   /** The name that subscribers see with its kept values; undefined if the plexus is hidden. */
   readonly senderName: string | undefined;
+  /** Of the outermost plexus: the kept values that must not leave the process, as `SENDER TOPIC`. */
+  readonly privateValues: Set<string>;
   /** The outermost plexus around this one, or this one. Only it knows all transports. */
   outermost(): PlexusHost;
   /** The plexuses among its ganglia. */

@@ -19,6 +19,12 @@ export function localSenderOf(
 ): LocalSender {
   const receptors: Receptor[] = [];
   const taken = new Set<string>();
+  /** What a passive program reads from devices is for itself alone. */
+  const hides = ({ name }: Neuron): boolean => {
+    if (plexus.watches === undefined) return false;
+    host.outermost().privateValues.add(`${host.origin.text} ${name}`);
+    return true;
+  };
   return {
     id: host.origin.text,
     transmit<T>(neuron: Neuron<T>, value: T) {
@@ -27,10 +33,12 @@ export function localSenderOf(
       host.synapseOf(neuron).encode(impulse);
       // A device that nobody subscribes to is no mistake.
       impulse.claim();
+      if (hides(neuron)) impulse.keepInProcess();
       return plexus.arrive(impulse, from, host.patience);
     },
     keepStored<T>(neuron: Neuron<T>, value: T, replay: Replay) {
       checkKept("keepStored", neuron);
+      hides(neuron);
       host.keep(host.synapseOf(neuron), Impulse.ofValue(neuron, value), replay);
     },
     withdraw: (neuron, key) => plexus.withdraw(neuron, key),

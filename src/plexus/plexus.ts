@@ -710,6 +710,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       givenName,
       senderName: isHidden ? undefined : givenName || programName(),
       patience,
+      privateValues: new Set(),
       ganglia: () => this.allJoints,
       junction: () => this.junction,
       outermost: () =>

@@ -2,10 +2,11 @@
  * Finds the members of a value that a JSON Schema does not name. It serves the validators whose
  * output does not show them: ajv and arktype return their input.
  */
+
+import { isMembers } from "../../util/collections/is-same.ts";
 import { isSameList } from "../../util/collections/same-list.ts";
 import type { Path } from "../../util/encoding-context.ts";
 import { lookUp } from "../json-schema/subschema.ts";
-import { isMembers } from "./round-trip.ts";
 
 type Part = Readonly<Record<string, unknown>>;
 

@@ -1,7 +1,6 @@
 /** Compares the value that a sender gives with the value that a receiver would get. */
+import { isMembers, isSame, kindOf, type Members } from "../../util/collections/is-same.ts";
 import type { Path } from "../../util/encoding-context.ts";
-
-type Members = Readonly<Record<string | number, unknown>>;
 
 /** A part that arrives as something else. */
 export interface Change {
@@ -71,44 +70,6 @@ export class Differences {
   }
 }
 
-/**
- * True if `received` has all that `sent` has. It runs for each message, and allocates nothing for
- * plain data.
- */
-export function isSame(sent: unknown, received: unknown): boolean {
-  if (sent === received) return true;
-  if (!isMembers(sent) || !isMembers(received)) return Object.is(sent, received);
-  if (Array.isArray(sent)) {
-    if (!Array.isArray(received) || sent.length !== received.length) return false;
-    for (let index = 0; index < sent.length; index += 1) {
-      if (sent[index] !== received[index] && !isSame(sent[index], received[index])) return false;
-    }
-    return true;
-  }
-  if (sent.constructor !== Object) {
-    if (sent instanceof Date) return received instanceof Date && +sent === +received;
-    if (sent instanceof Uint8Array && received instanceof Uint8Array) {
-      return isSameBytes(sent, received);
-    }
-    if (kindOf(sent) !== kindOf(received)) return false;
-    if (Symbol.iterator in sent && Symbol.iterator in received) {
-      return isSame([...(sent as Iterable<unknown>)], [...(received as Iterable<unknown>)]);
-    }
-  }
-  for (const key in sent) {
-    const member = sent[key];
-    const other = received[key];
-    if (member !== other && member !== undefined && !isSame(member, other)) return false;
-  }
-  return true;
-}
-
-function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
-  let index = 0;
-  while (index < one.length && one[index] === other[index]) index += 1;
-  return index === one.length && index === other.length;
-}
-
 /** Like `isSame`, but allows the rounding errors of a conversion and its inverse. */
 export function isClose(one: unknown, other: unknown): boolean {
   if (typeof one !== "number" || typeof other !== "number") return isSame(one, other);
@@ -144,15 +105,6 @@ export function without(value: unknown, paths: readonly Path[]): unknown {
     delete parent[key];
   }
   return holder["root"];
-}
-
-export function isMembers(value: unknown): value is Members {
-  return typeof value === "object" && value !== null;
-}
-
-function kindOf(value: unknown): string {
-  if (isMembers(value) && value.constructor === Object) return "[object Object]";
-  return Object.prototype.toString.call(value);
 }
 
 /** Removes what `trim`, `toLowerCase` and `normalize` change. */

@@ -1,9 +1,9 @@
 /** Finds the conversions in a schema, and runs zod's codecs backwards. It imports no library. */
 /* oxlint-disable no-underscore-dangle -- `_zod` is where zod shows its schemas to libraries. */
 import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { isMembers } from "../../util/collections/is-same.ts";
 import type { Path } from "../../util/encoding-context.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import { isMembers } from "./round-trip.ts";
 
 /** The parts of zod's schemas and checks that are read. */
 interface Zod extends StandardSchemaV1 {

@@ -3,21 +3,14 @@
  * sent, so the sender runs it too, and refuses a value that would arrive as another one.
  */
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
+import { isSame } from "../../util/collections/is-same.ts";
 import { encoding, type Path } from "../../util/encoding-context.ts";
 import { CodecError } from "../../util/errors.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Validate } from "../codec.ts";
 import { DeclaredMembers } from "./declared-members.ts";
-import {
-  type Change,
-  Differences,
-  isClose,
-  isSame,
-  partAt,
-  without,
-  withPart,
-} from "./round-trip.ts";
+import { type Change, Differences, isClose, partAt, without, withPart } from "./round-trip.ts";
 import { encodeByZod, hasZodCodec, isByZodCodec, mayConvert } from "./schema-inspection.ts";
 import { validateWith } from "./standard-schema.ts";
 import { pointerOf, validationError } from "./validation-error.ts";

@@ -173,9 +173,10 @@ export class TrackedEntity {
     if (kept?.isOutdated === false && kept.isStale === isStale) return;
     const { sender } = this.#owner.host;
     const { neuron, description } = this.#definition;
+    const replay = { isStale, heardMs: this.#heardMs, isUnknown: this.#source === undefined };
     this.#keep(isStale, () => {
       if (isStale && kept?.isOutdated === false) sender.markStale(neuron, description.entity);
-      else sender.keepStored(neuron, this.#message(), { isStale, heardMs: this.#heardMs });
+      else sender.keepStored(neuron, this.#message(), replay);
     });
   }
 

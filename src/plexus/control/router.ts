@@ -341,11 +341,18 @@ export class ControlRouter implements ClosingRouter {
   /** Carries out an output of the protocol. */
   #perform(output: KeptOutput): void {
     switch (output.kind) {
-      case "say":
-        void sendControl(output.route as ChannelRoute, output.message);
+      case "say": {
+        const { message } = output;
+        const route = output.route as ChannelRoute;
+        const isOfValues = ["here", "beat", "told"].includes(message.kind);
+        if (!isOfValues || !this.#isPrivate(message.from, message.topic, route))
+          void sendControl(route, message);
+        else if (message.kind === "here") void sendControl(route, { ...message, latest: -1 });
         break;
+      }
       case "tell":
-        void sendInOrder(output.route as ChannelRoute, output.messages);
+        if (!this.#isPrivate(this.#id, output.topic, output.route as ChannelRoute))
+          void sendInOrder(output.route as ChannelRoute, output.messages);
         break;
       case "took":
         for (const handler of this.#handlers) {
@@ -363,6 +370,15 @@ export class ControlRouter implements ClosingRouter {
       default:
         output satisfies never;
     }
+  }
+
+  /** Whether the route leaves the process, and the sender's values of the topic must not. */
+  #isPrivate(sender: PlexusId, topic: string, { channel: { ganglion } }: ChannelRoute): boolean {
+    const { privateValues } = this.#host.outermost();
+    if (privateValues.size === 0 || !privateValues.has(`${sender} ${topic}`)) return false;
+    return (
+      ganglion?.external === true && !this.#host.nested().some(({ plexus }) => plexus === ganglion)
+    );
   }
 
   /** Runs code that parses a peer's message, and reports a malformed message as an incident. */

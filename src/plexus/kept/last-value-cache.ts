@@ -128,7 +128,9 @@ export class LastValueCache {
     const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
     const known = this.watcher?.versionOf(topic, key) ?? 0;
     const ageMs = replay?.heardMs === undefined ? undefined : systemClock.nowMs() - replay.heardMs;
-    const version = replay ? replayVersion(own, ageMs) : Math.max(nextVersion(), own, known + 1);
+    const version = replay
+      ? replayVersion(own, ageMs, replay.isUnknown)
+      : Math.max(nextVersion(), own, known + 1);
     addMetadata(impulse, neuron, { key, version, isDurable });
     const { key: sentKey, sentAtMs, staleAfterMs } = impulse;
     const fields = replay

@@ -1,4 +1,5 @@
 /** Gives the kept values that this process sends their versions; see `protocol/kept/version.ts`. */
+import { replayedVersion, unknownVersion } from "../../protocol/kept/version.ts";
 
 let lastMs = 0;
 let countInMs = 0;
@@ -16,6 +17,8 @@ export function nextVersion(): number {
  * @param own The least version that follows this sender's last one.
  * @param ageMs Undefined if a broker has replayed it. It may then be older than any message.
  */
-export function replayVersion(own: number, ageMs: number | undefined): number {
-  return ageMs === undefined ? own : Math.max(own, Math.round((Date.now() - ageMs) * 1_000));
+export function replayVersion(own: number, ageMs: number | undefined, isUnknown = false): number {
+  if (ageMs !== undefined) return Math.max(own, Math.round((Date.now() - ageMs) * 1_000));
+  if (own > replayedVersion + 1) return own;
+  return isUnknown ? unknownVersion : replayedVersion;
 }

@@ -20,6 +20,7 @@ import {
 } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { versionOf } from "../../protocol/kept/version.ts";
+import { isSame } from "../../util/collections/is-same.ts";
 import { UsageError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
 import { isReserved } from "../control/reserved-topics.ts";
@@ -126,6 +127,7 @@ export class Replica {
     // Deferred, because the protocol is still running, and listeners may transmit.
     view.senderLost = (sender) => defer(() => this.stored.senderLost(sender));
     view.nowMs = () => systemClock.nowMs();
+    view.isSame = isSame;
     view.ignoresGaps = isReserved(neuron.name);
     this.view = view;
     this.stored = new ServerValues({
@@ -194,8 +196,8 @@ export class Replica {
     const version = versionOf(impulse);
     const entry =
       entries.find((each) => {
-        const isSame = label ? each.sequence === label.sequence : Object.is(each.value, value);
-        return each.sender === sender && isSame;
+        const isIt = label ? each.sequence === label.sequence : Object.is(each.value, value);
+        return each.sender === sender && isIt;
       }) ??
       // Its sender may have restarted and restored it meanwhile.
       entries.find(({ details }) => details?.durableId && version && details.version === version);

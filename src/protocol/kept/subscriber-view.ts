@@ -1,7 +1,7 @@
 /** A subscriber's copy of a kept topic: for each key, the value of every sender. */
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { PlexusId } from "./control-messages.ts";
-import { contradicts, isLater, type Timing } from "./version.ts";
+import { contradicts, isLater, replayedVersion, type Timing } from "./version.ts";
 
 /** Why all values of a sender are stale. */
 export type SenderStaleReason = "closed" | "connection-lost" | "silent";
@@ -54,7 +54,7 @@ export interface ViewedValue<T> {
   readonly sequence: number;
   /** Starts as in `details`, and is corrected by snapshots. */
   readonly keptAtMs: number;
-  /** Set if another sender has sent a later durable value, and has not withdrawn it. */
+  /** Set if another sender has sent a later durable value, or has a better one than this replay. */
   readonly replacedStale: ViewedStaleness | undefined;
 }
 
@@ -98,6 +98,8 @@ const unreadableSendersMax = 8;
 export class SubscriberView<T> {
   /** The clock of `keptAtMs`. Unlike that of the protocol, it runs while the process is paused. */
   nowMs: () => number = () => 0;
+  /** Whether two senders have the same value. */
+  isSame: (one: T, other: T) => boolean = Object.is;
   readonly #valuesMax: number;
   readonly #changed: (key: string) => void;
   readonly #byKey = new Map<string, readonly StoredValue<T>[]>();
@@ -266,7 +268,8 @@ export class SubscriberView<T> {
     let hasChanged = false;
     const isDurable = values.some(isDurableValue);
     for (const each of values) {
-      if (each.isOutdated || (isDurable && each !== values.at(-1)))
+      const isOutranked = values.length > 1 && values.some((other) => this.#outranks(other, each));
+      if (each.isOutdated || isOutranked || (isDurable && each !== values.at(-1)))
         each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
       const later = unreadable?.find((other) => isLater(other, each));
@@ -275,6 +278,15 @@ export class SubscriberView<T> {
       hasChanged = updateStaleness(each) || hasChanged;
     }
     return hasChanged;
+  }
+
+  /**
+   * A replayed value may be older than any live one, and an unknown one says less than a replay. Only
+   * the same value takes over from a sender that is gone.
+   */
+  #outranks(other: StoredValue<T>, replayed: StoredValue<T>): boolean {
+    if (replayed.details?.isStored !== true || rankOf(other) <= rankOf(replayed)) return false;
+    return other.senderStale === undefined || !this.isSame(other.value, replayed.value);
   }
 
   #setUnreadable(key: string, unreadable: readonly StoredValue<T>[]): void {
@@ -434,7 +446,10 @@ export class SubscriberView<T> {
     this.#remove(stored, sequence);
     this.#dropUnreadable(stored.key, sender, sequence);
     // A value that has replaced the withdrawn one is not from a predecessor.
-    for (const other of values.slice(0, values.indexOf(stored))) {
+    const isReplayed = stored.details?.isStored === true;
+    for (const other of isReplayed
+      ? (this.#byKey.get(stored.key) ?? [])
+      : values.slice(0, values.indexOf(stored))) {
       if (other.senderStale) this.#evict(other);
       else {
         const doubtful = this.#doubtful.get(other.sender) ?? new WeakSet();
@@ -486,7 +501,11 @@ export class SubscriberView<T> {
       if (isEvicted) this.#evict(stored);
       else if (isStale) this.#stale.add(stored);
       else this.#stale.delete(stored);
-      if (updateStaleness(stored) || isEvicted) this.#changed(stored.key);
+      const values = this.#byKey.get(stored.key) ?? [];
+      const hasChanged = updateStaleness(stored) || isEvicted;
+      const hasReplays = values.some(({ details }) => details?.isStored);
+      if ((hasReplays && this.#setValues(stored.key, values)) || hasChanged)
+        this.#changed(stored.key);
     }
   }
 
@@ -551,7 +570,8 @@ export class SubscriberView<T> {
     if (this.#stale.size === 0 || stored.senderStale) return;
     for (const each of this.#byKey.get(stored.key) ?? []) {
       const isDurable = isDurableValue(stored) || isDurableValue(each);
-      if (each.senderStale && (!isDurable || isLater(stored, each))) this.#evict(each);
+      if (!each.senderStale || this.#outranks(each, stored)) continue;
+      if (!isDurable || isLater(stored, each)) this.#evict(each);
     }
   }
 
@@ -601,6 +621,10 @@ export function currentOf<V extends { readonly isStale: boolean }>(
 /** The age of a restored value depends on its sender's clock, and that of a replayed one is unknown. */
 function hasTrueAge(details: ValueDetails | undefined): boolean {
   return details?.durableId === undefined && details?.isStored !== true;
+}
+
+function rankOf({ version, details }: StoredValue<unknown>): number {
+  return version ?? (details?.isStored === true ? replayedVersion : Number.POSITIVE_INFINITY);
 }
 
 function whyUnusable(details: ValueDetails | undefined): "missed" | "unreadable" {

@@ -15,6 +15,10 @@ export const skewMsMax = 500;
 /** The age of a restored value whose sender's clock has been set back. Every `staleAfterMs` is shorter. */
 export const unknownAgeMs: number = 2 ** 40;
 
+/** The versions of a device's value that is not known yet, and of one that a broker has replayed. */
+export const unknownVersion = 1;
+export const replayedVersion = 2;
+
 /** Earlier releases send no version, but the time of a durable value. */
 export function versionOf(fields: Pick<MessageFields, "version" | "sentAtMs">): number | undefined {
   const version = fields.version ?? (fields.sentAtMs && fields.sentAtMs * 1_000);

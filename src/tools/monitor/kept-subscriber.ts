@@ -10,8 +10,12 @@ import { Plexus } from "../../plexus/plexus.ts";
 import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
-/** The value of a message that was reported when it arrived. Replicas need not hold its payload. */
-export const reportedValue: Uint8Array = new Uint8Array(0);
+/** The value of a message that was reported when it arrived. */
+export class ReportedValue extends Uint8Array {}
+
+/** Replicas need a payload only to recognize a device's retained message as the same reading. */
+const payloadBytesMax = 1_024;
+const omitted = new ReportedValue(0);
 
 export class KeptSubscriber extends Plexus {
   /** @param controlReceived Called with each heartbeat, and each part of a snapshot. */
@@ -37,8 +41,15 @@ export class KeptSubscriber extends Plexus {
   }
 
   /** Passes a message to the state of its topic. */
-  record(neuron: Neuron<Uint8Array>, label: Label | undefined, metadata: ArrivalMetadata): void {
-    const impulse = Impulse.ofBytes(neuron, reportedValue, undefined, label, metadata);
+  record(
+    neuron: Neuron<Uint8Array>,
+    label: Label | undefined,
+    metadata: ArrivalMetadata,
+    payload?: Uint8Array,
+  ): void {
+    const value =
+      payload && payload.length <= payloadBytesMax ? new ReportedValue(payload) : omitted;
+    const impulse = Impulse.ofBytes(neuron, value, undefined, label, metadata);
     impulse.claim();
     // A replica takes each message at once.
     void super.transduce(impulse);

@@ -8,7 +8,7 @@ import { durableIdOf } from "../../plexus/kept/store.ts";
 import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
-import { type KeptSubscriber, reportedValue } from "./kept-subscriber.ts";
+import { type KeptSubscriber, ReportedValue } from "./kept-subscriber.ts";
 import { rawNeuron } from "./raw-neuron.ts";
 import type { TopicTable } from "./topic-table.ts";
 
@@ -22,6 +22,7 @@ export interface KeptTopicOwner {
 type Entry = SourceEntry<Uint8Array> & {
   readonly sequence?: number;
   readonly impulse?: Impulse;
+  readonly replacedStale?: unknown;
   readonly details?: ValueDetails | undefined;
 };
 
@@ -77,7 +78,7 @@ export class KeptTopic {
       this.mayHaveKeys ? `${standInPrefix}${this.#standInCount++ % keysMax}` : "";
     // A server's client may reuse its buffer.
     const decode = (bytes: Uint8Array): Uint8Array =>
-      bytes === reportedValue ? bytes : new Uint8Array(bytes);
+      bytes instanceof ReportedValue ? bytes : new Uint8Array(bytes);
     this.#neuron = rawNeuron(topic, { keep, usesSentKeys: true }, decode);
     this.#source = owner.subscriber.state(this.#neuron).source;
     this.#source.watch((key) => this.#compare(key));
@@ -110,7 +111,8 @@ export class KeptTopic {
     if (key !== "") this.#hasHadKey = true;
     else if (label !== undefined && this.#awaitsKeys) return isNew;
     const metadata = { key, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
-    if (isNew) this.#owner.subscriber.record(this.#neuron, label, metadata);
+    if (isNew)
+      this.#owner.subscriber.record(this.#neuron, label, metadata, key ? impulse.bytes : undefined);
     return isNew;
   }
 
@@ -181,7 +183,7 @@ export class KeptTopic {
     const { key: stateKey, value, sender, stale } = entry;
     const sequence = entry.sequence ?? entry.impulse?.label?.sequence ?? 0;
     let reported = this.#reported.get(key)?.get(sender);
-    if (value === reportedValue) {
+    if (value instanceof ReportedValue) {
       if (reported?.stateKey !== stateKey || reported.sequence > sequence) return;
     } else if (this.#reportedSnapshots.has(value)) {
       if (reported === undefined || reported.sequence > sequence) return;
@@ -191,6 +193,8 @@ export class KeptTopic {
         this.#reportSnapshot(key, entry, sequence);
       } else if (reported.stateKey !== stateKey) return;
     } else {
+      // An adapter that has just started knows less than what has been reported.
+      if (entry.details?.isStored && entry.replacedStale) return;
       this.#reportedSnapshots.add(value);
       const isLast = reported === undefined || reported.sequence <= sequence;
       const isKnown = this.#isKnown(key, entry, sequence, reported);

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import { discoveryAdapter } from "../../../src/devices/discovery/adapter.ts";
 import { Flag, Reading } from "../../../src/devices/discovery/types.ts";
+import { Monitor } from "../../../src/tools/monitor/monitor.ts";
 import { contentsOf, startAdapter } from "../../support/routed.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
@@ -77,5 +78,72 @@ describe("a silence limit", () => {
 
   test.each([{ staleAfterMs: 0 }, { staleAfter: 5 }])("%j is refused", (options) => {
     expect(() => quietPlexus().state(Reading, options)).toThrow(/staleAfter/);
+  });
+});
+
+describe("an adapter that starts later", () => {
+  const retained = { celsius: "5", valve: "ON" };
+  const live = { "sensor/celsius": 20, "switch/valve": true, "switch/relay": false };
+
+  async function startPanel() {
+    const [first, panel] = [await startHouse({ retained }), quietPlexus()];
+    await wire(first.plexus, panel, "pair");
+    const values = valuesIn(panel);
+    const [handled, monitored] = [[], []];
+    panel.react(Reading, ({ value }) => handled.push(value), { kept: true });
+    const monitor = new Monitor(panel, { onEvent: (event) => monitored.push(event) });
+    await Promise.all([monitor.ready, sleep(500)]);
+    for (const [topic, payload] of Object.entries({ celsius: "20", valve: "ON", relay: "OFF" }))
+      first.send(topic, payload);
+    await sleep(1_500);
+    handled.length = monitored.length = 0;
+    /** The values that the monitor has reported since. */
+    const reported = () =>
+      monitored
+        .filter(({ kind, key }) => kind === "message" && key in live)
+        .map(({ payload }) => JSON.parse(Buffer.from(payload).toString()).value);
+    return { first, panel, values, handled, reported };
+  }
+
+  test.each(["before", "after"])("%s the first has closed replaces no reading", async (when) => {
+    const { first, panel, values, handled, reported } = await startPanel();
+    if (when === "after") await first.plexus.close();
+    await sleep(100);
+    const second = await startHouse({ retained });
+    await wire(second.plexus, panel, "pair");
+    await sleep(1_500);
+    if (when === "before") expect(values()).toMatchObject(live);
+    await first.plexus.close();
+    await sleep(1_500);
+    expect(values()).toMatchObject({
+      "sensor/celsius": { stale: 20 },
+      "switch/relay": { stale: false },
+      "switch/valve": true,
+    });
+    expect([handled.filter((each) => each !== null), reported()]).toEqual([[], [true]]);
+
+    second.send("celsius", "21");
+    second.send("homeassistant/switch/relay/config", "");
+    await sleep(100);
+    expect(values()).toEqual({ "sensor/celsius": 21, "switch/valve": true, "number/target": null });
+  });
+
+  test("and is passive changes nothing, and leaves nothing behind", async () => {
+    const { first, panel, values, handled } = await startPanel();
+    const echo = await startHouse({ retained, watches: "messages" });
+    await wire(echo.plexus, panel, "pair");
+    const seen = valuesIn(echo.plexus);
+    await sleep(500);
+    echo.send("target", "9");
+    await sleep(1_500);
+    expect(seen()).toEqual({ ...live, "number/target": 9 });
+    expect([values(), handled]).toEqual([{ ...live, "number/target": null }, []]);
+    const late = quietPlexus();
+    await wire(echo.plexus, late, "pair");
+    expect(await late.state(Reading).ready).toEqual({ isComplete: true, missingCount: 0 });
+    await echo.plexus.close();
+    first.send("homeassistant/number/target/config", "");
+    await sleep(100);
+    expect(values()).toEqual(live);
   });
 });
