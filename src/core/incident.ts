@@ -139,6 +139,7 @@ export interface OtherIncident extends IncidentBase {
     | "loopback-only"
     | "name-shortened"
     | "undeclared-member"
+    | "commands-doubled"
     | "option-ignored";
   readonly reason?: undefined;
 }

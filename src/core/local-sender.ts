@@ -1,6 +1,7 @@
 /** The interface through which a ganglion acts as a part of the program, such as for MQTT devices. */
 
 import type { Wait } from "../util/waiting/wait.ts";
+import type { Impulse } from "./impulse.ts";
 import type { Neuron } from "./neuron.ts";
 import type { Answerer, Question } from "./question.ts";
 import type { State } from "./state.ts";
@@ -15,12 +16,21 @@ export interface Replay {
   readonly isUnknown?: boolean | undefined;
 }
 
-/** @internal The plexus is the sender of these values. They are not routed back to the ganglion. */
+/** @internal The plexus is the sender of these values. */
 export interface LocalSender {
   /** The id of the plexus. */
   readonly id: string;
-  /** @throws {CodecError | UsageError | ClosedError} as `transmit` rejects. */
-  transmit<T>(neuron: Neuron<T>, value: T): Wait;
+  /** True if the plexus only watches. Its values then stay in the process. */
+  isPassive(): boolean;
+  /**
+   * @param returns Whether the message also goes out through the ganglion itself, if that takes it.
+   * @throws {CodecError | UsageError | ClosedError} as `transmit` rejects.
+   */
+  transmit<T>(neuron: Neuron<T>, value: T, returns?: boolean): Wait;
+  /** Whether `transmit` has sent this message with `returns`. */
+  hasReturned(impulse: Impulse): boolean;
+  /** Subscribes to messages with an id, and passes the id of their plexus. */
+  observe<T>(neuron: Neuron<T>, observer: (value: T, sender: string) => void): Subscription;
   /**
    * Keeps a value that a broker has replayed, or that is not new. It reaches states, and handlers
    * with `kept` while it is fresh. It is no message. Call it again to make a stale value fresh.

@@ -115,7 +115,10 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       (topic) => this.#receiver.hearAll(topic),
       malformed,
     );
-    this.#sender = new MqttSender({ link, traces, requests: this.#requests, qos, hasGroup });
+    // A reading has arrived at QoS 0, and an ACL that forbids its plexo topic is no error.
+    const qosOf = (impulse: Impulse): 0 | 1 =>
+      qos === 0 || this.#adapters.hasRead(impulse) ? 0 : 1;
+    this.#sender = new MqttSender({ link, traces, requests: this.#requests, qosOf, hasGroup });
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
     const heard = (message: Uint8Array, peer: string, topic: string): unknown =>
@@ -312,15 +315,19 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   protected override joined(): void {
     const sender = this.#adapters.isUsed ? this.junction?.senderFor?.(this) : undefined;
     if (sender === undefined) return;
-    this.#adapters.start({
-      broker: this.#broker,
-      sender,
-      dropped: (reason, cause) => {
-        this.otherCounters.countDropped(reason, 1);
-        if (cause !== undefined) this.#report(dropIncident(reason, 1, cause));
+    this.#adapters.start(
+      {
+        broker: this.#broker,
+        sender,
+        dropped: (reason, cause) => {
+          this.otherCounters.countDropped(reason, 1);
+          if (cause !== undefined) this.#report(dropIncident(reason, 1, cause));
+        },
+        report: (incident) => this.#report(incident),
       },
-      report: (incident) => this.#report(incident),
-    });
+      this.#link,
+      this.#topics,
+    );
   }
 
   protected override junctionChanged(): void {

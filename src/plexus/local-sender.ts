@@ -1,6 +1,7 @@
 /** Lets a ganglion send values in the name of its plexus. */
 import type { Ganglion, Junction } from "../core/ganglion.ts";
 import { Impulse } from "../core/impulse.ts";
+import { textOfOrigin } from "../core/impulse-id.ts";
 import type { LocalSender, Replay } from "../core/local-sender.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { Receptor } from "../core/receptor.ts";
@@ -19,6 +20,7 @@ export function localSenderOf(
 ): LocalSender {
   const receptors: Receptor[] = [];
   const taken = new Set<string>();
+  const returned = new WeakSet<Impulse>();
   /** What a passive program reads from devices is for itself alone. */
   const hides = ({ name }: Neuron): boolean => {
     if (plexus.watches === undefined) return false;
@@ -27,14 +29,25 @@ export function localSenderOf(
   };
   return {
     id: host.origin.text,
-    transmit<T>(neuron: Neuron<T>, value: T) {
+    isPassive: () => plexus.watches !== undefined,
+    transmit<T>(neuron: Neuron<T>, value: T, returns = false) {
       const impulse = Impulse.ofValue(neuron, value);
       // Always encoded, because that validates a value that has come from outside.
       host.synapseOf(neuron).encode(impulse);
       // A device that nobody subscribes to is no mistake.
       impulse.claim();
       if (hides(neuron)) impulse.keepInProcess();
-      return plexus.arrive(impulse, from, host.patience);
+      const own = returns ? host.ganglia().find(({ ganglion }) => ganglion === from) : undefined;
+      if (own === undefined || !own.sends || own.refusalOf(impulse))
+        return plexus.arrive(impulse, from, host.patience);
+      returned.add(impulse);
+      return plexus.arrive(impulse, host.plexus, host.patience);
+    },
+    hasReturned: (impulse) => returned.has(impulse),
+    observe<T>(neuron: Neuron<T>, observer: (value: T, sender: string) => void) {
+      const call = (value: T, { label }: Impulse): void =>
+        label && observer(value, textOfOrigin(label));
+      return host.addReceptor(neuron, new Receptor(neuron, call, {}));
     },
     keepStored<T>(neuron: Neuron<T>, value: T, replay: Replay) {
       checkKept("keepStored", neuron);

@@ -21,7 +21,7 @@ export interface SenderParts {
   readonly link: MqttLink;
   readonly traces: OutgoingTraces;
   readonly requests: MqttRequests;
-  readonly qos: 0 | 1;
+  qosOf(impulse: Impulse): 0 | 1;
   readonly hasGroup: boolean;
 }
 
@@ -75,7 +75,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
 
   /** Call it only while `isWritable`. */
   publish(synapse: MqttSynapse, impulse: Impulse, marks: Marks | undefined): void {
-    const { link, requests, qos, hasGroup } = this.#parts;
+    const { link, requests, hasGroup } = this.#parts;
     const { connection } = link;
     const { bytes, label } = impulse;
     const { subject: mqttTopic, wire } = synapse;
@@ -99,7 +99,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
       return;
     }
     if (isOwn) wire.lastSent = label;
-    if (qos === 0 && expected === undefined)
+    if (this.#parts.qosOf(impulse) === 0 && expected === undefined)
       connection.publish(mqttTopic, bytes, properties, byteCount);
     else {
       // A request goes at QoS 1, because the PUBACK says whether it had a subscriber.

@@ -96,6 +96,11 @@ export class MqttTopics {
     return name.slice(this.#start.length + controlStart.length).replaceAll("/", ".");
   }
 
+  /** Where device adapters announce themselves to each other. */
+  get adapters(): string {
+    return `${this.#start}${internalStart}adapters`;
+  }
+
   /** The response topic of a client. */
   inboxOf(client: string): string {
     return `${this.#start}${internalStart}reply/${client}`;

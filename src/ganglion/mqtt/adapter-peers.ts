@@ -1,0 +1,171 @@
+/**
+ * Finds the other programs that read the same devices from this broker. The oldest leads. A lone
+ * adapter publishes one announcement on each connection, and no heartbeats.
+ */
+
+import { type Incident, ignoredOptionIncident } from "../../core/incident.ts";
+import { Alarm } from "../../io/alarm.ts";
+import { systemClock } from "../../io/clock.ts";
+import { isObject } from "../../util/checks/is-object.ts";
+
+/** What an adapter does with devices. */
+export interface Duties {
+  /** Each is a plexo topic, a space, and where its values come from. */
+  readonly reads: readonly string[];
+  /** The same for the commands that it sends. */
+  readonly commands: readonly string[];
+  readonly staleAfterMs?: number | undefined;
+}
+
+interface Announcement extends Duties {
+  /** The client id. */
+  readonly id: string;
+  /** The id of its plexus. */
+  readonly sender: string;
+  /** The lowest leads. A wrong clock changes only who that is. */
+  readonly sinceMs: number;
+  /** How long it waits for a leader's copy of a reading. */
+  readonly holdMs: number;
+  readonly isPassive: boolean;
+  readonly isLeaving?: boolean;
+}
+
+export interface PeersOwner {
+  readonly id: string;
+  readonly sender: string;
+  readonly duties: Duties;
+  isPassive(): boolean;
+  publish(payload: Uint8Array): void;
+  report(incident: Incident): void;
+  /** The peers or their order have changed. */
+  changed(): void;
+}
+
+const beatMs = 1_000;
+/** Counted in beats, because the peers' heartbeats wait unread while this process is paused. */
+const missedMax = 3;
+const holdStepMs = 500;
+const holdMsMax = 2_000;
+/** Further peers are ignored, so their readings arrive twice. */
+const peersMax = 64;
+
+export class AdapterPeers {
+  /** The topics that a leader reads too. */
+  led: ReadonlySet<string> = new Set();
+  /** Longer than that of each leader, so that only one adapter steps in. */
+  holdMs = 0;
+  readonly #owner: PeersOwner;
+  readonly #peers = new Map<string, { readonly said: Announcement; missed: number }>();
+  readonly #alarm = new Alarm(systemClock, () => this.#beat());
+  #sinceMs = Date.now();
+  #beatMs = 0;
+
+  constructor(owner: PeersOwner) {
+    this.#owner = owner;
+    this.#alarm.unref();
+  }
+
+  get isAlone(): boolean {
+    return this.#peers.size === 0;
+  }
+
+  /** True if this process was paused, so that another adapter may have stepped in. */
+  get wasPaused(): boolean {
+    return !this.isAlone && systemClock.nowMs() > this.#beatMs + beatMs + holdStepMs;
+  }
+
+  /** Whether another plexus has an adapter that reads the same devices. */
+  has(sender: string): boolean {
+    const isOther = sender !== this.#owner.sender;
+    return isOther && [...this.#peers.values()].some(({ said }) => said.sender === sender);
+  }
+
+  /** Announces this adapter as the youngest. */
+  join(): void {
+    const others = [...this.#peers.values()].map(({ said }) => said.sinceMs + 1);
+    this.#sinceMs = Math.max(Date.now(), ...others);
+    this.#update();
+    this.#announce();
+  }
+
+  leave(): void {
+    if (!this.isAlone) this.#announce(true);
+    this.#alarm.set(undefined);
+  }
+
+  receive(payload: Uint8Array): void {
+    const said = announcementOf(payload);
+    const { id, duties } = this.#owner;
+    if (said === undefined || said.id === id) return;
+    const doubles = said.commands.some((each) => duties.commands.includes(each));
+    const isNew = !this.#peers.has(said.id);
+    if (!doubles && !said.reads.some((each) => duties.reads.includes(each))) return;
+    if (isNew && (said.isLeaving || this.#peers.size >= peersMax)) return;
+    if (said.isLeaving) this.#peers.delete(said.id);
+    else this.#peers.set(said.id, { said, missed: 0 });
+    this.#update();
+    if (!isNew) return;
+    this.#announce();
+    if (said.isPassive) return;
+    const other = `another adapter for this broker (plexus ${said.sender})`;
+    if (doubles && !this.#owner.isPassive()) {
+      const message = `${other} sends the same commands, so devices get them twice; run discovery and each route in one program only`;
+      this.#owner.report({ kind: "commands-doubled", message });
+    }
+    if ((said.staleAfterMs ?? Infinity) > (duties.staleAfterMs ?? Infinity)) {
+      const why = `${other} keeps the values fresh for longer; give both the same limit`;
+      this.#owner.report(ignoredOptionIncident("staleAfter", why));
+    }
+  }
+
+  #beat(): void {
+    if (this.wasPaused) return this.join();
+    for (const [id, peer] of this.#peers) if (++peer.missed > missedMax) this.#peers.delete(id);
+    this.#update();
+    this.#announce();
+  }
+
+  #update(): void {
+    const { id, sender, duties } = this.#owner;
+    const leads = (said: Announcement): boolean =>
+      this.#owner.isPassive() || (said.sinceMs - this.#sinceMs || (said.id < id ? -1 : 1)) < 0;
+    const leaders = [...this.#peers.values()]
+      .map(({ said }) => said)
+      .filter((said) => !said.isPassive && said.sender !== sender && leads(said));
+    const led = duties.reads.filter((each) => leaders.some(({ reads }) => reads.includes(each)));
+    this.led = new Set(led.map((each) => each.slice(0, each.indexOf(" "))));
+    const holdsMs = leaders.map(({ holdMs }) => Math.min(holdMs + holdStepMs, holdMsMax));
+    this.holdMs = Math.max(0, ...holdsMs);
+    this.#owner.changed();
+  }
+
+  #announce(isLeaving = false): void {
+    const { id, sender, duties } = this.#owner;
+    const role = {
+      sinceMs: this.#sinceMs,
+      holdMs: this.holdMs,
+      isPassive: this.#owner.isPassive(),
+    };
+    const said: Announcement = { id, sender, ...role, isLeaving, ...duties };
+    this.#owner.publish(new TextEncoder().encode(JSON.stringify(said)));
+    this.#beatMs = systemClock.nowMs();
+    this.#alarm.set(this.isAlone ? undefined : this.#beatMs + beatMs);
+  }
+}
+
+/** Undefined for anything else that a client publishes on the topic. */
+function announcementOf(payload: Uint8Array): Announcement | undefined {
+  try {
+    const said: unknown = JSON.parse(new TextDecoder().decode(payload));
+    if (!isObject(said)) return undefined;
+    const { id, sender, sinceMs, holdMs, reads, commands } = said;
+    const isValid =
+      [id, sender].every((each) => typeof each === "string" && each.length <= 64) &&
+      [sinceMs, holdMs].every(Number.isSafeInteger) &&
+      [reads, commands].every(Array.isArray);
+    // "as": the lists are only searched, and the other members only compared.
+    return isValid ? (said as unknown as Announcement) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,218 @@
+/**
+ * Makes a reading arrive once, although several adapters read it. The leader sends it at once. Any
+ * other adapter waits for the leader's copy, and sends its own only if that does not come.
+ */
+
+import type { LocalSender, Replay } from "../../core/local-sender.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { Subscription } from "../../core/subscription.ts";
+import { Alarm } from "../../io/alarm.ts";
+import { systemClock } from "../../io/clock.ts";
+import { isSame } from "../../util/collections/is-same.ts";
+import { ClosedError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { AdapterPeers, type PeersOwner } from "./adapter-peers.ts";
+
+export interface StandbyOwner extends Pick<PeersOwner, "id" | "duties" | "publish" | "report"> {
+  readonly sender: LocalSender;
+  /** The neurons that the adapters read from devices. */
+  readonly neurons: readonly Neuron[];
+  /** Whether the messages of a topic may go to the broker. */
+  publishes(topic: string): boolean;
+  failed(cause: unknown): void;
+}
+
+interface Reading {
+  readonly neuron: Neuron;
+  readonly value: unknown;
+  /** Its topic and key, if it is kept. */
+  readonly slot: string | undefined;
+  readonly atMs: number;
+}
+
+/** The state of a key that this plexus would keep, if the leader did not. */
+interface Shadow {
+  readonly last: Reading;
+  value: unknown;
+  replay: Replay;
+}
+
+/** Beyond this, the oldest waiting reading is sent, and the oldest copy is forgotten. */
+const readingsMax = 10_000;
+/** How long a reading is remembered for its copy. */
+const memoryMs = 5_000;
+
+export class Standby {
+  readonly peers: AdapterPeers;
+  /** What the adapters send with. */
+  readonly sender: LocalSender;
+  readonly #owner: StandbyOwner;
+  /** Own readings that wait for the leader's copy. */
+  readonly #waiting = new Set<Reading>();
+  /** Copies that have overtaken the device's message. */
+  readonly #early = new Set<Reading>();
+  /** What this adapter has sent as the leader. */
+  readonly #sent = new Set<Reading>();
+  /** At most one for each key of the adapters. */
+  readonly #shadows = new Map<string | undefined, Shadow>();
+  readonly #alarm = new Alarm(systemClock, () => this.#release());
+  #subscriptions: Subscription[] = [];
+
+  constructor(owner: StandbyOwner) {
+    const { sender } = owner;
+    this.#owner = owner;
+    this.#alarm.unref();
+    this.peers = new AdapterPeers({
+      ...owner,
+      sender: sender.id,
+      isPassive: () => sender.isPassive(),
+      changed: () => this.#peersChanged(),
+    });
+    this.sender = {
+      ...sender,
+      transmit: (neuron, value) => this.#transmit(neuron, value),
+      keepStored: (neuron, value, replay) => {
+        const shadow = this.#shadows.get(slotOf(neuron, neuron.keyOf(value)));
+        if (shadow === undefined) sender.keepStored(neuron, value, replay);
+        else Object.assign(shadow, { value, replay });
+      },
+      markStale: (neuron, key) => {
+        const shadow = this.#shadows.get(slotOf(neuron, key));
+        if (shadow !== undefined) shadow.replay = { ...shadow.replay, isStale: true };
+        return sender.markStale(neuron, key);
+      },
+      withdraw: (neuron, key) => {
+        const slot = slotOf(neuron, key);
+        if (this.#shadows.delete(slot))
+          for (const each of this.#waiting) if (each.slot === slot) this.#waiting.delete(each);
+        return sender.withdraw(neuron, key);
+      },
+    };
+  }
+
+  close(): void {
+    this.peers.leave();
+    this.#alarm.set(undefined);
+    for (const each of this.#subscriptions) each.unsubscribe();
+  }
+
+  #transmit(neuron: Neuron, value: unknown): Wait {
+    const { sender, neurons } = this.#owner;
+    const publishes = this.#owner.publishes(neuron.name);
+    if (this.peers.isAlone || !publishes || !neurons.includes(neuron))
+      return sender.transmit(neuron, value, publishes);
+    if (this.peers.wasPaused) this.peers.join();
+    const slot = neuron.isKept ? slotOf(neuron, neuron.keyOf(value)) : undefined;
+    const reading = { neuron, value, slot, atMs: systemClock.nowMs() };
+    if (!this.peers.led.has(neuron.name)) {
+      remember(this.#sent, reading);
+      return sender.transmit(neuron, value, true);
+    }
+    const replay = { isStale: false, heardMs: reading.atMs };
+    if (slot !== undefined) this.#shadows.set(slot, { last: reading, value, replay });
+    this.#waiting.add(reading);
+    if (take(this.#early, reading)) this.#covered(reading);
+    else if (this.#waiting.size === 1 || this.#waiting.size > readingsMax) this.#release();
+    return undefined;
+  }
+
+  #copyReceived(neuron: Neuron, value: unknown): void {
+    const copy = { neuron, value, slot: undefined, atMs: systemClock.nowMs() };
+    const own = find(this.#waiting, copy);
+    if (own !== undefined) this.#covered(own);
+    else if (this.peers.led.has(neuron.name) || !take(this.#sent, copy))
+      remember(this.#early, copy);
+    // Another adapter has had to step in, so this one is too slow to lead.
+    else this.peers.join();
+  }
+
+  #covered(reading: Reading): void {
+    const { neuron, value, slot } = reading;
+    // An earlier reading of the key must not follow this one.
+    for (const each of this.#waiting) {
+      if (each === reading) break;
+      if (slot !== undefined && each.slot === slot) this.#waiting.delete(each);
+    }
+    this.#waiting.delete(reading);
+    if (slot !== undefined)
+      this.#attempt(() => void this.#owner.sender.markStale(neuron, neuron.keyOf(value)));
+  }
+
+  /** Sends the readings that the leader has not sent in time. */
+  #release(): void {
+    const { holdMs, led } = this.peers;
+    for (const reading of this.#waiting) {
+      const { neuron, value, slot, atMs } = reading;
+      const mayWait = led.has(neuron.name) && this.#waiting.size <= readingsMax;
+      if (mayWait && systemClock.nowMs() < atMs + holdMs) return this.#alarm.set(atMs + holdMs);
+      this.#waiting.delete(reading);
+      const shadow = this.#shadows.get(slot);
+      if (shadow?.last === reading) this.#shadows.delete(slot);
+      this.#attempt(() => this.#owner.sender.transmit(neuron, value, true));
+      if (shadow?.last === reading && (shadow.value !== value || shadow.replay.isStale))
+        this.#restore(shadow);
+    }
+  }
+
+  #peersChanged(): void {
+    const { sender, neurons } = this.#owner;
+    if (this.peers.isAlone) for (const each of this.#subscriptions.splice(0)) each.unsubscribe();
+    else if (this.#subscriptions.length === 0) {
+      // The plexus then also forwards the leader's copies, in place of its own readings.
+      this.#attempt(() => {
+        this.#subscriptions = neurons.map((neuron) =>
+          sender.observe(neuron, (value, from) => {
+            if (this.peers.has(from)) this.#copyReceived(neuron, value);
+          }),
+        );
+      });
+    }
+    this.#release();
+    for (const [slot, shadow] of this.#shadows) {
+      if (this.peers.led.has(shadow.last.neuron.name)) continue;
+      this.#shadows.delete(slot);
+      this.#restore(shadow);
+    }
+  }
+
+  #restore({ last, value, replay }: Shadow): void {
+    this.#attempt(() => this.#owner.sender.keepStored(last.neuron, value, replay));
+  }
+
+  #attempt(action: () => Wait | void): void {
+    const failed = (cause: unknown): void => {
+      if (!(cause instanceof ClosedError)) this.#owner.failed(cause);
+    };
+    try {
+      void action()?.catch(failed);
+    } catch (cause) {
+      failed(cause);
+    }
+  }
+}
+
+function slotOf({ name }: Neuron, key = ""): string {
+  return `${name} ${key}`;
+}
+
+function find(readings: Set<Reading>, { neuron, value }: Reading): Reading | undefined {
+  for (const each of readings) if (each.neuron === neuron && isSame(each.value, value)) return each;
+  return undefined;
+}
+
+function take(readings: Set<Reading>, wanted: Reading): boolean {
+  forgetOld(readings, wanted.atMs);
+  const found = find(readings, wanted);
+  return found !== undefined && readings.delete(found);
+}
+
+function remember(readings: Set<Reading>, reading: Reading): void {
+  forgetOld(readings.add(reading), reading.atMs);
+}
+
+function forgetOld(readings: Set<Reading>, nowMs: number): void {
+  for (const each of readings) {
+    if (readings.size <= readingsMax && each.atMs > nowMs - memoryMs) return;
+    readings.delete(each);
+  }
+}
