@@ -110,6 +110,14 @@ const stories: Record<string, Story> = {
   "all readers converge"({ show }, isWrong) {
     show(59, 1, { isFresh: !isWrong });
   },
+  "the relay is off while its thermostat or thermometer is gone"({ history, bySender }, isWrong) {
+    bySender("switched", 5, { isOn: true });
+    history.trouble("thermostat", "down", 10_000, 30_000);
+    bySender("switched", isWrong ? 20 : 14, { isOn: false });
+  },
+  "the relay is on again when all is well"({ bySender }, isWrong) {
+    bySender("switched", 50, { isOn: !isWrong });
+  },
   "no program crashes or hangs"({ bySender }, isWrong) {
     if (isWrong) bySender("broke", 5, { message: "ended (1)" });
   },

@@ -8,6 +8,8 @@ const delayMs = 4_000;
 const silenceMs = 4_000;
 /** A request may start this long after its end, since the cancellation has to travel. */
 const cancelMs = 1_500;
+/** A relay may stay on this long after its thermostat or its thermometer has failed. */
+const failSafeMs = 6_000;
 
 type Where = { run: Run; atMs: number; type?: string };
 export type Finding = Where & { text: string; tag?: string };
@@ -20,7 +22,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       const real = sent.get(item.serial);
       const isSame = real?.type === item.type && real.key === item.key && real.value === item.value;
       const text = `has ${describe(item)}, but the truth is ${describe(real)}`;
-      if (!isSame) expect(false, item, text, String(item.value));
+      if (!isSame) expect(false, item, text);
       else expect(item.unit === undefined || item.unit === real.unit, item, text, "unit");
     }
   },
@@ -60,8 +62,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
         truth.connectedMs(shown.run, [run], Math.max(atMs, shown.atMs), shown.untilMs) > delayMs;
       const newer = truth.newerThan(value, shown.untilMs);
       const missed = newer.find((each) => truth.holdersOf(each).some(isReachable));
-      const tag = newer.some(({ isSilent }) => isSilent) ? "silent" : undefined;
-      expect(!missed, shown, `${text}, despite ${describe(missed)}`, tag);
+      expect(!missed, shown, `${text}, despite ${describe(missed)}`);
     }
   },
 
@@ -222,6 +223,32 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
     }
   },
 
+  "the relay is off while its thermostat or thermometer is gone"(
+    { history, endMs, calmMs },
+    expect,
+  ) {
+    const commands = history.all("switched");
+    for (const [index, command] of commands.entries()) {
+      const [{ run, atMs, isOn }, untilMs] = [command, commands[index + 1]?.atMs ?? endMs];
+      const during = history.troubles.filter((at) => at.fromMs < untilMs && at.toMs > atMs);
+      // Only a timer in the device could cover a dead adapter or broker.
+      const isDead = (at: Trouble) => run.needs.includes(at.place) && at.cause !== "stall";
+      if (!isOn || during.some(isDead)) continue;
+      for (const { place, cause, fromMs, toMs, isPartial } of during) {
+        if (!/^(thermostat|thermometer-a)$/.test(place) || cause === "stall" || isPartial) continue;
+        const path = ["machine", ...run.needs, ...(place === "thermostat" ? [] : ["thermostat"])];
+        const onMs = calmMs(path, Math.max(atMs, fromMs), Math.min(untilMs, toMs));
+        expect(onMs <= failSafeMs, command, `has the relay on for ${onMs} ms without ${place}`);
+      }
+    }
+  },
+
+  "the relay is on again when all is well"({ history, endMs }, expect) {
+    const last = history.all("switched").findLast(({ atMs }) => atMs < endMs);
+    const where = last ?? { run: history.runs[0], atMs: endMs };
+    expect(last?.isOn === true, where, "ends with the relay off");
+  },
+
   "no program crashes or hangs"({ history }, expect) {
     for (const run of history.runs) {
       const broke = history.all("broke").find((each) => each.run === run);
@@ -232,8 +259,6 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
 
 /** Findings that are printed, but do not fail the run. Remove a case when plexo handles it. */
 export const knownCases: Record<string, (finding: Finding) => boolean> = {
-  "a silent thermometer stays fresh": ({ tag }) => tag === "silent",
-  "an adapter that starts sends a fresh null": (at) => at.type === "Reading" && at.tag === "null",
   "the console mixes the units of senders": (at) => at.run.place === "console" && at.tag === "unit",
 };
 

@@ -20,8 +20,14 @@ export interface Run {
   exitMs?: number;
 }
 
-/** A time in which a place did not work normally. `stall`: it sent no heartbeats. */
-export type Trouble = { place: string; cause: Cause; fromMs: number; toMs: number };
+/** A time in which a place did not work normally. `stall`: it sent no heartbeats. `isPartial`: it was only slow. */
+export type Trouble = {
+  place: string;
+  cause: Cause;
+  fromMs: number;
+  toMs: number;
+  isPartial?: boolean;
+};
 type Cause = "down" | "fault" | "stall";
 
 /** A value, with a unique `serial`. It has no `unit` if its reader shows none. */
@@ -59,6 +65,8 @@ export interface Reports {
   ran: { serial: string };
   /** `outcome` is `replied`, `wrong-reply`, `cancelled`, `error` or the reason of a `NoAnswerError`. */
   ended: { serial: string; outcome: string };
+  /** The chiller's relay has got a command. */
+  switched: { isOn: boolean };
   incident: { message: string; lostCount: number };
   /** A message in the run's recording, with or without its sender's schema. */
   recorded: Item;

@@ -1,7 +1,7 @@
 /** Member: one of the brewery's own programs. Its argument is a `Launch`, which names its role. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, NoAnswerError, openGanglion, Plexus } from "plexo";
-import { Reading } from "plexo/mqtt";
+import * as mqtt from "plexo/mqtt";
 import { fileStore } from "plexo/store";
 import { Random } from "plexo/testing";
 import { type Item, type Kind, nowMs, type Reports, readingItem } from "./history.ts";
@@ -10,6 +10,8 @@ import type { Launch } from "./places.ts";
 import type { Message } from "./types.ts";
 import * as types from "./types.ts";
 
+// plexo 0.3 has no `FailSafe`, so a named import would fail there.
+const { FailSafe, Reading, SetFlag } = mqtt;
 const { name, place, version, url, store, valueMax, seed } = JSON.parse(process.argv[2]) as Launch;
 const random = new Random(seed);
 let serialCount = 0;
@@ -23,7 +25,14 @@ const keepAlive = setInterval(() => {}, 60_000);
 console.log("up");
 
 /** A program closes when the function of its role resolves. */
-const roles: Record<string, () => Promise<unknown>> = { controller, tank, panel, visitor, job };
+const roles: Record<string, () => Promise<unknown>> = {
+  controller,
+  tank,
+  thermostat,
+  panel,
+  visitor,
+  job,
+};
 await roles[place.replace(/-.*/, "")]();
 host.isResting = true;
 await plexus.close();
@@ -65,6 +74,21 @@ function tank() {
   // plexo 0.3 does not call the `encode` of a zod codec.
   if (version !== "released") repeat(4_000, () => send(types.Level, reading()));
   return terminated;
+}
+
+/** The tank is always too warm, so the chiller runs while the reading is fresh. */
+function thermostat() {
+  const onChange = (status: object) =>
+    report("incident", { message: JSON.stringify(status), lostCount: 0 });
+  const chiller = new FailSafe(plexus, SetFlag, {
+    entity: "switch/chiller",
+    fallback: false,
+    onChange,
+  });
+  const readings = plexus.state(Reading);
+  const control = () => chiller.set(readings.entry("sensor/thermometer-a")?.isStale === false);
+  const timer = setInterval(control, 500);
+  return terminated.then(() => clearInterval(timer));
 }
 
 /** Reads all state once. */

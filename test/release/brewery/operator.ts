@@ -2,11 +2,11 @@
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Random } from "plexo/testing";
+import { thermometers } from "./devices.ts";
 import { nowMs } from "./history.ts";
 import type { HostChange } from "./host.ts";
 import { places } from "./places.ts";
 import { devices, folder, history, programs, servers, start, stop } from "./site.ts";
-import { thermometers } from "./thermometers.ts";
 
 /** `ms` is the duration of the disturbance. `note` adds a detail to the log. */
 type Turn = { target: string; random: Random; ms: number; note: (text: string) => void };
@@ -14,9 +14,9 @@ type Turn = { target: string; random: Random; ms: number; note: (text: string) =
 type Action = [weight: number, targets: () => string[], act: (turn: Turn) => Promise<unknown>];
 
 const named = (pattern: RegExp) => () => Object.keys(places).filter((name) => pattern.test(name));
-/** Controllers count twice, since they have the stores and handle the requests. */
+/** Controllers count twice, since they have the stores and handle the requests. So does the thermostat. */
 const residents = () => [...named(/./)().filter((at) => !places[at].isGuest), ...controllers()];
-const controllers = named(/^controller-.$/);
+const controllers = named(/^(controller-.|thermostat)$/);
 const brokers = () => [...servers.keys()];
 
 const actions: Readonly<Record<string, Action>> = {
@@ -75,8 +75,8 @@ function deploy(turn: Turn) {
   return replace({ ...turn, ms: 0 }, "SIGTERM", pick(turn.random, others));
 }
 
-async function fault({ target, ms }: Turn, change: (isOn: boolean) => unknown) {
-  const trouble = history.trouble(target, "fault");
+async function fault({ target, ms }: Turn, change: (isOn: boolean) => unknown, isPartial = false) {
+  const trouble = Object.assign(history.trouble(target, "fault"), { isPartial });
   await change(true);
   await sleep(ms);
   await change(false);
@@ -96,13 +96,13 @@ function changeHost(turn: Turn, change: HostChange) {
   const { child } = programs.get(turn.target) ?? {};
   // A wrong clock is no excuse for any check.
   const target = change.clockErrorMs === undefined ? turn.target : "a clock";
-  return fault({ ...turn, target }, (isOn) => child?.send(isOn ? change : normal, () => {}));
+  const send = (isOn: boolean) => child?.send(isOn ? change : normal, () => {});
+  return fault({ ...turn, target }, send, change.isCut !== true);
 }
 
-async function silence({ target, ms }: Turn) {
-  devices.silent.add(target);
-  await sleep(ms + 6_000);
-  devices.silent.delete(target);
+function silence(turn: Turn) {
+  const change = (isOn: boolean) => devices.silent[isOn ? "add" : "delete"](turn.target);
+  return fault({ ...turn, ms: turn.ms + 6_000 }, change);
 }
 
 async function startCopy({ target, random, ms, note }: Turn) {

@@ -50,6 +50,7 @@ export const places: Readonly<Record<string, Place>> = {
   "controller-copy": { ...controller, isGuest: true },
   "tank-a": { ...tank, network: "cellar" },
   "tank-b": { ...tank, network: "office" },
+  thermostat: {},
   "panel-a": { network: "cellar" },
   "panel-b": { network: "office" },
   "visitor-a": { network: "cellar", isGuest: true },

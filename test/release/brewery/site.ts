@@ -10,10 +10,10 @@ import { NatsServer } from "../../support/nats-server.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
+import { startDevices } from "./devices.ts";
 import { History, nowMs, type Trouble } from "./history.ts";
 import { type Place, places, valueMaxOf } from "./places.ts";
 import { Program } from "./program.ts";
-import { startThermometers } from "./thermometers.ts";
 
 export const history = new History();
 export const programs = new Map<string, Program>();
@@ -45,7 +45,7 @@ process.once("exit", () => {
 setInterval(history.stallDetector("machine"), 250);
 const deviceBroker = await Mosquitto.start(await setUpMosquitto());
 servers.set("device-broker", deviceBroker);
-export const devices = startThermometers(deviceBroker.url, history);
+export const devices = startDevices(deviceBroker.url, history);
 
 export const transports: Record<string, (network: string) => Promise<Wiring>> = {
   async multicast() {
@@ -99,7 +99,11 @@ export async function start(place: string, random: Random, version?: string, del
   const name = `${place}#${history.runs.filter((run) => run.place === place).length + 1}`;
   const network = networkOf.get(place) as "cellar" | "office";
   const [cellar, office] = [...wirings.values()].map(({ urlOf }) => urlOf(place));
-  const urls = { cellar, office, devices: `${deviceBroker.url}?discover&waitForServer` };
+  const urls = {
+    cellar,
+    office,
+    devices: `${deviceBroker.url}?discover&staleAfter=3s&waitForServer`,
+  };
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
   // The URLs of plexo 0.3 have no size limit.
   if (version === "released") urls[network] = urls[network].replace(`&${limit}`, "");

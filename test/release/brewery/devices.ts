@@ -1,11 +1,11 @@
-/** Thermometers: the tanks' true temperatures, and devices that report them over MQTT. */
+/** Devices on MQTT: thermometers with the tanks' true temperatures, and the relay of a chiller. */
 import { connect } from "mqtt";
 import { type History, readingItem } from "./history.ts";
 
 export const thermometers = ["thermometer-a", "thermometer-b"];
 
 /** @returns The operator's switches. At rest, the temperatures stay as they are. */
-export function startThermometers(url: string, history: History) {
+export function startDevices(url: string, history: History) {
   const [name, needs] = ["thermometers", ["device-broker", "device-bridge"]];
   const run = { name, place: name, network: "cellar", needs, startMs: 0, upMs: 0, endMs: Infinity };
   const switches = { silent: new Set<string>(), isResting: false };
@@ -15,7 +15,12 @@ export function startThermometers(url: string, history: History) {
       const config = JSON.stringify({ state_topic: device, unit_of_measurement: "°C" });
       client.publish(`homeassistant/sensor/${device}/config`, config, { retain: true });
     }
+    const config = JSON.stringify({ command_topic: "chiller" });
+    client.subscribe("chiller", () => {
+      client.publish("homeassistant/switch/chiller/config", config, { retain: true });
+    });
   });
+  client.on("message", (_, text) => history.add("switched", run, { isOn: `${text}` === "ON" }));
   let step = 0;
   setInterval(() => {
     if (!switches.isResting) step += 1;

@@ -1,0 +1,121 @@
+/** The README's thermostat and bridge as real processes: the relay goes off whenever one of them cannot know better. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import process from "node:process";
+import { expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace, Neuron, openGanglion, Question } from "../../../src/index.ts";
+import { endWithUs } from "../../support/end-with-us.ts";
+import { Relay } from "../../support/relay.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { quietPlexus } from "../../support/wired.ts";
+import { startHouse } from "./house.ts";
+
+const scene = /^## From sensors to a spreadsheet\n.*?^## /ms.exec(
+  readFileSync("README.md", "utf8"),
+);
+const program = /^```ts\n(.*?)^```/ms.exec(scene[0])[1];
+const bridgeLine = /^npx plexo (bridge .*)$/m.exec(scene[0])[1];
+const [thermometer, relay] = ["thermometer", "relay"].map(
+  (name) => new RegExp(`const ${name} = "(.*)"`).exec(program)[1],
+);
+const [asked, answered] = ["Adjust", "Adjusted"].map(
+  (name) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec()),
+);
+const soon = (read: () => unknown) => expect.poll(read, { timeout: 60_000, interval: 20 });
+
+function start(cwd: string, args: readonly string[]) {
+  const child = spawn(process.execPath, args, { cwd });
+  endWithUs(child);
+  const ended = once(child, "close");
+  const running = { output: "", stop: (signal: NodeJS.Signals) => (child.kill(signal), ended) };
+  onTestFinished(() => running.stop("SIGKILL"));
+  for (const stream of [child.stdout, child.stderr])
+    stream.setEncoding("utf8").on("data", (text) => (running.output += text));
+  return running;
+}
+
+/** The programs share one broker. The controller reaches it over a link that the test can stall. */
+async function startCellar() {
+  const house = await startHouse();
+  await house.announce(thermometer, { stat_t: "tank", unit_of_meas: "°C" });
+  await house.announce(relay, { cmd_t: "chiller/set" });
+  const commands = await house.record("chiller/set");
+  const link = await Relay.open();
+  link.target = { host: "127.0.0.1", port: house.broker.port };
+  // Within the repository, where the program finds its packages.
+  const folder = mkdtempSync(resolve("build", "thermostat-"));
+  const url = `mqtt://127.0.0.1:${link.address.port}`;
+  writeFileSync(join(folder, "controller.mjs"), program.replace("multicast://", url));
+  const tank: { celsius?: number } = { celsius: 14 };
+  const timer = setInterval(() => tank.celsius && house.send("tank", `${tank.celsius}`), 200);
+  onTestFinished(() => {
+    clearInterval(timer);
+    link.close();
+    rmSync(folder, { recursive: true });
+  });
+  const panel = quietPlexus({ ganglia: [await openGanglion(house.broker.url)] });
+  const ask = () => panel.ask(new Question(asked, answered), { celsius: 12 }).catch(String);
+  return {
+    ...{ broker: house.broker, commands, link, tank, folder },
+    startController: () => start(folder, ["controller.mjs"]),
+    adjust: () => soon(ask).toEqual({ celsius: 12 }),
+    switches: (to: string) => soon(() => commands.at(-1)).toBe(`chiller/set ${to}`),
+  };
+}
+
+test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, async () => {
+  const { broker, commands, link, tank, folder, startController, adjust, switches } =
+    await startCellar();
+  const line = bridgeLine.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
+  const args = line.replace(" multicast://", "").replaceAll('"', "").split(" ");
+  const bridge = start(folder, [resolve("dist/cli/main.js"), ...args]);
+  let controller = startController();
+  await switches("OFF");
+  await adjust();
+  await switches("ON");
+
+  tank.celsius = undefined;
+  await switches("OFF");
+  tank.celsius = 14;
+  await switches("ON");
+
+  await controller.stop("SIGKILL");
+  await switches("OFF");
+  controller = startController();
+  await switches("ON");
+
+  link.stall();
+  await switches("OFF");
+  await soon(() => controller.output).toMatch(/not-armed/);
+  // Commands from the time of the stall arrive now, and none of them may be sent.
+  tank.celsius = 11;
+  await soon(() => controller.output).toMatch(/no program with \?discover replies/);
+  const count = commands.length;
+  link.resume();
+  await soon(() => controller.output).toMatch(/not-armed.*status: 'armed'/s);
+  await switches("OFF");
+  tank.celsius = 12.4;
+  await adjust();
+  expect(commands.slice(count)).not.toContain("chiller/set ON");
+
+  tank.celsius = 12.6;
+  await switches("ON");
+  await bridge.stop("SIGTERM");
+  await switches("OFF");
+});
+
+test("a bridge of plexo 0.3 sends the commands, and the thermostat reports that it is not armed", async () => {
+  const { broker, folder, startController, adjust, switches } = await startCellar();
+  const released = new ReleasedPackage("4bf95755");
+  onTestFinished(() => released.remove());
+  const urls = [`${broker.url}?discover`, broker.url];
+  start(folder, [released.file("cli/main"), "bridge", ...urls, "--topic", "plexo.devices.>"]);
+  const controller = startController();
+  await adjust();
+  await switches("ON");
+  expect(controller.output).toMatch(/status: 'not-armed'.*plexo 0\.3/s);
+  expect(controller.output).not.toMatch(/status: 'armed'/);
+}, 120_000);
