@@ -70,7 +70,7 @@ export function localSenderOf(
       try {
         return plexus.watches === undefined ? plexus.answer(question, handler) : undefined;
       } catch (cause) {
-        // The plexus has a second adapter, or its filters exclude the question.
+        // The filters of the plexus exclude the question.
         if (cause instanceof UsageError) return undefined;
         throw cause;
       }

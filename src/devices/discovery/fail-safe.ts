@@ -1,7 +1,7 @@
 /** FailSafe: commands for one device, with a value that the adapter sends when this program has gone. */
 
 import type { Neuron } from "../../core/neuron.ts";
-import type { AskOptions, Question } from "../../core/question.ts";
+import type { Answer, AskOptions, Question } from "../../core/question.ts";
 import type { State } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { randomUint32 } from "../../io/entropy.ts";
@@ -17,11 +17,11 @@ export interface FailSafePlexus {
   transmit<T>(neuron: Neuron<T>, value: T): Promise<void>;
   withdraw(neuron: Neuron, key?: string): boolean;
   state<T>(neuron: Neuron<T>): State<T>;
-  ask<Asked, Answered>(
+  askAll<Asked, Answered>(
     question: Question<Asked, Answered>,
     value: Asked,
     options?: AskOptions<Asked, Answered>,
-  ): Promise<Answered>;
+  ): AsyncIterable<Answer<Answered>>;
 }
 
 /** Whether the adapter would send the fallback value if this program failed now. */
@@ -49,6 +49,7 @@ const optionTable: OptionTable<Omit<FailSafeOptions<unknown>, "fallback">> = {
 
 /** A device may have lost its state, as after a power cut. */
 const repeatMs = 30_000;
+const ranking = ["armed", "not-armed", "refused", "unknown"];
 
 /**
  * Commands a discovered device so that it fails safe. The program with `?discover` sends `fallback`
@@ -68,6 +69,8 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
   #status: FailSafeStatus = { status: "not-armed", reason: "no command has been sent" };
   #hasLease = false;
   #isClosed = false;
+  /** True if the adapter's last report since the last request began is not `armed` for this lease. */
+  #isContested = false;
   /** The command that is on its way. */
   #pending: { value: T; cancel: AbortController; result: Promise<FailSafeStatus> } | undefined;
   /** The command that the adapter has sent, while nothing has replaced it. */
@@ -82,7 +85,7 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     command: Neuron<{ readonly entity: string; readonly value: T }>,
     options: FailSafeOptions<NoInfer<T>>,
   ) {
-    if (typeof plexus?.ask !== "function")
+    if (typeof plexus?.askAll !== "function")
       throw wrongArgument("the first argument of FailSafe", plexus, "a Plexus");
     if (![SetFlag, SetNumber, SetText].some(({ name }) => name === command?.name))
       throw wrongArgument(
@@ -97,7 +100,11 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     this.#command = command;
     this.#options = options;
     this.#state = plexus.state(Fallback);
-    this.#state.on("change", ({ key }) => key === options.entity && this.#adapterChanged());
+    const watch = this.#state.on(
+      "change",
+      ({ key }) => key === options.entity && this.#adapterChanged(),
+    );
+    void watch.ended.then(() => this.close());
   }
 
   get status(): FailSafeStatus {
@@ -133,6 +140,7 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     this.#isClosed = true;
     this.#pending?.cancel.abort();
     this.#state.close();
+    this.#status = { status: "not-armed", reason: "it was closed" };
     try {
       this.#plexus.withdraw(FallbackLease, this.#lease);
     } catch (cause) {
@@ -152,11 +160,14 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     try {
       if (!this.#hasLease) await plexus.transmit(FallbackLease, { lease });
       this.#hasLease = true;
-      const reply = await plexus.ask(ArmFallback, request, { timeoutMs: silenceMsMax, signal });
-      if (reply.status !== "refused") this.#current = { value, atMs: systemClock.nowMs() };
+      const { reply, isComplete } = await this.#ask(request, signal);
+      if (signal.aborted || (reply.status === "armed" && this.#isContested)) return this.#status;
+      if (isComplete && reply.status.endsWith("armed"))
+        this.#current = { value, atMs: systemClock.nowMs() };
       this.#setStatus(reply.status === "armed" ? "armed" : "not-armed", reply.reason);
     } catch (cause) {
-      if (signal.aborted || cause instanceof ClosedError) return this.#status;
+      if (cause instanceof ClosedError) this.close();
+      if (signal.aborted) return this.#status;
       const isUnanswered = cause instanceof NoAnswerError;
       const why = "no program with ?discover replies, or it has plexo 0.3";
       this.#setStatus("not-armed", isUnanswered ? why : reasonOf(cause));
@@ -168,10 +179,30 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     return this.#status;
   }
 
+  /** Every adapter gets every command, so that none is left with an older one. Returns the best reply. */
+  async #ask(
+    request: ArmFallback,
+    signal: AbortSignal,
+  ): Promise<{ reply: Fallback; isComplete: boolean }> {
+    this.#isContested = false;
+    const replies: Fallback[] = [];
+    let failure: Error | undefined;
+    const options = { timeoutMs: silenceMsMax, signal };
+    for await (const { value, error } of this.#plexus.askAll(ArmFallback, request, options)) {
+      if (error === undefined) replies.push(value);
+      else failure = error;
+    }
+    const [reply] = ranking.flatMap((status) => replies.filter((each) => each.status === status));
+    if (reply === undefined)
+      throw failure ?? new Error("the adapter's reply has an unknown status");
+    return { reply, isComplete: failure === undefined };
+  }
+
   #adapterChanged(): void {
     const entry = this.#state.entry(this.#options.entity);
     const isOwn = entry?.value.lease === this.#lease;
     const hasFired = isOwn && entry.value.status.startsWith("fir");
+    this.#isContested = entry?.isStale === false && (!isOwn || hasFired);
     if (isOwn && !hasFired && !entry.isStale) {
       // The report of an earlier firing may have followed the reply.
       if (entry.value.status === "armed") this.#setStatus("armed", undefined);
@@ -180,12 +211,12 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
     this.#current = undefined;
     if (hasFired) this.#setStatus("fired", entry.value.reason);
     else if (this.#status.status !== "armed") return;
-    else if (entry?.isStale === false)
-      this.#setStatus("not-armed", "another sender has taken over");
+    else if (this.#isContested) this.#setStatus("not-armed", "another sender has taken over");
     else this.#setStatus("not-armed", "the adapter has closed, or cannot be reached");
   }
 
   #setStatus(status: FailSafeStatus["status"], reason: string | undefined): void {
+    if (this.#isClosed) return;
     if (status === this.#status.status && reason === this.#status.reason) return;
     const changed = reason === undefined ? { status } : { status, reason };
     this.#status = changed;

@@ -9,7 +9,7 @@ export interface Fallback {
   readonly entity: string;
   /** Identifies the `FailSafe` that has sent it. */
   readonly lease: string;
-  /** `armed`, `not-armed`, `firing` until the broker has the fallback value, and then `fired`. A reply can be `refused`. */
+  /** `armed`, `not-armed`, `firing` until the broker has the fallback value, and then `fired`. A reply can be `refused` or `unknown`. */
   readonly status: string;
   /** Why it is not armed, or has fired. */
   readonly reason?: string | undefined;

@@ -30,11 +30,14 @@ interface Armed {
   awaitsDevice?: boolean;
 }
 
+/** By plexus: its adapters, which share one handler, since a plexus has one for each question. */
+const groups = new Map<string, { members: Set<Fallbacks>; responder: Subscription | undefined }>();
+
 export class Fallbacks {
   readonly #registry: Registry;
   /** By entity, so their number is limited like that of the entities. */
   readonly #armed = new Map<string, Armed>();
-  readonly #responder: Subscription | undefined;
+  readonly #started: () => Wait;
   readonly #leases: State<FallbackLease> | undefined;
   #timer: Pick<ClockTimer, "cancel"> | undefined;
   #isClosing = false;
@@ -42,12 +45,22 @@ export class Fallbacks {
   /** @param started Returns a promise while the retained configs are being read. */
   constructor(registry: Registry, started: () => Wait) {
     this.#registry = registry;
-    this.#responder = registry.host.sender.answer(ArmFallback, async (request, call) => {
-      await started();
-      call.signal.throwIfAborted();
-      return await this.#arm(request, call.sender);
-    });
-    this.#leases = this.#responder && registry.host.sender.state(FallbackLease);
+    this.#started = started;
+    const { sender } = registry.host;
+    const members = groups.get(sender.id)?.members ?? new Set<Fallbacks>();
+    const responder =
+      groups.get(sender.id)?.responder ??
+      sender.answer(ArmFallback, async (request, call) => {
+        for (const each of members) await each.#started();
+        call.signal.throwIfAborted();
+        const { entity, lease } = request;
+        const owner = [...members].find((each) => each.#registry.get(entity) !== undefined);
+        if (owner !== undefined) return await owner.#arm(request, call.sender);
+        // No incident, since the entity may belong to the broker of another adapter.
+        return { entity, lease, status: "unknown", reason: "no such entity is announced" };
+      });
+    groups.set(sender.id, { members: members.add(this), responder });
+    this.#leases = responder && sender.state(FallbackLease);
     this.#leases?.on("change", () => this.#check());
   }
 
@@ -63,7 +76,12 @@ export class Fallbacks {
   close(): void {
     this.#isClosing = true;
     this.#timer?.cancel();
-    this.#responder?.unsubscribe();
+    const { id } = this.#registry.host.sender;
+    const group = groups.get(id);
+    if (group?.members.delete(this) && group.members.size === 0) {
+      group.responder?.unsubscribe();
+      groups.delete(id);
+    }
     this.#leases?.close();
     for (const entity of this.#armed.keys()) {
       const text = `the fallback value of ${entity} may not have reached its device: the adapter has closed`;
@@ -78,7 +96,12 @@ export class Fallbacks {
     const { sender } = registry.host;
     const neuron = commands.get(request.command);
     if (neuron === undefined) throw new UsageError("this command takes no fallback value");
-    const refused = (reason: string): Fallback => ({ entity, lease, status: "refused", reason });
+    const refused = (reason: string): Fallback => {
+      // The sender no longer wants the value that is in effect.
+      const before = this.#armed.get(entity);
+      if (before?.state.lease === lease) this.#fire(before, reason);
+      return { entity, lease, status: "refused", reason };
+    };
     // Only a request in a session is known not to be late.
     if (requester === undefined) return refused("its sender does not use FailSafe");
     if (this.#isClosing) return refused("the adapter is closing");
@@ -101,7 +124,6 @@ export class Fallbacks {
       return state;
     } catch (cause) {
       const why = because("the broker did not confirm it", cause);
-      if (this.#armed.get(entity) === armed) this.#fire(armed, "a command has failed");
       return refused(refuse(registry, neuron, entity, { reason: "not-sent", why }));
     }
   }

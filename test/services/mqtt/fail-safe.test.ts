@@ -38,6 +38,8 @@ test.each(["relay", "plexus"])("closing the sender's %s fires the fallback", asy
   expect(await sender.relay.set(true)).toEqual({ status: "armed" });
   expect(await sender.relay.set(true)).toEqual({ status: "armed" });
   await sender[what].close();
+  await expectSoon(() => sender.relay.status.status).toBe("not-armed");
+  await expect(sender.relay.set(true)).rejects.toThrow("closed");
   await expectSoon(values).toBe("ON,OFF");
 });
 
@@ -77,7 +79,6 @@ test("a fallback is sent again when its device is back", async () => {
   await retain("online", "offline");
   await expectSoon(() => adapter.entries().find(({ key }) => key === entity)?.isStale).toBe(true);
   expect((await relay.set(false)).reason).toMatch(/its device is not online/);
-  relay.close();
   await expectSoon(values).toBe("ON,OFF");
   await retain("online", "online");
   await expectSoon(values).toBe("ON,OFF,OFF");
@@ -123,4 +124,35 @@ test("a command is refused if its fallback is invalid, or cannot be armed", asyn
   await expect(pump.set("50")).rejects.toThrow("must be a number");
   expect(() => new FailSafe(plexus, SetFlag, { entity })).toThrow("must be a boolean");
   expect(() => new FailSafe(plexus, CommandRefused, { entity })).toThrow("SetFlag, SetNumber");
+});
+
+test("of two senders that command at once, only one stays armed", async () => {
+  const { join } = await startCellar();
+  const senders = [await join(), await join()];
+  await Promise.all(senders.map(({ relay }) => relay.set(true)));
+  await expectSoon(() => senders.map(({ relay }) => relay.status.status).sort()).toEqual([
+    "armed",
+    "not-armed",
+  ]);
+});
+
+test.each(["one plexus", "two"])("commands find their broker among two, in %s", async (layout) => {
+  const [{ broker, values }, other] = [await startCellar(), await startHouse()];
+  await other.announce("switch/lamp", { cmd_t: "set/lamp" });
+  const lampCommands = await other.record("set/#");
+  const [plexus, first] = [quietPlexus(), quietPlexus()];
+  const second = layout === "two" ? quietPlexus() : first;
+  first.infuse(await openGanglion(`${broker.url}?discover&prefix=apart`));
+  second.infuse(await openGanglion(`${other.broker.url}?discover`));
+  for (const adapter of new Set([first, second])) await wire(adapter, plexus);
+  const lamp = new FailSafe(plexus, SetFlag, { entity: "switch/lamp", fallback: false });
+  await expectSoon(() => lamp.set(true)).toEqual({ status: "armed" });
+  for (const value of [false, true, false])
+    expect(await lamp.set(value)).toEqual({ status: "armed" });
+  await expectSoon(() => lampCommands.slice(-3)).toEqual([
+    "set/lamp OFF",
+    "set/lamp ON",
+    "set/lamp OFF",
+  ]);
+  expect(values()).toBe("");
 });
