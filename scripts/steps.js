@@ -172,6 +172,7 @@ export const releaseStages = [
   },
   ...Object.entries({
     "nats-faults": "no message is lost when NATS servers and programs are killed under load",
+    "mqtt-bursts": "retained messages arrive from a default mosquitto, or an incident says why not",
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",

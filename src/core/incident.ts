@@ -42,7 +42,7 @@ export type DropReason =
   | "dead-letter"
   /**
    * Lost on the way and not recoverable. On multicast, counted in packets, which may contain several
-   * messages. Over MQTT, counted by the gaps in a sender's ids.
+   * messages. Over MQTT, counted by the gaps in a sender's ids, and once for each cut replay.
    */
   | "lost"
   /** A pattern matched more topics than `topicsMax`, and no other topic could be evicted. */

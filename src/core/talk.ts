@@ -38,6 +38,8 @@ export interface Talk {
    * True until the ganglion has tried to reach every peer. Until then `peers` may be incomplete.
    */
   readonly isOpening: boolean;
+  /** @internal True while the opening ganglion reads values from its server, which has its own limits. */
+  readonly isLoading?: boolean;
   /** @internal True while `peers` may lack slow peers, although the ganglion has opened. */
   readonly isDiscovering?: boolean;
   /** @internal True if `peers` may lack one whose address has neither accepted nor refused a connection. */

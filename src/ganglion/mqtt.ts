@@ -125,6 +125,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       this.junction?.heard?.(message, this, peer, topic);
     this.#control = new BrokeredControl(medium, {
       isOpening: () => !this.#hasAttempted || (!this.#adapters.isReady && medium.isConnected),
+      isLoading: () => !this.#adapters.isReady && link.isOnFirstConnection,
       received: heard,
       malformed,
       tooLong: (topic, cause) => this.#report({ topic, ...dropIncident("unsendable", 1, cause) }),
@@ -161,6 +162,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         this.otherCounters.countDropped("unclaimed", 1);
         return false;
       },
+      report: (incident) => this.#report(incident),
       deliversLocally: () => this.junction !== undefined,
       received: (synapse, arrival) => {
         const { bytes, notes } = arrival;

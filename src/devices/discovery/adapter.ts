@@ -7,7 +7,7 @@ import { type AnyCommand, execute } from "./commands.ts";
 import { Fallbacks } from "./fallbacks.ts";
 import { configBytesMax } from "./limits.ts";
 import { Registry } from "./registry.ts";
-import { textOfMessage } from "./topics.ts";
+import { subscribeToConfigs, textOfMessage } from "./topics.ts";
 import { Press, SetFlag, SetNumber, SetText } from "./types.ts";
 
 export interface DiscoveryOptions {
@@ -30,9 +30,7 @@ export function discoveryAdapter({
       const path = message.topic.slice(prefix.length + 1, -"/config".length);
       if (text !== undefined) registry.configure(path, text);
     };
-    const configs = ["+/+", "+/+/+"].map((levels) =>
-      broker.subscribe(`${prefix}/${levels}/config`, receive),
-    );
+    const configs = subscribeToConfigs(broker, prefix, receive);
     const ready = Promise.all(configs.map((each) => each.ready))
       .then(() => registry.topics.replayed())
       .then(() => registry.settled());

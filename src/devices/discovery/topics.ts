@@ -1,6 +1,11 @@
 /** The subscriptions to devices' topics: one for each topic, however many entities read it. */
 import { readUtf8 } from "../../codec/utf8.ts";
-import type { BrokerMessage, BrokerSubscription, DeviceHost } from "../../ganglion/mqtt/devices.ts";
+import type {
+  Broker,
+  BrokerMessage,
+  BrokerSubscription,
+  DeviceHost,
+} from "../../ganglion/mqtt/devices.ts";
 import { type Arrival, Replays } from "../../ganglion/mqtt/replays.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
@@ -8,6 +13,26 @@ import { CodecError } from "../../util/errors.ts";
 import { lastPayloadsLengthMax, stateBytesMax, topicsMax } from "./limits.ts";
 import type { Input } from "./template/expression.ts";
 import { readJson } from "./template/json.ts";
+
+/** The first levels of the discovery topics that Home Assistant 2026.12 reads. */
+const platforms =
+  `alarm_control_panel binary_sensor button camera climate cover date datetime device
+  device_automation device_tracker event fan humidifier image infrared lawn_mower light lock notify
+  number scene select sensor siren switch tag text time update vacuum valve water_heater`.split(
+    /\s+/,
+  );
+
+/** If the configs are too many for the broker's queue, they are read platform by platform. */
+export function subscribeToConfigs(
+  broker: Broker,
+  prefix: string,
+  listener: (message: BrokerMessage) => void,
+): BrokerSubscription[] {
+  return ["+", "+/+"].map((ids) => {
+    const filterOf = (platform: string): string => `${prefix}/${platform}/${ids}/config`;
+    return broker.subscribe(filterOf("+"), listener, platforms.map(filterOf));
+  });
+}
 
 /** A device's message. Its JSON is parsed once, and only if a template asks for it. */
 export class Payload implements Input {
@@ -77,8 +102,8 @@ export class Topics {
   }
 
   /**
-   * Resolves when the retained messages of all subscriptions so far have arrived. MQTT does not mark
-   * their end, but a broker sends them before it acknowledges a later subscription.
+   * Resolves when the retained messages of all subscriptions so far have arrived. Subscriptions
+   * become ready in order, so a further one also waits for those that a reconnect renews.
    */
   async replayed(): Promise<void> {
     this.#send();

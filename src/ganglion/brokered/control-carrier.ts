@@ -42,6 +42,7 @@ export interface ControlMedium {
 export interface ControlOwner {
   /** True until there is a connection, or the first attempt has failed. */
   isOpening(): boolean;
+  isLoading?(): boolean;
   received(message: Uint8Array, peer: string, topic: string): void;
   malformed(topic: string, cause: PeerError): void;
   /** A message is too long for the server. Called once for each topic. */
@@ -87,6 +88,11 @@ export class BrokeredControl implements Talk {
 
   get isOpening(): boolean {
     return this.#owner.isOpening();
+  }
+
+  /** @internal */
+  get isLoading(): boolean {
+    return this.#owner.isLoading?.() === true;
   }
 
   get isDisconnected(): boolean {

@@ -18,6 +18,19 @@ export function isVersionRefusal(cause: unknown): boolean {
   return versionCodes.includes(codeOf(cause));
 }
 
+/** True if the broker does not support the QoS of the will. */
+export function isQosRefusal(cause: unknown): boolean {
+  return codeOf(cause) === 0x9b;
+}
+
+/** The error for a server whose first bytes are no CONNACK, DISCONNECT or AUTH. */
+export function protocolErrorOf(reply: Uint8Array): Error | undefined {
+  if ([0x20, 0xe0, 0xf0].includes(reply[0] ?? 0)) return undefined;
+  const isHttp = String.fromCharCode(...reply.subarray(0, 5)) === "HTTP/";
+  const error = new Error(`the server replies with ${isHttp ? "HTTP" : "another protocol"}`);
+  return Object.assign(error, { code: isHttp ? "http" : "other" });
+}
+
 /** `details.isRefused` is true if another attempt would fail too. */
 export function connectError(address: string, cause: unknown): PlexoError {
   if (cause instanceof PlexoError) return cause;
@@ -28,6 +41,10 @@ export function connectError(address: string, cause: unknown): PlexoError {
   if (loginCodes.includes(code)) {
     const remedy = "give a user and a password that the broker knows";
     return error(`${broker} rejected the credentials: ${reasonOf(cause)}; ${remedy}`, true);
+  }
+  if (code === "http") {
+    const remedy = "plexo does not support MQTT over WebSocket, so use the broker's MQTT port";
+    return error(`the server at ${address} replies with HTTP; ${remedy}`, false);
   }
   if (typeof code === "number") return error(`${broker} refused: ${reasonOf(cause)}`, false);
   if (typeof code === "string" && /CERT|SIGNATURE/.test(code) && !code.includes("ALERT")) {

@@ -18,7 +18,9 @@ import { TransportError } from "../../util/errors.ts";
 import { CountWaiters } from "../../util/waiting/count-waiters.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import { SendWindow } from "../brokered/send-window.ts";
+import { AckWatch } from "./ack-watch.ts";
 import type { MqttLibrary } from "./client-options.ts";
+import { protocolErrorOf } from "./connect-error.ts";
 import type { MqttMessage, Properties } from "./properties.ts";
 
 /** What a connection needs from its link. */
@@ -30,6 +32,9 @@ export interface ConnectionOwner {
 
 /** The outcome of a message at QoS 1. With `unheard`, the broker accepted it, but had no subscriber. */
 export type Outcome = "accepted" | "unheard" | "unconfirmed" | TransportError;
+
+/** The reply to a SUBSCRIBE: undefined if it is granted, the refusal, or none. */
+export type SubAck = Error | "dropped" | undefined;
 
 export interface SubscribeOptions {
   readonly id: number;
@@ -53,6 +58,12 @@ const inFlightMax = 1_000;
 const missedHeartbeatsMax = 3;
 /** The reason code of a PUBACK. Source: MQTT 5.0, 3.4.2.1. */
 const noSubscribersCode = 0x10;
+/** A broker may check a permission or store a message first, and answer later requests meanwhile. */
+const patienceMs = { plain: 250, subscribe: 2_000, publish: 5_000 };
+/** A topic on which nobody publishes. */
+const markerTopic = "plexo/$marker";
+export const queueRemedy =
+  "raise max_queued_messages in mosquitto.conf, or your broker's queue limit";
 
 export class MqttConnection {
   readonly isVersion5: boolean;
@@ -66,6 +77,7 @@ export class MqttConnection {
   readonly #writeNow: () => void;
   /** The callers of `ping`, by the number of their PINGREQ. */
   readonly #pings = new CountWaiters();
+  readonly #watch = new AckWatch((replied) => this.#client.unsubscribe(markerTopic, replied));
   #pingCount = 0;
   #pongCount = 0;
   /** The callbacks of the messages that await a PUBACK. */
@@ -80,6 +92,7 @@ export class MqttConnection {
   #isReferenced = true;
   #isClosed = false;
   #isRefillDue = false;
+  #awaitsReply = false;
   #cause: Error | undefined;
 
   constructor(
@@ -106,6 +119,14 @@ export class MqttConnection {
     client.options.keepalive = 0;
     this.#socket.setNoDelay?.(true);
     this.#writeNow = coalesceWrites(client.stream);
+    client.stream.once(options.protocol === "mqtts" ? "secureConnect" : "connect", () => {
+      this.#awaitsReply = true;
+    });
+    client.stream.prependOnceListener("data", (reply: Uint8Array) => {
+      this.#awaitsReply = false;
+      const error = protocolErrorOf(reply);
+      if (error !== undefined) this.destroy(error);
+    });
     client.on("error", (cause) => this.destroy(explained(cause)));
     client.on("packetreceive", (packet) => this.#receive(packet));
     // "as": a received payload is always a Buffer.
@@ -130,6 +151,11 @@ export class MqttConnection {
   get #socket(): Socket {
     // "as": the stream is a TCP or TLS socket.
     return this.#client.stream as Socket;
+  }
+
+  /** After `opened` has rejected: true if the server took the connection, and sent nothing. */
+  get wasIgnored(): boolean {
+    return this.#awaitsReply;
   }
 
   get packetBytesMax(): number {
@@ -188,8 +214,15 @@ export class MqttConnection {
     const number = ++this.#pingCount;
     if (!this.#isClosed) {
       const answered = this.#pings.wait(number);
+      // The reply to the watch's later request confirms as much as the PINGRESP.
+      const giveUp = (): void => {
+        this.#pongCount = Math.max(this.#pongCount, number);
+        this.#pings.reached(this.#pongCount);
+      };
+      this.#watch.add(giveUp, patienceMs.plain);
       this.#client.sendPing();
       await answered;
+      this.#watch.delete(giveUp);
     }
     if (this.#pongCount < number) throw new TransportError("it was lost");
   }
@@ -221,12 +254,18 @@ export class MqttConnection {
   ): void {
     const settle = (outcome: Outcome): void => {
       if (!this.#inFlight.delete(settle)) return;
+      this.#watch.delete(giveUp);
       this.#inFlightBytes -= payload.length;
       settled(outcome);
       if (outcome === "unconfirmed") return;
       this.#acks.reached(++this.#ackCount);
       this.#refillSoon();
     };
+    const giveUp = (): void => {
+      const what = `the MQTT broker did not acknowledge a message to ${topic}, which may have arrived`;
+      settle(new TransportError(`${what}; ${queueRemedy}`, { details: { isUnconfirmed: true } }));
+    };
+    this.#watch.add(giveUp, patienceMs.publish);
     this.#inFlight.add(settle);
     this.#inFlightBytes += payload.length;
     const qos = this.#limits.maximumQoS === 0 ? 0 : 1;
@@ -259,25 +298,43 @@ export class MqttConnection {
     });
   }
 
-  /** @param settled Gets the error if the broker refuses. Not called if the connection breaks. */
-  subscribe(filter: string, options: SubscribeOptions, settled: (refusal?: Error) => void): void {
+  /** Does not resolve if the connection breaks. */
+  subscribe(filters: readonly string[], options: SubscribeOptions): Promise<SubAck> {
     const { id, noLocal, wantsReplay } = options;
     const qos = this.#limits.maximumQoS === 0 ? 0 : options.qos;
     const properties = this.hasSubscriptionIds
       ? { properties: { subscriptionIdentifier: id } }
       : {};
     const all = { qos, nl: noLocal, rh: wantsReplay ? 0 : 2, ...properties } as const;
-    this.#client.subscribe(filter, all, (cause) => {
-      if (cause?.message !== "Connection closed") settled(cause ?? undefined);
+    return new Promise((resolve) => {
+      const giveUp = (): void => resolve("dropped");
+      this.#watch.add(giveUp, patienceMs.subscribe);
+      this.#client.subscribe([...filters], all, (cause) => {
+        this.#watch.delete(giveUp);
+        if (cause?.message !== "Connection closed") resolve(cause ?? undefined);
+      });
     });
   }
 
   /** Resolves when the subscription's last message has arrived, or the connection has broken. */
-  unsubscribe(filter: string): Promise<void> {
+  async unsubscribe(filter: string): Promise<void> {
+    if (this.#isClosed) return;
     const done = makeLatch();
-    if (this.#isClosed) done.open();
-    else this.#client.unsubscribe(filter, () => done.open());
-    return done.opened;
+    const open = (): void => done.open();
+    this.#watch.add(open, patienceMs.plain);
+    this.#client.unsubscribe(filter, open);
+    await done.opened;
+    this.#watch.delete(open);
+  }
+
+  /**
+   * Resolves when the retained messages of the acknowledged subscriptions have arrived. MQTT does not
+   * mark their end, but they precede the replies to later requests.
+   */
+  replayed(): Promise<void> {
+    // mosquitto withholds them while its socket is full, until the next SUBSCRIBE.
+    if (!this.#isClosed) this.#client.subscribe(markerTopic, () => {});
+    return this.unsubscribe(markerTopic);
   }
 
   /** Sets whether the connection keeps the process alive. */
@@ -301,6 +358,7 @@ export class MqttConnection {
   #end(): void {
     this.#isClosed = true;
     this.#heartbeat?.cancel();
+    this.#watch.close();
     for (const settle of [...this.#inFlight]) settle("unconfirmed");
     this.#pings.reached(Infinity);
     this.#acks.reached(Infinity);

@@ -12,7 +12,7 @@ export interface BrokerMessage {
 }
 
 export interface BrokerSubscription {
-  /** Resolves at the first SUBACK, or when the subscription is refused or closed. */
+  /** Resolves when the retained messages have first arrived, or when the subscription is refused or closed. */
   readonly ready: Promise<void>;
   close(): void;
 }
@@ -23,8 +23,13 @@ export interface Broker {
   /**
    * Subscribes at QoS 0, now and after each reconnect, and so gets the retained messages each time.
    * A listener gets each message once, even if filters overlap. It must not throw.
+   * @param parts Narrower filters, which are read one by one if the broker drops retained messages.
    */
-  subscribe(filter: string, listener: (message: BrokerMessage) => void): BrokerSubscription;
+  subscribe(
+    filter: string,
+    listener: (message: BrokerMessage) => void,
+    parts?: readonly string[],
+  ): BrokerSubscription;
   /**
    * Publishes at QoS 1, and resolves at the broker's acknowledgement. The queue is bounded.
    * @throws {TransportError} (rejects) if the broker refuses, is not connected, or the queue is full.

@@ -1,12 +1,12 @@
 /** Implements `Broker`, plain MQTT topics for device adapters, on a link. */
 
-import { failureIncident, type Incident } from "../../core/incident.ts";
+import { dropIncident, failureIncident, type Incident } from "../../core/incident.ts";
 import { BoundedQueue } from "../../core/queue.ts";
 import { Counters } from "../../core/stats.ts";
 import { TransportError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
-import type { Outcome } from "./connection.ts";
+import { type Outcome, queueRemedy } from "./connection.ts";
 import type { Broker, BrokerMessage, BrokerSubscription } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
 import { overheadOf } from "./properties.ts";
@@ -56,19 +56,25 @@ export class LinkBroker implements Broker {
     return this.#link.connection !== undefined;
   }
 
-  subscribe(filter: string, listener: (message: BrokerMessage) => void): BrokerSubscription {
+  subscribe(
+    filter: string,
+    listener: (message: BrokerMessage) => void,
+    parts?: readonly string[],
+  ): BrokerSubscription {
     const ready = makeLatch();
     let isClosed = false;
     const subscriber: Subscriber = {
       filter,
+      parts,
       kind: "device",
       receive: ({ topic, payload, retain }) => {
         if (isClosed) return;
         this.#countReceived(payload);
         this.#call(() => listener({ topic, payload: new Uint8Array(payload), isReplay: retain }));
       },
-      settled: (refusal) => {
+      settled: (refusal, isCut) => {
         ready.open();
+        if (isCut) this.#reportCut(filter);
         if (refusal === undefined) return;
         this.#report(failureIncident("connection-failed", "a subscription failed", refusal));
       },
@@ -82,6 +88,14 @@ export class LinkBroker implements Broker {
         void this.#link.subscriptions.remove(subscriber);
       },
     };
+  }
+
+  /** The number of lost messages is unknown, so they count as one. */
+  #reportCut(filter: string): void {
+    const what = `the MQTT broker sent only some of the retained messages of ${filter}, and an unknown number is missing`;
+    const cause = new TransportError(`${what}; ${queueRemedy}`, { details: { filter } });
+    this.#counters.countDropped("lost", 1);
+    this.#report(dropIncident("lost", 1, cause));
   }
 
   #countReceived(payload: Uint8Array): void {
@@ -121,8 +135,9 @@ export class LinkBroker implements Broker {
 
   /** Sends queued messages while the connection has room. */
   flush(): void {
-    const { connection } = this.#link;
-    if (connection === undefined) return;
+    const { connection, subscriptions } = this.#link;
+    // A message must not overtake the subscription to its reply.
+    if (connection === undefined || subscriptions.isLoading) return;
     while (connection.isWritable) {
       const next = this.#queue.shift();
       if (next === undefined) return;

@@ -1,5 +1,6 @@
 /** The link to an MQTT broker: it connects, reconnects and renews the subscriptions. */
 
+import type { IClientOptions } from "mqtt";
 import { Origin } from "../../core/impulse-id.ts";
 import { failureIncident, type Incident } from "../../core/incident.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -7,7 +8,7 @@ import { ClosedError, type PlexoError, TransportError } from "../../util/errors.
 import { because } from "../../util/text/failure-reason.ts";
 import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { type LinkOptions, loadMqtt, type MqttLibrary } from "./client-options.ts";
-import { connectError, isVersionRefusal } from "./connect-error.ts";
+import { connectError, isQosRefusal, isVersionRefusal } from "./connect-error.ts";
 import { MqttConnection, packetBytesMaxOfMqtt } from "./connection.ts";
 import { SubscriptionTable } from "./subscription-table.ts";
 
@@ -22,8 +23,11 @@ export interface LinkOwner {
   report(incident: Incident): void;
 }
 
+/** For version 5, with a broker that has ignored it and accepted 3.1.1. */
+const briefTimeoutMs = 1_000;
+
 export class MqttLink {
-  readonly subscriptions: SubscriptionTable = new SubscriptionTable();
+  readonly subscriptions: SubscriptionTable = new SubscriptionTable(() => this.#owner.writable());
   /** Random, and within the 23 letters and digits that every broker accepts. */
   readonly clientId: string = `plexo${new Origin().text}`;
   /** The size limit of the current or last connection. */
@@ -34,6 +38,9 @@ export class MqttLink {
   /** The latest attempt, which may be connected. */
   #attempt: MqttConnection | undefined;
   #connection: MqttConnection | undefined;
+  #connectionCount = 0;
+  /** How the broker has treated version 5 so far. */
+  #version5: "unknown" | "accepted" | "ignored" = "unknown";
 
   constructor(options: LinkOptions, owner: LinkOwner) {
     this.#options = options;
@@ -44,6 +51,10 @@ export class MqttLink {
   /** Undefined while disconnected. */
   get connection(): MqttConnection | undefined {
     return this.#connection;
+  }
+
+  get isOnFirstConnection(): boolean {
+    return this.#connection !== undefined && this.#connectionCount === 1;
   }
 
   /** @throws {PlexoError} (rejects) if the broker cannot be reached, or refuses. */
@@ -76,27 +87,47 @@ export class MqttLink {
   }
 
   async #negotiate(library: MqttLibrary): Promise<MqttConnection> {
+    const isBrief = this.#version5 === "ignored";
     try {
-      return await this.#dial(library, 5);
+      return await this.#dial(library, 5, isBrief ? { connectTimeout: briefTimeoutMs } : {});
     } catch (cause) {
-      if (!isVersionRefusal(cause) || this.#retries.isStopped) throw cause;
+      const isIgnored = this.#version5 !== "accepted" && this.#attempt?.wasIgnored === true;
+      if (!(isIgnored || isVersionRefusal(cause))) throw cause;
+      if (isIgnored && !isBrief) {
+        // The broker may only have been paused. If it accepts 3.1.1, it gets another chance.
+        (await this.#dial(library, 4, { isProbe: true })).destroy();
+        this.#version5 = "ignored";
+        return await this.#negotiate(library);
+      }
       const error = this.#owner.check?.("3.1.1");
       if (error !== undefined) throw error;
       return await this.#dial(library, 4);
     }
   }
 
-  async #dial(library: MqttLibrary, protocolVersion: 4 | 5): Promise<MqttConnection> {
+  async #dial(
+    library: MqttLibrary,
+    protocolVersion: 4 | 5,
+    { isProbe = false, ...changes }: IClientOptions & { readonly isProbe?: boolean } = {},
+  ): Promise<MqttConnection> {
+    if (this.#retries.isStopped) throw new ClosedError("closed while connecting");
     const { clientOptions, heartbeatMs } = this.#options;
-    const options = { ...clientOptions(), clientId: this.clientId, protocolVersion };
+    const options = { ...clientOptions(), clientId: this.clientId, protocolVersion, ...changes };
+    if (isProbe) delete options.will;
     const connection = new MqttConnection(library, options, heartbeatMs, {
       received: (message) => this.subscriptions.receive(message),
       writable: () => this.#owner.writable(),
     });
     this.#attempt = connection;
     connection.hold(this.#retries.isReferenced);
-    await connection.opened;
-    return connection;
+    try {
+      await connection.opened;
+      return connection;
+    } catch (cause) {
+      const { will } = options;
+      if (will?.qos !== 1 || !isQosRefusal(cause)) throw cause;
+      return await this.#dial(library, protocolVersion, { ...changes, will: { ...will, qos: 0 } });
+    }
   }
 
   #adopt(connection: MqttConnection, library: MqttLibrary): void {
@@ -104,6 +135,8 @@ export class MqttLink {
     const error = this.#owner.check?.(connection);
     if (error !== undefined) throw error;
     this.#connection = connection;
+    this.#connectionCount += 1;
+    if (connection.isVersion5) this.#version5 = "accepted";
     this.packetBytesMax = connection.packetBytesMax;
     void this.#watch(connection, library);
     this.subscriptions.connect(connection);

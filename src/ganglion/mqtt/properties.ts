@@ -94,3 +94,8 @@ export function arrivalOf(message: MqttMessage, hashText: string): Arrival {
   };
   return readArrival(bytesOf(message), valuesOf, isCopied(message, hashText), isRequest(message));
 }
+
+export function isEqual({ topic, payload }: MqttMessage, other: MqttMessage): boolean {
+  if (topic !== other.topic || payload.length !== other.payload.length) return false;
+  return payload.every((byte, index) => byte === other.payload[index]);
+}

@@ -1,8 +1,9 @@
 /** Subscribes to the wanted topics, and passes each of their messages to its synapse once. */
 
+import { dropIncident, type Incident } from "../../core/incident.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { idHeaderName } from "../../protocol/nats-headers.ts";
-import { PeerError, type PlexoError, TransportError } from "../../util/errors.ts";
+import { PeerError, type PlexoError, TransportError, UsageError } from "../../util/errors.ts";
 import type { Arrival } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
@@ -35,6 +36,7 @@ export interface ReceiverParts {
   /** @throws {PeerError} */
   received(synapse: MqttSynapse, arrival: Arrival): void;
   refused(target: TopicPattern, cause: PlexoError): void;
+  report(incident: Incident): void;
 }
 
 interface TopicSubscriber extends Subscriber {
@@ -46,11 +48,15 @@ interface TopicSubscriber extends Subscriber {
 
 /** A broker drops messages without notice. */
 const gapReason = "the sender's ids have a gap: the broker dropped them, or a connection was down";
+/** Ends in the name of a codec, which the topics of devices rarely do. */
+const typeTopic = /\.(?:json|string|bytes|cbor|msgpack|protobuf|avro|capnp|pickle)(?:_[^.]+)?$/;
+const reportedMax = 100;
 
 export class MqttReceiver {
   readonly #parts: ReceiverParts;
   readonly #subscriptions: MinimalSubscriptions<TopicSubscriber>;
   readonly #overlapFilter = new OverlapFilter();
+  readonly #reportedTopics = new Set<string>();
   /** The topics that are received in full, although the ganglion has a group. */
   readonly #ungrouped = new Map<
     string,
@@ -149,7 +155,10 @@ export class MqttReceiver {
       const arrival = arrivalOf(message, synapse.wire.hashText);
       const hasId = arrival.label !== undefined;
       // `>` also matches the topics of devices, and a second bridge would publish them again.
-      if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) return;
+      if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) {
+        this.#reportIgnored(synapse.topic);
+        return;
+      }
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
       const isSkip = propertyIn(message, skipPropertyName) !== undefined;
       const lostCount = parts.group === undefined ? synapse.wire.gapBefore(arrival.label) : 0;
@@ -165,6 +174,18 @@ export class MqttReceiver {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);
     }
+  }
+
+  /** Reports each topic once, if it is probably meant for plexo programs. */
+  #reportIgnored(topic: string): void {
+    const reported = this.#reportedTopics;
+    if (reported.size >= reportedMax || reported.has(topic) || !typeTopic.test(topic)) return;
+    reported.add(topic);
+    const cause = new UsageError(
+      "a bridge for all topics does not forward the messages of plain MQTT clients; name the topic " +
+        `with --topic "${topic}" or adapt, beside the others that it is to forward`,
+    );
+    this.#parts.report({ topic, ...dropIncident("unclaimed", 1, cause) });
   }
 
   #isOfDevice(message: MqttMessage): boolean {

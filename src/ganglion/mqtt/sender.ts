@@ -107,7 +107,8 @@ export class MqttSender implements Carrier<MqttSynapse> {
         if (outcome === "unconfirmed") this.#unconfirmedCount += 1;
         else if (outcome === "unheard")
           requests.expectedFor(synapse.topic, label)?.handler.foundNobody();
-        else if (outcome !== "accepted") synapse.dropped("refused", 1, outcome);
+        else if (outcome !== "accepted")
+          synapse.dropped(outcome.details["isUnconfirmed"] ? "unconfirmed" : "refused", 1, outcome);
       });
     }
   }

@@ -11,8 +11,9 @@ import { utf8Length } from "../../io/node-buffer.ts";
 import { TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
-import type { MqttConnection } from "./connection.ts";
-import type { MqttMessage } from "./properties.ts";
+import { type MqttConnection, queueRemedy, type SubAck } from "./connection.ts";
+import { isEqual, type MqttMessage } from "./properties.ts";
+import { persistently, RetainedLoader } from "./retained-loader.ts";
 import { filterMatches, hasWildcard, isFilter } from "./topics.ts";
 
 export interface Subscriber {
@@ -22,9 +23,14 @@ export interface Subscriber {
   /** A `device` gets retained messages and its client's own, and works with MQTT 3.1.1. */
   readonly kind: "device" | "plexo";
   readonly qos?: 0 | 1;
+  /** See `Broker.subscribe`. */
+  readonly parts?: readonly string[] | undefined;
   receive(message: MqttMessage): void;
-  /** Called on each connection, at the SUBACK. */
-  settled?(refusal: TransportError | undefined): void;
+  /**
+   * Called on each connection: at the SUBACK, or for a `device` after the retained messages.
+   * @param isCut True if the broker has dropped some of those.
+   */
+  settled?(refusal: TransportError | undefined, isCut: boolean): void;
 }
 
 interface Entry {
@@ -56,10 +62,25 @@ export class SubscriptionTable {
   #pendingCount = 0;
   #allSettled = makeLatch();
   #last: { readonly message: MqttMessage; readonly atMs: number; copiesLeft: number } | undefined;
+  #loader: RetainedLoader | undefined;
+  readonly #loaded: () => void;
+
+  /** @param loaded Called when `isLoading` has become false. */
+  constructor(loaded: () => void) {
+    this.#loaded = loaded;
+  }
+
+  /** True while device subscriptions wait to be sent, or for their retained messages. */
+  get isLoading(): boolean {
+    return this.#loader?.isBusy === true;
+  }
 
   /** Sends all subscriptions on a new connection. Pass undefined when it is lost. */
   connect(connection: MqttConnection | undefined): void {
     this.#connection = connection;
+    const isFree = (filter: string): boolean =>
+      !this.#byKey.has(filter) && this.#isSendable(filter);
+    this.#loader = connection && new RetainedLoader(connection, isFree, this.#loaded);
     this.#pendingCount = 0;
     this.#allSettled.open();
     for (const entry of [...this.#byKey.values()]) this.#send(entry, [...entry.subscribers.keys()]);
@@ -122,7 +143,8 @@ export class SubscriptionTable {
 
   #deliverById(id: number, message: MqttMessage): void {
     const entry = this.#byNumber.get(id >> countBits);
-    if (entry !== undefined) deliver(entry, message, id);
+    if (entry !== undefined && this.#loader?.accepts(id, message) !== false)
+      deliver(entry, message, id);
   }
 
   #matching(name: string): Entry[] {
@@ -159,11 +181,11 @@ export class SubscriptionTable {
     const wantsReplay = added.some(({ kind }) => kind === "device");
     if (connection === undefined || !(connection.isVersion5 || wantsReplay)) return;
     const filter = this.#sentFilterOf(entry);
-    const settle = (cause: unknown): void => {
+    const settle = (cause: unknown, isCut = false): void => {
       const what = `the MQTT broker does not let this client subscribe to ${JSON.stringify(filter.slice(0, 300))}`;
       const refusal =
         cause === undefined ? undefined : new TransportError(because(what, cause), { cause });
-      for (const each of added) each.settled?.(refusal);
+      for (const each of added) each.settled?.(refusal, isCut);
     };
     if (!this.#isSendable(filter)) {
       settle(new Error("the filter is invalid or too long"));
@@ -171,16 +193,26 @@ export class SubscriptionTable {
     }
     const id = (entry.number << countBits) + (entry.subscribeCount++ % 2 ** countBits);
     for (const each of added) entry.subscribers.set(each, id);
-    const all = [...entry.subscribers.keys()];
-    const qos = all.some((each) => each.qos === 1) ? 1 : 0;
-    // "No local" is a protocol error in a shared subscription.
-    const noLocal = filter === entry.filter && all.every(({ kind }) => kind === "plexo");
-    if (this.#pendingCount++ === 0) this.#allSettled = makeLatch();
-    connection.subscribe(filter, { id, qos, noLocal, wantsReplay }, (cause) => {
+    const isWanted = (): boolean =>
+      connection === this.#connection && this.#byKey.get(entry.key) === entry;
+    const subscribe = (filters: readonly string[]): Promise<SubAck> => {
+      if (!isWanted()) return Promise.resolve(new Error("the subscription has ended"));
+      const all = [...entry.subscribers.keys()];
+      const qos = all.some((each) => each.qos === 1) ? 1 : 0;
+      // "No local" is a protocol error in a shared subscription.
+      const noLocal = filter === entry.filter && all.every(({ kind }) => kind === "plexo");
+      return connection.subscribe(filters, { id, qos, noLocal, wantsReplay });
+    };
+    const done = (ack: SubAck, isCut = false): void => {
       if (connection !== this.#connection) return;
-      settle(cause);
+      const cause = ack === "dropped" ? new Error(`it sends no SUBACK; ${queueRemedy}`) : ack;
+      if (isWanted()) settle(cause, isCut);
       if (--this.#pendingCount === 0) this.#allSettled.open();
-    });
+    };
+    if (this.#pendingCount++ === 0) this.#allSettled = makeLatch();
+    const parts = added.flatMap((each) => each.parts ?? []);
+    if (wantsReplay) this.#loader?.add({ filter, parts, id, subscribe, done });
+    else void persistently(() => subscribe([filter])).then(done);
   }
 }
 
@@ -194,9 +226,4 @@ function deliver({ subscribers }: Entry, message: MqttMessage, id: number | unde
     if (message.retain && (subscriber.kind !== "device" || (id ?? ownId) !== ownId)) continue;
     subscriber.receive(message);
   }
-}
-
-function isEqual({ topic, payload }: MqttMessage, other: MqttMessage): boolean {
-  if (topic !== other.topic || payload.length !== other.payload.length) return false;
-  return payload.every((byte, index) => byte === other.payload[index]);
 }

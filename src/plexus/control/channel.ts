@@ -31,6 +31,10 @@ export class ControlChannel implements Channel {
     return this.control.isOpening;
   }
 
+  get isLoading(): boolean {
+    return this.control.isLoading === true;
+  }
+
   get isDiscovering(): boolean {
     return this.control.isDiscovering === true;
   }

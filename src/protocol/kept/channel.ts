@@ -12,6 +12,8 @@ export interface Channel {
   readonly neighbours?: ReadonlySet<string> | undefined;
   /** True while the channel is opening, so `peers` may be incomplete. */
   readonly isOpening: boolean;
+  /** True while the opening channel reads values from its server. The timeout does not apply then. */
+  readonly isLoading?: boolean | undefined;
   /** True while `peers` may lack slow peers, although the channel has opened. */
   readonly isDiscovering?: boolean | undefined;
   /** True if `peers` may lack one that cannot be reached. */

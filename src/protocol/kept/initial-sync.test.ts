@@ -57,6 +57,12 @@ test("it waits for a line that is opening", () => {
   expect(new InitialSync(0).result(() => channels, 1).isOver).toBe(false);
 });
 
+test("it waits beyond the timeout only for a line that is loading", () => {
+  const isOver = (isLoading) =>
+    new InitialSync(0).result(() => [channelOf([], { isOpening: true, isLoading })], 9_000).isOver;
+  expect([isOver(true), isOver(false)]).toEqual([false, true]);
+});
+
 test("while one is known to be missing, nobody else is looked for", () => {
   const call = new InitialSync(0);
   const channels = [channelOf(["x"]), channelOf(["y"])];

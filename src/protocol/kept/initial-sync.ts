@@ -121,6 +121,8 @@ export class InitialSync {
     const isOpening = channels.some((channel) => channel.isOpening);
     const isDiscovering = this.#isDiscovering(channels);
     if (nowMs < endsMs && isOpening) return { isOver: false, nextMs: endsMs };
+    if (channels.some(({ isLoading }) => isLoading))
+      return { isOver: false, nextMs: nowMs + syncTimeoutMs };
     const missing = [...new Set(this.#missing(channels))];
     const isMissing = missing.length > 0;
     const areListed = this.#areListed(channels);

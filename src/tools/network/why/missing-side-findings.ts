@@ -48,9 +48,12 @@ export function missingSideFindings(
     ...snapshot.from.flatMap((each) => senderFinding(each, undefined, snapshot) ?? []),
     ...connectionFindings(snapshot, end),
   ];
+  const bridges = end === "sender" ? mqttBridgeFindings(snapshot) : [];
+  if (bridges.some(({ state }) => state === "wrong")) return bridges;
   return [
     ...(end === "sender" ? receiveOnlyFindings(snapshot) : unknownReceiverFindings(snapshot)),
     ...troubles,
+    ...bridges,
     absenceFinding(end, snapshot, troubles.length > 0),
     ...found.slice(arrivals.length),
     ...(like === undefined ? [] : [like]),
@@ -64,6 +67,27 @@ export function missingSideFindings(
     },
     ...(hasHiddenUsers(snapshot) ? [hiddenClientFinding(end, snapshot.topic)] : []),
   ];
+}
+
+/** Bridges that would not forward the type from a plain MQTT client. `>` does not suffice for that. */
+function mqttBridgeFindings(snapshot: TopicSnapshot): readonly Finding[] {
+  const { topic, nodes, to, troubles } = snapshot;
+  return [...nodes.values()].flatMap((bridge) => {
+    const { id, name, transports } = bridge;
+    const broker = transports.find((each) => /^mqtts?:/.test(each));
+    if (broker === undefined || transports.length < 2 || to.includes(id)) return [];
+    const hasIgnored = troubles.some(({ node, what }) => node === id && what === "unclaimed");
+    const areOnBroker = to.every((node) => nodes.get(node)?.transports.includes(broker));
+    if (areOnBroker || (snapshot.forwards(bridge) === true && !hasIgnored)) return [];
+    return {
+      cause: "bridge",
+      state: hasIgnored ? "wrong" : "unseen",
+      text: hasIgnored
+        ? `${name} does not forward the messages of a plain MQTT client of ${broker}`
+        : `If the sender is a client of ${broker}, ${name} does not forward its messages`,
+      remedy: `add --topic "${topic}" to plexo bridge, or call adapt for the type in your own bridge`,
+    };
+  });
 }
 
 /** On NATS and on custom transports, clients can take part without describing themselves. */
