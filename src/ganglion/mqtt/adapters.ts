@@ -120,7 +120,7 @@ export class DeviceAdapters {
       if (route instanceof OutgoingRoute) {
         routedOut.add(neuron.name);
         commands.push(`${neuron.name} ${template.text}`);
-      } else add(neuron, template.filter);
+      } else if (route.publishes) add(neuron, template.filter);
     }
     if (this.#prefix !== undefined) {
       for (const neuron of [Reading, Flag, Text, Entity, DeviceEvent]) add(neuron, this.#prefix);

@@ -15,7 +15,7 @@ import { AdapterPeers, type PeersOwner } from "./adapter-peers.ts";
 
 export interface StandbyOwner extends Pick<PeersOwner, "id" | "duties" | "publish" | "report"> {
   readonly sender: LocalSender;
-  /** The neurons that the adapters read from devices. */
+  /** The neurons that the adapters read from devices, and publish. */
   readonly neurons: readonly Neuron[];
   /** Whether the messages of a topic may go to the broker. */
   publishes(topic: string): boolean;
@@ -70,7 +70,7 @@ export class Standby {
     });
     this.sender = {
       ...sender,
-      transmit: (neuron, value) => this.#transmit(neuron, value),
+      transmit: (neuron, value, returns = true) => this.#transmit(neuron, value, returns),
       keepStored: (neuron, value, replay) => {
         const shadow = this.#shadows.get(slotOf(neuron, neuron.keyOf(value)));
         if (shadow === undefined) sender.keepStored(neuron, value, replay);
@@ -96,9 +96,9 @@ export class Standby {
     for (const each of this.#subscriptions) each.unsubscribe();
   }
 
-  #transmit(neuron: Neuron, value: unknown): Wait {
+  #transmit(neuron: Neuron, value: unknown, returns: boolean): Wait {
     const { sender, neurons } = this.#owner;
-    const publishes = this.#owner.publishes(neuron.name);
+    const publishes = returns && this.#owner.publishes(neuron.name);
     if (this.peers.isAlone || !publishes || !neurons.includes(neuron))
       return sender.transmit(neuron, value, publishes);
     if (this.peers.wasPaused) this.peers.join();

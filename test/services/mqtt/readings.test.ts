@@ -1,14 +1,21 @@
 /** The readings of discovery and routes reach the other programs of a real mosquitto, each once. */
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Reading, routeIn, routeOut } from "../../../src/ganglion/mqtt.ts";
+import {
+  ispindelRoutes,
+  Reading,
+  routeIn,
+  routeOut,
+  shellyRoutes,
+  tasmotaRoutes,
+} from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../../src/index.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
 import { connectDevices, expectSoon, startHouse } from "./house.ts";
 
 const Level = new Neuron("Level", new Namespace("dev.brewery"), jsonCodec());
-const routes = [routeIn("tank", Level, { field: "value" })];
+const routes = [routeIn("tank", Level, { field: "value", publish: true })];
 const config = { stat_t: "tank", unit_of_meas: "°C" };
 
 async function join(url, options = {}, plexusOptions = {}) {
@@ -60,7 +67,7 @@ test("two adapters and a passive one deliver each reading once, also after the f
 test("a second adapter sends what the first does not", async () => {
   const { broker, send } = await startHouse();
   const read = (value) => (value < 20 ? { value } : undefined);
-  await join(broker.url, { routes: [routeIn("tank", Level, { read })] });
+  await join(broker.url, { routes: [routeIn("tank", Level, { read, publish: true })] });
   await join(broker.url, { routes });
   const { got } = await join(broker.url);
   for (const value of [10, 20]) await send("tank", value);
@@ -93,4 +100,31 @@ test.each([
     await plexus.flush();
   }
   expect(got.levels).toEqual([10, 20]);
+});
+
+test("without publish, routes of several programs neither loop nor repeat a reading", async () => {
+  const house = await startHouse();
+  const { broker, send } = house;
+  const field = "value";
+  const programs = [
+    await join(broker.url, { routes: [routeIn("tank/+", Level, { field })] }),
+    await join(broker.url, { routes: [routeIn("tank/a", Level, { field })] }),
+  ];
+  const writer = await join(broker.url, { routes: [routeOut(Level, "tank/a", { field })] });
+  const published = await house.record("dev/#");
+  for (const value of [10, 20]) {
+    await send("tank/a", value);
+    for (const { plexus, got } of programs) {
+      await expectSoon(() => got.levels).toContain(value);
+      await plexus.flush();
+    }
+  }
+  await send("dev/end", 0);
+  await expectSoon(() => published).toEqual(["dev/end 0"]);
+  expect([...programs, writer].map(({ got }) => got.levels)).toEqual([[10, 20], [10, 20], []]);
+});
+
+test.each([tasmotaRoutes, shellyRoutes, ispindelRoutes])("%o passes publish on", (routesOf) => {
+  const flags = (options) => new Set(routesOf(options).flatMap(({ publishes }) => publishes ?? []));
+  expect([flags(), flags({ publish: true })]).toEqual([new Set([false]), new Set([true])]);
 });

@@ -189,11 +189,7 @@ test("a command from another transport reaches the device once, and is not retai
   await expect.poll(() => rebooted.received, patience).toEqual(["cmnd/chiller/POWER2 OFF"]);
   await expect
     .poll(() => chiller.received, patience)
-    .toEqual([
-      "cmnd/chiller/POWER ON",
-      'plexo/devices/tasmota/Relay/json {"device":"chiller","channel":1,"isOn":true}',
-      "cmnd/chiller/POWER2 OFF",
-    ]);
+    .toEqual(["cmnd/chiller/POWER ON", "cmnd/chiller/POWER2 OFF"]);
 });
 
 test("malformed, huge and flooding messages are counted, and the next one arrives", async () => {

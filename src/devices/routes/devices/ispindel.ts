@@ -1,6 +1,7 @@
 /** The route for the iSpindel, a floating hydrometer. */
 import { Namespace } from "../../../core/namespace.ts";
 import { Neuron } from "../../../core/neuron.ts";
+import { checkOptions } from "../../../util/checks/options.ts";
 import type { Route } from "../route.ts";
 import { routeIn } from "../route-in.ts";
 import { flatCodec } from "./neurons.ts";
@@ -37,11 +38,17 @@ export const ISpindelReading: Neuron<HydrometerReading> = new Neuron(
 /** What a DS18B20 driver returns for a disconnected probe. */
 const disconnectedCelsius = -127;
 
-/** The route for all iSpindels on a broker. A value is stale after two missed reports. */
-export function ispindelRoutes(): Route[] {
+/**
+ * The route for all iSpindels on a broker. A value is stale after two missed reports. For `publish`,
+ * see `routeIn`.
+ * @throws {UsageError} if an option is invalid.
+ */
+export function ispindelRoutes(options: { readonly publish?: boolean | undefined } = {}): Route[] {
+  checkOptions("ispindelRoutes", options, { publish: "a boolean" });
   return [
     routeIn("ispindel/{device}/{part}", ISpindelReading, {
       gather: "part",
+      publish: options.publish,
       read: (parts, { device }) => {
         const number = (name: string): number | undefined => {
           const part = parts[name];
