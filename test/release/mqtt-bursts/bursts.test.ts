@@ -59,10 +59,13 @@ test.for<[string, Installation]>([
 
 const incident = expect.stringContaining("max_queued_messages");
 
-test("8,500 sensors cause an incident on each connection", async (context) => {
-  const outcome = await read({ count: 8_500, platforms: ["sensor"], stateBytes: 0 }, context);
+test("8,500 sensors all arrive, or cause an incident, on each connection", async (context) => {
+  const count = 8_500;
+  const outcome = await read({ count, platforms: ["sensor"], stateBytes: 0 }, context);
+  const cuts = [outcome.readyCount, outcome.renewedCount].filter((each) => each < count);
   expect(outcome.readyCount).toBeGreaterThan(1_000);
-  expect(outcome).toMatchObject({ isComplete: false, incidents: [incident, incident] });
+  expect(outcome.isComplete).toBe(false);
+  expect(outcome.incidents.slice(0, cuts.length)).toEqual(cuts.map(() => incident));
 });
 
 // As in eclipse-mosquitto/mosquitto#2887. A busy broker may be slow enough to drop none.

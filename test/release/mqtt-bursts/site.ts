@@ -91,9 +91,8 @@ const [readyCount, readCount, reportedCount] = [freshCount(), readIds.size, inci
 broker.pause();
 await until(() => freshCount() === 0);
 broker.resume();
-await until(() =>
-  reportedCount > 0 ? incidents.length > reportedCount : freshCount() === readyCount,
-);
+const allCount = platforms.length === 0 ? Math.min(count, keptMax) : count;
+await until(() => freshCount() === allCount || incidents.length > reportedCount);
 const isComplete = results.some((each) => each.isComplete);
 const outcome: Outcome = {
   readyCount,
