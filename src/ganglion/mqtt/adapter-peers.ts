@@ -36,6 +36,8 @@ export interface PeersOwner {
   readonly duties: Duties;
   isPassive(): boolean;
   publish(payload: Uint8Array): void;
+  /** Settles when the broker has answered, or the connection has ended. */
+  ping(): Promise<void> | undefined;
   report(incident: Incident): void;
   /** The peers or their order have changed. */
   changed(): void;
@@ -59,6 +61,8 @@ export class AdapterPeers {
   readonly #alarm = new Alarm(systemClock, () => this.#beat());
   #sinceMs = Date.now();
   #beatMs = 0;
+  /** When the unanswered ping was sent. Infinity once this adapter has stepped down for it. */
+  #pingMs: number | undefined;
 
   constructor(owner: PeersOwner) {
     this.#owner = owner;
@@ -69,9 +73,10 @@ export class AdapterPeers {
     return this.#peers.size === 0;
   }
 
-  /** True if this process was paused, so that another adapter may have stepped in. */
-  get wasPaused(): boolean {
-    return !this.isAlone && systemClock.nowMs() > this.#beatMs + beatMs + holdStepMs;
+  /** True if this process was paused or its link has stalled, so that another adapter may have stepped in. */
+  get isLate(): boolean {
+    const dueMs = Math.min(this.#beatMs + beatMs, this.#pingMs ?? Infinity);
+    return !this.isAlone && systemClock.nowMs() > dueMs + holdStepMs;
   }
 
   /** Whether another plexus has an adapter that reads the same devices. */
@@ -84,6 +89,7 @@ export class AdapterPeers {
   join(): void {
     const others = [...this.#peers.values()].map(({ said }) => said.sinceMs + 1);
     this.#sinceMs = Math.max(Date.now(), ...others);
+    if (this.#pingMs !== undefined) this.#pingMs = Infinity;
     this.#update();
     this.#announce();
   }
@@ -119,8 +125,14 @@ export class AdapterPeers {
   }
 
   #beat(): void {
-    if (this.wasPaused) return this.join();
-    for (const [id, peer] of this.#peers) if (++peer.missed > missedMax) this.#peers.delete(id);
+    if (this.isLate) return this.join();
+    // A stalled link holds up the peers' heartbeats too.
+    if (this.#pingMs === undefined) {
+      for (const [id, peer] of this.#peers) if (++peer.missed > missedMax) this.#peers.delete(id);
+      this.#pingMs = systemClock.nowMs();
+      const answered = (): void => (this.#pingMs = undefined);
+      Promise.resolve(this.#owner.ping()).then(answered, answered);
+    }
     this.#update();
     this.#announce();
   }

@@ -138,6 +138,7 @@ export class DeviceAdapters {
         const fits = payload.length + overheadOf(topics.adapters, undefined) <= link.packetBytesMax;
         if (link.connection?.isVersion5 && fits) link.connection.publish(topics.adapters, payload);
       },
+      ping: () => link.connection?.flushed(),
       report: (incident) => host.report(incident),
       failed: (cause) => host.dropped("unsendable", cause instanceof Error ? cause : undefined),
     });

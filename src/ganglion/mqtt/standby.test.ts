@@ -10,7 +10,12 @@ function startPair({ staleAfterMs } = {}) {
   const log = [];
   const ends = ["a", "b"].map((id, index) => {
     const end = { delayMs: 0, isDead: false, observer: undefined, incidents: [] };
-    const pass = (act) => end.isDead || setTimeout(() => act(ends[1 - index]), end.delayMs);
+    const deliver = (act) => {
+      const stall = ends.find((each) => each.stall)?.stall;
+      if (stall === undefined) act(ends[1 - index]);
+      else void stall.then(() => act(ends[1 - index]));
+    };
+    const pass = (act) => end.isDead || setTimeout(() => deliver(act), end.delayMs);
     const sender = {
       id,
       isPassive: () => false,
@@ -33,6 +38,7 @@ function startPair({ staleAfterMs } = {}) {
       neurons: [Reading],
       publishes: () => true,
       publish: (payload) => pass((other) => other.standby.peers.receive(payload)),
+      ping: () => end.stall,
       report: ({ kind }) => end.incidents.push(kind),
     });
     end.read = (value) => end.standby.sender.transmit(Reading, { entity: "tank", value });
@@ -63,6 +69,27 @@ test("a leader with a slow link steps down after one doubled reading", async () 
     await sleep(2_000);
   }
   expect(log).toEqual(["a sends 1", "b sends 1", "b sends 2", "b sends 3"]);
+});
+
+test.each([
+  ["a", "b"],
+  ["b", "a"],
+])("%s does not repeat the readings that its stalled link has held up", async (slow, fast) => {
+  const { log, ...ends } = startPair();
+  await sleep(10);
+  const stall = (ends[slow].stall = sleep(6_000));
+  for (const value of [1, 2, 3]) {
+    ends[fast].read(value);
+    void stall.then(() => ends[slow].read(value));
+    await sleep(1_900);
+  }
+  await stall;
+  ends[slow].stall = undefined;
+  await sleep(5_000);
+  for (const each of Object.values(ends)) each.read(4);
+  await sleep(2_000);
+  const sent = log.filter((each) => each.includes("sends"));
+  expect(sent).toEqual([1, 2, 3, 4].map((value) => `${fast} sends ${value}`));
 });
 
 test("an adapter reports a peer that defeats its silence limit, and ignores other payloads", async () => {

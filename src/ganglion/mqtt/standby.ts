@@ -13,7 +13,8 @@ import { ClosedError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { AdapterPeers, type PeersOwner } from "./adapter-peers.ts";
 
-export interface StandbyOwner extends Pick<PeersOwner, "id" | "duties" | "publish" | "report"> {
+export interface StandbyOwner
+  extends Pick<PeersOwner, "id" | "duties" | "publish" | "ping" | "report"> {
   readonly sender: LocalSender;
   /** The neurons that the adapters read from devices, and publish. */
   readonly neurons: readonly Neuron[];
@@ -101,7 +102,7 @@ export class Standby {
     const publishes = returns && this.#owner.publishes(neuron.name);
     if (this.peers.isAlone || !publishes || !neurons.includes(neuron))
       return sender.transmit(neuron, value, publishes);
-    if (this.peers.wasPaused) this.peers.join();
+    if (this.peers.isLate) this.peers.join();
     const slot = neuron.isKept ? slotOf(neuron, neuron.keyOf(value)) : undefined;
     const reading = { neuron, value, slot, atMs: systemClock.nowMs() };
     if (!this.peers.led.has(neuron.name)) {

@@ -1,5 +1,5 @@
 /** The readings of discovery and routes reach the other programs of a real mosquitto, each once. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import {
   ispindelRoutes,
@@ -10,6 +10,7 @@ import {
   tasmotaRoutes,
 } from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../../src/index.ts";
+import { Relay } from "../../support/relay.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
 import { connectDevices, expectSoon, startHouse } from "./house.ts";
@@ -72,6 +73,26 @@ test("a second adapter sends what the first does not", async () => {
   const { got } = await join(broker.url);
   for (const value of [10, 20]) await send("tank", value);
   await expectSoon(() => got.levels).toEqual([10, 20]);
+});
+
+test("a leader whose link has stalled sends no old readings", async () => {
+  const { broker, send } = await startHouse();
+  const link = await Relay.open();
+  onTestFinished(() => link.close());
+  link.target = { host: "127.0.0.1", port: broker.port };
+  const leader = await join(`mqtt://127.0.0.1:${link.address.port}`, { routes });
+  await join(broker.url, { routes });
+  const { got } = await join(broker.url);
+  await leader.plexus.flush();
+  link.stall();
+  // The other adapter holds each reading for half a second, so the stall lasts two seconds.
+  for (const value of [1, 2, 3, 4, 5]) {
+    if (value === 5) link.resume();
+    await send("tank", value);
+    await expect.poll(() => got.levels, { interval: 10, timeout: 5_000 }).toContain(value);
+  }
+  await expectSoon(() => leader.got.levels).toContain(5);
+  expect([got.levels, leader.got.levels]).toEqual(Array(2).fill([1, 2, 3, 4, 5]));
 });
 
 test("an ACL that forbids plexo's topics causes no incident, also at QoS 1", async () => {
