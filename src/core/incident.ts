@@ -140,6 +140,7 @@ export interface OtherIncident extends IncidentBase {
     | "name-shortened"
     | "undeclared-member"
     | "commands-doubled"
+    | "route-unpublished"
     | "option-ignored";
   readonly reason?: undefined;
 }

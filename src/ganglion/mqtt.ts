@@ -121,8 +121,10 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     this.#sender = new MqttSender({ link, traces, requests: this.#requests, qosOf, hasGroup });
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
-    const heard = (message: Uint8Array, peer: string, topic: string): unknown =>
-      this.junction?.heard?.(message, this, peer, topic);
+    const heard = (message: Uint8Array, peer: string, topic: string): unknown => {
+      this.#adapters.heard(message, topic);
+      return this.junction?.heard?.(message, this, peer, topic);
+    };
     this.#control = new BrokeredControl(medium, {
       isOpening: () => !this.#hasAttempted || (!this.#adapters.isReady && medium.isConnected),
       isLoading: () => !this.#adapters.isReady && link.isOnFirstConnection,

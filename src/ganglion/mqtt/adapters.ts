@@ -6,6 +6,7 @@ import { DeviceEvent, Entity, Flag, Reading, Text } from "../../devices/discover
 import { routesAdapter } from "../../devices/routes/adapter.ts";
 import type { Route } from "../../devices/routes/route.ts";
 import { OutgoingRoute } from "../../devices/routes/route-out.ts";
+import { isFollow } from "../../protocol/kept/control-codec.ts";
 import { isOfCall } from "../../protocol/requests/call-mark.ts";
 import { checkRange } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -29,6 +30,8 @@ export class DeviceAdapters {
   readonly #changed: () => void;
   #host: DeviceHost | undefined;
   readonly #running: RunningAdapter[] = [];
+  /** The topics that routes only read, and do not publish. Each is reported once. */
+  readonly #unpublished = new Set<string>();
   #startingCount = 0;
   #leave: (() => void) | undefined;
 
@@ -45,6 +48,10 @@ export class DeviceAdapters {
     if (routes.length > 0) this.#adapters.push(routesAdapter(routes));
     this.isUsed = routes.length > 0 || discover !== false;
     this.#routes = [...routes];
+    for (const { neuron } of routes) this.#unpublished.add(neuron.name);
+    for (const route of routes)
+      if (route instanceof OutgoingRoute || route.publishes)
+        this.#unpublished.delete(route.neuron.name);
     if (discover !== false) this.#prefix = discover === true ? "homeassistant" : discover;
     this.#changed = changed;
   }
@@ -74,6 +81,14 @@ export class DeviceAdapters {
   /** Whether the message is a reading of one of these adapters. */
   hasRead(impulse: Impulse): boolean {
     return this.#host?.sender.hasReturned(impulse) === true;
+  }
+
+  /** Takes a control message. Only these show that the broker has a subscriber, and only of kept values. */
+  heard(control: Uint8Array, topic: string): void {
+    if (!isFollow(control) || this.#host?.sender.isPassive() !== false) return;
+    if (!this.#unpublished.delete(topic)) return;
+    const message = `another program on the broker subscribes to ${topic}, but gets only its kept values, late, and no messages; give its route the option publish: true`;
+    this.#host.report({ kind: "route-unpublished", topic, message });
   }
 
   async load(): Promise<void> {

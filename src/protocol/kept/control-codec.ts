@@ -40,6 +40,10 @@ const namesMax = 10_000;
 /** A longer name of a sender is cut. */
 export const senderNameLengthMax = 100;
 
+export function isFollow(bytes: Uint8Array): boolean {
+  return bytes[0] === kinds.follow;
+}
+
 export function encodeKeptMessage(message: KeptMessage): Uint8Array {
   const writer = new ByteWriter();
   writer.byte(kinds[message.kind]);

@@ -149,3 +149,18 @@ test.each([tasmotaRoutes, shellyRoutes, ispindelRoutes])("%o passes publish on",
   const flags = (options) => new Set(routesOf(options).flatMap(({ publishes }) => publishes ?? []));
   expect([flags(), flags({ publish: true })]).toEqual([new Set([false]), new Set([true])]);
 });
+
+test("a route without publish reports a state of another program, once", async () => {
+  const { broker, send } = await startHouse();
+  const Kept = new Neuron("Kept", new Namespace("dev.brewery"), jsonCodec(), { keep: true });
+  const adapter = await join(broker.url, { routes: [routeIn("tank", Kept, { field: "value" })] });
+  const own = adapter.plexus.state(Kept);
+  await send("tank", 10);
+  await expectSoon(() => own.get()).toEqual({ value: 10 });
+  expect(adapter.incidents).toEqual([]);
+  for (const { plexus } of [await join(broker.url), await join(broker.url)]) {
+    const state = plexus.state(Kept);
+    await expectSoon(() => state.get()).toEqual({ value: 10 });
+  }
+  expect(adapter.incidents).toEqual(["route-unpublished"]);
+});
