@@ -92,7 +92,7 @@ test("a leader whose link has stalled sends no old readings", async () => {
     await expect.poll(() => got.levels, { interval: 10, timeout: 5_000 }).toContain(value);
   }
   await expectSoon(() => leader.got.levels).toContain(5);
-  expect([got.levels, leader.got.levels]).toEqual(Array(2).fill([1, 2, 3, 4, 5]));
+  for (const { levels } of [got, leader.got]) expect(levels).toEqual([1, 2, 3, 4, 5]);
 });
 
 test("an ACL that forbids plexo's topics causes no incident, also at QoS 1", async () => {
