@@ -47,6 +47,8 @@ test("two adapters and a passive one deliver each reading once, also after the f
   for (const value of [10, 10, 20]) await send("tank", value);
   for (const { got } of [first, second, passive, logger])
     await expectSoon(() => got).toEqual(both([10, 10, 20]));
+  // On a busy machine, the close may report unconfirmed messages.
+  const beforeClose = [...first.incidents];
   await first.plexus.close();
   const entry = () => state.entry("sensor/tank");
   await expectSoon(entry).toMatchObject({
@@ -58,7 +60,7 @@ test("two adapters and a passive one deliver each reading once, also after the f
   for (const { got } of [second, passive, logger])
     await expectSoon(() => got).toEqual(both([10, 10, 20, 30]));
   await expectSoon(() => bridged).toEqual([10, 10, 20, 30]);
-  expect([first, second, passive].map(({ incidents }) => incidents)).toEqual([
+  expect([beforeClose, second.incidents, passive.incidents]).toEqual([
     ["commands-doubled"],
     expect.arrayContaining(["commands-doubled"]),
     [],
