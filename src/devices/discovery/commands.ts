@@ -33,7 +33,10 @@ export async function execute(
 ): Promise<void> {
   const prepared =
     "fallback" in given
-      ? { reason: "not-armed", why: "its fallback is not armed; only FailSafe can do that" }
+      ? {
+          reason: "not-armed",
+          why: "its fallback is not armed: it was sent without FailSafe, or while no adapter replied",
+        }
       : prepare(registry, neuron, given);
   try {
     if ("why" in prepared) refuse(registry, neuron, given.entity, prepared);

@@ -27,6 +27,8 @@ export interface EntityHost {
 }
 
 export class TrackedEntity {
+  /** How often its device has been reported offline. */
+  outageCount = 0;
   readonly #owner: EntityHost;
   #definition: Definition;
   #unlisten: readonly (() => void)[] = [];
@@ -202,6 +204,7 @@ export class TrackedEntity {
       topics.listen(source.topic, (payload) => {
         const isOnline = this.#read(source, payload);
         if (isOnline === undefined) return;
+        if (!isOnline && !payload.isReplay) this.outageCount += 1;
         this.#availability.set(index, isOnline);
         this.#currentAvailability.set(index, isOnline);
         this.#owner.changed(this);

@@ -14,6 +14,8 @@ import type { Registry } from "./registry.ts";
 import { SetFlag, SetNumber, SetText } from "./types.ts";
 
 const checkIntervalMs = 500;
+/** A broker may take this long to notice that a device has gone. */
+const outageNoticedMs = 300_000;
 const commands = new Map<string, Neuron>(
   [SetFlag, SetNumber, SetText].map((neuron) => [neuron.typeName, neuron]),
 );
@@ -37,6 +39,8 @@ export class Fallbacks {
   readonly #registry: Registry;
   /** By entity, so their number is limited like that of the entities. */
   readonly #armed = new Map<string, Armed>();
+  /** The fallbacks that have fired recently, and that their devices may have missed. */
+  readonly #fired = new Map<string, { armed: Armed; outageCount: number; atMs: number }>();
   readonly #started: () => Wait;
   readonly #leases: State<FallbackLease> | undefined;
   #timer: Pick<ClockTimer, "cancel"> | undefined;
@@ -88,6 +92,7 @@ export class Fallbacks {
       this.#registry.host.dropped("closed", new ClosedError(text, { details: { entity } }));
     }
     this.#armed.clear();
+    this.#fired.clear();
   }
 
   async #arm(request: ArmFallback, requester: string | undefined): Promise<Fallback> {
@@ -117,6 +122,7 @@ export class Fallbacks {
     // Armed first, because a command that the broker does not confirm may still have arrived.
     const armed = { state, fallback, leaseDueMs: systemClock.nowMs() + silenceMsMax };
     this.#armed.set(entity, armed);
+    this.#fired.delete(entity);
     this.#publish(armed, state);
     this.#check();
     try {
@@ -130,6 +136,14 @@ export class Fallbacks {
 
   #check(): void {
     this.#timer?.cancel();
+    for (const [entity, { armed, outageCount, atMs }] of this.#fired) {
+      const wasOffline = (this.#registry.get(entity)?.outageCount ?? 0) > outageCount;
+      if (wasOffline || systemClock.nowMs() > atMs + outageNoticedMs) this.#fired.delete(entity);
+      if (!wasOffline) continue;
+      armed.awaitsDevice = true;
+      this.#armed.set(entity, armed);
+      this.#fire(armed, armed.state.reason ?? "");
+    }
     for (const armed of this.#armed.values()) {
       const entry = this.#leases?.entry(armed.state.lease);
       // A sender that is back after a silence may have sent this command before a heartbeat.
@@ -138,7 +152,7 @@ export class Fallbacks {
       if (isGone || armed.state.status === "firing")
         this.#fire(armed, `its sender is gone (${entry?.stale?.reason ?? "closed"})`);
     }
-    if (this.#armed.size > 0)
+    if (this.#armed.size + this.#fired.size > 0)
       this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
   }
 
@@ -147,12 +161,13 @@ export class Fallbacks {
     const { entity, status } = armed.state;
     if (status !== "firing") this.#publish(armed, { ...armed.state, status: "firing", reason });
     const { host } = this.#registry;
-    const isOnline = this.#registry.get(entity)?.isAvailable ?? true;
+    const { isAvailable: isOnline = true, outageCount = 0 } = this.#registry.get(entity) ?? {};
     if (armed.sending || !host.broker.isConnected || (armed.awaitsDevice && !isOnline)) return;
     const sent = (): void => {
       armed.awaitsDevice = !isOnline;
       if (!isOnline || this.#armed.get(entity) !== armed) return;
       this.#armed.delete(entity);
+      this.#fired.set(entity, { armed, outageCount, atMs: systemClock.nowMs() });
       this.#publish(armed, { ...armed.state, status: "fired" });
     };
     const failed = (cause: unknown): void => {

@@ -297,6 +297,5 @@ its totals, and exits with 0.
 
 Examples:
   npx plexo bridge multicast:// nats://127.0.0.1 --topic "dev.brewery.>"
-  npx plexo bridge "mqtt://127.0.0.1?discover" multicast:// \\
-    --topic "plexo.devices.>"
+  npx plexo bridge "mqtt://127.0.0.1?discover" --topic "plexo.devices.>"
   npx plexo bridge mqtt://127.0.0.1 --routes routes.js --topic "plexo.devices.>"`;

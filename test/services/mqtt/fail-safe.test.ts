@@ -156,3 +156,14 @@ test.each(["one plexus", "two"])("commands find their broker among two, in %s", 
   ]);
   expect(values()).toBe("");
 });
+
+test("a fallback is repeated if its device turns out to have been offline", async () => {
+  const { values, join, retain } = await startCellar();
+  const { relay } = await join();
+  await relay.set(true);
+  relay.close();
+  await expectSoon(values).toBe("ON,OFF");
+  await retain("online", "offline");
+  await retain("online", "online");
+  await expectSoon(values).toBe("ON,OFF,OFF");
+});
