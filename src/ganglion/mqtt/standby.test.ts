@@ -92,6 +92,18 @@ test.each([
   expect(sent).toEqual([1, 2, 3, 4].map((value) => `${fast} sends ${value}`));
 });
 
+test("a leader that works through a backlog is waited for", async () => {
+  const { log, a, b } = startPair();
+  await sleep(10);
+  for (const value of [1, 2, 3]) {
+    a.delayMs = 400 * value;
+    for (const each of [a, b]) each.read(value);
+  }
+  a.delayMs = 0;
+  await sleep(3_000);
+  expect(log).toEqual(["a sends 1", "a sends 2", "a sends 3"]);
+});
+
 test("an adapter reports a peer that defeats its silence limit, and ignores other payloads", async () => {
   const { a, b } = startPair({ staleAfterMs: 1_000 });
   for (const text of ["", "null", '{"id":"c","sender":"c","sinceMs":0,"holdMs":0}'])

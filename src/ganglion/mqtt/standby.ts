@@ -29,6 +29,8 @@ interface Reading {
   /** Its topic and key, if it is kept. */
   readonly slot: string | undefined;
   readonly atMs: number;
+  /** How long it may wait for its copy, which a former leader may still have in its queue. */
+  readonly holdMs?: number;
 }
 
 /** The state of a key that this plexus would keep, if the leader did not. */
@@ -42,6 +44,7 @@ interface Shadow {
 const readingsMax = 10_000;
 /** How long a reading is remembered for its copy. */
 const memoryMs = 5_000;
+const lateMs = 50;
 
 export class Standby {
   readonly peers: AdapterPeers;
@@ -56,7 +59,14 @@ export class Standby {
   readonly #sent = new Set<Reading>();
   /** At most one for each key of the adapters. */
   readonly #shadows = new Map<string | undefined, Shadow>();
-  readonly #alarm = new Alarm(systemClock, () => this.#release());
+  readonly #alarm = new Alarm(systemClock, () => {
+    // While this process was paused, the copies may have arrived unread.
+    if (systemClock.nowMs() > this.#dueMs + lateMs) this.#progressMs = systemClock.nowMs();
+    this.#release();
+  });
+  #dueMs = 0;
+  /** When a copy of the oldest waiting reading last arrived. A leader with a backlog gets more time. */
+  #progressMs = Number.NEGATIVE_INFINITY;
   #subscriptions: Subscription[] = [];
 
   constructor(owner: StandbyOwner) {
@@ -104,15 +114,17 @@ export class Standby {
       return sender.transmit(neuron, value, publishes);
     if (this.peers.isLate) this.peers.join();
     const slot = neuron.isKept ? slotOf(neuron, neuron.keyOf(value)) : undefined;
-    const reading = { neuron, value, slot, atMs: systemClock.nowMs() };
-    if (!this.peers.led.has(neuron.name)) {
+    const holdMs = this.peers.led.has(neuron.name) ? this.peers.holdMs : 0;
+    const reading = { neuron, value, slot, atMs: systemClock.nowMs(), holdMs };
+    if (holdMs === 0 && this.#waiting.size === 0) {
+      this.#shadows.delete(slot);
       remember(this.#sent, reading);
       return sender.transmit(neuron, value, true);
     }
     const replay = { isStale: false, heardMs: reading.atMs };
     if (slot !== undefined) this.#shadows.set(slot, { last: reading, value, replay });
     this.#waiting.add(reading);
-    if (take(this.#early, reading)) this.#covered(reading);
+    if (holdMs > 0 && take(this.#early, reading)) this.#covered(reading);
     else if (this.#waiting.size === 1 || this.#waiting.size > readingsMax) this.#release();
     return undefined;
   }
@@ -129,6 +141,7 @@ export class Standby {
 
   #covered(reading: Reading): void {
     const { neuron, value, slot } = reading;
+    if (this.#waiting.values().next().value === reading) this.#progressMs = systemClock.nowMs();
     // An earlier reading of the key must not follow this one.
     for (const each of this.#waiting) {
       if (each === reading) break;
@@ -141,11 +154,11 @@ export class Standby {
 
   /** Sends the readings that the leader has not sent in time. */
   #release(): void {
-    const { holdMs, led } = this.peers;
     for (const reading of this.#waiting) {
-      const { neuron, value, slot, atMs } = reading;
-      const mayWait = led.has(neuron.name) && this.#waiting.size <= readingsMax;
-      if (mayWait && systemClock.nowMs() < atMs + holdMs) return this.#alarm.set(atMs + holdMs);
+      const { neuron, value, slot, atMs, holdMs = 0 } = reading;
+      const mayWait = !this.peers.isAlone && this.#waiting.size <= readingsMax;
+      this.#dueMs = Math.max(atMs, this.#progressMs) + holdMs;
+      if (mayWait && systemClock.nowMs() < this.#dueMs) return this.#alarm.set(this.#dueMs);
       this.#waiting.delete(reading);
       const shadow = this.#shadows.get(slot);
       if (shadow?.last === reading) this.#shadows.delete(slot);
@@ -170,7 +183,7 @@ export class Standby {
     }
     this.#release();
     for (const [slot, shadow] of this.#shadows) {
-      if (this.peers.led.has(shadow.last.neuron.name)) continue;
+      if (this.peers.led.has(shadow.last.neuron.name) || this.#waiting.has(shadow.last)) continue;
       this.#shadows.delete(slot);
       this.#restore(shadow);
     }
