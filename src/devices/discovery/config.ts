@@ -72,7 +72,7 @@ const abbreviations = new Map(
 
 /** The names of topics and templates are abbreviated word by word. */
 const shortWords = new Map(
-  "action:act availability:avty brightness:bri command:cmd current:curr high:hi low:lo position:pos state:stat temperature:temp template:tpl topic:t value:val"
+  "action:act availability:avty brightness:bri command:cmd current:curr high:hi latest:l low:lo position:pos state:stat temperature:temp template:tpl topic:t value:val version:ver"
     .split(" ")
     .map((pair) => [pair.split(":")[0], pair.split(":")[1]]),
 );

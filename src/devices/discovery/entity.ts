@@ -8,6 +8,7 @@ import { ClosedError, CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Definition, DeviceInfo, Source } from "./definition.ts";
 import type { Value } from "./platforms.ts";
+import { UnknownStateError } from "./rules.ts";
 import { notDefined } from "./template/operations.ts";
 import type { Payload, Topics } from "./topics.ts";
 import { Entity, Reading } from "./types.ts";
@@ -203,7 +204,7 @@ export class TrackedEntity {
     const added = availability.map((source, index) =>
       topics.listen(source.topic, (payload) => {
         const isOnline = this.#read(source, payload);
-        if (isOnline === undefined) return;
+        if (typeof isOnline !== "boolean") return;
         if (!isOnline && !payload.isReplay) this.outageCount += 1;
         this.#availability.set(index, isOnline);
         this.#currentAvailability.set(index, isOnline);
@@ -248,13 +249,13 @@ export class TrackedEntity {
     else this.outdate();
   }
 
-  #read<T>(source: Source<T>, payload: Payload): T | undefined {
+  #read<T>(source: Source<T>, payload: Payload): T | null | undefined {
     try {
       return source.read(payload, this.#value);
     } catch (cause) {
       const isIgnored = cause === notDefined || payload.value === "";
       if (!isIgnored) this.#drop("undecodable", `cannot read a message of ${source.topic}`, cause);
-      return undefined;
+      return cause instanceof UnknownStateError ? null : undefined;
     }
   }
 

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { Options } from "./config.ts";
 import { define } from "./definition.ts";
+import { UnknownStateError } from "./rules.ts";
 import { TemplateCache } from "./template/cache.ts";
 import { Payload } from "./topics.ts";
 
@@ -220,7 +221,7 @@ test.each([
   ["switch", { cmd_tpl: "{{ position }}" }, ""],
   ["text", { ptrn: "a+" }, ""],
   ["climate", { ...both, opt: true, temp_lo_cmd_t: "c" }, ":target_temperature"],
-  ["siren", {}, ""],
+  ["vacuum", {}, ""],
 ])("%s %j: %j has a problem", (platform, config, key) => {
   expect(device(platform, config).get(key).description.problem).toBeTypeOf("string");
 });
@@ -264,4 +265,42 @@ test.each([
 test("an availability is its whole payload if its template fails on a missing field", () => {
   const { get } = device("sensor", { avty_t: "a", avty_tpl: "{{ value_json.state }}" });
   expect(get("").availability[0].read(new Payload("online", false, undefined))).toBe(true);
+});
+
+const firmware = { l_ver_t: "l" };
+
+test.each([
+  ["update", firmware, ["s 1.9.0"], { "": null }],
+  ["update", firmware, ["s 1.9.0", "l v1.10"], { "": true }],
+  ["update", firmware, ["s 1.9.0", "l 1.10", 's {"installed_version":"1.10.0"}'], { "": false }],
+  ["update", firmware, ["s 1", "l 2", "l nightly"], { "": null }],
+  ["siren", {}, ["s OFF", 's {"state":"ON"}', 's {"tone":"a"}'], { "": true }],
+  ["number", {}, ["s 2", "s null", "s inf"], { "": 2 }],
+  [
+    "light",
+    { ...templated, stat_tpl: "{{ value_json.s }}", bri_tpl: "{{ value_json.b | int }}" },
+    ['s {"s":"off","b":26}', 's {"s":"on"}'],
+    { ":brightness": 26 },
+  ],
+])("%s %j reads %j", (platform, config, messages, expected) => {
+  const { receive, values } = device(platform, config);
+  for (const message of messages) receive(message);
+  expect(values).toMatchObject(expected);
+});
+
+test("a siren sends JSON, or what its templates give", () => {
+  expect(device("siren", {}).send("", true)).toEqual(['c {"state":"ON"}']);
+  const { send } = device("siren", { cmd_tpl: "{{ tone | d(value) }}", cmd_off_tpl: "stop" });
+  expect([...send("", true), ...send("", false)]).toEqual(["c ON", "c stop"]);
+});
+
+test("a thermostat without a mode says so", () => {
+  expect(device("climate", { temp_stat_t: "t" }).get("").description.problem).toMatch("no mode");
+});
+
+test("a sensor's text of more than 255 characters makes its value unknown", () => {
+  const { state } = device("sensor", {}).get("");
+  const read = (text) => state.read(new Payload(text, false, undefined));
+  expect(read("😀".repeat(255))).toBe("😀".repeat(255));
+  expect(() => read("a".repeat(256))).toThrow(UnknownStateError);
 });

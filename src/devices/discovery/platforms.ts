@@ -8,24 +8,29 @@ import { cover, valve } from "./platforms/cover.ts";
 import { event, trigger } from "./platforms/event.ts";
 import { light } from "./platforms/light.ts";
 import { thermostat } from "./platforms/thermostat.ts";
+import { update } from "./platforms/update.ts";
 import {
   among,
   type Behaviour,
+  type Channel,
   type CommandRule,
   channel,
   commandChannel,
+  finite,
   inRange,
+  objectOf,
   readChoice,
   readFlag,
   readNumber,
   readOption,
   type StateRule,
   stateChannel,
+  UnknownStateError,
   type Value,
   type Write,
   writeChoice,
 } from "./rules.ts";
-import { mismatch, quoted } from "./template/values.ts";
+import { mismatch, quoted, textOf } from "./template/values.ts";
 import { Entity, Flag, Press, Reading, SetFlag, SetNumber, SetText, Text } from "./types.ts";
 
 export type { Value } from "./rules.ts";
@@ -52,8 +57,8 @@ function ofLength(text: string, min: number, max: number): string {
 }
 
 function readText(text: string): string | null {
-  if (text.length > textLengthMax) throw mismatch(`it has more than ${textLengthMax} characters`);
-  return text === "None" ? null : text;
+  if (Array.from(text).length <= textLengthMax) return text === "None" ? null : text;
+  throw new UnknownStateError(`it has more than ${textLengthMax} characters`);
 }
 
 /** Gives a date, or a time in UTC and whole seconds. */
@@ -99,8 +104,10 @@ function number(config: Options): Behaviour {
     neuron: Reading,
     details: { unit, min, max, step: config.number("step") ?? 1 },
     state: stateRule((payload) => {
-      const value = payload === reset && payload !== "" ? null : readNumber(payload);
-      return typeof value === "number" ? inRange(value, min, max) : value;
+      if (payload.trim() === "") return undefined;
+      return payload === reset || /^-?nan$/i.test(payload)
+        ? null
+        : inRange(finite(payload), min, max);
     }),
     command: commandRule(SetNumber, (given) => {
       const value = inRange(given, min, max);
@@ -146,6 +153,31 @@ function relay(config: Options): Behaviour {
     [config.text("state_on") || on, true],
   ]);
   return { ...fan(config), state: stateRule((text) => (text === "None" ? null : read(text))) };
+}
+
+function siren(config: Options): Behaviour {
+  const [on, off] = payloadsOf(config);
+  const read = readFlag(config.text("state_on") || on, config.text("state_off") || off);
+  // plexo sets no tone, volume or duration, so a template finds these undefined.
+  const unset = { state: undefined, tone: undefined, volume_level: undefined, duration: undefined };
+  const channelOf = (option: string): Channel => ({
+    topicOption: "command_topic",
+    template: config.has(option) ? { option } : { text: "{{ {'state': state} | to_json }}" },
+    variables: unset,
+  });
+  const toOn = channelOf("command_template");
+  const toOff = config.has("command_off_template") ? channelOf("command_off_template") : toOn;
+  const write: CommandRule["write"] = (isOn) => [
+    { value: isOn ? on : off, channel: isOn ? toOn : toOff, variables: { state: isOn ? on : off } },
+  ];
+  return {
+    neuron: Flag,
+    state: {
+      ...channel("state_topic", "state_value_template"),
+      read: (text) => read(textOf((objectOf(text) ?? { state: text })["state"])),
+    },
+    command: { ...toOn, channels: [toOn, toOff], neuron: SetFlag, write },
+  };
 }
 
 /** If two have the same payload, the first counts. */
@@ -196,8 +228,10 @@ const platforms = new Map(
     number,
     select,
     sensor,
+    siren,
     switch: relay,
     text: freeText,
+    update,
     valve,
     water_heater: thermostat,
   }),

@@ -1,6 +1,7 @@
 /** The rules by which a platform reads states and writes commands, and the parts that platforms share. */
 import type { Neuron } from "../../core/neuron.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { CodecError } from "../../util/errors.ts";
 import { mismatch, numberOf, quoted } from "./template/values.ts";
 import type { DeviceEvent, Reading, Text } from "./types.ts";
 
@@ -10,7 +11,7 @@ export type Value = number | boolean | string | null;
 export type Variables = Readonly<Record<string, unknown>>;
 
 /** A template, by the name of its option or as a fixed text. */
-export type TemplateSource = { readonly option: string } | { readonly text: string };
+type TemplateSource = { readonly option: string } | { readonly text: string };
 
 /** A topic of a config, and the template for its payloads. */
 export interface Channel {
@@ -69,6 +70,9 @@ export interface Behaviour {
   readonly command?: CommandRule | undefined;
   readonly problem?: string | undefined;
 }
+
+/** A state that cannot be read, and makes the entity's value unknown. */
+export class UnknownStateError extends CodecError {}
 
 export function channel(topicOption: string, option: string, variables?: Variables): Channel {
   return { topicOption, template: { option }, variables };

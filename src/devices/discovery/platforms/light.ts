@@ -172,7 +172,8 @@ export function light(config: Options): readonly Behaviour[] {
     neuron: Reading,
     details: { min: 0, max: 255, step: 1 },
     inputs: [switchRule, levelRule],
-    state: levelRule,
+    // The inputs have read the message. Either of its two templates may fail without the other.
+    state: name === "template" ? { topicOption: level.topicOption, read: shown } : levelRule,
     otherStates: [switchRule],
     command: { ...command, ...channels.at(-1), neuron: SetNumber, write },
     problem,

@@ -86,5 +86,6 @@ export function thermostat(config: Options, platform: string): readonly Behaviou
   }
   const isAnnounced = ({ state, command }: Behaviour): boolean =>
     [state, command].some((rule) => rule && config.has(rule.topicOption));
-  return [mode, ...parts.filter(isAnnounced)];
+  const problem = isAnnounced(mode) ? undefined : "it announces no mode";
+  return [{ ...mode, problem }, ...parts.filter(isAnnounced)];
 }

@@ -65,6 +65,8 @@ export class Parser {
   readonly #tokens: readonly string[];
   #index = 0;
   #depth = 0;
+  /** The index of the token after the last `in`. */
+  #containerIndex = -1;
   readonly #context: Context;
   #hasMarkup: boolean;
 
@@ -144,7 +146,9 @@ export class Parser {
     if (table === undefined) return this.#filtered();
     let result = this.#binary(level + 1);
     while (table.has(this.#peek())) {
-      const [name, right] = [this.#next(), this.#binary(level + 1)];
+      const name = this.#next();
+      if (name.endsWith("in")) this.#containerIndex = this.#index;
+      const right = this.#binary(level + 1);
       result = applied(this.#lookUp(table, name), result, [right]);
       this.#checkMarkup(name);
       // Python reads `a < b < c` as two comparisons, so a chain is left unsupported.
@@ -171,6 +175,7 @@ export class Parser {
   }
 
   #path(): Expression {
+    const isContainer = this.#index === this.#containerIndex;
     let result = this.#primary();
     for (;;) {
       if (this.#accept("[")) {
@@ -178,6 +183,9 @@ export class Parser {
         this.expect("]");
       } else if (this.#accept(".")) {
         const name = this.#next();
+        // Only for `in` is a dict the same as its keys.
+        const isLast = /^(|\)|and|else|if|or)$/.test(this.#peek(2));
+        if (name === "keys" && !(isContainer && isLast)) throw this.#unsupported(name);
         if (this.#accept("(")) result = this.#call(methods, name, result, true);
         else if (/^[\p{L}\w]+$/u.test(name) && !dictMethods.test(name)) {
           const key = /^\d/.test(name) ? this.#constant(name) : name;

@@ -17,8 +17,8 @@ import {
   isNumeric,
   isTruthy,
   itemsOf,
-  keyIn,
   listed,
+  memberOf,
   numericOf,
   sized,
   stringOf,
@@ -95,6 +95,11 @@ function ofText(method: (text: string, ...args: unknown[]) => unknown): Operatio
     if (typeof value === "string") return method(value, ...args);
     throw new UndefinedError(`${quoted(strOf(value))} is not text`);
   };
+}
+
+function dictOf(value: unknown): unknown {
+  if (isDict(value)) return value;
+  throw new UndefinedError("the payload is not a JSON object");
 }
 
 function plus(left: unknown, right: unknown): unknown {
@@ -182,12 +187,10 @@ export const functions: ReadonlyMap<string, Callable> = table({ float, iif, int 
 /** `value.name(…)`. A parameter that begins with `_` cannot be named. */
 export const methods: ReadonlyMap<string, Callable> = table<Callable>({
   get: [
-    (value, key, fallback) => {
-      if (!isDict(value)) throw new UndefinedError("the payload is not a JSON object");
-      return contains(value, key) ? value.get(keyIn(value, key)) : fallback;
-    },
+    (value, key, fallback) => (contains(dictOf(value), key) ? memberOf(value, key) : fallback),
     { _key: required, _default: null },
   ],
+  keys: [dictOf],
   lower: [ofText((text) => text.toLowerCase())],
   replace: [
     ofText((text, from, to, count) => replace(text, stringOf(from), stringOf(to), count)),
