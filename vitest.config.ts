@@ -53,7 +53,11 @@ const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
   },
   {
     name: "release",
-    include: [isIsolated ? "test/release/home-assistant/{scenario,templates,comparison}.ts" : "test/release/**/*.test.ts"],
+    include: [
+      isIsolated
+        ? "test/release/home-assistant/{scenario,templates,comparison}.ts"
+        : "test/release/**/*.test.ts",
+    ],
     globalSetup: [setUp("install-programs")],
     // Each file keeps the processors busy, with several servers or hosts.
     maxWorkers: 1,

@@ -184,7 +184,8 @@ export const releaseStages = [
   })),
   {
     name: "home-assistant",
-    proves: "a real Home Assistant shows announced types, commands them, and keeps no ghosts",
+    proves:
+      "a real Home Assistant shows and commands announced types, and reads devices as plexo does",
     command: "node test/release/home-assistant/run.js",
     minutesMax: 20,
   },

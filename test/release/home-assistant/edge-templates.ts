@@ -30,7 +30,7 @@ export const payloads: readonly string[] = [
 
 /** `X` is a field of the payload. */
 // biome-ignore format: a table.
-const expressions: readonly string[] = [
+export const expressions: readonly string[] = [
   "X", "[X]", "{'k': X}", "{X: 1}", "-X", "not X", "X.b", "X['b']", "X[0]", "X[-1]", "X.0", "X[true]", "X[1.0]", "X.a.c",
   "'abc'[X]", "[4, 5][X]", "{0: 'idle', 1: 'heat', none: 'no', 'ON': 2.0,}[X]", "{1: 'a', 1.0: 'b', true: 'c'}",
   "{0: 'idle'}[X] | default('other')", "{'id': 1, 'params': {'on': X, 'a': none}} | tojson", "{2: X, 10: 1} | tojson",
@@ -46,23 +46,25 @@ const expressions: readonly string[] = [
   "X | round(1, 'half')", "X | round(0, 'half')", "X | round(1, default=0)", "X | round(precision=1, method='other')",
   "X | round(1.0, default='no')", "X | to_json", "X | tojson", "X | trim", "X | trim('C2')", "' 1a ' | trim(X)", "X | truncate",
   "X | truncate(9)", "X | truncate(9, true)", "X | truncate(3, leeway=0)", "X | truncate(2)", "X | string | truncate(14, true, '', 0)",
-  "'The quick brown fox jumps over the lazy dog' | truncate(X)", "X.get('b')", "X.get('z', 7)", "{1: 2}.get(X, 3)", "X.lower()",
+  "'The quick brown fox jumps over the lazy dog' | truncate(X)", "X.get('b')", "X.get('z', 7)", "{1: 2}.get(X, 3)", "'b' in X.keys()", "X.lower()",
   "X.upper()", "X.replace(':', '')", "X.replace(':', '', 1)", "X.replace(1, 2)", "X.split()", "X.split(':')", "X.split(':', 1)",
   "X.split(none, 1)", "X.split(maxsplit=0)", "X.split('')", "'a b:c d'.split(X)", "X.strip()", "X.strip('C')", "X.strip('')",
   "X is defined", "X is undefined", "X is not none", "X is number", "X is string", "X is true", "X is false",
   "X and 1", "X or 1", "1 if X", "1 if X else 2", "X | float(0) and 1", "X | float(0) + 1", "X | int(0) / 1000000007",
   "X | float(0) | tojson", "X | float(0) | to_json", "X | float(0) | int(3)", "X | float(0) // 0.1", "-X | abs", "1 + X ~ 2",
-  ...["==", "!=", "<", "<=", ">", ">=", "in", "not in", "+", "-", "~", "*", "/", "//"].flatMap((operator) =>
-    ["X", "1", "-2", "0", "2.5", "9007199254740992.0", "true", "none", "'a'", "'12'", "[]", "[1, 2]", "{}", "value_json.z"]
-      // Python would fill the memory with such a repetition.
-      .filter((other) => operator !== "*" || !/^[X'[]/.test(other))
-      .flatMap((other) => [`X ${operator} ${other}`, `${other} ${operator} X`]),
-  ),
   "'ab' * 2", "2 * [X]", "'a' * 1.0", "1E3", "1e+2", "00", "'a\\nb\\'' ~ \"}}\"", "[1, 2,]",
 ];
 
+// biome-ignore format: a table.
+const binary: readonly string[] = ["==", "!=", "<", "<=", ">", ">=", "in", "not in", "+", "-", "~", "*", "/", "//"].flatMap((operator) =>
+  ["X", "1", "-2", "0", "2.5", "9007199254740992.0", "true", "none", "'a'", "'12'", "[]", "[1, 2]", "{}", "value_json.z"]
+    // Python would fill the memory with such a repetition.
+    .filter((other) => operator !== "*" || !/^[X'[]/.test(other))
+    .flatMap((other) => [`X ${operator} ${other}`, `${other} ${operator} X`]),
+);
+
 export const supported: readonly string[] = [
-  ...expressions.map((each) => `{{ ${each.replaceAll("X", "value_json.a")} }}`),
+  ...[...expressions, ...binary].map((each) => `{{ ${each.replaceAll("X", "value_json.a")} }}`),
   "{{ value }}",
   "{{ value_json }}",
   "{{ value | float(0) }}",
@@ -89,6 +91,7 @@ export const unsupported: readonly string[] = [
   "{{ value.upper(1) }}",
   "{{ value_json.get('a', default=1) }}",
   "{{ value_json.items }}",
+  "{{ value_json.keys() }}",
   "{{ '<' + value | tojson }}",
   "{% set a = value | tojson %}{{ a + '<' }}",
   "{{ value is None }}",

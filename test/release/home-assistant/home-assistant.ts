@@ -3,8 +3,10 @@ import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
+import { networkInterfaces } from "node:os";
 import { resolve } from "node:path";
 import { vi } from "vitest";
+import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 
 export const binaries: string = resolve(".cache/home-assistant/venv/bin");
 const origin = "http://127.0.0.1:8123";
@@ -20,6 +22,28 @@ export async function stop(child: ChildProcess | undefined, signal: NodeJS.Signa
   if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
   child.kill(signal);
   await once(child, "exit");
+}
+
+/** It persists nothing, so a restart loses all retained messages. */
+export async function startBroker(folder: string): Promise<ChildProcess> {
+  assert.deepEqual(Object.keys(networkInterfaces()), ["lo"], "run.js must start this test");
+  const { file, env } = await setUpMosquitto();
+  const config = `${folder}/mosquitto.conf`;
+  const lines = [
+    "listener 1883 127.0.0.1",
+    "allow_anonymous true",
+    "user root",
+    "max_queued_messages 0",
+    "set_tcp_nodelay true",
+  ];
+  writeFileSync(config, `${lines.join("\n")}\n`);
+  const child = spawn(file, ["-c", config], { env });
+  let log = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    log += text;
+  });
+  await vi.waitFor(() => assert.match(log, / running/), patience);
+  return child;
 }
 
 export class HomeAssistant {
@@ -57,10 +81,8 @@ export class HomeAssistant {
     return stop(this.#child, signal);
   }
 
-  /** The entities of the scenario's tanks. */
-  async entities(): Promise<readonly Entity[]> {
-    const all = await this.#call<readonly Entity[]>("/api/states");
-    return all.filter(({ entity_id }) => entity_id.includes(".tank_"));
+  entities(): Promise<readonly Entity[]> {
+    return this.#call("/api/states");
   }
 
   async callService(service: string, entity_id: string, data: object = {}): Promise<void> {

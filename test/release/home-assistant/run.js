@@ -1,5 +1,5 @@
 /**
- * Installs Home Assistant once, then runs this folder's tests, or those that the arguments name, in a
+ * Installs Home Assistant and Zigbee2MQTT once, then runs this folder's tests, or those that the arguments name, in a
  * network namespace with only loopback, because Home Assistant listens on all addresses and scans its network.
  */
 import { spawnSync } from "node:child_process";
@@ -14,6 +14,7 @@ const packages = [
   "paho-mqtt==2.1.0",
   "aiohasupervisor==0.11.0",
 ];
+const zigbee2mqtt = "zigbee2mqtt@2.14.1";
 const folder = resolve(".cache/home-assistant");
 // The process namespace ends every program of the test when the test ends, however it ends.
 const namespaces = ["--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc"];
@@ -32,7 +33,7 @@ function fail(message) {
 /** @param {string} file @param {readonly string[]} args */
 function run(file, args) {
   const { status } = spawnSync(file, args, { stdio: "inherit" });
-  if (status !== 0) fail(`Home Assistant cannot be installed: ${file} ${args.join(" ")} failed`);
+  if (status !== 0) fail(`The installation has failed: ${file} ${args.join(" ")} failed`);
 }
 
 /** Returns the uv to use, and its argument for Python. */
@@ -62,10 +63,26 @@ function install() {
   writeFileSync(stamp, wanted);
 }
 
+function installZigbee2mqtt() {
+  const prefix = resolve(".cache/zigbee2mqtt");
+  const stamp = `${prefix}/installed.txt`;
+  if (existsSync(stamp) && readFileSync(stamp, "utf8") === zigbee2mqtt) return;
+  const options = [
+    "--ignore-scripts",
+    "--no-audit",
+    "--no-fund",
+    "--save-exact",
+    "--loglevel=error",
+  ];
+  run("npm", ["install", "--prefix", prefix, ...options, zigbee2mqtt]);
+  writeFileSync(stamp, zigbee2mqtt);
+}
+
 if (!works("unshare", [...namespaces, "ip", "link", "set", "lo", "up"])) {
   fail("This test needs Linux with unshare and ip, and root or unprivileged user namespaces.");
 }
 install();
+installZigbee2mqtt();
 if (!process.argv.includes("--install-only")) {
   const vitest = ["node_modules/vitest/vitest.mjs", "run"];
   // Each test builds on the one before it.

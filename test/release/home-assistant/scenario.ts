@@ -1,7 +1,7 @@
 /** One installation through all its restarts. Each test continues where the one before it ended. */
-import { type ChildProcess, fork, spawn } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
@@ -10,9 +10,8 @@ import {
   numberClasses,
   stateClassesOf,
 } from "../../../src/devices/home-assistant/device-classes.ts";
-import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { run } from "../../support/set-up/process.ts";
-import { binaries, HomeAssistant, stop } from "./home-assistant.ts";
+import { binaries, HomeAssistant, startBroker, stop } from "./home-assistant.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "plexo-home-assistant-"));
 const homeAssistant = new HomeAssistant(`${folder}/config`);
@@ -20,20 +19,6 @@ const commands: unknown[] = [];
 let broker: ChildProcess;
 let sender: ChildProcess;
 let announcer: ChildProcess;
-
-/** It persists nothing, so a restart loses all retained messages. */
-async function startBroker(): Promise<ChildProcess> {
-  const { file, env } = await setUpMosquitto();
-  const config = `${folder}/mosquitto.conf`;
-  writeFileSync(config, "listener 1883 127.0.0.1\nallow_anonymous true\nuser root\n");
-  const child = spawn(file, ["-c", config], { env });
-  let log = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    log += text;
-  });
-  await expect.poll(() => log).toContain(" running");
-  return child;
-}
 
 async function start(...args: readonly string[]): Promise<ChildProcess> {
   const child = fork("test/release/home-assistant/program.js", args, { execArgv: [] });
@@ -45,7 +30,7 @@ async function start(...args: readonly string[]): Promise<ChildProcess> {
 /** The states of all entities whose id contains `part`. */
 async function states(part = ""): Promise<Record<string, string>> {
   const entities = await homeAssistant.entities();
-  const wanted = entities.filter(({ entity_id }) => entity_id.includes(part));
+  const wanted = entities.filter(({ entity_id: id }) => id.includes(".tank_") && id.includes(part));
   return Object.fromEntries(wanted.map(({ entity_id, state }) => [entity_id, state]));
 }
 
@@ -63,7 +48,7 @@ async function tanks(): Promise<Record<string, string>> {
 test("broker, programs and Home Assistant start", async () => {
   // Fails unless run.js has started this file.
   expect(Object.keys(networkInterfaces())).toEqual(["lo"]);
-  broker = await startBroker();
+  broker = await startBroker(folder);
   [sender, announcer] = await Promise.all([
     start("sender", "A", "B", "C", "D/+#ü", "E", "F"),
     start("announcer"),
@@ -164,7 +149,7 @@ test("a key that is withdrawn while the broker is down leaves no ghost", async (
   await stop(broker, "SIGKILL");
   await expect.poll(tanks).toEqual({ a: down, b: down, c: down, d: down });
   sender.send("D/+#ü");
-  broker = await startBroker();
+  broker = await startBroker(folder);
   await expect.poll(tanks).toEqual({ a: up, b: up, c: up });
 });
 

@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import process from "node:process";
 import { expect, onTestFinished, test } from "vitest";
 import { UndefinedError } from "../../../src/devices/discovery/template/python.ts";
 import { parseTemplate, type Template } from "../../../src/devices/discovery/template/template.ts";
@@ -41,7 +42,7 @@ test("each supported template gives Home Assistant's text or error for each payl
         : [JSON.stringify({ source, payload, ours, theirs })];
     });
   });
-  console.info(`${supported.length} templates, ${payloads.length} payloads`);
+  process.stdout.write(`${supported.length} templates, ${payloads.length} payloads\n`);
   expect(differences.slice(0, 20)).toEqual([]);
 });
 

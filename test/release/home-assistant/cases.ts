@@ -1,0 +1,103 @@
+/** The configs that the comparison adds to those of Zigbee2MQTT. */
+import { expressions, payloads, unsupported } from "./edge-templates.ts";
+
+type Message = readonly [topic: string, payload: string];
+
+export interface Case {
+  /** Unique, and a level of each of its own topics. */
+  readonly id: string;
+  readonly platform: string;
+  readonly config: Readonly<Record<string, unknown>>;
+  /** One for each round. */
+  readonly messages: readonly Message[];
+  /** How many entities of all models have this shape. */
+  readonly count: number;
+}
+
+type Row = readonly [platform: string, config: object, payloads?: readonly string[]];
+
+/** A payload that begins with `NAME ` goes to the topic `~/NAME`, and any other to the state topic. */
+function casesOf(prefix: string, rows: readonly Row[]): readonly Case[] {
+  return rows.map(([platform, config, texts = []], index) => {
+    const id = `${prefix}${index}`;
+    const messages = texts.map((text): Message => {
+      const [, topic = "s", payload = text] = /^([a-z]{1,2}) (.*)/s.exec(text) ?? [];
+      return [`d/${id}/${topic}`, payload];
+    });
+    const topics = { "~": `d/${id}`, stat_t: "~/s", cmd_t: "~/c" };
+    return { id, platform, config: { ...topics, ...config }, messages, count: 1 };
+  });
+}
+
+const range = { min: -1e6, max: 1e6, step: 0.5 };
+const templateOf = (expression: string, field: string): string =>
+  `{{ ${expression.replaceAll("X", field)} }}`;
+const ofEachPlatform = ["X", "X.b", "X | float(0)", "X | is_defined", "'ON' if X > 1 else 'OFF'"];
+
+export const edgeCases: readonly Case[] = casesOf("e", [
+  // templates.ts has the dicts with the key -0.0, for which plexo reports an error.
+  ...expressions
+    .filter((each) => !each.startsWith("{X"))
+    .flatMap((each): Row[] => [
+      ["sensor", { val_tpl: templateOf(each, "value_json.a") }, payloads],
+      ["number", { ...range, cmd_tpl: templateOf(each, "value") }],
+      ["text", { cmd_tpl: templateOf(each, "value") }],
+    ]),
+  ...ofEachPlatform.flatMap((each): Row[] => {
+    const val_tpl = templateOf(each, "value_json.a");
+    return [
+      ["sensor", { val_tpl, unit_of_meas: "L" }, payloads],
+      ["binary_sensor", { val_tpl }, payloads],
+      ["switch", { val_tpl, stat_on: "True", stat_off: "0" }, payloads],
+      ["number", { val_tpl, ...range }, payloads],
+      ["select", { val_tpl, ops: ["1", "1.0", "ON", "5"] }, payloads],
+      ["text", { val_tpl }, payloads],
+    ];
+  }),
+  // Home Assistant makes no entity of a template with a syntax error.
+  ...unsupported
+    .filter((each) => /now|items|%|tojson\(/.test(each) && !each.startsWith("{% if"))
+    .map((val_tpl): Row => ["sensor", { val_tpl }, ['{"items": 1}']]),
+]);
+
+const zWave = [
+  '{"value":0}',
+  '{"value":1}',
+  '{"value":7}',
+  '{"value":null}',
+  "{}",
+  '{"value":1.0}',
+];
+const call = (parameters: string): string =>
+  `{{{"id":1,"src":"ha","method":"Set","params":{"id":200,${parameters}}}|tojson}}`;
+
+/** In the style of Z-Wave JS UI, Shelly, ESPHome and Tasmota. */
+// biome-ignore format: a table.
+export const otherCases: readonly Case[] = casesOf("o", [
+  ["sensor", { val_tpl: '{{ {0: "idle", 1: "smoke"}[value_json.value] | default(value_json.value) }}' }, zWave],
+  ["binary_sensor", { val_tpl: "{{ value_json.value }}", pl_on: 1, pl_off: 0 }, zWave],
+  ["climate", { modes: ["off", "heat"], mode_stat_t: "~/s", mode_stat_tpl: '{{ {0: "off", 1: "heat"}[value_json.value] | default("off") }}',
+    mode_cmd_t: "~/m", mode_cmd_tpl: '{{ {"off": 0, "heat": 1}[value] }}', temp_cmd_t: "~/tc", temp_cmd_tpl: call('"target":value'),
+    temp_stat_t: "~/t", curr_temp_t: "~/ct" }, [...zWave, "t 20.55", "ct 18.25", "t None", "ct x"]],
+  ["water_heater", { mode_stat_t: "~/s", mode_cmd_t: "~/m", temp_cmd_t: "~/tc", temp_stat_t: "~/t" }, ["eco", "t 55.5", "warm", "None"]],
+  ["number", { ...range, cmd_tpl: call('"value":value') }, ["1", "2.5", "None", "x", "2e6", " 3"]],
+  ["select", { ops: ["é", "b"], cmd_tpl: call('"value":value') }, ["é", "c", "none", "b", ""]],
+  ["light", { schema: "template", stat_tpl: "{% if value_json.output %}on{% else %}off{% endif %}", bri_tpl: "{{ value_json.brightness | float | multiply(2.55) | round }}",
+    cmd_on_tpl: `{"on":true{% if brightness is defined %},"brightness":{{ brightness | float | multiply(0.3922) | round }}{% endif %}}`,
+    cmd_off_tpl: call('"on":false') }, ['{"output":true,"brightness":50}', '{"output":false,"brightness":10}', '{"output":true}', "on"]],
+  ["light", { bri_cmd_t: "~/bc", bri_stat_t: "~/b", bri_scl: 99, on_cmd_type: "brightness" }, ["ON", "b 50", "b 0", "OFF", "b 99", "ON"]],
+  ["light", { bri_cmd_t: "~/bc", stat_t: undefined }],
+  ["light", { schema: "json", brightness: true }, ['{"state":"ON","brightness":7}', '{"state":"OFF"}', '{"state":"ON"}', '{"state":null}', "ON"]],
+  ["cover", {}, ["opening", "stopped", "closing", "stopped", "None", "open"]],
+  ["cover", { stat_t: undefined, pos_t: "~/s", set_pos_t: "~/p", pos_open: 99 }, ["0", "50", "99", "120", "x"]],
+  ["valve", { pl_stop: "STOP" }, ["open", "closing", '{"state":"closed"}', "None"]],
+  ["valve", { reports_position: true, pos_open: 255 }, ["0", "128", "opening", '{"state":"closing","position":9}', "255"]],
+  ["lock", { pl_open: "OPEN" }, ["LOCKED", "JAMMED", "UNLOCKING", "None", "UNLOCKED"]],
+  ["switch", { val_tpl: "{{ value_json.POWER }}" }, ['{"POWER":"ON"}', "OFF", "{}", "ON"]],
+  ["switch", { stat_t: undefined, pl_on: 1, pl_off: true }],
+  ["fan", {}, ["ON", "None", "OFF", ""]],
+  ["siren", {}, ["ON", '{"state":"OFF"}', "None", "x", "ON"]],
+  ["update", { l_ver_t: "~/l" }, ["1.9.0", "l 1.10.0", "1.10.0", "l 1.2", '{"installed_version":"1.1"}']],
+  ["sensor", { dev_cla: "timestamp" }, ["2026-01-02T03:04:05.678+01:00", "x", "2026-01-02 03:04Z"]],
+  ["sensor", { dev_cla: "enum", ops: ["a", "b"] }, ["a", "c", "None", "b"]],
+]);
