@@ -9,7 +9,7 @@ import { systemClock } from "../../io/clock.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 
 /** What an adapter does with devices. */
-export interface Duties {
+interface Duties {
   /** Each is a plexo topic, a space, and where its values come from. */
   readonly reads: readonly string[];
   /** The same for the commands that it sends. */

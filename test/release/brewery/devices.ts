@@ -20,7 +20,7 @@ export function startDevices(url: string, history: History) {
       client.publish("homeassistant/switch/chiller/config", config, { retain: true });
     });
   });
-  client.on("message", (_, text) => history.add("switched", run, { isOn: `${text}` === "ON" }));
+  client.on("message", (_, text) => history.add("switched", run, { isOn: String(text) === "ON" }));
   let step = 0;
   setInterval(() => {
     if (!switches.isResting) step += 1;

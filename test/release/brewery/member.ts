@@ -87,7 +87,7 @@ function thermostat() {
   });
   const readings = plexus.state(Reading);
   const control = () => chiller.set(readings.entry("sensor/thermometer-a")?.isStale === false);
-  const timer = setInterval(control, 500);
+  const timer = setInterval(() => void control(), 500);
   return terminated.then(() => clearInterval(timer));
 }
 

@@ -24,7 +24,10 @@ const [thermometer, relay] = ["thermometer", "relay"].map(
 const [asked, answered] = ["Adjust", "Adjusted"].map(
   (name) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec()),
 );
-const soon = (read: () => unknown) => expect.poll(read, { timeout: 60_000, interval: 20 });
+
+function soon(read: () => unknown) {
+  return expect.poll(read, { timeout: 60_000, interval: 20 });
+}
 
 function start(cwd: string, args: readonly string[]) {
   const child = spawn(process.execPath, args, { cwd });
@@ -50,7 +53,9 @@ async function startCellar() {
   const url = `mqtt://127.0.0.1:${link.address.port}`;
   writeFileSync(join(folder, "controller.mjs"), program.replace("multicast://", url));
   const tank: { celsius?: number } = { celsius: 14 };
-  const timer = setInterval(() => tank.celsius && house.send("tank", `${tank.celsius}`), 200);
+  const timer = setInterval(() => {
+    if (tank.celsius !== undefined) void house.send("tank", `${tank.celsius}`).catch(() => {});
+  }, 200);
   onTestFinished(() => {
     clearInterval(timer);
     link.close();
