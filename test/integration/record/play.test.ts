@@ -390,6 +390,6 @@ test("the older value of a restarted sender does not replace a newer one", async
   const state = plexus.state(Level);
   await state.ready;
   await play(recording, plexus, fast);
-  await expect.poll(() => summaryOf(state)).toEqual(["A10", "A12"]);
+  await expect.poll(() => summaryOf(state)).toEqual(["A10?", "A12"]);
   expect(state.get("A").percent).toBe(12);
 });

@@ -78,10 +78,13 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
 
   for (const { topic, payload, retain } of samples) await send(topic, payload, retain);
   await openType(tab, "plexo.devices.Reading.json");
-  // The thermometer's state is not retained, so it reports until the bridge has subscribed.
-  const state = samples.find(({ topic }) => topic === "zigbee2mqtt/cellar");
+  // Under a silence limit only live states count, so the sensors report until the bridge has subscribed.
+  const states = ["zigbee2mqtt/cellar", "koji/sensor/bed_temperature/state"].map((name) =>
+    samples.findLast(({ topic }) => topic === name),
+  );
+  const report = () => Promise.all(states.map(({ topic, payload }) => send(topic, payload)));
   await expect
-    .poll(() => send(state.topic, state.payload).then(() => textOf(tab, ".cards")), patience)
+    .poll(() => report().then(() => textOf(tab, ".cards")), patience)
     .toMatch(/cellar Temperature\s+9\.81\s*°C.*koji Bed temperature\s+31\.5\s*°C/s);
   await expectText(tab, ".tree", /cellar Temperature 9\.81 °C/);
   await expectTexts(tab, ".plot-label", [

@@ -1,5 +1,5 @@
 /** `FailSafe` and the adapter's fallback values, against a real mosquitto. */
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import {
   CommandRefused,
   FailSafe,
@@ -8,6 +8,7 @@ import {
   SetNumber,
 } from "../../../src/ganglion/mqtt.ts";
 import { openGanglion } from "../../../src/index.ts";
+import { Relay } from "../../support/relay.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { discover, expectSoon, startHouse } from "./house.ts";
 
@@ -166,4 +167,19 @@ test("a fallback is repeated if its device turns out to have been offline", asyn
   await retain("online", "offline");
   await retain("online", "online");
   await expectSoon(values).toBe("ON,OFF,OFF");
+});
+
+test("a command that a stalled link has delayed is not sent", async () => {
+  const { broker, values, join } = await startCellar();
+  const link = await Relay.open();
+  onTestFinished(() => link.close());
+  link.target = { host: "127.0.0.1", port: broker.port };
+  const ganglion = await openGanglion(`mqtt://127.0.0.1:${link.address.port}`);
+  const { relay } = await join(quietPlexus({ ganglia: [ganglion] }));
+  await expectSoon(() => relay.set(false)).toEqual({ status: "armed" });
+  link.stall();
+  expect((await relay.set(true)).status).toBe("not-armed");
+  link.resume();
+  await expectSoon(() => relay.set(false)).toEqual({ status: "armed" });
+  expect(values()).not.toContain("ON");
 });

@@ -11,7 +11,7 @@ import { endWithUs } from "../../support/end-with-us.ts";
 import { Relay } from "../../support/relay.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus } from "../../support/wired.ts";
-import { startHouse } from "./house.ts";
+import { connectDevices, startHouse } from "./house.ts";
 
 const scene = /^## From sensors to a spreadsheet\n.*?^## /ms.exec(
   readFileSync("README.md", "utf8"),
@@ -46,6 +46,7 @@ async function startCellar() {
   await house.announce(thermometer, { stat_t: "tank", unit_of_meas: "°C" });
   await house.announce(relay, { cmd_t: "chiller/set" });
   const commands = await house.record("chiller/set");
+  const readings = await (await connectDevices(house.broker)).record("tank");
   const link = await Relay.open();
   link.target = { host: "127.0.0.1", port: house.broker.port };
   // Within the repository, where the program finds its packages.
@@ -64,15 +65,23 @@ async function startCellar() {
   const panel = quietPlexus({ ganglia: [await openGanglion(house.broker.url)] });
   const ask = () => panel.ask(new Question(asked, answered), { celsius: 12 }).catch(String);
   return {
-    ...{ broker: house.broker, commands, link, tank, folder },
+    ...{ broker: house.broker, link, tank, folder },
     startController: () => start(folder, ["controller.mjs"]),
     adjust: () => soon(ask).toEqual({ celsius: 12 }),
+    /** The controller decides once a second, so eight readings span a decision. */
+    async holds(celsius: number, at: string) {
+      tank.celsius = celsius;
+      await soon(
+        () => readings.filter((each) => each === `tank ${celsius}`).length,
+      ).toBeGreaterThan(7);
+      expect(commands.at(-1)).toBe(`chiller/set ${at}`);
+    },
     switches: (to: string) => soon(() => commands.at(-1)).toBe(`chiller/set ${to}`),
   };
 }
 
 test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, async () => {
-  const { broker, commands, link, tank, folder, startController, adjust, switches } =
+  const { broker, link, tank, folder, startController, adjust, switches, holds } =
     await startCellar();
   const line = bridgeLine.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
   const args = line.replace(" multicast://", "").replaceAll('"', "").split(" ");
@@ -92,20 +101,18 @@ test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, asyn
   controller = startController();
   await switches("ON");
 
+  await soon(() => controller.output).toMatch(/status: 'armed' }\s*$/);
+  controller.output = "";
   link.stall();
   await switches("OFF");
   await soon(() => controller.output).toMatch(/not-armed/);
-  // Commands from the time of the stall arrive now, and none of them may be sent.
-  tank.celsius = 11;
-  await soon(() => controller.output).toMatch(/no program with \?discover replies/);
-  const count = commands.length;
   link.resume();
-  await soon(() => controller.output).toMatch(/not-armed.*status: 'armed'/s);
-  await switches("OFF");
-  tank.celsius = 12.4;
-  await adjust();
-  expect(commands.slice(count)).not.toContain("chiller/set ON");
+  await switches("ON");
 
+  await holds(11.6, "ON");
+  tank.celsius = 11.4;
+  await switches("OFF");
+  await holds(12.4, "OFF");
   tank.celsius = 12.6;
   await switches("ON");
   await bridge.stop("SIGTERM");
