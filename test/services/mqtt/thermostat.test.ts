@@ -69,65 +69,65 @@ async function startCellar() {
     startController: () => start(folder, ["controller.mjs"]),
     adjust: () => soon(ask).toEqual({ celsius: 12 }),
     /** The controller decides once a second, so eight readings span a decision. */
-    async holds(celsius: number, at: string) {
+    expectHeld: async (celsius: number, at: string) => {
       tank.celsius = celsius;
       await soon(
         () => readings.filter((each) => each === `tank ${celsius}`).length,
       ).toBeGreaterThan(7);
       expect(commands.at(-1)).toBe(`chiller/set ${at}`);
     },
-    switches: (to: string) => soon(() => commands.at(-1)).toBe(`chiller/set ${to}`),
+    expectRelay: (to: string) => soon(() => commands.at(-1)).toBe(`chiller/set ${to}`),
   };
 }
 
 test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, async () => {
-  const { broker, link, tank, folder, startController, adjust, switches, holds } =
+  const { broker, link, tank, folder, startController, adjust, expectRelay, expectHeld } =
     await startCellar();
   const line = bridgeLine.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
   const args = line.replace(" multicast://", "").replaceAll('"', "").split(" ");
   const bridge = start(folder, [resolve("dist/cli/main.js"), ...args]);
   let controller = startController();
-  await switches("OFF");
+  await expectRelay("OFF");
   await adjust();
-  await switches("ON");
+  await expectRelay("ON");
 
   tank.celsius = undefined;
-  await switches("OFF");
+  await expectRelay("OFF");
   tank.celsius = 14;
-  await switches("ON");
+  await expectRelay("ON");
 
   await controller.stop("SIGKILL");
-  await switches("OFF");
+  await expectRelay("OFF");
   controller = startController();
-  await switches("ON");
+  await expectRelay("ON");
 
   await soon(() => controller.output).toMatch(/status: 'armed' }\s*$/);
   controller.output = "";
   link.stall();
-  await switches("OFF");
+  await expectRelay("OFF");
   await soon(() => controller.output).toMatch(/not-armed/);
   link.resume();
-  await switches("ON");
+  await expectRelay("ON");
 
-  await holds(11.6, "ON");
+  await expectHeld(11.6, "ON");
   tank.celsius = 11.4;
-  await switches("OFF");
-  await holds(12.4, "OFF");
+  await expectRelay("OFF");
+  await expectHeld(12.4, "OFF");
   tank.celsius = 12.6;
-  await switches("ON");
+  await expectRelay("ON");
   await bridge.stop("SIGTERM");
-  await switches("OFF");
+  await expectRelay("OFF");
 });
 
 test("a bridge of plexo 0.3 sends the commands, and the thermostat reports that it is not armed", async () => {
-  const { broker, folder, startController, adjust, switches } = await startCellar();
+  const { broker, folder, startController, adjust, expectRelay } = await startCellar();
   const released = new ReleasedPackage("4bf95755");
   onTestFinished(() => released.remove());
   const urls = [`${broker.url}?discover`, broker.url];
   start(folder, [released.file("cli/main"), "bridge", ...urls, "--topic", "plexo.devices.>"]);
   const controller = startController();
   await adjust();
-  await switches("ON");
+  await expectRelay("ON");
   expect(controller.output).toMatch(/status: 'not-armed'.*plexo 0\.3/s);
   expect(controller.output).not.toMatch(/status: 'armed'/);
 }, 120_000);
