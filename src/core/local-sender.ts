@@ -42,7 +42,7 @@ export interface LocalSender {
   /** Subscribes to the messages of this program and of all its transports. */
   react<T>(neuron: Neuron<T>, reactant: (value: T) => unknown): Subscription;
   state<T>(neuron: Neuron<T>): State<T>;
-  /** Returns undefined if the plexus only watches, or already has a handler for the question. */
+  /** Returns undefined if the plexus only watches, or its filters exclude the question. */
   answer<Asked, Answered>(
     question: Question<Asked, Answered>,
     handler: Answerer<Asked, Answered>,
