@@ -17,6 +17,8 @@ export type StaleReason =
   | "connection-lost"
   /** Its sender has sent no heartbeat for several seconds. */
   | "silent"
+  /** Its sender's heartbeats take several seconds to arrive, as through an overloaded bridge. */
+  | "delayed"
   /** Its key has not been updated within `staleAfterMs`. */
   | "expired"
   /** Its sender has called `markStale`. */

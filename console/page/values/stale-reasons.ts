@@ -7,6 +7,7 @@ export const staleReasons: Record<StaleReason, { readonly short: string; readonl
     closed: { short: "closed", long: "closed" },
     "connection-lost": { short: "disconnected", long: "lost its connection" },
     silent: { short: "fell silent", long: "fell silent without closing" },
+    delayed: { short: "is delayed", long: "is heard only with a delay of several seconds" },
     expired: { short: "sent no update", long: "did not update it in time" },
     // `markStale` is for a gateway whose device has failed. It carries no reason of its own.
     marked: { short: "lost the source", long: "reported its device or source as unavailable" },

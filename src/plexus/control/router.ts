@@ -435,7 +435,11 @@ class ControlDriver {
     perform: (output: KeptOutput) => void,
   ) {
     this.#clock = clock;
-    this.protocol = new KeptProtocol({ ...options, channels: () => this.channels });
+    this.protocol = new KeptProtocol({
+      ...options,
+      channels: () => this.channels,
+      wallClockMs: () => Math.max(0, Date.now()),
+    });
     this.#driver = new Driver(this.protocol, perform, clock);
     // Only connections keep the process alive.
     this.#driver.unref();

@@ -164,7 +164,7 @@ export class KeptValues implements ControlHandler {
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
     if (this.#isHistory(topic, impulse, id) && replica.stored.takeReplayed(impulse)) return;
     this.#router.driverOf(topic).act((protocol, nowMs) => {
-      const isNew = !id || protocol.handleMessage(topic, id, nowMs);
+      const isNew = !id || protocol.handleMessage(topic, id, nowMs, impulse.version);
       if (!isNew) return;
       const key = this.#put(replica, detached(neuron, value, impulse), impulse, id);
       if (key === undefined) return;

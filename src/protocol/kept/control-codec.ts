@@ -29,7 +29,7 @@ import type {
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
 const followFlags = { isNew: 1 } as const;
-const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8 } as const;
+const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
 /** Further flags of both `beat` and `told`. */
@@ -66,6 +66,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
           (message.seeks ? beatFlags.seeks : 0) |
           (message.isForAll ? beatFlags.isForAll : 0) |
           (message.marked === undefined ? 0 : beatFlags.marked) |
+          (message.sentAtMs === undefined ? 0 : beatFlags.sentAt) |
           senderFlagsOf(message),
       );
       writer.varint(message.latest + 1);
@@ -73,6 +74,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       if (message.withdrawn !== undefined) writer.varint(message.withdrawn);
       if (message.marked !== undefined) writer.varint(message.marked);
       writeSenderInfo(writer, message);
+      if (message.sentAtMs !== undefined) writer.varint(message.sentAtMs);
       break;
     case "here":
       writer.byte(
@@ -128,7 +130,9 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const marked = (flags & beatFlags.marked) === 0 ? undefined : reader.varint();
       const change = { latest, withdrawn, marked };
       const sender = readSenderInfo(reader, flags);
-      return { kind: "beat", ...head, number, ...change, intervalMs, seeks, isForAll, ...sender };
+      const sentAtMs = (flags & beatFlags.sentAt) === 0 ? undefined : reader.varint();
+      const timing = { intervalMs, sentAtMs };
+      return { kind: "beat", ...head, number, ...change, ...timing, seeks, isForAll, ...sender };
     }
     case kinds.here: {
       const to = readIds(reader);

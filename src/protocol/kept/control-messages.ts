@@ -50,6 +50,8 @@ export interface Heartbeat extends Flooded, SenderInfo {
   readonly withdrawn: number | undefined;
   /** The number of the message just marked as stale. The mark itself has the number `latest`. */
   readonly marked?: number | undefined;
+  /** By the sender's clock, in milliseconds since 1970. Earlier releases neither send nor forward it. */
+  readonly sentAtMs?: number | undefined;
   /**
    * True if the sender may not know all subscribers. Subscribers, or plexuses that know them, reply
    * with `follow`.
@@ -146,7 +148,7 @@ export interface KeptValue {
   readonly payload: Uint8Array;
   /** The message's metadata, encoded by `encodeFields`; usually empty. */
   readonly fields: Uint8Array;
-  /** The time since the message was sent, if known. An age, because clocks are never compared. */
+  /** The time since the message was sent, if known. An age, because clocks may be wrong. */
   readonly ageMs?: number | undefined;
   /** True if the payload is empty, because it is too large for a transport on the way. */
   readonly isOmitted?: boolean | undefined;

@@ -14,6 +14,8 @@ export interface HeartbeatsOwner extends ControlSink {
   readonly beatMs: number;
   /** The topics that are sending heartbeats. Each adds and removes itself. */
   readonly beating: Set<object>;
+  /** The time for a heartbeat of the topic, if it gets one. */
+  sentAtMsFor(topic: string): number | undefined;
 }
 
 export class Heartbeats {
@@ -126,6 +128,7 @@ export class Heartbeats {
     const head = { kind: "beat", topic: this.#topic, from, hops: 0, number } as const;
     const flags = { withdrawn: undefined, seeks: false, isForAll: false };
     const sender = { name: this.#owner.nameFor(this.#topic), storeId: this.#cache?.storeId };
-    return { ...head, latest, intervalMs, ...flags, ...sender };
+    const sentAtMs = this.#owner.sentAtMsFor(this.#topic);
+    return { ...head, latest, intervalMs, sentAtMs, ...flags, ...sender };
   }
 }

@@ -79,6 +79,8 @@ export interface KeptProtocolOptions {
    * reconnect, so that open requests survive it.
    */
   readonly isInternal?: (topic: string) => boolean;
+  /** Whole milliseconds since 1970. Without it, subscribers cannot tell that heartbeats are late. */
+  readonly wallClockMs?: () => number;
 }
 
 /** The maximum heartbeat rate, across all topics. */
@@ -101,7 +103,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   #number = 0;
   #wakeAtMs: number = Number.POSITIVE_INFINITY;
 
-  constructor({ id, channels, name, isInternal = () => false }: KeptProtocolOptions) {
+  constructor({ id, channels, name, isInternal = () => false, wallClockMs }: KeptProtocolOptions) {
     this.#channels = channels;
     const beatMs = (): number => this.#beatMs();
     this.#owner = {
@@ -114,6 +116,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
       },
       isInternal,
       nameFor: (topic) => (isInternal(topic) ? undefined : name),
+      // An overloaded responder must not count as gone.
+      sentAtMsFor: (topic) => (isInternal(topic) ? undefined : wallClockMs?.()),
       beating: this.#beating,
       nextNumber: () => this.#number++,
       send: (route, message) => this.#outputs.push({ kind: "say", route, message }),
@@ -168,11 +172,11 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
    * @returns True if the message is new, and must be passed to `put` of the topic's
    *   `TopicSubscriber`.
    */
-  handleMessage(topic: string, id: MessageId, nowMs: number): boolean {
+  handleMessage(topic: string, id: MessageId, nowMs: number, version?: number): boolean {
     const { subscriber } = this.#topics.get(topic) ?? {};
     if (subscriber === undefined) return false;
     this.#schedule(nowMs + silenceMsMax);
-    return subscriber.handleMessage(id, nowMs);
+    return subscriber.handleMessage(id, nowMs, version);
   }
 
   /**

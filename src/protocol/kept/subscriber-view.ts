@@ -4,7 +4,7 @@ import type { PlexusId } from "./control-messages.ts";
 import { contradicts, isLater, replayedVersion, type Timing } from "./version.ts";
 
 /** Why all values of a sender are stale. */
-export type SenderStaleReason = "closed" | "connection-lost" | "silent";
+export type SenderStaleReason = "closed" | "connection-lost" | "silent" | "delayed";
 
 /** Why a value is stale, and since when, in milliseconds since 1970. */
 export interface ViewedStaleness {
@@ -104,7 +104,7 @@ export class SubscriberView<T> {
   readonly #changed: (key: string) => void;
   readonly #byKey = new Map<string, readonly StoredValue<T>[]>();
   readonly #bySender = new Map<PlexusId | undefined, Map<number, StoredValue<T>>>();
-  readonly #wallClockMs: () => number;
+  readonly wallClockMs: () => number;
   readonly #senderNames = new Map<PlexusId | undefined, string>();
   readonly #staleSenders = new Map<PlexusId | undefined, ViewedStaleness>();
   /** The values of stale senders, in the order in which they became stale. */
@@ -134,7 +134,7 @@ export class SubscriberView<T> {
    * @param wallClockMs Dates the moments at which values become stale.
    */
   constructor(valuesMax: number, changed: (key: string) => void, wallClockMs = (): number => 0) {
-    this.#wallClockMs = wallClockMs;
+    this.wallClockMs = wallClockMs;
     this.#valuesMax = valuesMax;
     this.#changed = changed;
   }
@@ -431,7 +431,7 @@ export class SubscriberView<T> {
   }
 
   #since(reason: ViewedStaleness["reason"], agoMs: number): ViewedStaleness {
-    return { reason, sinceMs: Math.max(0, this.#wallClockMs() - agoMs) };
+    return { reason, sinceMs: Math.max(0, this.wallClockMs() - agoMs) };
   }
 
   hasValuesOf(sender: PlexusId): boolean {

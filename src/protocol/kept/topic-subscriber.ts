@@ -21,6 +21,7 @@ import type {
   ValueDetails,
 } from "./subscriber-view.ts";
 import { withdrawalsMax } from "./topic-cache.ts";
+import { TransitTime } from "./transit-time.ts";
 
 /** The heartbeat interval while few topics have subscribers. */
 export const beatMsMin = 1_000;
@@ -43,6 +44,8 @@ const rememberedMs = 300_000;
 const graceMs = 100;
 /** A sender sends a new subscriber a snapshot unrequested. It has this long to begin. */
 const headStartMs = 500;
+/** The interval of probes for a sender that is stale already. They add to the load that delays it. */
+const lateProbeMs = 5_000;
 
 /** The parts of a message id that this protocol uses. */
 export interface MessageId {
@@ -123,10 +126,26 @@ class Sender {
   gap: { readonly after: number; readonly sinceMs: number } | undefined;
   /** True while some of its values are stale because of that gap. */
   hasMissed = false;
+  /** Undefined unless its last heartbeat had a time. */
+  transitTime: TransitTime | undefined;
+  /** True if its last heartbeat was too long on its way. Nothing from it is a proof of life then. */
+  isLate = false;
+  /** Its messages after this one may have been late, so their ages must be requested. */
+  timelyUpTo: number | undefined;
 
   /** True once the sender's whole snapshot has arrived. */
   get hasSnapshot(): boolean {
     return this.received.upTo >= this.snapshotUpTo;
+  }
+
+  /** How long it may be silent, and how long a heartbeat may be on its way. */
+  get silenceMs(): number {
+    return beatsMissedMax * this.intervalMs;
+  }
+
+  becameLate(): void {
+    this.isLate = true;
+    this.timelyUpTo ??= this.latestBefore;
   }
 }
 
@@ -143,6 +162,8 @@ export class TopicSubscriber<T> {
   readonly #subscribedMs: number;
   #initialSync: InitialSync | undefined;
   #routeProbe: RouteProbe | undefined;
+  /** The last probe for senders that seem late, and its time by the view's clock. */
+  #clockProbe = { number: Number.POSITIVE_INFINITY, atMs: Number.NEGATIVE_INFINITY };
   /** When to check for senders that have timed out or can be forgotten. */
   #checkAtMs: number;
 
@@ -238,14 +259,20 @@ export class TopicSubscriber<T> {
 
   /**
    * Records the arrival of an ordinary message.
+   * @param version It was not sent after this time, in microseconds by its sender's clock.
    * @returns True if the message is new, and must be passed to `put`.
    */
-  handleMessage({ sender: id, sequence }: MessageId, nowMs: number): boolean {
+  handleMessage({ sender: id, sequence }: MessageId, nowMs: number, version?: number): boolean {
     const sender = this.#senderOf(id);
     // `put` will return "full".
     if (sender === undefined) return true;
     // After a lost connection, messages still come from local queues. Only a heartbeat is proof of life.
     const mayBeQueued = sender.isCutOff && (sender.sendsHeartbeats || sender.hasSnapshot);
+    // After a silence, the first messages may be a backlog. A heartbeat decides that.
+    if (sender.isStale && version !== undefined) {
+      const transitMs = sender.transitTime?.of(this.view.wallClockMs() - version / 1_000) ?? 0;
+      if (transitMs > sender.silenceMs) sender.becameLate();
+    }
     if (!sender.isGone && !mayBeQueued) this.#markAlive(id, sender, nowMs);
     const isUnseen = sequence > sender.lateUpTo && sender.received.add(sequence);
     if (this.#initialSync?.reached(id, sender.received.upTo) === true)
@@ -259,6 +286,8 @@ export class TopicSubscriber<T> {
       this.#routeProbe.handleFollowAck(message, nowMs);
     }
     const sender = this.#senders.get(message.from);
+    if (sender?.transitTime !== undefined && followNumber >= this.#clockProbe.number)
+      sender.transitTime.probedMs = this.#clockProbe.atMs;
     if (sender?.probe !== undefined && followNumber >= sender.probe.number) {
       sender.sentAfterMs = sender.probe.atMs;
       sender.probe = undefined;
@@ -285,6 +314,7 @@ export class TopicSubscriber<T> {
     this.#noteStore(from, sender, message.storeId);
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
     sender.sendsHeartbeats = true;
+    this.#checkTransitTime(from, sender, message);
     this.#markAlive(from, sender, nowMs);
     this.#resetIfEvicted(from, sender);
     const changed = withdrawn ?? marked;
@@ -308,6 +338,27 @@ export class TopicSubscriber<T> {
     this.requestAges(from, nowMs);
     this.#checkGap(from, sender, latest, nowMs);
     sender.latestBefore = latest;
+  }
+
+  /** A heartbeat that seems late has waited on its way, or a clock is wrong. A probe tells which. */
+  #checkTransitTime(id: PlexusId, sender: Sender, { sentAtMs, latest }: Heartbeat): void {
+    const atMs = this.view.nowMs();
+    sender.transitTime =
+      sentAtMs === undefined ? undefined : (sender.transitTime ?? new TransitTime());
+    const apparentMs = this.view.wallClockMs() - (sentAtMs ?? 0);
+    const seemsLate = (sender.transitTime?.of(apparentMs) ?? 0) > sender.silenceMs;
+    if ((sender.transitTime?.measure(apparentMs, atMs) ?? 0) > sender.silenceMs) {
+      sender.becameLate();
+      if (sender.isBack) this.#markStale(id, sender, "delayed");
+      if (atMs >= this.#clockProbe.atMs + (sender.isStale ? lateProbeMs : beatMsMin))
+        this.#clockProbe = { number: this.#owner.probe(), atMs };
+      return;
+    }
+    sender.isLate = false;
+    if (sender.timelyUpTo === undefined) return;
+    const wasClock = seemsLate && !sender.isStale;
+    if (wasClock || sender.timelyUpTo >= latest) sender.timelyUpTo = undefined;
+    else this.#owner.requestResync(id, Math.min(sender.timelyUpTo, sender.received.upTo));
   }
 
   handleSnapshot(message: Snapshot, nowMs: number): void {
@@ -343,6 +394,8 @@ export class TopicSubscriber<T> {
     if (sender.received.upTo > knownUpTo) sender.resyncedAtMs = nowMs;
     if (alive !== undefined) this.view.prune(from, alive, latest);
     if (sender.hasMissed) this.#checkGap(from, sender, latest, nowMs);
+    if (!sender.isLate && after <= (sender.timelyUpTo ?? -2))
+      sender.timelyUpTo = isLast ? undefined : Math.max(upTo, sender.timelyUpTo ?? -1);
     if (sender.hasSnapshot && !sender.isGone) this.#confirm(from, sender);
     this.#initialSync?.handleSnapshot(from, { upTo: sender.received.upTo, hadSnapshot }, nowMs);
     this.#checkInitialSync(nowMs);
@@ -433,11 +486,12 @@ export class TopicSubscriber<T> {
       }
       if (nowMs >= sender.timeoutAtMs) {
         // The sender's messages may still be unread, even if reading has just resumed.
-        if (this.#owner.isPaused(id)) {
+        if (this.#owner.isPaused(id) && !sender.isLate) {
           sender.isInGracePeriod = false;
           sender.timeoutAtMs = nowMs + sender.intervalMs;
         } else if (sender.isInGracePeriod) {
-          this.#markStale(id, sender, sender.isCutOff ? "connection-lost" : "silent");
+          const reason = sender.isLate ? "delayed" : "silent";
+          this.#markStale(id, sender, sender.isCutOff ? "connection-lost" : reason);
         } else {
           sender.isInGracePeriod = true;
           sender.timeoutAtMs = nowMs + graceMs;
@@ -473,8 +527,9 @@ export class TopicSubscriber<T> {
 
   /** Records that the sender is alive, and restarts its timeout. */
   #markAlive(id: PlexusId, sender: Sender, nowMs: number): void {
+    if (sender.isLate && sender.firstSeenMs !== undefined) return;
     if (id !== this.#owner.id) {
-      sender.timeoutAtMs = nowMs + beatsMissedMax * sender.intervalMs;
+      sender.timeoutAtMs = nowMs + sender.silenceMs;
       sender.isInGracePeriod = false;
       sender.isCutOff = false;
       sender.firstSeenMs ??= nowMs;
@@ -501,7 +556,7 @@ export class TopicSubscriber<T> {
 
   /** Marks the values of a sender that has come back as fresh. */
   #confirm(id: PlexusId, sender: Sender): void {
-    if (!sender.isBack) return;
+    if (!sender.isBack || sender.timelyUpTo !== undefined) return;
     sender.isBack = false;
     this.view.setStale(id, false);
   }
@@ -524,7 +579,7 @@ export class TopicSubscriber<T> {
     if (upTo >= latest || this.#owner.isPaused(id)) sender.gap = undefined;
     else if (sender.gap?.after !== upTo) sender.gap = { after: upTo, sinceMs: nowMs };
     const sinceMs = sender.gap?.sinceMs ?? nowMs;
-    if (!sender.hasMissed && nowMs < sinceMs + beatsMissedMax * sender.intervalMs) return;
+    if (!sender.hasMissed && nowMs < sinceMs + sender.silenceMs) return;
     const missing = sender.received.lastMissing(latest);
     sender.hasMissed = missing >= 0;
     this.view.setMissed(id, missing);

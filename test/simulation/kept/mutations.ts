@@ -26,7 +26,7 @@ export const keptMutations: readonly Mutation[] = [
     broken: "this.send(this.#peerTable.subscriberRoutes(nowMs));",
   }),
   mutation("never-silent", "a sender that is not heard is stale", "topic-subscriber.js", {
-    code: "nowMs + beatsMissedMax * sender.intervalMs",
+    code: "nowMs + sender.silenceMs",
     broken: "nowMs + 100 * sender.intervalMs",
   }),
   mutation("no-goodbye", "a sender that closes says so", "heartbeats.js", {
@@ -93,7 +93,7 @@ export const keptMutations: readonly Mutation[] = [
     },
   ),
   mutation("impatient-reader", "who does not read takes nobody for gone", "topic-subscriber.js", {
-    code: "if (this.#owner.isPaused(id))",
+    code: "if (this.#owner.isPaused(id) && !sender.isLate)",
     broken: "if (false)",
   }),
   mutation(

@@ -200,7 +200,7 @@ export class ReplayedValues {
 
 /** True if the status is that of the sender, and so holds for all its values. */
 function isOfSender(status: StatusEvent["status"]): boolean {
-  return ["closed", "connection-lost", "silent", "restored"].includes(status);
+  return ["closed", "connection-lost", "silent", "delayed", "restored"].includes(status);
 }
 
 /** The values that a status event is about. Without a key, it names the sender's last value. */
