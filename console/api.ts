@@ -21,7 +21,7 @@ export interface Queries {
   rows(query: At & { readonly rows: readonly RowId[] }): readonly RowSummary[];
   /** Returns null for an unknown topic. `key` selects the `example`. */
   type(query: At & RowId): TypeDetail | null;
-  values(query: At & Topic & { readonly key?: string; readonly limit: number }): Values;
+  values(query: At & Topic & Split & { readonly key?: string; readonly limit: number }): Values;
   plot(query: PlotQuery): Plot;
   /** The last messages up to `atMs`, newest first. */
   messages(query: At & Topic & { readonly key?: string; readonly limit: number }): Messages;
@@ -67,6 +67,11 @@ interface Topic {
   readonly topic: string;
 }
 
+interface Split {
+  /** The path of a text field, as in `Plot.splitFields`. Each of its values gets a line of its own. */
+  readonly by?: string | undefined;
+}
+
 export interface Status {
   /** The transports without credentials, or the recording's file name. */
   readonly places: readonly string[];
@@ -106,7 +111,7 @@ export interface RecorderStatus {
   readonly error?: string;
 }
 
-export interface DownloadRequest {
+export interface DownloadRequest extends Split {
   readonly format: "mcap" | "xlsx" | "csv";
   /** The type of a spreadsheet. A recording has all types. */
   readonly topic?: string | undefined;
@@ -190,6 +195,7 @@ export interface TypeDetail extends Topic {
 export interface Field {
   /** `celsius`, `cone.celsius` or `axes.0`; empty if the value itself is plotted. */
   readonly path: string;
+  /** Present if all lines have this unit. */
   readonly unit?: string;
   readonly description?: string;
   /** For booleans and enumerations, which are drawn as steps: the label of 0, 1 and so on. */
@@ -204,7 +210,7 @@ export interface Values {
 
 export interface ValueEntry {
   readonly key?: string;
-  /** Shown in place of the key. */
+  /** Shown in place of the key. With `by`, it has the value of that field. */
   readonly name?: string;
   readonly text: string;
   readonly unit?: string;
@@ -227,7 +233,7 @@ export type Content = { readonly byteCount: number } & (
   | { readonly kind: "bytes"; readonly hex: string; readonly why?: string }
 );
 
-export interface PlotQuery extends RowId {
+export interface PlotQuery extends RowId, Split {
   readonly field: string;
   /** The end of the span. Default: as for `atMs`. */
   readonly toMs?: number | undefined;
@@ -241,16 +247,19 @@ export interface Plot {
   readonly fromMs: number;
   readonly toMs: number;
   readonly field: Field;
-  /** One for each key, or for each sender of a type without keys; at most 12. */
+  /** One for each key, sender, unit and value of `by`; at most 24. */
   readonly lines: readonly PlotLine[];
+  /** The text fields that vary within a line, and `by` if it is in effect. */
+  readonly splitFields: readonly string[];
   readonly lineCount: number;
   /** How many values the lines stand for. */
   readonly pointCount: number;
 }
 
 export interface PlotLine {
-  /** The key, or the sender's name. */
+  /** The key, the value of `by` or the sender's name, and whatever else makes it unique in its plot. */
   readonly label: string;
+  readonly unit?: string;
   /** Shown in place of the key. */
   readonly name?: string;
   /** Ascending. The first point may precede the span. A value of null begins a gap. */

@@ -15,7 +15,8 @@ export function plot(context: Context, query: PlotQuery): Plot {
   const type = context.pastOf(query.topic);
   const field = type && rankedFields(type).plotted.find(({ path }) => path === query.field);
   if (type === undefined || field === undefined) {
-    return { fromMs, toMs, field: { path: query.field }, lines: [], lineCount: 0, pointCount: 0 };
+    const empty = { lines: [], splitFields: [], lineCount: 0, pointCount: 0 };
+    return { fromMs, toMs, field: { path: query.field }, ...empty };
   }
   const all = linesOf(type, query.key).filter((line) => {
     if (line.series[field.index] === undefined) return false;
@@ -41,7 +42,15 @@ export function plot(context: Context, query: PlotQuery): Plot {
     return { label, ...entityNameOf(type, line, toMs), times, values, ...end };
   });
   const described = describeField(type, field, shown);
-  return { fromMs, toMs, field: described, lines, lineCount: all.length, pointCount };
+  return {
+    fromMs,
+    toMs,
+    field: described,
+    lines,
+    splitFields: [],
+    lineCount: all.length,
+    pointCount,
+  };
 }
 
 /** Rounded up to one of a few steps, so that the intervals of a growing plot stay in place. */
