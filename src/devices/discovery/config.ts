@@ -4,6 +4,8 @@
  */
 import { isObject } from "../../util/checks/is-object.ts";
 import { textLengthMax } from "./limits.ts";
+import { readJson } from "./template/json.ts";
+import { strOf } from "./template/python.ts";
 import { mismatch, numberOf, quoted, textOf } from "./template/values.ts";
 
 /** The abbreviations of the options that plexo reads, apart from topics and templates. */
@@ -81,6 +83,9 @@ function abbreviationOf(name: string): string | undefined {
   if (!/_(topic|template)$/.test(name)) return abbreviations.get(name);
   return name.replace(/[a-z]+/g, (word) => shortWords.get(word) ?? word);
 }
+
+/** A payload that is a number becomes Python's text, because `JSON.parse` makes `1` of `1.0`. */
+const numeric = /("(?:pl|payload|stat|state)(?:_\w+)?"\s*:\s*)(-?\d[\d.eE+-]*)/g;
 
 /** What the components of a device inherit. */
 const shared = new Set([
@@ -192,7 +197,8 @@ export function componentsOf(path: string, text: string): readonly Component[] {
   if (path.length > textLengthMax || !/^\w+(\/[\w-]+){1,2}$/.test(path)) {
     throw mismatch("the levels of a discovery topic may have only letters, digits, _ and -");
   }
-  const config = new Options(JSON.parse(text), "the payload");
+  const exact = text.replace(numeric, (_, key, n: string) => `${key}"${strOf(readJson(n))}"`);
+  const config = new Options(JSON.parse(exact), "the payload");
   const origin = config.get("origin");
   const isOwn = isObject(origin) && origin["name"] === "plexo";
   if (isOwn || config.size === 0 || config.isSet("migrate_discovery")) return [];

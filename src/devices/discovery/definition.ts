@@ -27,8 +27,6 @@ export interface Message {
 interface Command {
   readonly neuron: Neuron;
   readonly topic: string;
-  /** @throws if the entity does not take the value, or needs more than one message on `topic`. */
-  payloadOf(value: Value): string;
   /** In the order of sending. @throws if the entity does not take the value. */
   messagesOf(value: Value): readonly Message[];
   /** Call it after sending. Returns the values that no device will report, by the entity's key. */
@@ -39,6 +37,8 @@ export interface Definition {
   readonly neuron: Neuron;
   /** `name` is the entity's own name; empty if it has only that of its device. */
   readonly description: Entity;
+  /** The `problem` until its first value, where Home Assistant assumes or restores one. */
+  readonly initialProblem: string | undefined;
   readonly device: DeviceInfo;
   readonly state: Source<Value> | undefined;
   /** Further topics that change the value. */
@@ -163,6 +163,7 @@ function defineOne(
       command: command?.neuron.typeName,
       problem,
     },
+    initialProblem: isOptimistic && !isSensor ? "plexo assumes no initial value" : undefined,
     device: deviceOf(options),
     state,
     otherStates: otherStates.filter(({ topic }) => topic !== state?.topic),
@@ -237,17 +238,13 @@ function commandOf(
       const payload = output.template({ value, json: undefined, variables: all });
       if (output.template !== unchanged && /^b(['"]).*\1$/s.test(payload))
         throw mismatch("its template gives bytes");
+      if (channel.needsPayload && /^(None)?$/.test(payload)) throw mismatch("it has no payload");
       return { topic: output.topic, payload };
     });
   return {
     neuron: rule.neuron,
     topic,
     messagesOf,
-    payloadOf: (value) => {
-      const [first, second] = messagesOf(value);
-      if (first?.topic === topic && second === undefined) return first.payload;
-      throw mismatch(`the value is not one message on ${topic}`);
-    },
     assume: (value) =>
       Object.entries(rule.assume(value)).map(([part, each]) => [keyOf(mainKey, part), each]),
   };

@@ -8,8 +8,8 @@ import { ClosedError, CodecError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Definition, DeviceInfo, Source } from "./definition.ts";
 import type { Value } from "./platforms.ts";
-import { UnknownStateError } from "./rules.ts";
 import { notDefined } from "./template/operations.ts";
+import { NoValueError, UnknownStateError } from "./template/values.ts";
 import type { Payload, Topics } from "./topics.ts";
 import { Entity, Reading } from "./types.ts";
 
@@ -38,6 +38,8 @@ export class TrackedEntity {
   /** From the messages of the current connection alone. */
   #currentAvailability = this.#availability;
   #value: Value = null;
+  /** Why the value is null, if Home Assistant may have one. */
+  #problem: string | undefined;
   /** The payload that gave the value, and what it said. `off_delay` does not change it. */
   #source: (Pick<Payload, "isReplay" | "arrival"> & { readonly value: Value }) | undefined;
   /** True if an earlier value was replayed. The device may have returned to it during an outage. */
@@ -58,6 +60,7 @@ export class TrackedEntity {
   constructor(owner: EntityHost, definition: Definition) {
     this.#owner = owner;
     this.#definition = definition;
+    this.#problem = definition.initialProblem;
     this.#listen();
   }
 
@@ -126,12 +129,14 @@ export class TrackedEntity {
     const old = this.#definition;
     if (old.neuron !== definition.neuron) this.withdraw();
     if (meaningOf(old) !== meaningOf(definition)) {
+      if (this.#value !== null) this.#problem = "its config has changed since its last value";
       this.#value = null;
       this.#source = undefined;
       this.#heardMs = undefined;
       this.#isInDoubt = false;
       this.#isLive = false;
     }
+    if (this.#source === undefined) this.#problem ??= definition.initialProblem;
     this.#definition = definition;
     this.#isAnnounced = true;
     this.#reported.clear();
@@ -163,6 +168,7 @@ export class TrackedEntity {
   /** Takes the value of a command, for an entity that does not report its state. */
   assume(value: Value): void {
     this.#value = value;
+    this.#problem = undefined;
     this.#isLive = true;
     this.#heardMs = systemClock.nowMs();
     this.#setAlarm();
@@ -223,7 +229,8 @@ export class TrackedEntity {
   #receive(state: Source<Value>, payload: Payload, isNews: boolean): void {
     // An empty message deletes a retained one. Otherwise the platform decides what it means.
     const isDeleted = payload.value === "" && this.#source?.isReplay === true;
-    const value = isDeleted ? null : this.#read(state, payload);
+    const given = isDeleted ? new NoValueError("it was cleared") : this.#read(state, payload);
+    const value = given instanceof UnknownStateError ? null : given;
     if (value === undefined) return;
     const { isReplay, arrival } = payload;
     const old = this.#source;
@@ -239,6 +246,7 @@ export class TrackedEntity {
     }
     this.#isInDoubt = false;
     this.#value = value;
+    this.#problem = given instanceof UnknownStateError ? given.message : undefined;
     this.#source = { isReplay, arrival, value };
     const isReread = arrival.serial === old?.arrival.serial;
     this.#isLive = !isReplay || (this.#isLive && isReread);
@@ -249,13 +257,14 @@ export class TrackedEntity {
     else this.outdate();
   }
 
-  #read<T>(source: Source<T>, payload: Payload): T | null | undefined {
+  #read<T>(source: Source<T>, payload: Payload): T | UnknownStateError | undefined {
     try {
       return source.read(payload, this.#value);
     } catch (cause) {
-      const isIgnored = cause === notDefined || payload.value === "";
+      const isIgnored =
+        cause === notDefined || cause instanceof NoValueError || payload.value === "";
       if (!isIgnored) this.#drop("undecodable", `cannot read a message of ${source.topic}`, cause);
-      return cause instanceof UnknownStateError ? null : undefined;
+      return cause instanceof UnknownStateError ? cause : undefined;
     }
   }
 
@@ -292,7 +301,8 @@ export class TrackedEntity {
     const value = neuron === Entity ? undefined : this.#value;
     // The spread keeps this order of fields, so that the value is easy to find in a terminal.
     const first: object = { entity: description.entity, name, value };
-    return { ...first, ...description, ...device, name };
+    const problem = description.problem ?? (value === null ? this.#problem : undefined);
+    return { ...first, ...description, ...device, name, problem };
   }
 
   #setAlarm(): void {

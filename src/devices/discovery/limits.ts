@@ -16,6 +16,8 @@ export const availabilityTopicsMax = 16;
 /** Of a name, a topic or a value. Home Assistant has the same limit for values. */
 export const textLengthMax = 255;
 export const templateLengthMax = 2_000;
+/** Of the characters and items that one rendering reads and writes. */
+export const templateWorkMax: number = mebibyte;
 export const templatesMax = 2_000;
 /** An `event` entity and a trigger report the same press within this time. */
 export const pressPairMs = 1_000;

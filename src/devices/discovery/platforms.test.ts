@@ -1,9 +1,9 @@
 /** The values and commands of each platform. The expected ones follow Home Assistant 2026.12. */
 import { expect, test } from "vitest";
-import { Options } from "./config.ts";
+import { componentsOf, Options } from "./config.ts";
 import { define } from "./definition.ts";
-import { UnknownStateError } from "./rules.ts";
 import { TemplateCache } from "./template/cache.ts";
+import { UnknownStateError } from "./template/values.ts";
 import { Payload } from "./topics.ts";
 
 /** The main entity has the key "", and the others `:part`. */
@@ -15,8 +15,8 @@ function device(platform, config) {
   const attempt = (read) => {
     try {
       return read();
-    } catch {
-      return undefined;
+    } catch (cause) {
+      return cause instanceof UnknownStateError ? null : undefined;
     }
   };
   return {
@@ -209,6 +209,7 @@ test.each([
   ["valve", { pos: true }, ":position", 101, "not between"],
   ["light", { on_cmd_type: "brightness" }, "", true, "brightness_command_topic is missing"],
   ["switch", { cmd_tpl: "b'{{ value }}'" }, "", true, "bytes"],
+  ["siren", { cmd_off_tpl: "{{ none }}" }, "", false, "no payload"],
 ])("%s %j: %j refuses %j", (platform, config, key, value, message) => {
   expect(() => device(platform, config).send(key, value)).toThrow(message);
 });
@@ -227,11 +228,10 @@ test.each([
 });
 
 test("a light that is switched on by its brightness returns to the last one", () => {
-  const { receive, send, get } = device("light", { ...dimmer, on_cmd_type: "brightness" });
+  const { receive, send } = device("light", { ...dimmer, on_cmd_type: "brightness" });
   receive("bs 40");
   expect(send("", true)).toEqual(["b 40"]);
-  expect(get("").command.payloadOf(false)).toBe("OFF");
-  expect(() => get("").command.payloadOf(true)).toThrow("not one message");
+  expect(send("", false)).toEqual(["c OFF"]);
 });
 
 test("a command to a device that reports nothing sets all its entities", () => {
@@ -240,6 +240,9 @@ test("a command to a device that reports nothing sets all its entities", () => {
   expect(lamp.values).toEqual({ "": true, ":brightness": 9 });
   lamp.send("", false);
   expect(lamp.values).toEqual({ "": false, ":brightness": null });
+  const byLevel = device("light", { bri_cmd_t: "b", on_cmd_type: "brightness", stat_t: null });
+  byLevel.send("", true);
+  expect(byLevel.values).toEqual({ "": true, ":brightness": 255 });
   const tap = device("valve", { stat_t: null, pos: true });
   tap.send("", "closed");
   expect(tap.values).toEqual({ "": "closed", ":position": 0 });
@@ -275,6 +278,23 @@ test.each([
   ["update", firmware, ["s 1.9.0", "l 1.10", 's {"installed_version":"1.10.0"}'], { "": false }],
   ["update", firmware, ["s 1", "l 2", "l nightly"], { "": null }],
   ["siren", {}, ["s OFF", 's {"state":"ON"}', 's {"tone":"a"}'], { "": true }],
+  ["update", firmware, ["s 1", "l 2", 's {"installed_version":"2","state":"idle"}'], { "": true }],
+  ["siren", { stat_on: '{"alarm":1}' }, ['s {"alarm":1}', 's {"state":null}'], { "": true }],
+  ["valve", { stat_open: "1" }, ["s closed", 's {"state":1}'], { "": "closed" }],
+  ["lock", { pl_rst: "?" }, ["s LOCKED", "s None"], { "": "locked" }],
+  ["light", templated, ["s on,7", "s on,9.0"], { ":brightness": 7 }],
+  [
+    "light",
+    bulb,
+    ['s {"state":"ON","brightness":254}', 's {"state":"None","brightness":"9"}'],
+    { "": true, ":brightness": 255 },
+  ],
+  [
+    "climate",
+    { curr_temp_t: "t", val_tpl: "{{ value_json.t }}" },
+    ['t {"t":5}', "t nan"],
+    { ":current_temperature": null },
+  ],
   ["number", {}, ["s 2", "s null", "s inf"], { "": 2 }],
   [
     "light",
@@ -292,6 +312,22 @@ test("a siren sends JSON, or what its templates give", () => {
   expect(device("siren", {}).send("", true)).toEqual(['c {"state":"ON"}']);
   const { send } = device("siren", { cmd_tpl: "{{ tone | d(value) }}", cmd_off_tpl: "stop" });
   expect([...send("", true), ...send("", false)]).toEqual(["c ON", "c stop"]);
+});
+
+test("a payload that is a number keeps its fraction and all its digits", () => {
+  const text = '{"pl_on": 1.0, "pl_off": 9007199254740993, "name": "\\"pl\\": 1"}';
+  const { options } = componentsOf("switch/a", text)[0].read();
+  const texts = ["payload_on", "payload_off", "name"].map((name) => options.text(name));
+  expect(texts).toEqual(["1.0", "9007199254740993", '"pl": 1']);
+});
+
+test.each([
+  ["siren", { opt: true }, ""],
+  ["lock", { stat_t: null }, ""],
+  ["climate", { mode_cmd_t: "m" }, ""],
+  ["water_heater", { temp_stat_t: "t", opt: true }, ":target_temperature"],
+])("%s %j: %j has a problem until its first value", (platform, config, key) => {
+  expect(device(platform, config).get(key).initialProblem).toMatch("no initial value");
 });
 
 test("a thermostat without a mode says so", () => {

@@ -18,19 +18,18 @@ import {
   commandChannel,
   finite,
   inRange,
-  objectOf,
   readChoice,
   readFlag,
   readNumber,
   readOption,
   type StateRule,
   stateChannel,
-  UnknownStateError,
+  stateIn,
   type Value,
   type Write,
   writeChoice,
 } from "./rules.ts";
-import { mismatch, quoted, textOf } from "./template/values.ts";
+import { mismatch, NoValueError, quoted, UnknownStateError } from "./template/values.ts";
 import { Entity, Flag, Press, Reading, SetFlag, SetNumber, SetText, Text } from "./types.ts";
 
 export type { Value } from "./rules.ts";
@@ -67,7 +66,9 @@ function readTime(text: string, isDate: boolean): string | null {
   const [, date = "", time = "00:00", zone] = isoTime.exec(text) ?? [];
   const ms = Date.parse(`${date}T${time}${zone ?? "Z"}`);
   // `Date.parse` takes the 30th of February for a day in March.
-  if (Number.isNaN(ms) || !new Date(date).toISOString().startsWith(date)) return null;
+  if (Number.isNaN(ms) || !new Date(date).toISOString().startsWith(date)) {
+    throw new NoValueError(`${quoted(text)} is not a time`);
+  }
   if (isDate) return date;
   if (zone === undefined) throw mismatch(`${quoted(text)} has no time zone`);
   return new Date(ms).toISOString().replace(".000Z", "+00:00");
@@ -157,13 +158,15 @@ function relay(config: Options): Behaviour {
 
 function siren(config: Options): Behaviour {
   const [on, off] = payloadsOf(config);
-  const read = readFlag(config.text("state_on") || on, config.text("state_off") || off);
+  const states = [config.text("state_on") || on, config.text("state_off") || off] as const;
+  const read = readFlag(...states);
   // plexo sets no tone, volume or duration, so a template finds these undefined.
   const unset = { state: undefined, tone: undefined, volume_level: undefined, duration: undefined };
   const channelOf = (option: string): Channel => ({
     topicOption: "command_topic",
     template: config.has(option) ? { option } : { text: "{{ {'state': state} | to_json }}" },
     variables: unset,
+    needsPayload: true,
   });
   const toOn = channelOf("command_template");
   const toOff = config.has("command_off_template") ? channelOf("command_off_template") : toOn;
@@ -174,7 +177,7 @@ function siren(config: Options): Behaviour {
     neuron: Flag,
     state: {
       ...channel("state_topic", "state_value_template"),
-      read: (text) => read(textOf((objectOf(text) ?? { state: text })["state"])),
+      read: (text) => read(states.includes(text) ? text : stateIn(text)),
     },
     command: { ...toOn, channels: [toOn, toOff], neuron: SetFlag, write },
   };
@@ -184,8 +187,9 @@ function siren(config: Options): Behaviour {
 const lockStates = ["jammed", "opening", "locking", "open", "unlocking", "locked", "unlocked"];
 
 function lock(config: Options): Behaviour {
+  const reset = config.text("payload_reset") ?? "None";
   const read = readChoice<Value>([
-    [config.text("payload_reset") ?? "None", null],
+    [reset, null],
     ...lockStates.map(
       (name) => [config.text(`state_${name}`) ?? name.toUpperCase(), name] as const,
     ),
@@ -200,7 +204,7 @@ function lock(config: Options): Behaviour {
   return {
     neuron: Text,
     details: { options: lockStates },
-    state: stateRule(read),
+    state: stateRule((text) => (text === "None" && reset !== text ? undefined : read(text))),
     command: needsCode ? undefined : command,
     problem: needsCode ? "its commands need a code" : undefined,
   };

@@ -1,8 +1,7 @@
 /** The rules by which a platform reads states and writes commands, and the parts that platforms share. */
 import type { Neuron } from "../../core/neuron.ts";
 import { isObject } from "../../util/checks/is-object.ts";
-import { CodecError } from "../../util/errors.ts";
-import { mismatch, numberOf, quoted } from "./template/values.ts";
+import { mismatch, NoValueError, numberOf, quoted } from "./template/values.ts";
 import type { DeviceEvent, Reading, Text } from "./types.ts";
 
 export type Value = number | boolean | string | null;
@@ -21,6 +20,8 @@ export interface Channel {
   readonly variables?: Variables | undefined;
   /** True if a state is skipped when the template fails on a missing field. Otherwise the whole payload is read. */
   readonly isStrict?: boolean;
+  /** True if a command is refused when its template gives nothing, or `None`. */
+  readonly needsPayload?: boolean;
 }
 
 export interface StateRule<T = Value> extends Channel {
@@ -71,9 +72,6 @@ export interface Behaviour {
   readonly problem?: string | undefined;
 }
 
-/** A state that cannot be read, and makes the entity's value unknown. */
-export class UnknownStateError extends CodecError {}
-
 export function channel(topicOption: string, option: string, variables?: Variables): Channel {
   return { topicOption, template: { option }, variables };
 }
@@ -83,8 +81,9 @@ export const commandChannel: Channel = channel("command_topic", "command_templat
 
 export function readNumber(text: string): number | null | undefined {
   if (text.trim() === "") return undefined;
-  if (/^(-?nan|-?inf|none|null|unknown|unavailable)$/i.test(text)) return null;
-  return finite(text);
+  if (text === "None") return null;
+  if (!/^(-?nan|-?inf|none|null|unknown|unavailable)$/i.test(text)) return finite(text);
+  throw new NoValueError(`it reports ${quoted(text)}`);
 }
 
 export function finite(given: unknown): number {
@@ -148,6 +147,12 @@ function notAmong(text: string, choices: readonly string[]): Error {
   return mismatch(
     `${quoted(text)} is none of ${choices.slice(0, 10).map(quoted).join(", ")}${more}`,
   );
+}
+
+/** The text itself, or the `state` of a JSON object; empty if that is no text. */
+export function stateIn(text: string): string {
+  const { state } = objectOf(text) ?? { state: text };
+  return typeof state === "string" ? state : "";
 }
 
 /** Returns undefined unless the text is a JSON object. */

@@ -21,7 +21,7 @@ export interface Entity {
   readonly deviceId?: string | undefined;
   readonly manufacturer?: string | undefined;
   readonly model?: string | undefined;
-  /** Present if plexo cannot follow a part of its config, such as a template. */
+  /** Present if plexo cannot follow a part of its config, such as a template, or says why `value` is null. */
   readonly problem?: string | undefined;
 }
 

@@ -34,6 +34,19 @@ const templateOf = (expression: string, field: string): string =>
   `{{ ${expression.replaceAll("X", field)} }}`;
 const ofEachPlatform = ["X", "X.b", "X | float(0)", "X | is_defined", "'ON' if X > 1 else 'OFF'"];
 
+/** Home Assistant assumes or keeps a value, for which plexo must have a problem. */
+// biome-ignore format: a table.
+const differing: readonly Row[] = [
+  ["lock", { stat_t: undefined }],
+  ["siren", { cmd_off_tpl: "{{ none }}" }, ["ON"]],
+  ["climate", { mode_cmd_t: "~/m", temp_cmd_t: "~/tc", curr_temp_t: "~/s", init: 18 }, ["20", "unknown", "21", "null"]],
+  ["water_heater", { opt: true, mode_stat_t: "~/s", mode_cmd_t: "~/m", temp_stat_t: "~/t", temp_cmd_t: "~/tc" }, ["eco", "t 50"]],
+  ["sensor", { unit_of_meas: "°C" }, ["20", "nan", "21", "unavailable", "22", "null", "None"]],
+  ["sensor", { dev_cla: "timestamp" }, ["20260102T030405Z", "2026-01-02T03:04:05+01", "2026-01-02T03:04:05+0100"]],
+  ["update", { l_ver_t: "~/l" }, ["1.4.4", "l 1.5.0-beta1", "l 1.5.0", '{"installed_version":"1.5.0","state":"idle"}']],
+  ["sensor", { val_tpl: "{{ value | float(0) }}", unit_of_meas: "L" }, ["1", "٣"]],
+];
+
 export const edgeCases: readonly Case[] = casesOf("e", [
   // templates.ts has the dicts with the key -0.0, for which plexo reports an error.
   ...expressions
@@ -54,6 +67,7 @@ export const edgeCases: readonly Case[] = casesOf("e", [
       ["text", { val_tpl }, payloads],
     ];
   }),
+  ...differing,
   // Home Assistant makes no entity of a template with a syntax error.
   ...unsupported
     .filter((each) => /now|items|%|tojson\(/.test(each) && !each.startsWith("{% if"))
@@ -71,7 +85,7 @@ const zWave = [
 const call = (parameters: string): string =>
   `{{{"id":1,"src":"ha","method":"Set","params":{"id":200,${parameters}}}|tojson}}`;
 
-/** In the style of Z-Wave JS UI, Shelly, ESPHome and Tasmota. */
+/** In the style of Z-Wave JS UI, Shelly, ESPHome, Tasmota, OpenMQTTGateway, rtl_433 and ebusd. */
 // biome-ignore format: a table.
 export const otherCases: readonly Case[] = casesOf("o", [
   ["sensor", { val_tpl: '{{ {0: "idle", 1: "smoke"}[value_json.value] | default(value_json.value) }}' }, zWave],
@@ -99,5 +113,18 @@ export const otherCases: readonly Case[] = casesOf("o", [
   ["siren", {}, ["ON", '{"state":"OFF"}', "None", "x", "ON"]],
   ["update", { l_ver_t: "~/l" }, ["1.9.0", "l 1.10.0", "1.10.0", "l 1.2", '{"installed_version":"1.1"}']],
   ["sensor", { dev_cla: "timestamp" }, ["2026-01-02T03:04:05.678+01:00", "x", "2026-01-02 03:04Z"]],
+  ["siren", { stat_on: '{"alarm":1}', stat_off: "0" }, ['{"alarm":1}', '{"state":null}', '{"state":0}', "0"]],
+  ["valve", { stat_open: "1" }, ["closed", '{"state":1}', "1"]],
+  ["lock", { pl_rst: "?" }, ["LOCKED", "None", "?"]],
+  ["light", { bri_cmd_t: "~/bc", on_cmd_type: "brightness", stat_t: undefined }],
+  ["light", { schema: "json", brightness: true }, ['{"state":"ON","brightness":7}', '{"state":"None","brightness":"9"}']],
+  ["light", { schema: "template", cmd_on_tpl: "on", cmd_off_tpl: "off", stat_tpl: "on", bri_tpl: "{{ value }}" }, ["7", "9.0"]],
+  ["switch", { val_tpl: "{{value_json.POWER}}", pl_on: "ON", pl_off: "OFF" }, ['{"POWER":"OFF"}', '{"Dimmer":4}', '{"POWER":"ON"}']],
+  ["light", { stat_val_tpl: "{{value_json.POWER}}", bri_cmd_t: "~/bc", bri_stat_t: "~/s", bri_scl: 100, on_cmd_type: "brightness",
+    bri_val_tpl: "{{value_json.Dimmer}}" }, ['{"POWER":"ON","Dimmer":30}', '{"POWER":"OFF"}', '{"Dimmer":70}', '{"POWER":"ON"}']],
+  ["sensor", { val_tpl: "{{ value_json.tempc | is_defined }}", unit_of_meas: "°C" }, ['{"tempc":20.10}', '{"rssi":-70}', '{"tempc":null}']],
+  ["sensor", { val_tpl: "{{ float(value) * 99 + 1 }}", unit_of_meas: "%" }, ["1", "0.35", "x"]],
+  ["binary_sensor", { pl_on: 1, pl_off: 0, val_tpl: "{{ value|int }}" }, ["1", "0.0", "x"]],
+  ["sensor", { val_tpl: '{{value_json["0"].value}}', unit_of_meas: "bar" }, ['{"0":{"name":"","value":1.50}}', "{}", '{"0":{"value":null}}']],
   ["sensor", { dev_cla: "enum", ops: ["a", "b"] }, ["a", "c", "None", "b"]],
 ]);

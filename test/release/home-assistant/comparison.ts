@@ -34,13 +34,12 @@ class Tally {
   readonly silent: string[] = [];
   count = 0;
 
-  add(of: Case, part: string, isEqual: boolean, details: object, isDocumented = false): void {
+  add(of: Case, part: string, isEqual: boolean, details: object): void {
     const key = keyOf(of) + part;
     this.count += 1;
     this.#results.set(key, { of, isSame: isEqual && this.#results.get(key)?.isSame !== false });
     const problem = (ours(key) ?? ours(keyOf(of)))?.problem;
-    if (!isEqual && !isDocumented && problem === undefined)
-      this.silent.push(JSON.stringify({ key, ...details }));
+    if (!isEqual && problem === undefined) this.silent.push(JSON.stringify({ key, ...details }));
   }
 
   /** Prints the share of entities that were always the same, and returns the lowest of real devices. */
@@ -91,19 +90,7 @@ async function settle(): Promise<ReadonlyMap<string, Entity>> {
   return await theirs();
 }
 
-/** The manual names two cases in which plexo has no value, though Home Assistant shows one. Both count as misses. */
-function mayBeNull({ platform, config, messages }: Case, round: number | undefined): boolean {
-  if (round === undefined) return false;
-  const isAssumed = platform === "siren" && config["optimistic"] === true;
-  const isNumeric = "unit_of_meas" in config;
-  return (
-    isAssumed ||
-    (isNumeric && messages.slice(0, round + 1).some(([, payload]) => /"nan"/.test(payload)))
-  );
-}
-
-/** @param round That of the messages; undefined after commands. */
-async function compareValues(after: (each: Case) => unknown, round?: number): Promise<void> {
+async function compareValues(after: (each: Case) => unknown): Promise<void> {
   const entities = await settle();
   for (const each of cases) {
     const [entity, cause] = [entities.get(keyOf(each)), after(each)];
@@ -112,14 +99,7 @@ async function compareValues(after: (each: Case) => unknown, round?: number): Pr
       const { value = null, unit } = ours(keyOf(each) + part) ?? {};
       if (value === null && expected === null) continue;
       const units = `${unit} ${String(entity.attributes["unit_of_measurement"])}`;
-      const isDocumented = value === null && mayBeNull(each, round);
-      values.add(
-        each,
-        part,
-        isSame(value, expected, units),
-        { cause, value, expected },
-        isDocumented,
-      );
+      values.add(each, part, isSame(value, expected, units), { cause, value, expected });
     }
   }
 }
@@ -199,11 +179,13 @@ test("both have an entity for each config that Home Assistant accepts", async ()
   await settle();
   const accepted = cases.filter((each) => !isRefused(each));
   process.stdout.write(`Home Assistant accepts ${accepted.length} of ${cases.length} configs\n`);
+  expect(otherCases.filter(isRefused).map(keyOf)).toEqual([]);
   expect(accepted.length).toBeGreaterThan(0.95 * cases.length);
   expect(accepted.map(keyOf).filter((key) => ours(key) === undefined)).toEqual([]);
 });
 
 test("no value differs without a problem, and 97 % of the entities always have the same", async () => {
+  await compareValues(() => "the config alone");
   const roundCount = Math.max(...cases.map(({ messages }) => messages.length));
   for (let round = 0; round < roundCount; round++) {
     for (const [topic, payload] of cases.flatMap(({ messages }) =>
@@ -213,7 +195,7 @@ test("no value differs without a problem, and 97 % of the entities always have t
       // Home Assistant reads a cover's state and position from one message in an arbitrary order.
       if (payload.includes('"position"')) await device.publishAsync(topic, payload);
     }
-    await compareValues(({ messages }) => messages[round]?.[1], round);
+    await compareValues(({ messages }) => messages[round]?.[1]);
   }
   expect.soft(values.silent.splice(0).slice(0, 20)).toEqual([]);
   expect.soft(values.share("same values")).toBeGreaterThanOrEqual(0.97);

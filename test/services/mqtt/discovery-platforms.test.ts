@@ -154,3 +154,29 @@ test("each live press is one message, also if its device announces an event and 
   expect(presses[0]).toMatchObject({ device: "door", attributes: { side: "left" } });
   expect(get("event/odd").problem).toContain("now()");
 });
+
+test("a null has a problem for as long as Home Assistant would show a value", async () => {
+  const { broker, announce, send, retain } = await startHouse();
+  const probe = { stat_t: "probe", unit_of_meas: "°C" };
+  await announce("sensor/probe", probe);
+  await announce("siren/horn", { cmd_t: "horn" });
+  await retain("probe", "4");
+  const { plexus, get, incidents } = await discover(broker);
+  const expectEntity = (key: string, value: unknown, problem?: string) =>
+    expectSoon(() => [get(key).value, get(key).problem]).toEqual([value, problem]);
+  await expectEntity("siren/horn", null, "plexo assumes no initial value");
+  await plexus.transmit(SetFlag, { entity: "siren/horn", value: false });
+  await expectEntity("siren/horn", false);
+
+  await retain("probe", "");
+  await expectEntity("sensor/probe", null, "it was cleared");
+  await send("probe", "nan");
+  await expectEntity("sensor/probe", null, 'it reports "nan"');
+  await send("probe", "None");
+  await expectEntity("sensor/probe", null);
+  await send("probe", "5");
+  await expectEntity("sensor/probe", 5);
+  await announce("sensor/probe", { ...probe, stat_t: "other" });
+  await expectEntity("sensor/probe", null, "its config has changed since its last value");
+  expect(incidents).toEqual([]);
+});

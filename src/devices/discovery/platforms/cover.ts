@@ -14,12 +14,13 @@ import {
   rounded,
   type StateRule,
   stateChannel,
+  stateIn,
   type Value,
   type Variables,
   type Write,
   writeChoice,
 } from "../rules.ts";
-import { mismatch, numberOf, textOf } from "../template/values.ts";
+import { mismatch, numberOf } from "../template/values.ts";
 import { Entity, Press, Reading, SetNumber, SetText, Text } from "../types.ts";
 
 const states = ["opening", "closing", "open", "closed"];
@@ -150,7 +151,7 @@ export function valve(config: Options): readonly Behaviour[] {
   const from = { ...stateChannel, variables: travel.variables };
   const readName = readState(config, states);
   if (!config.isSet("reports_position")) {
-    const read: StateRule["read"] = (text) => readName(textOf(objectOf(text)?.["state"] ?? text));
+    const read: StateRule["read"] = (text) => readName(stateIn(text));
     const command = { ...commandChannel, neuron: SetText, write: writeEnd(config) };
     return [{ ...stateEntity, state: { ...from, read }, command }, ...stop(config, commandChannel)];
   }

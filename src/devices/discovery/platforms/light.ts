@@ -14,13 +14,13 @@ import {
   type Value,
   type Write,
 } from "../rules.ts";
-import { mismatch } from "../template/values.ts";
+import { mismatch, quoted } from "../template/values.ts";
 import { Flag, Reading, SetFlag, SetNumber } from "../types.ts";
 
 interface Schema {
   readonly state: StateRule;
   /** Reads a brightness above 0. Absent if the light cannot be dimmed. */
-  readonly level: (Channel & { readonly convert: (reported: number) => number }) | undefined;
+  readonly level: (Channel & { convert(reported: number, text: string): number }) | undefined;
   /** The first switches the light off, and the last sets its brightness. */
   readonly channels: readonly [Channel, ...Channel[]];
   readonly off: Write;
@@ -74,11 +74,12 @@ function json(config: Options, scale: number): Schema {
     template: { text },
     isStrict: true,
   });
-  const level = from("{{ (value_json.brightness or '') if value_json.state is defined else '' }}");
+  const level = "{% set b=value_json.brightness %}{{ b if b is number and 'state' in value_json }}";
+  const state = from("{{ value_json.state if value_json.state != 'None' }}");
   const convert = (value: number): number => clamped((value * 255) / scale, 255);
   return {
-    state: { ...from("{{ value_json.state }}"), read: readFlag("ON", "OFF") },
-    level: isDimmer ? { ...level, convert } : undefined,
+    state: { ...state, read: readFlag("ON", "OFF") },
+    level: isDimmer ? { ...from(level), convert } : undefined,
     channels: [commands],
     off: { value: '{"state":"OFF"}' },
     on: (given) => {
@@ -101,9 +102,9 @@ function template(config: Options): Schema {
   if (!config.has("command_on_template") || !config.has("command_off_template")) {
     throw mismatch("command_on_template or command_off_template is missing");
   }
-  const convert = (value: number): number => {
-    if (Number.isInteger(value)) return value;
-    throw mismatch(`${value} is not a whole number`);
+  const convert = (value: number, text: string): number => {
+    if (!/[.e]/i.test(text)) return value;
+    throw mismatch(`${quoted(text)} is not a whole number`);
   };
   const level = { ...channel("state_topic", "brightness_template"), convert };
   return {
@@ -143,7 +144,7 @@ export function light(config: Options): readonly Behaviour[] {
   };
   const readLevel: StateRule["read"] = (text) => {
     const value = text === "" || text === "None" ? 0 : finite(text);
-    if (value !== 0 && level) last = level.convert(value);
+    if (value !== 0 && level) last = level.convert(value, text);
     return shown();
   };
   const command: CommandRule = {
@@ -152,7 +153,9 @@ export function light(config: Options): readonly Behaviour[] {
     neuron: SetFlag,
     write: (value) => (value ? schema.on(undefined, last) : [schema.off]),
     assume: (value) => {
-      const given = typeof value === "number" ? Math.trunc(value) : undefined;
+      const isByLevel = name === "basic" && config.text("on_command_type") === "brightness";
+      const implied = value === true && isByLevel ? last || 255 : undefined;
+      const given = typeof value === "number" ? Math.trunc(value) : implied;
       const isLevelSet = Boolean(given) && level !== undefined && isSilent(level);
       if (isLevelSet) last = given ?? last;
       if (!isSilent(state)) return isLevelSet ? { brightness: shown() } : {};

@@ -1,12 +1,17 @@
 /** `update`: whether a newer firmware than the installed one is available. */
 import { type Behaviour, channel, objectOf, type StateRule, stateChannel } from "../rules.ts";
-import { mismatch, textOf } from "../template/values.ts";
+import { mismatch, NoValueError, quoted, textOf } from "../template/values.ts";
 import { Flag } from "../types.ts";
 
-/** Null unless both versions are numbers with dots, such as `v1.10.2`. */
-function isNewer(latest: string, installed: string): boolean | null {
+const members =
+  /^((installed|latest)_version|title|release_(summary|url)|entity_picture|in_progress|update_percentage)$/;
+
+/** @throws unless both versions are numbers with dots, such as `v1.10.2`. */
+function isNewer(latest: string, installed: string): boolean {
   if (latest === installed) return false;
-  if (![latest, installed].every((each) => /^v?\d+(\.\d+)*$/.test(each))) return null;
+  if (![latest, installed].every((each) => /^v?\d+(\.\d+)*$/.test(each))) {
+    throw new NoValueError(`plexo cannot compare ${quoted(installed)} with ${quoted(latest)}`);
+  }
   const [ours, theirs] = [installed, latest].map((each) => each.replace("v", "").split("."));
   const steps = theirs?.map((each, index) => Number(each) - Number(ours?.[index] ?? 0));
   return (steps?.find(Boolean) ?? 0) > 0;
@@ -15,6 +20,7 @@ function isNewer(latest: string, installed: string): boolean | null {
 export function update(): Behaviour {
   let versions: { installed_version?: unknown; latest_version?: unknown } = {};
   const take = (given: typeof versions): boolean | null => {
+    if (!Object.keys(given).every((key) => members.test(key))) throw mismatch("a key is unknown");
     if (given.installed_version === null || given.latest_version === null) {
       throw mismatch("a version is null");
     }

@@ -13,8 +13,8 @@ import {
   required,
   tests,
 } from "./operations.ts";
-import { dictMethods, isTruthy, keyIn, memberOf, sized } from "./python.ts";
-import { mismatch, quoted } from "./values.ts";
+import { dictMethods, isList, isTruthy, keyIn, memberOf, sized } from "./python.ts";
+import { mismatch, quoted, spend } from "./values.ts";
 
 /** What a template reads. */
 export interface Input {
@@ -51,7 +51,15 @@ const constants = new Map<string, unknown>([
 ]);
 
 function applied(operation: Operation, first: Expression, rest: readonly Expression[]): Expression {
-  return (scope) => operation(first(scope), ...rest.map((each) => each(scope)));
+  const sizeOf = (it: unknown): number => (typeof it === "string" || isList(it) ? it.length : 0);
+  return (scope) => {
+    const [value, args] = [first(scope), rest.map((each) => each(scope))];
+    // The search for a long text in another can take the product of their lengths.
+    spend(args.reduce<number>((sum, each) => sum + sizeOf(each) * (1 + sum / 256), sizeOf(value)));
+    const result = operation(value, ...args);
+    spend(sizeOf(result));
+    return result;
+  };
 }
 
 function negated(expression: Expression): Expression {

@@ -1,6 +1,6 @@
 /** Python's arithmetic and conversions, where they are not those of JavaScript. */
 import { bounded, checkDefined, indexOf, invalid, type Numeric, numericOf } from "./python.ts";
-import { mismatch, numberOf, quoted, stripped } from "./values.ts";
+import { mismatch, numberOf, quoted, stripped, UnknownStateError } from "./values.ts";
 
 /** Python's `float`. */
 export function floatOf(value: unknown): number {
@@ -9,7 +9,7 @@ export function floatOf(value: unknown): number {
   if (number !== undefined && (typeof value !== "bigint" || Number.isFinite(number))) return number;
   // Python reads the digits of all scripts, so a filter's default would be another value.
   if (typeof value === "string" && /(?!\d)\p{Nd}/u.test(value)) {
-    throw mismatch(`${quoted(value)} has digits other than 0 to 9`);
+    throw new UnknownStateError(`${quoted(value)} has digits other than 0 to 9`);
   }
   throw invalid(value, "a number");
 }

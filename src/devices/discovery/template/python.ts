@@ -3,7 +3,7 @@
  * Map, and undefined is Jinja's. Source: the Python Language Reference, "Expressions".
  */
 import { CodecError } from "../../../util/errors.ts";
-import { checkLength, mismatch, quoted, textOf } from "./values.ts";
+import { checkLength, mismatch, quoted, spend, textOf } from "./values.ts";
 
 export type Dict = ReadonlyMap<unknown, unknown>;
 export type Numeric = bigint | number;
@@ -64,6 +64,7 @@ export function isTruthy(value: unknown): boolean {
 export function areEqual(left: unknown, right: unknown): boolean {
   if (isNumeric(left) && isNumeric(right)) return left <= right && !(left < right);
   if (isList(left) && isList(right)) {
+    spend(left.length);
     return left.length === right.length && left.every((each, at) => areEqual(each, right[at]));
   }
   if (!isDict(left) || !isDict(right)) return left === right;
@@ -133,7 +134,9 @@ function reprOf(value: unknown): string {
 export function listed<T>(items: readonly T[], write: (item: T) => string, comma: string): string {
   let text = "";
   for (const [index, item] of items.entries()) {
-    text += (index === 0 ? "" : comma) + write(item);
+    const part = write(item);
+    spend(part.length + 1);
+    text += (index === 0 ? "" : comma) + part;
     checkLength(text.length);
   }
   return text;

@@ -103,6 +103,10 @@ test.each([
   [`{% set a = 99 %}${"{% set a = a * a %}".repeat(90)}`, "", "too long"],
   ["{{ 1 / value_json }}", "0", "divides by zero"],
   [`{{ value${" | replace('a', 'aaaaaaaa')".repeat(20)} }}`, "a", "too long"],
+  [`{{ value${"|tojson".repeat(280)} }}`, "a", "takes too long"],
+  [`{{ (value * 60000)${"|trim".repeat(390)} }}`, "a", "takes too long"],
+  ["{{ ('b' ~ value * 30000) in value * 60000 }}", "a", "takes too long"],
+  ["{% set a = [value_json] %}".repeat(70), `{"a":"${"a".repeat(60_000)}"}`, "takes too long"],
 ])("template %# fails on its payload", (template, payload, reason) => {
   expect(() => render(template, payload)).toThrow(reason);
 });

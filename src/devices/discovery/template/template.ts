@@ -2,7 +2,7 @@
 import { templateLengthMax } from "../limits.ts";
 import { type Context, type Expression, type Input, Parser, type Scope } from "./expression.ts";
 import { isTruthy, strOf, UndefinedError } from "./python.ts";
-import { joined, mismatch, quoted, space, stripped } from "./values.ts";
+import { joined, mismatch, quoted, space, stripped, UnknownStateError, work } from "./values.ts";
 
 /** @throws if the input does not fit the template. */
 export type Template = (input: Input) => string;
@@ -23,6 +23,7 @@ export function parseTemplate(source: string, variables: readonly string[] = [])
   if (end !== undefined) throw mismatch(`${quoted(end.join(" "))} is not supported`);
   const readsJson = source.includes("value_json");
   return (input) => {
+    work.amount = 0;
     const scope: Scope = new Map(Object.entries(input.variables ?? {}));
     scope.set("value", input.value).set("value_json", readsJson ? input.json : undefined);
     return stripped(strOf(body(scope)));
@@ -40,8 +41,8 @@ export function readLeniently<T>(template: Template, input: Input, read: (text: 
     if (!(cause instanceof UndefinedError)) throw cause;
     try {
       return read(strOf(input.value));
-    } catch {
-      throw cause;
+    } catch (second) {
+      throw second instanceof UnknownStateError ? second : cause;
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the scalars of configs and payloads as Home Assistant does. */
 import { CodecError } from "../../../util/errors.ts";
-import { stateBytesMax } from "../limits.ts";
+import { stateBytesMax, templateWorkMax } from "../limits.ts";
 
 const decimal = /^[+-]?(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
 
@@ -9,6 +9,12 @@ export function mismatch(reason: string): CodecError {
   return new CodecError(reason);
 }
 
+/** A state that cannot be read. The value becomes null, and the message its `problem`. */
+export class UnknownStateError extends CodecError {}
+
+/** The same for a state that is usual for a device, such as `nan`, and so is no incident. */
+export class NoValueError extends UnknownStateError {}
+
 /** Quotes the beginning of a device's text, for an error message. */
 export function quoted(text: string): string {
   return JSON.stringify(text.length > 100 ? `${text.slice(0, 100)}…` : text);
@@ -16,7 +22,15 @@ export function quoted(text: string): string {
 
 /** @throws {CodecError} if a template makes text grow beyond the size of a payload. */
 export function checkLength(length: number): void {
-  if (length > stateBytesMax) throw mismatch("the template's result is too long");
+  if (length > stateBytesMax) throw new UnknownStateError("the template's result is too long");
+}
+
+/** The work of the current rendering. Renderings are synchronous, and each starts at 0. */
+export const work = { amount: 0 };
+
+export function spend(amount: number): void {
+  work.amount += amount;
+  if (work.amount > templateWorkMax) throw new UnknownStateError("the template takes too long");
 }
 
 export function joined(left: string, right: string): string {
