@@ -116,6 +116,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     });
     if (options.server !== undefined) this.#listener.attach(options.server);
     this.#name();
+    if (bind?.port !== 0) this.#sessions.expectReturns();
     if (bind === undefined) return;
     this.opening.begin(this.#listener.listen(bind, options.tls).then(() => this.#name()));
   }

@@ -8,6 +8,9 @@ import type { Hello } from "../../protocol/websocket/handshake.ts";
 import { ClientSession, type SessionOwner, tickMs } from "./client-session.ts";
 import type { Grant } from "./permissions.ts";
 
+/** The clients of a restarted server retry every five seconds by default. */
+const returnMsMax = 6_000;
+
 /** Also the ganglion's carrier of control messages. The plexus sends them through `clients`. */
 export class Sessions<User> implements Talk {
   readonly name: string;
@@ -21,6 +24,7 @@ export class Sessions<User> implements Talk {
   readonly #all = new Map<string, ClientSession<User>>();
   readonly #owner: SessionOwner<User>;
   #timer: ClockTimer | undefined;
+  #returnsEndMs = Number.NEGATIVE_INFINITY;
 
   /** The clients that have disconnected since the last announcement. */
   readonly #left = new Set<string>();
@@ -41,6 +45,15 @@ export class Sessions<User> implements Talk {
       check: () => {},
       send: () => undefined,
     };
+  }
+
+  /** An earlier server may have had this address, so its clients may still be on their way. */
+  expectReturns(): void {
+    this.#returnsEndMs = systemClock.nowMs() + returnMsMax;
+  }
+
+  get hasUnreachable(): boolean {
+    return systemClock.nowMs() < this.#returnsEndMs;
   }
 
   get all(): ClientSession<User>[] {

@@ -80,6 +80,15 @@ export class ControlChannel implements Channel {
   }
 }
 
+/** The clients of a server that may still connect. It carries nothing. */
+export class AbsentClientsChannel extends ControlChannel {
+  override get peers(): ReadonlySet<string> {
+    return new Set();
+  }
+
+  override say(): undefined {}
+}
+
 /** One client of a server. Subscriptions go only to the clients that keep values. */
 export class ClientChannel extends ControlChannel {
   declare readonly control: ClientTalk;

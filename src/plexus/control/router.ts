@@ -37,7 +37,7 @@ import { because } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
-import { ClientChannel, ControlChannel } from "./channel.ts";
+import { AbsentClientsChannel, ClientChannel, ControlChannel } from "./channel.ts";
 import type { ClosingRouter } from "./close-notice.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
 import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
@@ -269,7 +269,10 @@ export class ControlRouter implements ClosingRouter {
       if (control.clients === undefined) return [channel];
       return Array.from(control.clients.values(), (each) => this.#clientChannelOf(ganglion, each));
     });
-    this.#perGanglion.channels = channels;
+    const absent = this.#channels
+      .filter(({ control }) => control.clients !== undefined && control.hasUnreachable)
+      .map(({ ganglion, control }) => new AbsentClientsChannel(ganglion, control));
+    this.#perGanglion.channels = [...channels, ...absent];
     this.#perConnection.channels = this.#neighbours.split(channels);
     for (const driver of [this.#perGanglion, this.#perConnection]) {
       driver.act((protocol, nowMs) => protocol.peersChanged(nowMs));

@@ -148,3 +148,14 @@ test("a client resumes before it has received anything, and before the server ha
   }
   expect([page.ganglion.status.getSnapshot().gaps, server.ganglion.clients.length]).toEqual([0, 1]);
 });
+
+test("a state is not complete while the clients of a restarted server may still return", async () => {
+  const before = await serve();
+  expect((await before.plexus.state(Level).ready).isComplete).toBe(true);
+  const { port } = before.ganglion.address;
+  await before.plexus.close();
+  const server = await serve({ bind: { port } });
+  const page = await visit(server);
+  for (const { plexus } of [server, page])
+    expect(await plexus.state(Level).ready).toEqual({ isComplete: false, missingCount: 0 });
+});
