@@ -118,7 +118,9 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     // A reading has arrived at QoS 0, and an ACL that forbids its plexo topic is no error.
     const qosOf = (impulse: Impulse): 0 | 1 =>
       qos === 0 || this.#adapters.hasRead(impulse) ? 0 : 1;
-    this.#sender = new MqttSender({ link, traces, requests: this.#requests, qosOf, hasGroup });
+    const isAside = (impulse: Impulse): boolean => this.#adapters.isAside(impulse);
+    const requests = this.#requests;
+    this.#sender = new MqttSender({ link, traces, requests, qosOf, isAside, hasGroup });
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
     const heard = (message: Uint8Array, peer: string, topic: string): unknown => {
@@ -166,7 +168,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       },
       report: (incident) => this.#report(incident),
       deliversLocally: () => this.junction !== undefined,
-      received: (synapse, arrival) => {
+      received: (synapse, arrival, isReading) => {
+        if (isReading && !this.#adapters.admitsReading(synapse.topic)) return;
         const { bytes, notes } = arrival;
         if (notes?.call !== undefined) this.#calls.receive(synapse.topic, bytes, notes);
         synapse.backlog.take(arrival);

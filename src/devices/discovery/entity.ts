@@ -56,11 +56,16 @@ export class TrackedEntity {
   /** What the plexus has. */
   #kept: { isOutdated: boolean; isStale: boolean } | undefined;
   readonly #reported = new Set<DropReason>();
+  readonly #limitChanged = (): void => {
+    this.#setAlarm();
+    this.#owner.changed(this);
+  };
 
   constructor(owner: EntityHost, definition: Definition) {
     this.#owner = owner;
     this.#definition = definition;
     this.#problem = definition.initialProblem;
+    owner.host.others?.watchers.add(this.#limitChanged);
     this.#listen();
   }
 
@@ -100,7 +105,8 @@ export class TrackedEntity {
 
   /** When the silence limit is reached. A replay may be of any age, and so does not count. */
   get #silentMs(): number {
-    const { staleAfterMs } = this.#owner;
+    const { host, staleAfterMs: ownMs } = this.#owner;
+    const staleAfterMs = Math.min(ownMs, host.others?.staleAfterMs ?? ownMs);
     if (staleAfterMs === Number.POSITIVE_INFINITY) return staleAfterMs;
     const heardMs = this.#heardMs ?? Number.NEGATIVE_INFINITY;
     if (this.#isMeasurement) return heardMs + staleAfterMs;
@@ -109,7 +115,6 @@ export class TrackedEntity {
 
   /** A live measurement shows that the whole device works. */
   #noteMeasurement(atMs: number): void {
-    if (this.#owner.staleAfterMs === Number.POSITIVE_INFINITY) return;
     for (const each of this.#owner.siblingsOf(this.#definition)) {
       if (each.#isMeasurement) continue;
       each.#measuredMs = atMs;
@@ -197,6 +202,7 @@ export class TrackedEntity {
   }
 
   close(): void {
+    this.#owner.host.others?.watchers.delete(this.#limitChanged);
     this.#alarm?.set(undefined);
     for (const unlisten of this.#unlisten) unlisten();
   }

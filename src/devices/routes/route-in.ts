@@ -30,8 +30,6 @@ export interface RouteInOptions<T, Gather extends string = string> {
   readonly staleAfterMs?: number | ((value: T) => number) | undefined;
   /** The route adds no key while all routes of the ganglion hold this many. Default: 5,000. */
   readonly keysMax?: number | undefined;
-  /** Also publishes each value on the neuron's own topic, for other programs on the broker. */
-  readonly publish?: boolean | undefined;
 }
 
 /** Converts a payload. `text` is the payload before parsing; it is empty for a gathered burst. */
@@ -119,8 +117,6 @@ export class IncomingRoute {
   readonly quietMs: number;
   /** @internal */
   readonly keysMax: number;
-  /** @internal */
-  readonly publishes: boolean;
   /** @internal True if only the codec can tell whether a payload is meant for this route. */
   readonly isFilteredByCodec: boolean;
   readonly #options: AnyOptions;
@@ -135,7 +131,6 @@ export class IncomingRoute {
     this.gather = gather;
     this.quietMs = checkRange("quietMs", quietMs, 1, 3_600_000);
     this.keysMax = checkCount("keysMax", keysMax);
-    this.publishes = options.publish ?? false;
     const names = this.template.names.filter((name) => name !== gather);
     this.presence = presence && { ...presence, template: presenceTemplate(presence, names) };
     this.isFilteredByCodec =
@@ -252,7 +247,6 @@ function checkRouteOptions(options: AnyOptions, template: TopicTemplate, neuron:
     presence: "an object",
     staleAfterMs: "a number",
     keysMax: "a number",
-    publish: "a boolean",
   });
   if (payload !== undefined && typeof payload?.["~standard"]?.validate !== "function") {
     throw wrongArgument("the option payload of routeIn", payload, "a Standard Schema");

@@ -160,8 +160,8 @@ export class RouteReader {
       reason = "unsendable";
       const routed = { ...origin, neuron, value, byteCount: bytes.length, staleAfterMs };
       const wait: Wait | false = neuron.isKept
-        ? keys.set(routed, route.keysMax, route.publishes)
-        : sender.transmit(neuron, value, route.publishes);
+        ? keys.set(routed, route.keysMax)
+        : sender.transmit(neuron, value);
       if (wait === false) {
         const why = `the routes hold too many values; keysMax is ${route.keysMax}`;
         losses.dropped("topic-limit", route, origin.topic, why);

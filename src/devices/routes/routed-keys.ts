@@ -68,7 +68,7 @@ export class RoutedKeys {
    * Transmits a live value, or stores a replayed one. Returns false if there is no room.
    * @throws as the sender does.
    */
-  set(routed: RoutedValue, keysMax: number, publishes: boolean): Wait | false {
+  set(routed: RoutedValue, keysMax: number): Wait | false {
     const { neuron, value, source, device, isReplay, serial, staleAfterMs } = routed;
     const key = neuron.keyOf(value);
     const id = idOf(neuron, key);
@@ -88,7 +88,7 @@ export class RoutedKeys {
     const isFresh = !isReplay || (device !== undefined && this.#online.has(device));
     let wait: Wait;
     if (isReplay) this.#sender.keepStored(neuron, value, { isStale: !isFresh });
-    else wait = this.#sender.transmit(neuron, value, publishes);
+    else wait = this.#sender.transmit(neuron, value);
 
     if (old !== undefined) this.#forget(old);
     const entry: Entry = {

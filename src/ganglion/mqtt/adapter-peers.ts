@@ -3,14 +3,15 @@
  * adapter publishes one announcement on each connection, and no heartbeats.
  */
 
-import { type Incident, ignoredOptionIncident } from "../../core/incident.ts";
+import type { Incident } from "../../core/incident.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { filtersOverlap } from "./topics.ts";
 
 /** What an adapter does with devices. */
 interface Duties {
-  /** Each is a plexo topic, a space, and where its values come from. */
+  /** Each is a plexo topic, a space, and the MQTT filter that its values come from. */
   readonly reads: readonly string[];
   /** The same for the commands that it sends. */
   readonly commands: readonly string[];
@@ -56,6 +57,8 @@ export class AdapterPeers {
   led: ReadonlySet<string> = new Set();
   /** Longer than that of each leader, so that only one adapter steps in. */
   holdMs = 0;
+  /** The peers' smallest silence limit. It outlasts a peer, so that a restart makes nothing fresh. */
+  staleAfterMs: number = Number.POSITIVE_INFINITY;
   readonly #owner: PeersOwner;
   readonly #peers = new Map<string, { readonly said: Announcement; missed: number }>();
   readonly #alarm = new Alarm(systemClock, () => this.#beat());
@@ -105,23 +108,24 @@ export class AdapterPeers {
     if (said === undefined || said.id === id) return;
     const doubles = said.commands.some((each) => duties.commands.includes(each));
     const isNew = !this.#peers.has(said.id);
-    if (!doubles && !said.reads.some((each) => duties.reads.includes(each))) return;
+    if (!doubles && !said.reads.some((each) => isAmong(each, duties.reads))) return;
     if (isNew && (said.isLeaving || this.#peers.size >= peersMax)) return;
     if (said.isLeaving) this.#peers.delete(said.id);
     else this.#peers.set(said.id, { said, missed: 0 });
+    const limitsMs = [...this.#peers.values()].map((each) => this.#limitOf(each.said));
+    if (isNew && this.#limitOf(said) < Infinity) this.staleAfterMs = Math.min(...limitsMs);
     this.#update();
     if (!isNew) return;
     this.#announce();
-    if (said.isPassive) return;
-    const other = `another adapter for this broker (plexus ${said.sender})`;
-    if (doubles && !this.#owner.isPassive()) {
-      const message = `${other} sends the same commands, so devices get them twice; run discovery and each route in one program only`;
-      this.#owner.report({ kind: "commands-doubled", message });
-    }
-    if ((said.staleAfterMs ?? Infinity) > (duties.staleAfterMs ?? Infinity)) {
-      const why = `${other} keeps the values fresh for longer; give both the same limit`;
-      this.#owner.report(ignoredOptionIncident("staleAfter", why));
-    }
+    if (!doubles || said.isPassive || this.#owner.isPassive()) return;
+    const message = `another adapter for this broker (plexus ${said.sender}) sends the same commands, so devices get them twice; run discovery and each route in one program only`;
+    this.#owner.report({ kind: "commands-doubled", message });
+  }
+
+  /** A passive program changes nothing for others, and another discovery prefix has other devices. */
+  #limitOf({ staleAfterMs: limitMs = 0, isPassive, commands }: Announcement): number {
+    const own = this.#owner.duties.commands.find((each) => each.startsWith("discovery "));
+    return !isPassive && commands.includes(own ?? "") && limitMs >= 1 ? limitMs : Infinity;
   }
 
   #beat(): void {
@@ -144,7 +148,7 @@ export class AdapterPeers {
     const leaders = [...this.#peers.values()]
       .map(({ said }) => said)
       .filter((said) => !said.isPassive && said.sender !== sender && leads(said));
-    const led = duties.reads.filter((each) => leaders.some(({ reads }) => reads.includes(each)));
+    const led = duties.reads.filter((each) => leaders.some(({ reads }) => isAmong(each, reads)));
     this.led = new Set(led.map((each) => each.slice(0, each.indexOf(" "))));
     const holdsMs = leaders.map(({ holdMs }) => Math.min(holdMs + holdStepMs, holdMsMax));
     this.holdMs = Math.max(0, ...holdsMs);
@@ -165,6 +169,12 @@ export class AdapterPeers {
   }
 }
 
+/** Whether one of `reads` can give the same reading. */
+function isAmong(read: string, reads: readonly string[]): boolean {
+  const levelsOf = (each: string): string[] => each.replace(" ", "/").split("/");
+  return reads.some((each) => filtersOverlap(levelsOf(each), levelsOf(read)));
+}
+
 /** Undefined for anything else that a client publishes on the topic. */
 function announcementOf(payload: Uint8Array): Announcement | undefined {
   try {
@@ -174,8 +184,9 @@ function announcementOf(payload: Uint8Array): Announcement | undefined {
     const isValid =
       [id, sender].every((each) => typeof each === "string" && each.length <= 64) &&
       [sinceMs, holdMs].every(Number.isSafeInteger) &&
-      [reads, commands].every(Array.isArray);
-    // "as": the lists are only searched, and the other members only compared.
+      [reads, commands].every(Array.isArray) &&
+      [reads].flat().every((each) => typeof each === "string");
+    // "as": the other members are only compared.
     return isValid ? (said as unknown as Announcement) : undefined;
   } catch {
     return undefined;

@@ -6,7 +6,6 @@ import { DeviceEvent, Entity, Flag, Reading, Text } from "../../devices/discover
 import { routesAdapter } from "../../devices/routes/adapter.ts";
 import type { Route } from "../../devices/routes/route.ts";
 import { OutgoingRoute } from "../../devices/routes/route-out.ts";
-import { isFollow } from "../../protocol/kept/control-codec.ts";
 import { isOfCall } from "../../protocol/requests/call-mark.ts";
 import { checkRange } from "../../util/checks/ranges.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -15,6 +14,7 @@ import type { DeviceAdapter, DeviceHost, RunningAdapter } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
 import type { MqttOptions } from "./options.ts";
 import { overheadOf } from "./properties.ts";
+import { SilentAdapters } from "./silent-adapters.ts";
 import { Standby } from "./standby.ts";
 import type { Subscriber } from "./subscription-table.ts";
 import type { MqttTopics } from "./topics.ts";
@@ -30,8 +30,11 @@ export class DeviceAdapters {
   readonly #changed: () => void;
   #host: DeviceHost | undefined;
   readonly #running: RunningAdapter[] = [];
-  /** The topics that routes only read, and do not publish. Each is reported once. */
-  readonly #unpublished = new Set<string>();
+  readonly #routedOut: ReadonlySet<string>;
+  /** Those of `#routedOut` whose readings were skipped. Each is reported once. */
+  readonly #skipped = new Set<string>();
+  readonly #others = { staleAfterMs: Infinity, watchers: new Set<() => void>() };
+  #silent: SilentAdapters | undefined;
   #startingCount = 0;
   #leave: (() => void) | undefined;
 
@@ -48,10 +51,8 @@ export class DeviceAdapters {
     if (routes.length > 0) this.#adapters.push(routesAdapter(routes));
     this.isUsed = routes.length > 0 || discover !== false;
     this.#routes = [...routes];
-    for (const { neuron } of routes) this.#unpublished.add(neuron.name);
-    for (const route of routes)
-      if (route instanceof OutgoingRoute || route.publishes)
-        this.#unpublished.delete(route.neuron.name);
+    const outgoing = routes.filter((route) => route instanceof OutgoingRoute);
+    this.#routedOut = new Set(outgoing.map(({ neuron }) => neuron.name));
     if (discover !== false) this.#prefix = discover === true ? "homeassistant" : discover;
     this.#changed = changed;
   }
@@ -75,7 +76,11 @@ export class DeviceAdapters {
 
   /** Whether the message is a command for one of these adapters. Requests and replies are none. */
   takes(impulse: Impulse): boolean {
-    return this.#host?.sender.takes(impulse.topic) === true && !isOfCall(impulse.call);
+    return (
+      this.#host?.sender.takes(impulse.topic) === true &&
+      !isOfCall(impulse.call) &&
+      !this.hasRead(impulse)
+    );
   }
 
   /** Whether the message is a reading of one of these adapters. */
@@ -83,12 +88,26 @@ export class DeviceAdapters {
     return this.#host?.sender.hasReturned(impulse) === true;
   }
 
-  /** Takes a control message. Only these show that the broker has a subscriber, and only of kept values. */
+  /** Whether a message goes to the reading topic, because plexo 0.3 would repeat it or route it out. */
+  isAside(impulse: Impulse): boolean {
+    if (!this.hasRead(impulse)) return false;
+    const { topic } = impulse;
+    return this.#silent?.reads(topic) || this.#routes.some(({ neuron }) => neuron.name === topic);
+  }
+
+  /** Whether to take a message of a reading topic. A route out could return it to its route in. */
+  admitsReading(topic: string): boolean {
+    if (!this.#routedOut.has(topic)) return true;
+    const message = `this program gets no ${topic} from the routes of other programs, because its routeOut could send it back to them without end; give commands a type of their own`;
+    if (!this.#skipped.has(topic))
+      this.#host?.report({ kind: "route-unpublished", topic, message });
+    this.#skipped.add(topic);
+    return false;
+  }
+
+  /** Takes a control message. */
   heard(control: Uint8Array, topic: string): void {
-    if (!isFollow(control) || this.#host?.sender.isPassive() !== false) return;
-    if (!this.#unpublished.delete(topic)) return;
-    const message = `another program on the broker subscribes to ${topic}, but gets only its kept values, late, and no messages; give its route the option publish: true`;
-    this.#host.report({ kind: "route-unpublished", topic, message });
+    this.#silent?.heard(control, topic);
   }
 
   async load(): Promise<void> {
@@ -109,46 +128,50 @@ export class DeviceAdapters {
       receive: ({ payload }) => peers.receive(payload),
     };
     link.subscriptions.add(subscriber);
-    const stopWatching = given.broker.onConnection((isConnected) => {
-      if (isConnected) peers.join();
-    });
-    peers.join();
+    if (this.#prefix !== undefined && !sender.isPassive())
+      this.#silent = new SilentAdapters(given, peers, [Reading, Flag, Text, Entity]);
+    const join = (isConnected: boolean): void => {
+      if (!isConnected) return;
+      peers.join();
+      this.#silent?.probe();
+    };
+    const stopWatching = given.broker.onConnection(join);
+    join(given.broker.isConnected);
     this.#leave = () => {
       stopWatching();
       standby.close();
       void link.subscriptions.remove(subscriber);
     };
-    const host = (this.#host = { ...given, sender });
+    const host = (this.#host = { ...given, sender, others: this.#others });
     for (const adapter of this.#adapters) this.#run(adapter, host);
   }
 
   #standbyOf(host: DeviceHost, link: MqttLink, topics: MqttTopics): Standby {
     const [reads, commands]: [string[], string[]] = [[], []];
     const neurons = new Set<Neuron>();
-    const routedOut = new Set<string>();
     const add = (neuron: Neuron, source: string): void => {
       neurons.add(neuron);
       reads.push(`${neuron.name} ${source}`);
     };
     for (const route of this.#routes) {
       const { neuron, template } = route;
-      if (route instanceof OutgoingRoute) {
-        routedOut.add(neuron.name);
-        commands.push(`${neuron.name} ${template.text}`);
-      } else if (route.publishes) add(neuron, template.filter);
+      if (route instanceof OutgoingRoute) commands.push(`${neuron.name} ${template.text}`);
+      else add(neuron, template.filter);
     }
     if (this.#prefix !== undefined) {
       for (const neuron of [Reading, Flag, Text, Entity, DeviceEvent]) add(neuron, this.#prefix);
       commands.push(`discovery ${this.#prefix}`);
     }
-    return new Standby({
+    const standby: Standby = new Standby({
       id: link.clientId,
       duties: { reads, commands, staleAfterMs: this.#staleAfterMs },
       sender: host.sender,
-      neurons: [...neurons],
-      // Otherwise a reading could return through a route, without end.
+      // A route out needs its readings at once, to tell them from commands.
+      neurons: [...neurons].filter(({ name }) => !this.#routedOut.has(name)),
       publishes: (topic) =>
-        !routedOut.has(topic) && !link.subscriptions.isOfDevice(topics.of(topic)),
+        !(this.#routedOut.has(topic) && standby.peers.led.has(topic)) &&
+        // Otherwise a reading could return through a route, without end.
+        !link.subscriptions.isOfDevice(topics.of(topic)),
       publish: (payload) => {
         const fits = payload.length + overheadOf(topics.adapters, undefined) <= link.packetBytesMax;
         if (link.connection?.isVersion5 && fits) link.connection.publish(topics.adapters, payload);
@@ -156,7 +179,13 @@ export class DeviceAdapters {
       ping: () => link.connection?.flushed(),
       report: (incident) => host.report(incident),
       failed: (cause) => host.dropped("unsendable", cause instanceof Error ? cause : undefined),
+      changed: () => {
+        if (this.#others.staleAfterMs === standby.peers.staleAfterMs) return;
+        this.#others.staleAfterMs = standby.peers.staleAfterMs;
+        for (const watcher of this.#others.watchers) watcher();
+      },
     });
+    return standby;
   }
 
   #run(adapter: DeviceAdapter, host: DeviceHost): void {

@@ -46,6 +46,8 @@ export interface Broker {
 export interface DeviceHost {
   readonly broker: Broker;
   readonly sender: LocalSender;
+  /** The silence limit of other adapters, and the functions to call when it changes. */
+  readonly others?: { staleAfterMs: number; readonly watchers: Set<() => void> };
   /** Counts a device's message in the ganglion's statistics. With a cause, also reports an incident. */
   dropped(reason: DropReason, cause?: Error): void;
   report(incident: Incident): void;

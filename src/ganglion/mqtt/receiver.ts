@@ -18,7 +18,7 @@ import {
 } from "./properties.ts";
 import type { Subscriber } from "./subscription-table.ts";
 import type { MqttSynapse } from "./topic-state.ts";
-import { type MqttTopics, topicErrorOf } from "./topics.ts";
+import { filterMatches, type MqttTopics, readingSuffix, topicErrorOf } from "./topics.ts";
 
 export interface ReceiverParts {
   readonly link: MqttLink;
@@ -34,7 +34,7 @@ export interface ReceiverParts {
   /** True if local reactants have already got the messages that this ganglion sends. */
   deliversLocally(): boolean;
   /** @throws {PeerError} */
-  received(synapse: MqttSynapse, arrival: Arrival): void;
+  received(synapse: MqttSynapse, arrival: Arrival, isReading: boolean): void;
   refused(target: TopicPattern, cause: PlexoError): void;
   report(incident: Incident): void;
 }
@@ -44,6 +44,8 @@ interface TopicSubscriber extends Subscriber {
   isEnding: boolean;
   isInEffect: boolean;
   refusal: TransportError | undefined;
+  /** For the reading topics, unless the filter covers them. A broker may refuse it. */
+  readings?: Subscriber;
 }
 
 /** A broker drops messages without notice. */
@@ -70,7 +72,7 @@ export class MqttReceiver {
       (subscriber, isReplaced) => {
         subscriber.isEnding = true;
         if (isReplaced) void this.#overlapFilter.during(this.#replace(subscriber));
-        else void parts.link.subscriptions.remove(subscriber);
+        else void this.#remove(subscriber);
       },
     );
   }
@@ -105,29 +107,43 @@ export class MqttReceiver {
     return () => {
       if (--ungrouped.userCount > 0) return;
       this.#ungrouped.delete(topic);
-      void link.subscriptions.remove(ungrouped.subscriber);
+      void this.#remove(ungrouped.subscriber);
     };
   }
 
   /** Ends a subscription once those that replace it are in effect. */
   async #replace(subscriber: TopicSubscriber): Promise<void> {
+    await this.#parts.link.subscriptions.settled();
+    await this.#remove(subscriber);
+  }
+
+  async #remove(subscriber: TopicSubscriber): Promise<void> {
     const { subscriptions } = this.#parts.link;
-    await subscriptions.settled();
-    await subscriptions.remove(subscriber);
+    const both = [subscriber, subscriber.readings].filter((each) => each !== undefined);
+    await Promise.all(both.map((each) => subscriptions.remove(each)));
   }
 
   #subscribe(target: TopicPattern, group: string | undefined): TopicSubscriber {
     const { link, topics, qos } = this.#parts;
     const topic = isPattern(target) ? undefined : target;
+    const filter = topics.of(target);
+    const receive = (message: MqttMessage): void => {
+      const name = message.topic.slice(0, -readingSuffix.length);
+      if (filterMatches(filter.split("/"), name.split("/")))
+        this.#receive(target, topic, subscriber, { ...message, topic: name }, true);
+    };
     const subscriber: TopicSubscriber = {
       kind: "plexo",
-      filter: topics.of(target),
+      filter,
       group,
       qos,
       isEnding: false,
       isInEffect: false,
       refusal: undefined,
-      receive: (message) => this.#receive(target, topic, subscriber, message),
+      receive: (message) =>
+        filter.endsWith("#") && message.topic.endsWith(readingSuffix)
+          ? receive(message)
+          : this.#receive(target, topic, subscriber, message),
       settled: (refusal) => {
         subscriber.isInEffect = true;
         subscriber.refusal = refusal;
@@ -135,6 +151,9 @@ export class MqttReceiver {
       },
     };
     link.subscriptions.add(subscriber);
+    if (filter.endsWith("#")) return subscriber;
+    subscriber.readings = { kind: "plexo", filter: filter + readingSuffix, group, receive };
+    link.subscriptions.add(subscriber.readings);
     return subscriber;
   }
 
@@ -144,6 +163,7 @@ export class MqttReceiver {
     topic: string | undefined,
     subscriber: TopicSubscriber,
     message: MqttMessage,
+    isReading = false,
   ): void {
     const parts = this.#parts;
     if (topic === undefined && parts.topics.isInternal(message.topic)) return;
@@ -166,10 +186,8 @@ export class MqttReceiver {
         synapse.dropped("lost", lostCount, new TransportError(gapReason));
       // Behind a bridge it would be a plain message, which every responder executes.
       const stays = !hasId && arrival.notes?.isRequest === true;
-      parts.received(
-        synapse,
-        stays ? { ...arrival, notes: { ...arrival.notes, staysInProcess: true } } : arrival,
-      );
+      const notes = stays ? { ...arrival.notes, staysInProcess: true } : undefined;
+      parts.received(synapse, notes ? { ...arrival, notes } : arrival, isReading);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);

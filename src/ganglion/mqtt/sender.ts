@@ -16,12 +16,15 @@ import {
 } from "./properties.ts";
 import type { MqttRequests } from "./requests.ts";
 import type { MqttSynapse } from "./topic-state.ts";
+import { readingSuffix } from "./topics.ts";
 
 export interface SenderParts {
   readonly link: MqttLink;
   readonly traces: OutgoingTraces;
   readonly requests: MqttRequests;
   qosOf(impulse: Impulse): 0 | 1;
+  /** Whether the message goes to the reading topic of its type. */
+  isAside(impulse: Impulse): boolean;
   readonly hasGroup: boolean;
 }
 
@@ -78,7 +81,9 @@ export class MqttSender implements Carrier<MqttSynapse> {
     const { link, requests, hasGroup } = this.#parts;
     const { connection } = link;
     const { bytes, label } = impulse;
-    const { subject: mqttTopic, wire } = synapse;
+    const { subject, wire } = synapse;
+    const isAside = this.#parts.isAside(impulse);
+    const mqttTopic = isAside ? subject + readingSuffix : subject;
     if (connection?.isVersion5 !== true) {
       synapse.dropped("unsendable", 1, new UsageError("plexo topics need a broker with MQTT 5"));
       return;
@@ -87,11 +92,12 @@ export class MqttSender implements Carrier<MqttSynapse> {
     const userProperties = userPropertiesOf(label, wire.hashText, marks);
     if (hasGroup) userProperties[clientPropertyName] = link.clientId;
     const isOwn = label?.hops === 0;
-    if (isOwn && wire.isSkip(label)) userProperties[skipPropertyName] = "1";
+    if (isOwn && (wire.isSkip(label) || (wire.wasAside && !isAside)))
+      userProperties[skipPropertyName] = "1";
     const properties: Properties = expected
       ? { ...expected.properties, userProperties }
       : { userProperties };
-    const isPlain = marks === undefined && expected === undefined;
+    const isPlain = marks === undefined && expected === undefined && !isAside;
     const byteCount =
       bytes.length + (isPlain ? wire.overheadBytes : overheadOf(mqttTopic, properties));
     if (byteCount > link.packetBytesMax) {
@@ -99,6 +105,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
       return;
     }
     if (isOwn) wire.lastSent = label;
+    if (isOwn) wire.wasAside = isAside;
     if (this.#parts.qosOf(impulse) === 0 && expected === undefined)
       connection.publish(mqttTopic, bytes, properties, byteCount);
     else {

@@ -6,10 +6,10 @@ import { Standby } from "./standby.ts";
 
 useSimulatedHost();
 
-function startPair({ staleAfterMs } = {}) {
+function startPair() {
   const log = [];
   const ends = ["a", "b"].map((id, index) => {
-    const end = { delayMs: 0, isDead: false, observer: undefined, incidents: [] };
+    const end = { delayMs: 0, isDead: false, observer: undefined };
     const deliver = (act) => {
       const stall = ends.find((each) => each.stall)?.stall;
       if (stall === undefined) act(ends[1 - index]);
@@ -34,12 +34,12 @@ function startPair({ staleAfterMs } = {}) {
     end.standby = new Standby({
       id,
       sender,
-      duties: { reads, commands: [], staleAfterMs: index === 0 ? staleAfterMs : undefined },
+      duties: { reads, commands: ["discovery ha"] },
       neurons: [Reading],
       publishes: () => true,
       publish: (payload) => pass((other) => other.standby.peers.receive(payload)),
       ping: () => end.stall,
-      report: ({ kind }) => end.incidents.push(kind),
+      report: () => {},
     });
     end.read = (value) => end.standby.sender.transmit(Reading, { entity: "tank", value });
     end.standby.peers.join();
@@ -104,11 +104,27 @@ test("a leader that works through a backlog is waited for", async () => {
   expect(log).toEqual(["a sends 1", "a sends 2", "a sends 3"]);
 });
 
-test("an adapter reports a peer that defeats its silence limit, and ignores other payloads", async () => {
-  const { a, b } = startPair({ staleAfterMs: 1_000 });
-  for (const text of ["", "null", '{"id":"c","sender":"c","sinceMs":0,"holdMs":0}'])
+test("an adapter ignores other payloads", () => {
+  const { a } = startPair();
+  const head = '"id":"c","sender":"c","sinceMs":0,"holdMs":0';
+  for (const text of ["", "null", `{${head}}`, `{${head},"reads":[1],"commands":[]}`])
     a.standby.peers.receive(Buffer.from(text));
   expect(a.standby.peers.isAlone).toBe(true);
-  await sleep(10);
-  expect([a.incidents, b.incidents]).toEqual([["option-ignored"], []]);
+});
+
+test("the peers' smallest silence limit holds until another peer brings one", () => {
+  const { peers } = startPair().a.standby;
+  const hear = (id, more) => {
+    const duties = { reads: [`${Reading.name} ha`], commands: ["discovery ha"] };
+    const said = { id, sender: id, sinceMs: 0, holdMs: 0, ...duties, ...more };
+    peers.receive(Buffer.from(JSON.stringify(said)));
+    return peers.staleAfterMs;
+  };
+  expect(hear("passive", { staleAfterMs: 1, isPassive: true })).toBe(Infinity);
+  expect(hear("other prefix", { staleAfterMs: 1, commands: ["discovery x"] })).toBe(Infinity);
+  expect(hear("short", { staleAfterMs: 10 })).toBe(10);
+  expect(hear("long", { staleAfterMs: 30 })).toBe(10);
+  expect(hear("short", { staleAfterMs: 10, isLeaving: true })).toBe(10);
+  expect(hear("without")).toBe(10);
+  expect(hear("raised", { staleAfterMs: 20 })).toBe(20);
 });

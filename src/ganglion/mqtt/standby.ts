@@ -21,6 +21,8 @@ export interface StandbyOwner
   /** Whether the messages of a topic may go to the broker. */
   publishes(topic: string): boolean;
   failed(cause: unknown): void;
+  /** `peers.staleAfterMs` may have changed. */
+  changed?(): void;
 }
 
 interface Reading {
@@ -181,6 +183,7 @@ export class Standby {
         );
       });
     }
+    this.#owner.changed?.();
     this.#release();
     for (const [slot, shadow] of this.#shadows) {
       if (this.peers.led.has(shadow.last.neuron.name) || this.#waiting.has(shadow.last)) continue;

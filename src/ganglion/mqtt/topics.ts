@@ -39,6 +39,13 @@ export function filterMatches(filter: readonly string[], name: readonly string[]
   return filter.length === name.length;
 }
 
+/** Whether some topic name matches both filters, which are split into levels. */
+export function filtersOverlap([one, ...ones]: string[], [other, ...others]: string[]): boolean {
+  if (one === "#" || other === "#") return true;
+  if (one === undefined || other === undefined) return one === other;
+  return (one === other || one === "+" || other === "+") && filtersOverlap(ones, others);
+}
+
 /** The error for a topic or pattern that MQTT cannot express; undefined for all others. */
 export function topicErrorOf(target: TopicPattern): UsageError | undefined {
   if (!/^\$|[/+#\p{Noncharacter_Code_Point}]/u.test(target)) return undefined;
@@ -52,6 +59,8 @@ export function topicErrorOf(target: TopicPattern): UsageError | undefined {
 /** Begins the topics that plexo itself uses. Not `$plexo`, which the ACL `#` would not permit. */
 const internalStart = "plexo/$";
 const controlStart = `${internalStart}talk/`;
+/** Ends a type's reading topic. plexo 0.3 ignores it, and an ACL for a namespace covers it. */
+export const readingSuffix: string = `/${internalStart}reading`;
 
 export class MqttTopics {
   readonly prefix: string | undefined;

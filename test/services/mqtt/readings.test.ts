@@ -1,22 +1,16 @@
 /** The readings of discovery and routes reach the other programs of a real mosquitto, each once. */
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import {
-  ispindelRoutes,
-  Reading,
-  routeIn,
-  routeOut,
-  shellyRoutes,
-  tasmotaRoutes,
-} from "../../../src/ganglion/mqtt.ts";
+import { Reading, routeIn, routeOut } from "../../../src/ganglion/mqtt.ts";
 import { Namespace, Neuron, openGanglion } from "../../../src/index.ts";
 import { Relay } from "../../support/relay.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "./broker.ts";
-import { connectDevices, expectSoon, startHouse } from "./house.ts";
+import { connectDevices, discover, expectSoon, stale, startHouse } from "./house.ts";
 
 const Level = new Neuron("Level", new Namespace("dev.brewery"), jsonCodec());
-const routes = [routeIn("tank", Level, { field: "value", publish: true })];
+const routes = [routeIn("tank", Level, { field: "value" })];
 const config = { stat_t: "tank", unit_of_meas: "°C" };
 
 async function join(url, options = {}, plexusOptions = {}) {
@@ -70,7 +64,7 @@ test("two adapters and a passive one deliver each reading once, also after the f
 test("a second adapter sends what the first does not", async () => {
   const { broker, send } = await startHouse();
   const read = (value) => (value < 20 ? { value } : undefined);
-  await join(broker.url, { routes: [routeIn("tank", Level, { read, publish: true })] });
+  await join(broker.url, { routes: [routeIn("tank", Level, { read })] });
   await join(broker.url, { routes });
   const { got } = await join(broker.url);
   for (const value of [10, 20]) await send("tank", value);
@@ -125,44 +119,89 @@ test.each([
   expect(got.levels).toEqual([10, 20]);
 });
 
-test("without publish, routes of several programs neither loop nor repeat a reading", async () => {
+test("routes of several programs neither loop nor repeat a reading", async () => {
   const house = await startHouse();
   const { broker, send } = house;
   const field = "value";
-  const programs = [
-    await join(broker.url, { routes: [routeIn("tank/+", Level, { field })] }),
-    await join(broker.url, { routes: [routeIn("tank/a", Level, { field })] }),
-  ];
-  const writer = await join(broker.url, { routes: [routeOut(Level, "tank/a", { field })] });
-  const published = await house.record("dev/#");
-  for (const value of [10, 20]) {
-    await send("tank/a", value);
-    for (const { plexus, got } of programs) {
-      await expectSoon(() => got.levels).toContain(value);
-      await plexus.flush();
-    }
+  const [wide, narrow] = ["tank/+", "tank/a"].map((topic) => routeIn(topic, Level, { field }));
+  const out = routeOut(Level, "tank/a", { field });
+  const programs = [];
+  for (const given of [[wide, out], [narrow], [wide], [narrow, out], []])
+    programs.push(await join(broker.url, { routes: given }));
+  const writer = await join(broker.url, { routes: [out] });
+  const matched = [];
+  const patterns = ["dev.>", "dev.*.Level.json", "dev.brewery.Level.json.>"];
+  for (const pattern of patterns) {
+    const other = quietPlexus({ ganglia: [await openGanglion(broker.url)] });
+    await other.reactRaw(pattern, () => matched.push(pattern)).ready;
   }
-  await send("dev/end", 0);
-  await expectSoon(() => published).toEqual(["dev/end 0"]);
-  expect([...programs, writer].map(({ got }) => got.levels)).toEqual([[10, 20], [10, 20], []]);
+  const onDevice = await house.record("tank/a");
+  for (const value of [10, 20]) await send("tank/a", value);
+  for (const each of programs) {
+    await expectSoon(() => each.got.levels).toEqual([10, 20]);
+    await each.plexus.flush();
+  }
+  await expectSoon(() => writer.incidents).toContain("route-unpublished");
+  await writer.plexus.flush();
+  await send("tank/a", 30);
+  await expectSoon(() => onDevice).toEqual(["tank/a 10", "tank/a 20", "tank/a 30"]);
+  for (const { got } of programs) await expectSoon(() => got.levels).toEqual([10, 20, 30]);
+  const counts = () => patterns.map((each) => matched.filter((one) => one === each).length);
+  await expectSoon(counts).toEqual([3, 3, 0]);
 });
 
-test.each([tasmotaRoutes, shellyRoutes, ispindelRoutes])("%o passes publish on", (routesOf) => {
-  const flags = (options) => new Set(routesOf(options).flatMap(({ publishes }) => publishes ?? []));
-  expect([flags(), flags({ publish: true })]).toEqual([new Set([false]), new Set([true])]);
+test.each(["before", "after"])("plexo 0.3, started %s, gets each reading once", async (order) => {
+  const released = new ReleasedPackage("4bf95755");
+  onTestFinished(() => released.remove());
+  const [old, mqtt, json] = await Promise.all(
+    ["index", "ganglion/mqtt", "codec/json"].map((name) => released.load(name)),
+  );
+  const { broker, announce, send } = await startHouse();
+  await announce("sensor/tank", config);
+  const OldLevel = new old.Neuron("Level", new old.Namespace("dev.brewery"), json.jsonCodec());
+  const joinOld = async (options) => {
+    const plexus = new old.Plexus({ ganglia: [await old.openGanglion(broker.url, options)] });
+    onTestFinished(() => plexus.close());
+    const got = { readings: [], levels: [] };
+    await plexus.react(mqtt.Reading, ({ value }) => got.readings.push(value)).ready;
+    await plexus.react(OldLevel, ({ value }) => got.levels.push(value)).ready;
+    return { plexus, got };
+  };
+  const field = { field: "value" };
+  const options = { discover: true, routes: [mqtt.routeIn("tank", OldLevel, field)] };
+  const early = order === "before" ? await joinOld(options) : undefined;
+  const adapter = await join(broker.url, { discover: true, routes });
+  const writer = await joinOld({ routes: [mqtt.routeOut(OldLevel, "tank", field)] });
+  if (early === undefined) {
+    await send("tank", 5);
+    await expectSoon(() => writer.got.readings).toEqual([5]);
+  }
+  const other = early ?? (await joinOld(options));
+  const logger = await join(broker.url);
+  await expectSoon(() => adapter.incidents).toEqual(["route-unpublished"]);
+  for (const value of [10, 20]) await send("tank", value);
+  await expectSoon(() => logger.got).toEqual(both([10, 20]));
+  for (const { plexus } of [other, writer]) await plexus.flush();
+  await expectSoon(() => other.got).toEqual(both([10, 20]));
+  expect(writer.got.levels).toEqual([]);
 });
 
-test("a route without publish reports a state of another program, once", async () => {
-  const { broker, send } = await startHouse();
-  const Kept = new Neuron("Kept", new Namespace("dev.brewery"), jsonCodec(), { keep: true });
-  const adapter = await join(broker.url, { routes: [routeIn("tank", Kept, { field: "value" })] });
-  const own = adapter.plexus.state(Kept);
-  await send("tank", 10);
-  await expectSoon(() => own.get()).toEqual({ value: 10 });
-  expect(adapter.incidents).toEqual([]);
-  for (const { plexus } of [await join(broker.url), await join(broker.url)]) {
-    const state = plexus.state(Kept);
-    await expectSoon(() => state.get()).toEqual({ value: 10 });
-  }
-  expect(adapter.incidents).toEqual(["route-unpublished"]);
+test("the smallest silence limit holds for all adapters, also after its own has closed", async () => {
+  const { broker, announce, retain } = await startHouse();
+  await announce("sensor/tank", { ...config, avty_t: "status" });
+  await retain("status", "online");
+  await retain("tank", 15);
+  const early = await discover(broker);
+  expect(early.values()).toEqual({ "sensor/tank": 15 });
+  const strict = await discover(broker, "discover&staleAfter=500ms");
+  const late = await discover(broker, "discover&staleAfter=1h");
+  const reader = await discover(broker, "");
+  const expectAll = async (programs, value) => {
+    for (const { values } of programs) await expectSoon(values).toEqual({ "sensor/tank": value });
+  };
+  await expectAll([reader, early, strict, late], stale(15));
+  await strict.plexus.close();
+  await retain("tank", 16);
+  await expectAll([reader], 16);
+  await expectAll([reader, early, late], stale(16));
 });

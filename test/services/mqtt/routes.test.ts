@@ -174,7 +174,7 @@ test("a command from another transport reaches the device once, and is not retai
     device.client.on("message", (topic, payload) =>
       received.push(`${topic} ${payload.toString()}`),
     );
-    await device.client.subscribeAsync(["cmnd/#", "plexo/devices/tasmota/Relay/#"]);
+    await device.client.subscribeAsync(["cmnd/#", "plexo/devices/tasmota/Relay/json"]);
     return { ...device, received };
   };
   const chiller = await listen();

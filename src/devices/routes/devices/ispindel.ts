@@ -1,7 +1,6 @@
 /** The route for the iSpindel, a floating hydrometer. */
 import { Namespace } from "../../../core/namespace.ts";
 import { Neuron } from "../../../core/neuron.ts";
-import { checkOptions } from "../../../util/checks/options.ts";
 import type { Route } from "../route.ts";
 import { routeIn } from "../route-in.ts";
 import { flatCodec } from "./neurons.ts";
@@ -38,17 +37,11 @@ export const ISpindelReading: Neuron<HydrometerReading> = new Neuron(
 /** What a DS18B20 driver returns for a disconnected probe. */
 const disconnectedCelsius = -127;
 
-/**
- * The route for all iSpindels on a broker. A value is stale after two missed reports. For `publish`,
- * see `routeIn`.
- * @throws {UsageError} if an option is invalid.
- */
-export function ispindelRoutes(options: { readonly publish?: boolean | undefined } = {}): Route[] {
-  checkOptions("ispindelRoutes", options, { publish: "a boolean" });
+/** The route for all iSpindels on a broker. A value is stale after two missed reports. */
+export function ispindelRoutes(): Route[] {
   return [
     routeIn("ispindel/{device}/{part}", ISpindelReading, {
       gather: "part",
-      publish: options.publish,
       read: (parts, { device }) => {
         const number = (name: string): number | undefined => {
           const part = parts[name];

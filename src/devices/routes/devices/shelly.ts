@@ -35,8 +35,6 @@ export interface ShellyOptions {
   readonly prefix?: string | undefined;
   /** See `routeIn`. */
   readonly keysMax?: number | undefined;
-  /** See `routeIn`. */
-  readonly publish?: boolean | undefined;
 }
 
 /** Battery devices are offline between reports, and report at least every twelve hours. */
@@ -91,7 +89,6 @@ export function shellyRoutes(options: ShellyOptions = {}): Route[] {
     generation: "a number",
     prefix: "a string",
     keysMax: "a number",
-    publish: "a boolean",
   });
   const { generation } = options;
   if (generation !== undefined) checkRange("generation", generation, 1, 2);
@@ -102,7 +99,7 @@ export function shellyRoutes(options: ShellyOptions = {}): Route[] {
 }
 
 /** The first generation sends one bare value per topic. */
-function firstRoutes({ keysMax, publish }: ShellyOptions): Route[] {
+function firstRoutes({ keysMax }: ShellyOptions): Route[] {
   const topic = "shellies/{device}/{...path}";
   const presence = { topic: "shellies/{device}/online", online: true };
   const isSleeper = (path: string): boolean => path.startsWith("sensor/");
@@ -112,14 +109,12 @@ function firstRoutes({ keysMax, publish }: ShellyOptions): Route[] {
         isSleeper(path) ? undefined : firstReadingOf(device, path, payload),
       presence,
       keysMax,
-      publish,
     }),
     routeIn(topic, ShellyReading, {
       read: (payload, { device, path }) =>
         isSleeper(path) ? firstReadingOf(device, path, payload) : undefined,
       staleAfterMs: sleeperStaleAfterMs,
       keysMax,
-      publish,
     }),
     routeIn(topic, ShellyRelay, {
       read: (payload, { device, path }) => {
@@ -130,7 +125,6 @@ function firstRoutes({ keysMax, publish }: ShellyOptions): Route[] {
       },
       presence,
       keysMax,
-      publish,
     }),
     routeOut(SetShellyRelay, "shellies/{device}/relay/0/command", {
       write: (command) => (command.channel === undefined ? firstCommandOf(command) : undefined),
@@ -167,7 +161,7 @@ function firstReadingOf(device: string, path: string, payload: unknown): SensorR
 type Components = readonly (readonly [name: string, status: unknown])[];
 
 /** Later generations send the status of a component, or the fields of it that have changed. */
-function laterRoutes({ prefix = "", keysMax, publish }: ShellyOptions): Route[] {
+function laterRoutes({ prefix = "", keysMax }: ShellyOptions): Route[] {
   // "as": the prefix has no captures.
   const topic = <Rest extends string>(rest: Rest): `{device}/${Rest}` =>
     `${prefix.replace(/([^/])$/, "$1/")}{device}/${rest}` as `{device}/${Rest}`;
@@ -184,23 +178,16 @@ function laterRoutes({ prefix = "", keysMax, publish }: ShellyOptions): Route[] 
         return laterReadingsOf(device, componentsOf(payload, name));
       };
     return [
-      routeIn(topic(rest), ShellyReading, {
-        readAll: readingsIf(false),
-        presence,
-        keysMax,
-        publish,
-      }),
+      routeIn(topic(rest), ShellyReading, { readAll: readingsIf(false), presence, keysMax }),
       routeIn(topic(rest), ShellyReading, {
         readAll: readingsIf(true),
         staleAfterMs: sleeperStaleAfterMs,
         keysMax,
-        publish,
       }),
       routeIn(topic(rest), ShellyRelay, {
         readAll: (payload, { device, name }) => laterRelaysOf(device, componentsOf(payload, name)),
         presence,
         keysMax,
-        publish,
       }),
     ];
   };

@@ -35,8 +35,6 @@ export interface TasmotaOptions {
   readonly staleAfterMs?: number | undefined;
   /** See `routeIn`. */
   readonly keysMax?: number | undefined;
-  /** See `routeIn`. */
-  readonly publish?: boolean | undefined;
 }
 
 const units: readonly (readonly [RegExp, string])[] = [
@@ -69,9 +67,8 @@ export function tasmotaRoutes(options: TasmotaOptions = {}): Route[] {
     fullTopic: "a string",
     staleAfterMs: "a number",
     keysMax: "a number",
-    publish: "a boolean",
   });
-  const { fullTopic = "%prefix%/%topic%/", staleAfterMs, keysMax, publish } = options;
+  const { fullTopic = "%prefix%/%topic%/", staleAfterMs, keysMax } = options;
   if (!fullTopic.includes("%prefix%") || !fullTopic.includes("%topic%")) {
     const what = "the option fullTopic of tasmotaRoutes";
     throw wrongArgument(what, fullTopic, "a topic with %prefix% and %topic%");
@@ -92,7 +89,6 @@ export function tasmotaRoutes(options: TasmotaOptions = {}): Route[] {
         presence,
         staleAfterMs,
         keysMax,
-        publish,
       }),
       routeIn(topic(prefix, "{kind}"), TasmotaRelay, {
         readAll: (payload, { device, kind }) => {
@@ -101,7 +97,6 @@ export function tasmotaRoutes(options: TasmotaOptions = {}): Route[] {
         },
         presence,
         keysMax,
-        publish,
       }),
     ]),
     routeOut(SetTasmotaRelay, topic("cmnd", "POWER"), {
