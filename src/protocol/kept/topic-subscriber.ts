@@ -303,8 +303,8 @@ export class TopicSubscriber<T> {
     const sender = this.#senderOf(from);
     if (sender === undefined) return;
     this.view.setName(from, name);
-    this.view.heartbeatReceived(from);
     if (intervalMs === 0) {
+      this.view.heartbeatReceived(from);
       sender.storeId = message.storeId;
       sender.isGone = true;
       sender.timeoutAtMs = nowMs;
@@ -315,6 +315,7 @@ export class TopicSubscriber<T> {
     sender.intervalMs = Math.min(intervalMs, beatMsMax);
     sender.sendsHeartbeats = true;
     this.#checkTransitTime(from, sender, message);
+    if (!sender.isLate) this.view.heartbeatReceived(from);
     this.#markAlive(from, sender, nowMs);
     this.#resetIfEvicted(from, sender);
     const changed = withdrawn ?? marked;
@@ -332,7 +333,7 @@ export class TopicSubscriber<T> {
       this.#checkInitialSync(nowMs);
     if (sender.hasSnapshot && sender.received.upTo >= latest) {
       this.#confirm(from, sender);
-      this.#evictPredecessors(from, sender);
+      if (!sender.isStale && !sender.isBack) this.#evictPredecessors(from, sender);
     }
     this.#resyncIfNeeded(from, sender, latest, nowMs);
     this.requestAges(from, nowMs);

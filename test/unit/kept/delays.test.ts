@@ -4,18 +4,22 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
+import { memoryStore } from "../../support/memory-store.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 
 useSimulatedHost();
 
-const Level = new Neuron("Level", new Namespace("dev.brewery"), jsonCodec(), { keep: "tank" });
+const Level = new Neuron("Level", new Namespace("dev.brewery"), jsonCodec(), {
+  keep: "tank",
+  durable: true,
+});
 const hourMs = 3_600_000;
 
 /** A tank behind a bridge, whose link to a panel has a queue. The panel's clock is `aheadMs` ahead. */
 async function scene(start = {}, stateOptions = {}) {
   const link = { queue: [], isHeld: false, delayMs: 0, aheadMs: 0, ...start };
-  const [tank, bridge, panel] = [quietPlexus(), quietPlexus(), quietPlexus()];
+  const [tank, bridge, panel] = [{ store: memoryStore() }, {}, {}].map(quietPlexus);
   const near = new CustomGanglion({ send: (bytes) => void far.receive(bytes) });
   const far = new CustomGanglion({
     send: (bytes) => void link.queue.push({ bytes, atMs: performance.now() }),
@@ -37,7 +41,7 @@ async function scene(start = {}, stateOptions = {}) {
   const state = panel.state(Level, stateOptions);
   const changes = [];
   state.on("change", ({ value, stale }) => {
-    changes.push(`${value.litres} ${stale?.reason ?? "fresh"}`);
+    changes.push(`${value?.litres} ${stale?.reason ?? "fresh"}`);
   });
   await sleep(5_000);
   const set = (litres) => tank.transmit(Level, { tank: "A", litres });
