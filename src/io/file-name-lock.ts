@@ -1,7 +1,7 @@
 /** An exclusive lock on the name of a file, which need not exist. It ends with its process. */
 import { createHash } from "node:crypto";
-import { mkdirSync, rmdirSync, statSync } from "node:fs";
-import { createServer } from "node:net";
+import { mkdirSync, readdirSync, readFileSync, rmdirSync, statSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { basename, dirname, join } from "node:path";
 import { DirectoryInUse, lockDirectory } from "./directory-lock.ts";
 import { giveToDirectoryOwner } from "./owner.ts";
@@ -17,10 +17,10 @@ type Release = () => void;
  * @throws {Error} a system error, if the file's directory does not exist.
  */
 export async function lockFileName(path: string): Promise<Release | string> {
-  const { dev, ino } = statSync(dirname(path), { bigint: true });
-  const inDirectory = lockHiddenDirectory(join(dirname(path), `.${basename(path)}.lock`));
+  const { directory, address } = locksOf(path);
+  const inDirectory = lockHiddenDirectory(directory);
   if (typeof inDirectory === "string") return inDirectory;
-  const inKernel = await lockAbstractSocket(`${dev} ${ino} ${basename(path)}`);
+  const inKernel = await lockAbstractSocket(address);
   if (inKernel === undefined) {
     inDirectory();
     return "another process";
@@ -28,6 +28,46 @@ export async function lockFileName(path: string): Promise<Release | string> {
   return () => {
     inKernel();
     inDirectory();
+  };
+}
+
+/** Whether a process is known to hold the lock. It takes no lock itself, and writes nothing. */
+export async function isFileNameLocked(path: string): Promise<boolean> {
+  try {
+    const { directory, address } = locksOf(path);
+    if (process.platform !== "linux") {
+      // Signal 0 only checks that the process exists.
+      const holder = readFileSync(join(directory, "lock-holder"), "utf8");
+      return process.kill(Number.parseInt(holder, 10), 0);
+    }
+    if (readFileSync("/proc/net/unix", "latin1").includes(address.slice(1))) return true;
+    // The holder may be in another container.
+    const sockets = readdirSync(directory).map((name) => isListening(join(directory, name)));
+    return (await Promise.all(sockets)).includes(true);
+  } catch (error) {
+    return hasErrorCode(error, "EPERM");
+  }
+}
+
+function isListening(path: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ path }, () => {
+      socket.destroy();
+      resolve(true);
+    });
+    // The backlog of a paused process can be full.
+    socket.on("error", (error) => resolve(hasErrorCode(error, "EAGAIN")));
+  });
+}
+
+function locksOf(path: string): { directory: string; address: string } {
+  const { dev, ino } = statSync(dirname(path), { bigint: true });
+  const digest = createHash("sha256")
+    .update(`${dev} ${ino} ${basename(path)}`)
+    .digest("hex");
+  return {
+    directory: join(dirname(path), `.${basename(path)}.lock`),
+    address: `\0plexo-${digest}`,
   };
 }
 
@@ -54,13 +94,12 @@ function lockHiddenDirectory(directory: string): Release | string {
 }
 
 /** @returns Undefined if another holder has the name. */
-async function lockAbstractSocket(name: string): Promise<Release | undefined> {
+async function lockAbstractSocket(address: string): Promise<Release | undefined> {
   if (process.platform !== "linux") return () => {};
   const server = createServer((socket) => socket.destroy());
-  const digest = createHash("sha256").update(name).digest("hex");
   const error = await new Promise<unknown>((resolve) => {
     server.on("error", resolve);
-    server.listen({ path: `\0plexo-${digest}`, exclusive: true }, () => resolve(undefined));
+    server.listen({ path: address, exclusive: true }, () => resolve(undefined));
   });
   server.unref();
   // A sandbox may forbid such sockets, which does not mean that the name is taken.

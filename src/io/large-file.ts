@@ -1,5 +1,6 @@
 /** Files that are too large for memory: one is written from start to end, the other read by offset. */
 import { randomUUID } from "node:crypto";
+import { constants } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../util/errors.ts";
@@ -9,6 +10,8 @@ import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
 export class LargeFile {
   readonly path: string;
+  /** Differs after another file has replaced the one that was opened for reading. */
+  identity = "";
   readonly #handle: FileHandle;
   #byteCount: number;
 
@@ -42,10 +45,19 @@ export class LargeFile {
   /** @throws {StoreError} */
   static async open(path: string): Promise<LargeFile> {
     try {
-      // Opening a named pipe would wait for its writer.
-      const stats = await stat(path);
-      if (!stats.isFile()) throw new Error("it is not a file");
-      return new LargeFile(path, await open(path, "r"), stats.size);
+      // Without O_NONBLOCK, opening a named pipe would wait for its writer.
+      const handle = await open(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+      try {
+        // Of the handle, because the name may belong to another file by now.
+        const stats = await handle.stat();
+        if (!stats.isFile()) throw new Error("it is not a file");
+        const file = new LargeFile(path, handle, stats.size);
+        file.identity = `${stats.ino} ${stats.birthtimeMs}`;
+        return file;
+      } catch (error) {
+        await handle.close();
+        throw error;
+      }
     } catch (cause) {
       throw fileError("read", path, cause);
     }

@@ -1,5 +1,6 @@
 /** Parses `--from` and `--to`, which select a part of a recording. */
 import { UsageError } from "plexo";
+import type { RecordingInfo } from "plexo/record";
 import { millisecondsOf } from "../../util/text/duration.ts";
 
 const isoSyntax =
@@ -10,6 +11,8 @@ export interface TimePoint {
   readonly origin: "start" | "end" | "epoch";
   readonly offsetMs: number;
 }
+
+type Times = Pick<RecordingInfo, "firstMs" | "lastMs"> & Partial<Pick<RecordingInfo, "periods">>;
 
 /** For the help of an option. */
 export const timePointHelp = "90s after the start, -5m before the end, or an ISO time";
@@ -46,24 +49,27 @@ export function parseTimePoint(text: string): TimePoint {
  */
 export function resolveTimeSpan(
   { from, to }: { readonly from?: TimePoint | undefined; readonly to?: TimePoint | undefined },
-  { firstMs, lastMs }: { readonly firstMs: number; readonly lastMs: number },
+  { firstMs, lastMs, periods = [] }: Times,
 ): { fromMs?: number; toMs?: number } {
   const origins = { start: firstMs, end: lastMs, epoch: 0 };
   const fromMs = from && origins[from.origin] + from.offsetMs;
   const toMs = to && origins[to.origin] + to.offsetMs;
   const span = `the recording lasts from ${new Date(firstMs).toJSON()} to ${new Date(lastMs).toJSON()}`;
   const details = { fromMs, toMs, firstMs, lastMs };
-  if (fromMs !== undefined && fromMs > lastMs) {
+  // Events with a wrong clock can lie outside the span.
+  const earliestMs = Math.min(firstMs, ...periods.map((period) => period.firstMs));
+  const latestMs = Math.max(lastMs, ...periods.map((period) => period.lastMs));
+  if (fromMs !== undefined && fromMs > latestMs) {
     throw new UsageError(`--from is after the end; ${span}`, { details });
   }
-  if (toMs !== undefined && toMs < firstMs) {
+  if (toMs !== undefined && toMs < earliestMs) {
     throw new UsageError(`--to is before the start; ${span}`, { details });
   }
   if (fromMs !== undefined && toMs !== undefined && toMs < fromMs) {
     throw new UsageError("--to is before --from", { details });
   }
   return {
-    ...(fromMs !== undefined && fromMs > firstMs && { fromMs }),
+    ...(fromMs !== undefined && fromMs > earliestMs && { fromMs }),
     ...(toMs !== undefined && { toMs }),
   };
 }

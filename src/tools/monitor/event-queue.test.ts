@@ -24,23 +24,31 @@ test("a full queue drops messages and reports them, and queued payloads are copi
   expect(events.at(-1)).toMatchObject({ kind: "loss", count: 10, reason: "queue-full" });
 });
 
-test("time keeps running after the wall clock was set back, and then follows it again", () => {
+test("time slows down for a small step back, and follows and reports a large step", () => {
   let [elapsedMs, startMs] = [0, 1_800_000_000_000];
   const spies = [
     vi.spyOn(systemClock, "nowMs").mockImplementation(() => elapsedMs),
     vi.spyOn(Date, "now").mockImplementation(() => startMs + elapsedMs),
   ];
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+  const steps: (number | undefined)[] = [];
   const queue = new EventQueue(
-    () => {},
+    ({ clockStepMs }) => steps.push(clockStepMs),
     () => {},
   );
   const beforeMs = queue.nowMs();
-  startMs -= 60_000;
+  startMs -= 600;
   queue.calibrate();
   elapsedMs = 1000;
   expect(queue.nowMs() - beforeMs).toBe(990);
   expect(queue.fromWallMs(Date.now() - 100)).toBe(queue.nowMs() - 100);
   elapsedMs = 7_000_000;
   expect(queue.nowMs()).toBe(Date.now());
+  for (const stepMs of [0, -7_200_000, 60_000]) {
+    startMs += stepMs;
+    queue.calibrate();
+    expect(queue.nowMs()).toBe(Date.now());
+    for (const _ of [1, 2]) queue.push(messageOf(new Uint8Array()));
+  }
+  expect(steps).toEqual([undefined, undefined, -7_200_000, undefined, 60_000, undefined]);
 });

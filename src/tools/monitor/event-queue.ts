@@ -17,7 +17,9 @@ const dropAt = { count: 200_000, bytes: 128 * 2 ** 20 } as const;
 const eventsMax = 2 * dropAt.count;
 /** `Date.now` has no fractions, so a smaller difference from it is no drift. */
 const driftMsMax = 2;
-/** After the wall clock was set back, time runs at this speed until that has caught up. */
+/** A larger change of the wall clock is followed at once, and reported. */
+export const stepMsMin = 1_000;
+/** After the wall clock was set back by less, time runs at this speed until that has caught up. */
 const slowSpeed = 0.99;
 
 export class EventQueue {
@@ -35,6 +37,9 @@ export class EventQueue {
   #lastMs = 0;
   /** When `#lastMs` was read, by the monotonic clock. */
   #readMs = 0;
+  #steppedMs = 0;
+  /** The part of `#steppedMs` that no event has reported yet. */
+  #unreportedMs = 0;
 
   /** @param longAt From which length `wait` is a promise. */
   constructor(
@@ -47,13 +52,23 @@ export class EventQueue {
     this.#failed = failed;
   }
 
-  /** The time for an event. It keeps increasing if the wall clock is set back. */
+  /** The time for an event. It decreases only if `calibrate` finds a step. */
   nowMs(): number {
     const readMs = systemClock.nowMs();
     const slowMs = this.#lastMs + slowSpeed * Math.max(0, readMs - this.#readMs);
     this.#readMs = readMs;
     this.#lastMs = Math.max(this.#offsetMs + readMs, slowMs);
     return this.#lastMs;
+  }
+
+  /** When `nowMs` was last called, by the monotonic clock. */
+  get readMs(): number {
+    return this.#readMs;
+  }
+
+  /** The sum of all steps. Without it, the times of events are monotonic. */
+  get steppedMs(): number {
+    return this.#steppedMs;
   }
 
   /** Converts a recent time of the wall clock, which is behind after it was set back. */
@@ -65,14 +80,19 @@ export class EventQueue {
   /** Follows the wall clock, which may be set, and keeps running while the machine sleeps. */
   calibrate(): void {
     const offsetMs = Date.now() - systemClock.nowMs();
+    const stepMs = Math.round(offsetMs - (this.nowMs() - this.#readMs));
     if (Math.abs(offsetMs - this.#offsetMs) > driftMsMax) this.#offsetMs = offsetMs;
+    if (Math.abs(stepMs) <= stepMsMin) return;
+    this.#lastMs = offsetMs + this.#readMs;
+    this.#steppedMs += stepMs;
+    this.#unreportedMs += stepMs;
   }
 
   push(event: MonitorEvent): void {
     if (this.#isBusy) this.#enqueue(event);
     else {
       this.#isBusy = true;
-      if (this.#call(event)) this.#drain();
+      if (this.#call(this.#withStep(event))) this.#drain();
     }
   }
 
@@ -99,15 +119,22 @@ export class EventQueue {
 
   #enqueue(event: MonitorEvent): void {
     if (event.kind !== "message") {
-      if (this.#count < eventsMax) this.#events.push(event);
+      if (this.#count < eventsMax) this.#events.push(this.#withStep(event));
       else this.#drop(undefined, event.kind === "loss" ? event.count : 1);
     } else if (this.#count >= dropAt.count || this.#byteCount >= dropAt.bytes) {
       this.#drop(event.topic, 1);
     } else {
       this.#byteCount += event.payload.length;
       // A copy, because the transport reuses its buffer.
-      this.#events.push({ ...event, payload: new Uint8Array(event.payload) });
+      this.#events.push(this.#withStep({ ...event, payload: new Uint8Array(event.payload) }));
     }
+  }
+
+  #withStep(event: MonitorEvent): MonitorEvent {
+    const clockStepMs = this.#unreportedMs;
+    if (clockStepMs === 0) return event;
+    this.#unreportedMs = 0;
+    return { ...event, clockStepMs };
   }
 
   #drop(topic: string | undefined, count: number): void {
@@ -146,15 +173,8 @@ export class EventQueue {
   #shift(): MonitorEvent | undefined {
     if (this.#dropped.size > 0 && this.#count < dropAt.count / 2) {
       for (const [topic, count] of this.#dropped) {
-        const timeMs = this.nowMs();
-        this.#events.push({
-          kind: "loss",
-          timeMs,
-          topic,
-          count,
-          reason: "queue-full",
-          isOfMonitor: true,
-        });
+        const loss = { timeMs: this.nowMs(), topic, count, reason: "queue-full" };
+        this.#events.push(this.#withStep({ kind: "loss", ...loss, isOfMonitor: true }));
       }
       this.#dropped.clear();
     }

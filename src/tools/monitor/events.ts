@@ -6,8 +6,16 @@ import type { KeptDescription, SchemaText } from "../../plexus/network/descripti
 export type MonitorEvent = MessageEvent | StatusEvent | TypeEvent | ProgramEvent | LossEvent;
 
 interface Timed {
-  /** When it was observed, in milliseconds since 1970, with fractions. It never decreases. */
+  /**
+   * When it was observed, in milliseconds since 1970, with fractions. It decreases only at an event
+   * that has `clockStepMs`.
+   */
   readonly timeMs: number;
+  /**
+   * Only on the first event after the observer's clock has stepped by more than a second: the size of
+   * the step, negative if the clock was set back. A machine that wakes from sleep steps ahead too.
+   */
+  readonly clockStepMs?: number | undefined;
 }
 
 /** A message, still encoded. */

@@ -225,7 +225,7 @@ export class Monitor implements AsyncDisposable {
     return this.#sender?.withdraw(topic, options.key) ?? false;
   }
 
-  /** The present, by the clock of the events. It keeps running if the system's clock is set back. */
+  /** The present, by the clock of the events. It follows the steps of the system's clock. */
   get nowMs(): number {
     return this.#queue.nowMs();
   }
@@ -267,7 +267,7 @@ export class Monitor implements AsyncDisposable {
     this.#directory?.descriptions.close();
     this.#directory?.network.close();
     this.#kept.close();
-    this.#losses.check(this.#queue.nowMs() - checkIntervalMs, true);
+    this.#losses.check(systemClock.nowMs() - checkIntervalMs, true);
     await this.#subscriber.close();
     await this.#queue.idle();
   }
@@ -328,7 +328,7 @@ export class Monitor implements AsyncDisposable {
     const isNew = kept?.record(impulse, sender) ?? true;
     if (
       label !== undefined &&
-      sequence?.add(label.sequence, timeMs) === true &&
+      sequence?.add(label.sequence, this.#queue.readMs) === true &&
       !this.#onlyMessages
     ) {
       this.#losses.gapOpened(record, sequence);
@@ -401,7 +401,7 @@ export class Monitor implements AsyncDisposable {
     const isPaused = this.#internals.host.ganglia().some(({ control }) => control?.isHeld);
     if (nowMs < this.#lossCheckMs) return;
     this.#lossCheckMs = nowMs + lossIntervalMs;
-    this.#losses.check(this.#queue.nowMs() - (isPaused ? 10 : 1) * reorderMs);
+    this.#losses.check(nowMs - (isPaused ? 10 : 1) * reorderMs);
   }
 
   #countTransports(): number {

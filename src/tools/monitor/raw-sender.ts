@@ -95,7 +95,8 @@ export class RawSender {
     if (stale?.reason === "replaced") return;
     const { internals } = this.#owner.plexus;
     if (sender === internals.host.origin.text) return;
-    if (timeMs <= (role === "snapshot" ? held.settledMs : held.timeMs)) return;
+    const steadyMs = timeMs - this.#owner.queue.steppedMs;
+    if (steadyMs <= (role === "snapshot" ? held.settledMs : held.timeMs)) return;
     // A broker may return our own value without its sender.
     if (sender === undefined && isEqual(payload, held.payload)) return;
     byKey?.delete(key);
@@ -104,9 +105,10 @@ export class RawSender {
 
   #hold(topic: string, key: string, payload: Uint8Array): void {
     const { queue, kept } = this.#owner;
-    const held = { payload: new Uint8Array(payload), timeMs: queue.nowMs(), settledMs: Infinity };
+    const steadyMs = (): number => queue.nowMs() - queue.steppedMs;
+    const held = { payload: new Uint8Array(payload), timeMs: steadyMs(), settledMs: Infinity };
     this.#held.set(topic, (this.#held.get(topic) ?? new Map<string, Held>()).set(key, held));
-    const settle = (): void => void (held.settledMs = queue.nowMs());
+    const settle = (): void => void (held.settledMs = steadyMs());
     Promise.resolve(kept.find(topic)?.ready).then(settle, settle);
   }
 }

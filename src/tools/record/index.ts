@@ -13,6 +13,7 @@ export { type RepairOptions, repairRecording } from "./file/repair.ts";
 export type {
   OpenRecordingOptions,
   RecordedFile,
+  RecordedPeriod,
   RecordedTopic,
   Recording,
   RecordingEventsOptions,

@@ -52,7 +52,8 @@ export class Moment {
   }
 
   /** Copies what it keeps of a payload. */
-  add(event: MonitorEvent): void {
+  add(given: MonitorEvent): void {
+    const event = withoutStep(given);
     if (event.kind === "message") this.#addMessage(event);
     else if (event.kind === "status") this.#addStatus(event);
     else if (event.kind === "type") this.#addType(event);
@@ -216,6 +217,12 @@ export class Moment {
       if (topic.types.size === 0 && topic.values.size === 0) this.#topics.delete(name);
     }
   }
+}
+
+export function withoutStep(event: MonitorEvent): MonitorEvent {
+  if (event.clockStepMs === undefined) return event;
+  const { clockStepMs: _clockStepMs, ...rest } = event;
+  return rest;
 }
 
 /** Identifies one sender's kept value. */

@@ -1,8 +1,8 @@
 /** A break between two files, such as a restart of the recorder, in which nothing was recorded. */
-import { fileExists } from "../../../io/large-file.ts";
 import type { MonitorEvent, ProgramEvent, StatusEvent } from "../../monitor/events.ts";
 import { isGone, keptIdOf, Moment, withdrawalOf } from "../moment.ts";
 import type { Part } from "./part.ts";
+import { pauseMsMax } from "./periods.ts";
 
 /** A recorder that has just started gets this long to find the programs and fetch their snapshots. */
 export const discoveryMs = 5_000;
@@ -12,50 +12,70 @@ export const discoveryMs = 5_000;
  * the break the kept values are stale, as for a subscriber without a connection.
  */
 export async function eventsBetween(before: Part, part: Part): Promise<MonitorEvent[]> {
-  const moment = await lastMomentOf(before);
-  const { lastMs } = before.all;
-  const stale = new Map<string, StatusEvent>();
-  const ended = new Map<string, MonitorEvent>();
-  for (const event of moment.events(part.all.firstMs)) {
-    if (event.kind === "message") {
-      const [id, withdrawal] = [keptIdOf(event), withdrawalOf(event)];
-      stale.set(id, { ...withdrawal, status: "connection-lost", timeMs: lastMs, sinceMs: lastMs });
-      ended.set(id, withdrawal);
-    } else if (event.kind === "status") stale.delete(keptIdOf(event));
-    else if (event.kind !== "program") continue;
-    else if (isGone(event)) ended.delete(event.id);
-    else ended.set(event.id, asClosed(event));
+  const change = new Change(
+    (await lastMomentOf(before)).events(part.all.startMs),
+    before.all.endMs,
+  );
+  // Withdrawing all values would be simpler, but would report changes that never happened.
+  const { startMs } = part.all;
+  const toMs = startMs + (part.repeatsState ? 0 : discoveryMs);
+  for await (const { events } of part.chunks(undefined, Number.POSITIVE_INFINITY)) {
+    for (const event of events) {
+      if (event.timeMs > toMs || event.timeMs < startMs || change.endsNothing) return change.events;
+      change.continueWith(event);
+    }
   }
-  await removeContinued(ended, part);
-  // As on a network, a program withdraws its values before it closes.
-  const rank = ({ kind }: MonitorEvent): number => (kind === "program" ? 1 : 0);
-  return [...stale.values(), ...[...ended.values()].sort((one, other) => rank(one) - rank(other))];
+  return change.events;
+}
+
+/** What a break does to the kept values and programs of a moment. */
+export class Change {
+  readonly #stale = new Map<string, StatusEvent>();
+  readonly #ended = new Map<string, MonitorEvent>();
+
+  /** @param moment With the time at which the break ends. @param lastMs When it begins. */
+  constructor(moment: readonly MonitorEvent[], lastMs: number) {
+    const [stale, ended] = [this.#stale, this.#ended];
+    const lost = { status: "connection-lost", timeMs: lastMs, sinceMs: lastMs } as const;
+    for (const event of moment) {
+      if (event.kind === "message") {
+        const [id, withdrawal] = [keptIdOf(event), withdrawalOf(event)];
+        stale.set(id, { ...withdrawal, ...lost });
+        ended.set(id, withdrawal);
+      } else if (event.kind === "status") stale.delete(keptIdOf(event));
+      else if (event.kind !== "program") continue;
+      else if (isGone(event)) ended.delete(event.id);
+      else ended.set(event.id, asClosed(event));
+    }
+  }
+
+  get endsNothing(): boolean {
+    return this.#ended.size === 0;
+  }
+
+  get events(): MonitorEvent[] {
+    // As on a network, a program withdraws its values before it closes.
+    const rank = ({ kind }: MonitorEvent): number => (kind === "program" ? 1 : 0);
+    const ended = [...this.#ended.values()].sort((one, other) => rank(one) - rank(other));
+    return [...this.#stale.values(), ...ended];
+  }
+
+  /** The value or program of this event still exists after the break. */
+  continueWith(event: MonitorEvent): void {
+    if (event.kind === "program") this.#ended.delete(event.id);
+    else if (event.kind === "message" || event.kind === "status")
+      this.#ended.delete(keptIdOf(event));
+  }
 }
 
 /** It is empty if a running recorder has deleted the part since it was read. */
 async function lastMomentOf(part: Part): Promise<Moment> {
   const moment = new Moment();
   const endMs = Number.POSITIVE_INFINITY;
-  try {
-    for await (const { events } of part.chunks(endMs, endMs)) {
-      for (const event of events) moment.add(event);
-    }
-  } catch (error) {
-    if (await fileExists(part.file.path)) throw error;
+  for await (const { events } of part.chunks(endMs, endMs)) {
+    for (const event of events) moment.add(event);
   }
   return moment;
-}
-
-/** Withdrawing all values would be simpler, but would report changes that never happened. */
-async function removeContinued(ended: Map<string, MonitorEvent>, part: Part): Promise<void> {
-  const toMs = part.all.firstMs + (part.repeatsState ? 0 : discoveryMs);
-  for await (const { events } of part.chunks(undefined, toMs)) {
-    for (const event of events) {
-      if (event.timeMs > toMs || ended.size === 0) return;
-      if (event.kind === "program") ended.delete(event.id);
-      else if (event.kind === "message" || event.kind === "status") ended.delete(keptIdOf(event));
-    }
-  }
 }
 
 /** How a program ended in a break is unknown, and `silent` would claim a failure. */
@@ -68,11 +88,13 @@ export function warningOfBreaks(parts: readonly Part[]): string[] {
   const filled = parts.filter(({ all }) => !all.isEmpty);
   const spans = filled.flatMap((part, at) => {
     const before = filled[at - 1];
-    if (before === undefined || part.repeatsState || part.all.firstMs <= before.all.lastMs)
-      return [];
+    if (before === undefined || part.repeatsState) return [];
+    const [fromMs, toMs] = [before.all.endMs, part.all.startMs];
+    // These are steps of the clock.
+    if (toMs <= fromMs || toMs - fromMs > pauseMsMax) return [];
     // A rotation repeats nothing either if there is nothing to repeat.
     if (before.file.isComplete && before.all.info.programs.every(isGone)) return [];
-    return [{ fromMs: before.all.lastMs, toMs: part.all.firstMs }];
+    return [{ fromMs, toMs }];
   });
   const [longest] = spans.sort((one, other) => other.toMs - other.fromMs - (one.toMs - one.fromMs));
   if (longest === undefined) return [];

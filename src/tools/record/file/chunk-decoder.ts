@@ -2,7 +2,7 @@
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { Fields, getTime, getUint64, jsonOfBytes, timeMsMax, viewOf } from "./bytes.ts";
 import { decompress, type Zstd } from "./compression.ts";
-import { eventOfJson, text } from "./event-json.ts";
+import { eventOfJson, number, object, text } from "./event-json.ts";
 import {
   detailFlags,
   eventsChannelId,
@@ -76,6 +76,8 @@ class MessageDecoder {
   readonly #view: DataView;
   readonly #channels: Channels;
   #lastMs = 0;
+  /** For the next event. */
+  #clockStepMs: number | undefined;
   /** Messages whose channel was defined in a damaged part of the file. */
   #orphanCount = 0;
 
@@ -124,13 +126,18 @@ class MessageDecoder {
     this.#lastMs = timeMs;
     const payload = this.#bytes.subarray(at + messageHeaderBytes, end);
     let event: MonitorEvent | undefined;
-    if (channelId === eventsChannelId) event = eventOfJson(jsonOfBytes(payload), timeMs);
-    else if (topic === undefined) this.#orphanCount += 1;
+    if (channelId === eventsChannelId) {
+      const json = object(jsonOfBytes(payload));
+      if (json["kind"] === "clock") this.#clockStepMs = number(json["stepMs"]);
+      event = eventOfJson(json, timeMs);
+    } else if (topic === undefined) this.#orphanCount += 1;
     else {
       const role = roles[flags & detailFlags.role] ?? "message";
       event = { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
     }
     if (event === undefined) return;
+    if (this.#clockStepMs !== undefined) event = { ...event, clockStepMs: this.#clockStepMs };
+    this.#clockStepMs = undefined;
     this.#events.push(event);
     if (flags & detailFlags.repeated) this.#repeated.add(event);
   }

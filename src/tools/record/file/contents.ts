@@ -3,10 +3,12 @@ import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
 import { timeMsMax } from "./bytes.ts";
 import { descriptionOfJson, eventOfJson, list, number, object, text } from "./event-json.ts";
-import type { RecordedTopic, RecordingInfo } from "./types.ts";
+import { pauseMsMax, stepOf } from "./periods.ts";
+import type { RecordedPeriod, RecordedTopic, RecordingInfo } from "./types.ts";
 
 const topicsMax = 65_536;
 const programsMax = 10_000;
+const periodsMax = 10_000;
 const reasonsMax = 256;
 /** For the texts of all schemas together. */
 const schemaLengthMax = 64 * 1024 * 1024;
@@ -15,21 +17,38 @@ type Counted = { -readonly [Name in keyof RecordedTopic]: RecordedTopic[Name] };
 export type ContentsInfo = Omit<RecordingInfo, "byteCount" | "isComplete" | "files" | "warnings">;
 
 export class Contents {
-  #firstMs = Number.POSITIVE_INFINITY;
-  #lastMs = 0;
+  readonly #periods: { firstMs: number; lastMs: number }[] = [];
+  /** The step that the first event reports, which separates it from the previous part. */
+  #firstStepMs: number | undefined;
   #messageCount = 0;
   #schemaLength = 0;
   readonly #topics = new Map<string, Counted>();
   readonly #programs = new Map<string, ProgramEvent>();
   readonly #losses = new Map<string, number>();
 
-  /** The inverse of `JSON.stringify`. @throws {Error} if `value` is malformed. */
-  static fromJson(value: unknown): Contents {
+  /**
+   * The inverse of `JSON.stringify`.
+   * @param chunks Show where the clock jumped in a file that lists no periods.
+   * @throws {Error} if `value` is malformed.
+   */
+  static fromJson(value: unknown, chunks: readonly RecordedPeriod[] = []): Contents {
     const json = object(value);
     const contents = new Contents();
     if (json["isEmpty"] === true) return contents;
-    contents.#firstMs = time(json["firstMs"]);
-    contents.#lastMs = time(json["lastMs"]);
+    if (json["periods"] === undefined) {
+      const [firstMs, lastMs] = [time(json["firstMs"]), time(json["lastMs"])];
+      contents.#addTime(firstMs, false);
+      const times = lastMs - firstMs > pauseMsMax ? chunks : [];
+      for (const timeMs of times.flatMap((chunk) => [chunk.firstMs, chunk.lastMs])) {
+        contents.#addTime(Math.min(timeMs, lastMs), timeMs - contents.endMs > pauseMsMax);
+      }
+      contents.#addTime(lastMs, false);
+    }
+    for (const each of list(json["periods"] ?? []).map(object)) {
+      contents.#addTime(time(each["firstMs"]), true);
+      contents.#addTime(time(each["lastMs"]), false);
+    }
+    if (json["firstStepMs"] !== undefined) contents.#firstStepMs = number(json["firstStepMs"]);
     contents.#messageCount = number(json["messageCount"]);
     for (const each of list(json["topics"]).map(object)) {
       contents.#addTopic({
@@ -51,15 +70,35 @@ export class Contents {
   }
 
   get isEmpty(): boolean {
-    return this.#firstMs > this.#lastMs;
+    return this.#periods.length === 0;
   }
 
+  get messageCount(): number {
+    return this.#messageCount;
+  }
+
+  get periods(): readonly RecordedPeriod[] {
+    return this.#periods;
+  }
+
+  /** The earliest time. */
   get firstMs(): number {
-    return this.isEmpty ? 0 : this.#firstMs;
+    return this.#periods.reduce((least, { firstMs }) => Math.min(least, firstMs), this.startMs);
   }
 
+  /** The latest time. */
   get lastMs(): number {
-    return this.#lastMs;
+    return this.#periods.reduce((most, { lastMs }) => Math.max(most, lastMs), 0);
+  }
+
+  /** The time of the first event. */
+  get startMs(): number {
+    return this.#periods[0]?.firstMs ?? 0;
+  }
+
+  /** The time of the last event. */
+  get endMs(): number {
+    return this.#periods.at(-1)?.lastMs ?? 0;
   }
 
   /** Roughly its size in a file, where it is compressed. */
@@ -71,7 +110,8 @@ export class Contents {
     const losses = [...this.#losses].map(([reason, count]) => ({ reason, count }));
     return {
       firstMs: this.firstMs,
-      lastMs: this.#lastMs,
+      lastMs: this.lastMs,
+      periods: this.#periods,
       messageCount: this.#messageCount,
       lostCount: losses.reduce((sum, { count }) => sum + count, 0),
       losses,
@@ -81,12 +121,11 @@ export class Contents {
   }
 
   toJSON(): unknown {
-    return this.isEmpty ? { isEmpty: true } : this.info;
+    return this.isEmpty ? { isEmpty: true } : { ...this.info, firstStepMs: this.#firstStepMs };
   }
 
   add(event: MonitorEvent): void {
-    if (event.timeMs < this.#firstMs) this.#firstMs = event.timeMs;
-    if (event.timeMs > this.#lastMs) this.#lastMs = event.timeMs;
+    this.#addEventTime(event);
     if (event.kind === "message") {
       this.#messageCount += 1;
       const topic = this.#obtain(event.topic);
@@ -104,12 +143,32 @@ export class Contents {
 
   /** Adds the contents of a later part. */
   merge(other: Contents): void {
-    this.#firstMs = Math.min(this.#firstMs, other.#firstMs);
-    this.#lastMs = Math.max(this.#lastMs, other.#lastMs);
+    for (const [at, { firstMs, lastMs }] of other.#periods.entries()) {
+      if (at > 0) this.#addTime(firstMs, true);
+      else this.#addEventTime({ timeMs: firstMs, clockStepMs: other.#firstStepMs });
+      this.#addTime(lastMs, false);
+    }
     this.#messageCount += other.#messageCount;
     for (const topic of other.#topics.values()) this.#addTopic(topic);
     for (const program of other.#programs.values()) this.#addProgram(program);
     for (const [reason, count] of other.#losses) this.#addLoss(reason, count);
+  }
+
+  #addEventTime(event: Pick<MonitorEvent, "timeMs" | "clockStepMs">): void {
+    const { timeMs, clockStepMs } = event;
+    if (clockStepMs !== undefined && (this.isEmpty || timeMs === this.startMs)) {
+      this.#firstStepMs = clockStepMs;
+    }
+    this.#addTime(timeMs, stepOf(this.endMs, event) !== undefined);
+  }
+
+  /** Beyond the limit, the last period grows in both directions. */
+  #addTime(timeMs: number, isStep: boolean): void {
+    const period = this.#periods.at(-1);
+    if (period === undefined || (isStep && this.#periods.length < periodsMax)) {
+      this.#periods.push({ firstMs: timeMs, lastMs: timeMs });
+    } else if (timeMs > period.lastMs) period.lastMs = timeMs;
+    else if (timeMs < period.firstMs) period.firstMs = timeMs;
   }
 
   /** Topics beyond the limit count only in the totals. */
@@ -140,7 +199,8 @@ export class Contents {
   }
 
   #addProgram(event: ProgramEvent): void {
-    this.#programs.set(event.id, event);
+    const { clockStepMs: _clockStepMs, ...program } = event;
+    this.#programs.set(event.id, program);
     evictOldest(this.#programs, programsMax);
   }
 

@@ -3,7 +3,7 @@
 import type { Clock, ClockTimer } from "../../../io/clock.ts";
 import { ClosedError, UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
-import { Moment } from "../moment.ts";
+import { Moment, withoutStep } from "../moment.ts";
 import { bytesOfJson, timeMsMax } from "./bytes.ts";
 import { ChannelTable } from "./channel-table.ts";
 import { ChunkEncoder, chunkBytes } from "./chunk-encoder.ts";
@@ -12,6 +12,7 @@ import { Container } from "./container.ts";
 import { Contents } from "./contents.ts";
 import { jsonOfEvent, storedPartOf } from "./event-json.ts";
 import { names, payloadBytesMax } from "./layout.ts";
+import { stepOf } from "./periods.ts";
 import type { RecordingFile } from "./types.ts";
 import { type Output, WriteQueue } from "./write-queue.ts";
 
@@ -101,9 +102,10 @@ export class EventWriter implements RecordingFile {
       const message = `the timeMs of an event is ${timeMs}; give milliseconds since 1970`;
       throw new UsageError(message, { details: { timeMs } });
     }
-    const event = storedPartOf(timeMs < this.#lastMs ? { ...given, timeMs: this.#lastMs } : given);
+    const event = storedPartOf(timeMs < this.#lastMs ? this.#afterStepBack(given) : given);
     this.#lastMs = event.timeMs;
-    if (event.kind === "message" && this.#queue.queuedBytes > queueBytesMax) {
+    const isFull = event.clockStepMs === undefined && this.#queue.queuedBytes > queueBytesMax;
+    if (event.kind === "message" && isFull) {
       this.#droppedCount += 1;
     } else {
       this.#reportDropped();
@@ -117,10 +119,11 @@ export class EventWriter implements RecordingFile {
   }
 
   #add(event: MonitorEvent, isRepeated: boolean): void {
+    if (event.clockStepMs !== undefined) this.#addStep(event.timeMs, event.clockStepMs);
     if (event.kind !== "message") {
       if (event.kind === "type") this.#channels.describe(event);
       const channel = this.#channels.events;
-      this.#chunk.addEvent(channel.id, event.timeMs, bytesOfJson(event), isRepeated);
+      this.#chunk.addEvent(channel.id, event.timeMs, bytesOfJson(withoutStep(event)), isRepeated);
       channel.messageCount += 1;
     } else if (event.payload.length <= payloadBytesMax) {
       const channel = this.#channels.channelOf(event.topic, event.sender);
@@ -153,17 +156,33 @@ export class EventWriter implements RecordingFile {
     since.byteCount += this.#chunk.byteCount;
     since.chunkCount += 1;
     try {
+      const { lastMs } = this.#chunk;
       this.#container.addChunk(this.#chunk);
       this.#chunk.reset();
       const isDue = since.byteCount >= checkpointBytes || since.chunkCount >= checkpointChunks;
       if (!isDue || since.byteCount < 16 * this.#moment.byteCount) return;
       this.#sinceCheckpoint = { byteCount: 0, chunkCount: 0 };
-      const events = this.#moment.events(this.#lastMs).map(jsonOfEvent);
-      this.#container.addAttachment(names.checkpoint, this.#lastMs, events);
+      const events = this.#moment.events(lastMs).map(jsonOfEvent);
+      this.#container.addAttachment(names.checkpoint, lastMs, events);
     } catch (error) {
       // Out of memory. A timer has no caller to throw at.
       this.#queue.fail(error);
     }
+  }
+
+  #afterStepBack(event: MonitorEvent): MonitorEvent {
+    const clockStepMs = stepOf(this.#lastMs, event);
+    if (clockStepMs === undefined) return { ...event, timeMs: this.#lastMs };
+    this.#reportDropped();
+    return { ...event, clockStepMs };
+  }
+
+  /** A step begins a chunk, so that the times within each chunk only grow. */
+  #addStep(timeMs: number, stepMs: number): void {
+    if (this.#chunk.byteCount > 0) this.#closeChunk();
+    const channel = this.#channels.events;
+    this.#chunk.addEvent(channel.id, timeMs, bytesOfJson({ kind: "clock", timeMs, stepMs }), false);
+    channel.messageCount += 1;
   }
 
   #backpressure(): Promise<void> {

@@ -107,8 +107,8 @@ export async function readSummary(
   const attachment = await reader.record(contentsAt);
   return unlessDamaged(() => {
     const json = object(unpack(zstd, parseAttachment(attachment?.content ?? magic).data));
-    const [own, repeated] = [Contents.fromJson(json["own"]), Contents.fromJson(json["repeated"])];
-    return { ...index, own, repeated, isComplete: true };
+    const own = Contents.fromJson(json["own"], index.chunks);
+    return { ...index, own, repeated: Contents.fromJson(json["repeated"]), isComplete: true };
   });
 }
 

@@ -1,6 +1,7 @@
 /** One file of a recording. It is open only while it is read, since a recording may have thousands. */
 
-import { LargeFile } from "../../../io/large-file.ts";
+import { isFileNameLocked } from "../../../io/file-name-lock.ts";
+import { fileExists, LargeFile } from "../../../io/large-file.ts";
 import { StoreError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
@@ -15,12 +16,16 @@ import {
   readSummary,
 } from "./file-index.ts";
 import { opcodes } from "./layout.ts";
+import { parsePartPath, partPath } from "./part-names.ts";
+import { overlaps, rangeOf } from "./periods.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
 import type { OpenRecordingOptions, RecordedFile } from "./types.ts";
 
 /** The index has times rounded to nanoseconds. */
 const roundingMs = 0.001;
+
+type Opening = "indexed" | "scanned" | "live";
 
 export class Part {
   readonly file: RecordedFile;
@@ -29,19 +34,26 @@ export class Part {
   readonly all: Contents = new Contents();
   /** False for the first part of a run, and wherever the recorder has left events out before it. */
   readonly repeatsState: boolean;
+  /** True once a reader has found that the file is gone. */
+  isDeleted = false;
   readonly #zstd: Zstd;
   /** Kept only if it took a scan. A summary is read again, so that memory holds one at a time. */
   readonly #scanned: FileIndex | undefined;
 
-  private constructor(file: LargeFile, zstd: Zstd, index: FileIndex, isScanned: boolean) {
+  readonly #identity: string;
+
+  private constructor(file: LargeFile, zstd: Zstd, index: FileIndex, how: Opening) {
     const { isComplete, damageCount } = index;
-    this.file = { path: file.path, byteCount: file.byteCount, isComplete, damageCount };
+    const isBeingWritten = how === "live" && damageCount === 0;
+    const { path, byteCount } = file;
+    this.file = { path, byteCount, isComplete, isBeingWritten, damageCount };
+    this.#identity = file.identity;
     this.own = index.own;
     this.all.merge(index.repeated);
     this.all.merge(index.own);
     this.repeatsState = !index.repeated.isEmpty;
     this.#zstd = zstd;
-    this.#scanned = isScanned ? index : undefined;
+    this.#scanned = how === "indexed" ? undefined : index;
   }
 
   /** @throws {StoreError} */
@@ -56,44 +68,92 @@ export class Part {
       const start = await checkStart(reader);
       const summary = await readSummary(reader, zstd);
       if (summary === undefined) {
-        return new Part(file, zstd, await new Scan(reader, zstd).run(start), true);
+        const how = (await isBeingWritten(path)) ? "live" : "scanned";
+        return new Part(file, zstd, await new Scan(reader, zstd).run(start), how);
       }
       const index = verify ? await verified(reader, zstd, summary) : summary;
-      return new Part(file, zstd, index, index !== summary);
+      return new Part(file, zstd, index, index === summary ? "indexed" : "scanned");
     } finally {
       await file.close();
     }
   }
 
   /**
-   * The chunks that begin up to `toMs`. With `fromMs` they start at the last checkpoint before that
-   * time, whose events come first.
+   * The chunks that the span needs. With `fromMs` they start at the last checkpoint before it, whose
+   * events come first. A part that has been deleted gives one `loss`.
    */
-  async *chunks(fromMs: number | undefined, toMs: number): AsyncGenerator<DecodedChunk> {
-    const file = await LargeFile.open(this.file.path);
+  async *chunks(
+    fromMs: number | undefined,
+    toMs: number,
+    toEnd = false,
+  ): AsyncGenerator<DecodedChunk> {
+    const file = await LargeFile.open(this.file.path).catch(async (error: unknown) => {
+      // A running recorder deletes its oldest parts. Any other file must not vanish unnoticed.
+      if (!parsePartPath(this.file.path) || (await fileExists(this.file.path))) throw error;
+    });
+    if (file === undefined) {
+      this.isDeleted = true;
+      yield { events: this.#deleted(fromMs ?? 0, toMs), repeated: new Set() };
+      return;
+    }
     try {
       const reader = new RecordReader(file);
-      const index = this.#scanned ?? (await readSummary(reader, this.#zstd));
-      if (index === undefined || file.byteCount < this.file.byteCount) {
-        const { path } = file;
-        throw new StoreError(`${path} has changed since it was opened`, { details: { path } });
-      }
+      const index = await this.#indexOf(file, reader);
+      const { chunks, checkpoints } = index;
+      const span = { fromMs: (fromMs ?? 0) - roundingMs, toMs: toMs + roundingMs };
+      const [first, last] = rangeOf(chunks, span);
+      const firstOffset = chunks.slice(first).find(({ offset }) => offset)?.offset ?? Infinity;
       let start = 0;
-      const earlier = index.checkpoints.filter(({ timeMs }) => timeMs + roundingMs < (fromMs ?? 0));
-      for (const { offset, timeMs } of earlier.reverse()) {
+      for (const { offset, timeMs } of fromMs === undefined ? [] : checkpoints.toReversed()) {
+        const after = chunks.findLastIndex((chunk) => (chunk.offset ?? offset) < offset) + 1;
+        if (offset > firstOffset || after > first) continue;
         const events = await this.#readCheckpoint(reader, offset, timeMs);
         if (events === undefined) continue;
         yield { events, repeated: new Set() };
-        start = index.chunks.findLastIndex((chunk) => (chunk.offset ?? offset) < offset) + 1;
+        start = after;
         break;
       }
-      for (const place of index.chunks.slice(start)) {
-        if (place.firstMs - roundingMs > toMs) return;
-        yield (await readChunk(reader, this.#zstd, index, place)) ?? lostChunk(place);
+      // A part that has been completed since it was opened can have more events.
+      const hasGrown = index !== this.#scanned && !this.file.isComplete;
+      for (const place of chunks.slice(start, toEnd ? undefined : last + 1)) {
+        const chunk = (await readChunk(reader, this.#zstd, index, place)) ?? lostChunk(place);
+        const end = hasGrown ? this.#endIn(chunk.events) : -1;
+        yield end < 0 ? chunk : { ...chunk, events: chunk.events.slice(0, end) };
+        if (end >= 0) return;
       }
     } finally {
       await file.close();
     }
+  }
+
+  /** The recorder may have completed or packed the part, which moves its chunks. */
+  async #indexOf(file: LargeFile, reader: RecordReader): Promise<FileIndex> {
+    const { path, byteCount } = this.file;
+    const isSame = file.identity === this.#identity && file.byteCount >= byteCount;
+    if (isSame && this.#scanned !== undefined) return this.#scanned;
+    const index = await readSummary(reader, this.#zstd);
+    if (index !== undefined) {
+      const { startMs } = index.repeated.isEmpty ? index.own : index.repeated;
+      const hasAll = index.own.messageCount >= this.own.messageCount;
+      if (hasAll && (startMs === this.all.startMs || this.all.isEmpty)) return index;
+    }
+    throw new StoreError(`${path} has changed since it was opened`, { details: { path } });
+  }
+
+  /** The index of the first event that was written after the part was opened; -1 if there is none. */
+  #endIn(events: readonly MonitorEvent[]): number {
+    const { periods } = this.all;
+    return events.findIndex(
+      ({ timeMs }) => !periods.some((each) => overlaps(each, { fromMs: timeMs, toMs: timeMs })),
+    );
+  }
+
+  #deleted(fromMs: number, toMs: number): MonitorEvent[] {
+    const period = this.all.periods.find((each) => overlaps(each, { fromMs, toMs }));
+    const count = this.own.messageCount;
+    if (period === undefined || count === 0) return [];
+    const timeMs = Math.max(period.firstMs, fromMs);
+    return [{ kind: "loss", timeMs, topic: undefined, count, reason: "deleted" }];
   }
 
   async #readCheckpoint(
@@ -108,6 +168,13 @@ export class Part {
       return all.flatMap((json) => eventOfJson(json, timeMs) ?? []);
     });
   }
+}
+
+/** Only the newest part can be open. */
+async function isBeingWritten(path: string): Promise<boolean> {
+  const part = parsePartPath(path);
+  if (part !== undefined && (await fileExists(partPath(part.stem, part.number + 1)))) return false;
+  return isFileNameLocked(`${part?.stem ?? path.replace(/\.mcap$/i, "")}.mcap`);
 }
 
 async function readChunk(

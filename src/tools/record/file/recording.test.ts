@@ -168,5 +168,6 @@ test("fromMs finds its part although the clock of a later run was set back", asy
   const all = await eventsOf(path);
   expect(all).toHaveLength(3);
   expect((await openRecording(path)).info.warnings.join()).toContain("the clock was set back");
-  expect(await eventsOf(path, { fromMs: startMs + 1_500 })).toEqual(all.slice(1));
+  expect(await eventsOf(path, { fromMs: startMs + 1_500 })).toEqual([all[1]]);
+  expect(await eventsOf(path, { toMs: startMs + 600 })).toEqual([message(500)]);
 });

@@ -11,6 +11,7 @@ import { loadZstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import { Part } from "./part.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
+import { credibleSpanOf, overlaps, rangeOf, warningOfSteps } from "./periods.ts";
 import { flatten, Selection } from "./selection.ts";
 import type {
   OpenRecordingOptions,
@@ -81,14 +82,17 @@ function inOrder(parts: Part[]): Part[] {
   // The numbers hold even if the clock was set back between two runs of a recorder.
   const areSiblings = parts.every((part) => distance(parts[0], part) !== undefined);
   parts.sort((one, other) => {
-    return (areSiblings ? 0 : one.all.firstMs - other.all.firstMs) || (distance(other, one) ?? 0);
+    return (areSiblings ? 0 : one.all.endMs - other.all.endMs) || (distance(other, one) ?? 0);
   });
   const filled = parts.filter(({ all }) => !all.isEmpty);
   for (const [at, part] of filled.entries()) {
     const before = filled[at - 1];
     if (before === undefined) continue;
     const paths = [before.file.path, part.file.path];
-    if (paths[0] === paths[1] || (!areSiblings && part.all.firstMs < before.all.lastMs)) {
+    if (
+      paths[0] === paths[1] ||
+      (!areSiblings && (part.all.periods.at(-1)?.firstMs ?? 0) < before.all.endMs)
+    ) {
       const message = `${paths.join(" and ")} overlap in time; open them separately`;
       throw new UsageError(message, { details: { paths } });
     }
@@ -98,18 +102,9 @@ function inOrder(parts: Part[]): Part[] {
 
 function warningsBetween(before: Part | undefined, part: Part): string[] {
   const missingCount = (distance(before, part) ?? 1) - 1;
-  const { path } = part.file;
-  const warnings: string[] = [];
-  if (missingCount > 0) {
-    const parts = missingCount === 1 ? "1 part is" : `${missingCount} parts are`;
-    warnings.push(`${parts} missing before ${path}`);
-  }
-  if (before?.all.isEmpty === false && !part.all.isEmpty && part.all.firstMs < before.all.lastMs) {
-    warnings.push(
-      `the clock was set back before ${path}; open that part and the later ones separately for their true times`,
-    );
-  }
-  return warnings;
+  if (missingCount <= 0) return [];
+  const parts = missingCount === 1 ? "1 part is" : `${missingCount} parts are`;
+  return [`${parts} missing before ${part.file.path}`];
 }
 
 class PartsRecording implements Recording {
@@ -129,6 +124,7 @@ class PartsRecording implements Recording {
     const remaining = new Set(last?.all.info.programs.map(({ id }) => id));
     this.info = {
       ...info,
+      ...credibleSpanOf(info.periods),
       programs: info.programs.map((each) =>
         isGone(each) || remaining.has(each.id) ? each : asClosed(each),
       ),
@@ -138,6 +134,7 @@ class PartsRecording implements Recording {
       warnings: [
         ...warnings,
         ...parts.flatMap((part, at) => warningsBetween(parts[at - 1], part)),
+        ...warningOfSteps(info.periods),
         ...warningOfBreaks(parts),
       ],
     };
@@ -180,30 +177,24 @@ class PartsRecording implements Recording {
 
   async *#read(options: RecordingEventsOptions, onEnd: () => void): AsyncGenerator<MonitorEvent[]> {
     const { fromMs, toMs = Number.POSITIVE_INFINITY } = options;
-    const selection = new Selection(options);
-    // Each part begins with the state, so the earlier parts are not needed.
-    // If the clock was set back, a later part begins before `fromMs` too, and must not hide this one.
-    const reaching = this.#parts.findIndex(({ all }) => all.lastMs >= (fromMs ?? 0));
-    const last = this.#parts
-      .slice(0, reaching < 0 ? undefined : reaching + 1)
-      .findLastIndex(({ all }) => !all.isEmpty && all.firstMs < (fromMs ?? 0));
-    const start = Math.max(0, last);
+    const selection = new Selection(options, this.info.periods.length > 1);
+    const wanted = this.#partsFor(fromMs ?? 0, toMs);
     let before: Part | undefined;
     try {
       this.#checkOpen();
-      for (const [at, part] of this.#parts.entries()) {
-        if (at < start) continue;
-        const skipsRepeated = at > start && this.#follows(at);
-        if (!part.all.isEmpty) {
-          const isBreak = !(skipsRepeated && part.repeatsState);
-          if (isBreak && before !== undefined && before.all.lastMs <= toMs) {
-            const batch = selection.select(await eventsBetween(before, part));
-            if (batch.length > 0) yield batch;
-          }
-          before = part;
+      for (const [index, { part, at }] of wanted.entries()) {
+        const follows = before !== undefined && before === this.#parts[at - 1] && this.#follows(at);
+        // After a part that was deleted, the reader lacks the state.
+        const skipsRepeated = follows && before?.isDeleted === false;
+        if (before !== undefined && !(skipsRepeated && part.repeatsState)) {
+          const batch = selection.select(await eventsBetween(before, part));
+          if (batch.length > 0) yield batch;
         }
-        if (part.all.firstMs > toMs) continue;
-        for await (const chunk of part.chunks(at === start ? fromMs : undefined, toMs)) {
+        before = part;
+        const isLast = index === wanted.length - 1;
+        // The selection needs the state at the end of a part that it leaves early.
+        const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
+        for await (const chunk of chunks) {
           const { events, repeated } = chunk;
           const batch = selection.select(
             skipsRepeated && repeated.size > 0
@@ -218,6 +209,23 @@ class PartsRecording implements Recording {
     } finally {
       onEnd();
     }
+  }
+
+  /** Each part begins with the state, so the parts outside the span are not needed. */
+  #partsFor(fromMs: number, toMs: number): { part: Part; at: number }[] {
+    const filled = this.#parts.flatMap((part, at) => (part.all.isEmpty ? [] : { part, at }));
+    const periods = filled.flatMap((each) =>
+      each.part.all.periods.map((one) => ({ ...one, each })),
+    );
+    const span = { fromMs, toMs };
+    const [first] = rangeOf(periods, span);
+    const wanted = periods.filter((period, at) => {
+      // The span may begin in the pause before a part.
+      const isBefore = at === first - 1 && period.lastMs < fromMs;
+      if (isBefore) return (periods[first]?.firstMs ?? fromMs) >= fromMs;
+      return at === first || overlaps(period, span);
+    });
+    return [...new Set(wanted.map(({ each }) => each))];
   }
 
   /** Whether the previous part has all that led to the state at the start of this one. */

@@ -86,7 +86,9 @@ export class Scan {
 
   #addChunk({ events, repeated }: DecodedChunk, offset: number): boolean {
     const firstMs = events[0]?.timeMs ?? this.#lastMs;
-    if (firstMs < this.#lastMs) return false;
+    // The chunk that reports a step may be the damaged one.
+    const mayStep = events[0]?.clockStepMs !== undefined || this.#lostCount !== undefined;
+    if (firstMs < this.#lastMs && !mayStep) return false;
     this.#endDamage(firstMs);
     this.#lastMs = events.at(-1)?.timeMs ?? firstMs;
     this.#index.chunks.push({ offset, firstMs, lastMs: this.#lastMs, eventCount: events.length });
@@ -105,7 +107,7 @@ export class Scan {
     const { chunks, own } = this.#index;
     const firstMs = chunks.length === 0 ? lastMs : this.#lastMs;
     this.#index.damageCount += 1;
-    chunks.push({ offset: undefined, firstMs, lastMs, eventCount });
+    chunks.push({ offset: undefined, firstMs, lastMs: Math.max(firstMs, lastMs), eventCount });
     own.add(damageLoss(firstMs, eventCount));
   }
 

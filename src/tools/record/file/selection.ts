@@ -5,7 +5,9 @@ import { checkOptions } from "../../../util/checks/options.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
-import { Moment } from "../moment.ts";
+import { Moment, withoutStep } from "../moment.ts";
+import { Change } from "./break.ts";
+import { stepOf } from "./periods.ts";
 import type { RecordingEventsOptions } from "./types.ts";
 
 export class Selection {
@@ -13,17 +15,27 @@ export class Selection {
   readonly #toMs: number;
   readonly #patterns: readonly TopicPattern[] | undefined;
   readonly #matched = new Map<string, boolean>();
-  /** Defined until `fromMs` is reached. */
+  /** Whether the clock can step back into the span after it has left. */
+  readonly #mayReturn: boolean;
+  /** Defined as long as the events may still enter the span. */
   #moment: Moment | undefined;
+  #isInside: boolean;
+  /** The moment at which the events left the span, if they may return. */
+  #left: MonitorEvent[] | undefined;
   /** Events that were damaged before `fromMs`. The moment may lack them. */
   #damagedCount = 0;
-  #lastMs = 0;
+  #lastMs: number | undefined;
+  #selectedMs: number | undefined;
+  /** The sum of the steps since the last selected event. */
+  #stepMs: number | undefined;
 
-  constructor({ fromMs, toMs, topics }: RecordingEventsOptions) {
+  constructor({ fromMs, toMs, topics }: RecordingEventsOptions, hasSteps: boolean) {
     this.#fromMs = fromMs ?? 0;
     this.#toMs = toMs ?? Number.POSITIVE_INFINITY;
     this.#patterns = topics;
-    this.#moment = fromMs === undefined ? undefined : new Moment();
+    this.#mayReturn = hasSteps && (fromMs !== undefined || toMs !== undefined);
+    this.#isInside = fromMs === undefined;
+    this.#moment = this.#isInside && !this.#mayReturn ? undefined : new Moment();
   }
 
   /** @throws {UsageError} */
@@ -40,37 +52,76 @@ export class Selection {
 
   /** @param events The next ones of the recording. */
   select(events: readonly MonitorEvent[]): MonitorEvent[] {
-    let selected: MonitorEvent[] = [];
+    const selected: MonitorEvent[] = [];
     for (const given of events) {
-      // Only a part of a later run can begin earlier, if the clock was set back.
-      const event = given.timeMs < this.#lastMs ? { ...given, timeMs: this.#lastMs } : given;
-      this.#lastMs = event.timeMs;
-      if (event.timeMs > this.#toMs) break;
-      if (!this.#isWanted(event)) continue;
-      if (this.#moment !== undefined) {
-        if (event.timeMs < this.#fromMs) {
-          this.#moment.add(event);
-          if (event.kind === "loss" && event.reason === "damaged")
-            this.#damagedCount += event.count;
-          continue;
-        }
-        selected = this.finish();
+      const lastMs = this.#lastMs ?? given.timeMs;
+      const stepMs = stepOf(lastMs, given);
+      let event = withoutStep(given);
+      if (stepMs !== undefined) this.#stepMs = (this.#stepMs ?? 0) + stepMs;
+      else if (event.timeMs < lastMs) event = { ...event, timeMs: lastMs };
+      const { timeMs } = event;
+      this.#lastMs = timeMs;
+      const isInside = timeMs >= this.#fromMs && timeMs <= this.#toMs;
+      if (!this.#isInside && timeMs >= this.#fromMs) {
+        // The state before a step says nothing about the times that the clock has skipped.
+        const isReached = stepMs === undefined && lastMs < this.#fromMs;
+        if (isReached || isInside) this.#enter(isReached ? this.#fromMs : timeMs, selected);
       }
-      selected.push(event);
+      if (this.#isInside && !isInside) {
+        this.#isInside = false;
+        this.#left = this.#moment?.events(0);
+      }
+      if (!this.#isWanted(event)) continue;
+      this.#moment?.add(event);
+      if (isInside) this.#emit(event, selected);
+      else if (event.kind === "loss" && event.reason === "damaged" && timeMs < this.#fromMs) {
+        this.#damagedCount += event.count;
+      }
     }
     return selected;
   }
 
-  /** The moment, unless an event has followed it. */
+  /** The moment, if the recording ends before `fromMs`. */
   finish(): MonitorEvent[] {
-    const timeMs = this.#fromMs;
+    const selected: MonitorEvent[] = [];
+    const isBefore = this.#selectedMs === undefined && (this.#lastMs ?? 0) < this.#fromMs;
+    if (isBefore) this.#enter(this.#fromMs, selected);
+    return selected;
+  }
+
+  #enter(timeMs: number, selected: MonitorEvent[]): void {
     const events = this.#moment?.events(timeMs) ?? [];
     const count = this.#damagedCount;
     if (count > 0)
       events.push({ kind: "loss", timeMs, topic: undefined, count, reason: "damaged" });
-    this.#moment = undefined;
+    if (this.#left !== undefined && this.#selectedMs !== undefined) {
+      // For the reader, the time outside the span is a break.
+      const left = this.#left.map((event) => ({ ...event, timeMs }));
+      const change = new Change(left, this.#selectedMs);
+      for (const event of events) change.continueWith(event);
+      for (const event of change.events) this.#emit(event, selected);
+    }
+    for (const event of events) this.#emit(event, selected);
+    if (!this.#mayReturn) this.#moment = undefined;
+    this.#isInside = true;
     this.#damagedCount = 0;
-    return events;
+  }
+
+  #emit(event: MonitorEvent, selected: MonitorEvent[]): void {
+    const [lastMs, { timeMs }] = [this.#selectedMs, event];
+    this.#selectedMs = timeMs;
+    if (timeMs === lastMs) return void selected.push(event);
+    let clockStepMs = lastMs === undefined ? undefined : this.#stepMs;
+    this.#stepMs = undefined;
+    // Parts outside the span are not read, and neither are their steps.
+    if (
+      lastMs !== undefined &&
+      timeMs < lastMs &&
+      !(clockStepMs !== undefined && clockStepMs < 0)
+    ) {
+      clockStepMs = timeMs - lastMs;
+    }
+    selected.push(clockStepMs === undefined ? event : { ...event, clockStepMs });
   }
 
   #isWanted(event: MonitorEvent): boolean {

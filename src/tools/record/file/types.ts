@@ -16,7 +16,8 @@ export interface RecordingFile extends AsyncDisposable {
   /** An estimate of the size that the file would have if it were closed now; exact after `close`. */
   readonly byteCount: number;
   /**
-   * Adds an event, and copies its payload. A time before the previous event's is raised to that.
+   * Adds an event, and copies its payload. A time up to a second before the previous event's is raised
+   * to that; an earlier one is a step of the clock.
    * @returns A promise while the disk is behind. If you go on writing, messages beyond 64 MiB are
    *   dropped, and recorded as a loss.
    * @throws {StoreError} if an earlier write has failed.
@@ -55,9 +56,11 @@ export interface RecordingEventsOptions {
 export interface Recording extends AsyncDisposable {
   readonly info: RecordingInfo;
   /**
-   * The events in time order. With `fromMs`, they begin with the programs, types, kept values (role
+   * The events in the order in which they were recorded. Times decrease only at an event that has
+   * `clockStepMs`, so a span can match events of several `periods`. With `fromMs`, they begin with the programs, types, kept values (role
    * `snapshot`) and staleness of that moment, all with that time. A damaged chunk appears as a `loss`
-   * with the reason `damaged`. A payload is a view into its chunk, which is never reused.
+   * with the reason `damaged`, and a part that was deleted after opening as one with the reason
+   * `deleted`. A payload is a view into its chunk, which is never reused.
    */
   events(options?: RecordingEventsOptions): AsyncIterable<MonitorEvent>;
   /** The same events in arrays, which saves an `await` for each. */
@@ -67,10 +70,15 @@ export interface Recording extends AsyncDisposable {
 
 /** What a recording contains. */
 export interface RecordingInfo {
-  /** The time of the first event; 0 if there is none. */
+  /**
+   * The time of the first event; 0 if there is none. If the clock has stepped, `firstMs` and `lastMs`
+   * ignore periods before 2001 or in the future, unless there are no others.
+   */
   readonly firstMs: number;
-  /** The time of the last event; 0 if there is none. */
+  /** The time of the last event; 0 if there is none. Events before a step back can be later. */
   readonly lastMs: number;
+  /** In the order of recording. Each step of the clock begins another; there are at most 10,000. */
+  readonly periods: readonly RecordedPeriod[];
   readonly messageCount: number;
   /** The sum of all `loss` events. */
   readonly lostCount: number;
@@ -81,7 +89,7 @@ export interface RecordingInfo {
   /** False if a file is cut, damaged or still being written. Other tools need `repairRecording` then. */
   readonly isComplete: boolean;
   readonly files: readonly RecordedFile[];
-  /** Sentences about unrecorded periods, parts that are missing or not read, and a clock that was set back. */
+  /** Sentences about unrecorded periods, parts that are missing or not read, and steps of the clock. */
   readonly warnings: readonly string[];
   /** Sorted by topic. */
   readonly topics: readonly RecordedTopic[];
@@ -89,11 +97,19 @@ export interface RecordingInfo {
   readonly programs: readonly ProgramEvent[];
 }
 
+/** The times of the first and the last event between two steps of the recorder's clock. */
+export interface RecordedPeriod {
+  readonly firstMs: number;
+  readonly lastMs: number;
+}
+
 /** One file of a recording. */
 export interface RecordedFile {
   readonly path: string;
   readonly byteCount: number;
   readonly isComplete: boolean;
+  /** True if the file is incomplete only because a running recorder is writing it. */
+  readonly isBeingWritten: boolean;
   /** The number of damaged places. In a file with an index, only `verify` finds them. */
   readonly damageCount: number;
 }

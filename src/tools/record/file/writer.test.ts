@@ -14,6 +14,7 @@ import { tries } from "../../../../test/support/tries.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { LargeFile } from "../../../io/large-file.ts";
 import { ClosedError, StoreError, UsageError } from "../../../util/errors.ts";
+import { withoutStep } from "../moment.ts";
 import { nanosecondsOf } from "./bytes.ts";
 import { loadZstd } from "./compression.ts";
 import { EventWriter } from "./event-writer.ts";
@@ -61,7 +62,8 @@ test("every field of a message is read back exactly", { tags: "long" }, async ()
       events.sort((one, other) => one.timeMs - other.timeMs);
       const path = await temporaryPath();
       await writeChunks(path, events);
-      expect(await eventsOf(path)).toStrictEqual(events);
+      // A pause of years is reported as a step of the clock.
+      expect((await eventsOf(path)).map(withoutStep)).toStrictEqual(events);
     }),
     { numRuns: tries(20) },
   );

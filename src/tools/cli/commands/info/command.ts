@@ -30,7 +30,7 @@ a JSON object with these members:
   first, last    ISO 8601 times in UTC; null if the recording is empty
   durationMs, messageCount, lostCount, byteCount
   isComplete     false if a file is cut, damaged or still being written
-  losses, files, warnings, topics, programs
+  periods, losses, files, warnings, topics, programs
 
 A file that is not complete opens in plexo, but other tools need plexo repair
 first. Without --verify, info trusts the index of a file that has one. With

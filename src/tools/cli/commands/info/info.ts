@@ -82,7 +82,9 @@ function linesOf(recording: RecordingInfo, { columns: width, hasColor }: Screen)
       reasons.length === 0 ? "0" : `${numberText(recording.lostCount)}: ${reasons.join(", ")}`,
     ],
     ...(recording.isComplete ? [["state", "complete"]] : []),
-    ...files.filter(({ isComplete }) => !isComplete).map((file) => ["state", problemOf(file)]),
+    ...files
+      .filter(({ isComplete }) => !isComplete)
+      .map((file) => ["state", file.isBeingWritten ? `recording ${file.path}` : problemOf(file)]),
     ...recording.warnings.map((warning) => ["warning", warning]),
   ];
   const table = <Row>(rows: readonly Row[], columns: readonly Column<Row>[]): string[] => {
@@ -95,9 +97,10 @@ function linesOf(recording: RecordingInfo, { columns: width, hasColor }: Screen)
   ];
 }
 
-function problemOf({ path, damageCount }: RecordedFile): string {
+function problemOf({ path, damageCount, isBeingWritten }: RecordedFile): string {
   const places = damageCount === 1 ? "one place" : `${damageCount} places`;
-  const problem = damageCount > 0 ? `damaged in ${places}` : "cut, or still being written";
+  const unfinished = isBeingWritten ? "still being written" : "cut";
+  const problem = damageCount > 0 ? `damaged in ${places}` : unfinished;
   return `${path} is ${problem}; other tools need plexo repair first`;
 }
 
