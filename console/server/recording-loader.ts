@@ -69,7 +69,9 @@ export class RecordingLoader {
 }
 
 function problemsOf({ files, warnings }: Recording["info"]): string[] {
-  const cut = files.flatMap(({ path, isComplete }) => (isComplete ? [] : basename(path)));
+  const cut = files.flatMap(({ path, isComplete, isBeingWritten }) =>
+    isComplete || isBeingWritten ? [] : basename(path),
+  );
   const notes = warnings.length === 0 ? [] : [`Note: ${listOf(warnings, "; ")}.`];
   if (cut.length === 0) return notes;
   const subject = `${listOf(cut, ", ")} ${cut.length === 1 ? "is" : "are"}`;

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { parseTimePoint, resolveTimeSpan } from "./time-span.ts";
+import { parseTimePoint, resolveTimeSpan, warningsOfZone } from "./time-span.ts";
 
 const firstMs = Date.UTC(2026, 2, 1, 12);
 const span = (from, to?) =>
@@ -13,6 +13,16 @@ test("a time is an offset from the start or the end, or an ISO time", () => {
   expect(span("2026-03-01T13:30+01:00")).toEqual({ fromMs: firstMs + 1_800_000 });
   expect(span("-2d")).toEqual({});
   expect(parseTimePoint("2026-03-01").offsetMs).toBe(new Date(2026, 2, 1).getTime());
+});
+
+test("a local time causes a warning if the output has another zone", () => {
+  const from = parseTimePoint("2026-03-01T08:00");
+  const to = parseTimePoint("2026-03-01T10:00Z");
+  expect(warningsOfZone({ from, to, timeZone: "Pacific/Marquesas" })).toEqual([
+    expect.stringMatching(/^--from .* write 2026-03-01T08:00-09:30$/),
+  ]);
+  const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
+  expect(warningsOfZone({ from, to, timeZone })).toEqual([]);
 });
 
 test("an offset has the units of any duration", () => {

@@ -10,6 +10,13 @@ const isoSyntax =
 export interface TimePoint {
   readonly origin: "start" | "end" | "epoch";
   readonly offsetMs: number;
+  /** The text of a time without a zone. */
+  readonly localText?: string;
+}
+
+interface SpanFlags {
+  readonly from?: TimePoint | undefined;
+  readonly to?: TimePoint | undefined;
 }
 
 type Times = Pick<RecordingInfo, "firstMs" | "lastMs"> & Partial<Pick<RecordingInfo, "periods">>;
@@ -35,7 +42,7 @@ export function parseTimePoint(text: string): TimePoint {
   const offsetMs = Date.parse(`${day}T${time}${longZone}`);
   // Date.parse takes February 30 for a day in March.
   if (day !== undefined && Number.isFinite(offsetMs) && new Date(day).toJSON().startsWith(day)) {
-    return { origin: "epoch", offsetMs };
+    return { origin: "epoch", offsetMs, ...(zone === "" && { localText: `${day}T${time}` }) };
   }
   throw new UsageError(
     `${JSON.stringify(text)} is not a time such as 90s (after the start), -5m (before the end) or 2026-03-01T14:30`,
@@ -43,12 +50,29 @@ export function parseTimePoint(text: string): TimePoint {
   );
 }
 
+/** A time without a zone is local, which surprises if the output has another zone. */
+export function warningsOfZone(
+  flags: SpanFlags & { readonly timeZone?: string | undefined },
+): string[] {
+  const { timeZone } = flags;
+  return (["from", "to"] as const).flatMap((name) => {
+    const { localText, offsetMs = 0 } = flags[name] ?? {};
+    if (localText === undefined || timeZone === undefined) return [];
+    const date = new Date(offsetMs);
+    const shown = date.toLocaleString("sv", { timeZone });
+    if (shown === date.toLocaleString("sv")) return [];
+    const zone = date.toLocaleString("en", { timeZone, timeZoneName: "longOffset" });
+    const offset = /[+-]\d\d:\d\d/.exec(zone)?.[0] ?? "Z";
+    return `--${name} is in this machine's time zone, and means ${shown} in ${timeZone}; for that zone, write ${localText}${offset}`;
+  });
+}
+
 /**
  * Gives the options of `Recording.events`.
  * @throws {UsageError} if the span is reversed, or lies outside the recording.
  */
 export function resolveTimeSpan(
-  { from, to }: { readonly from?: TimePoint | undefined; readonly to?: TimePoint | undefined },
+  { from, to }: SpanFlags,
   { firstMs, lastMs, periods = [] }: Times,
 ): { fromMs?: number; toMs?: number } {
   const origins = { start: firstMs, end: lastMs, epoch: 0 };

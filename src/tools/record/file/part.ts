@@ -68,7 +68,7 @@ export class Part {
       const start = await checkStart(reader);
       const summary = await readSummary(reader, zstd);
       if (summary === undefined) {
-        const how = (await isBeingWritten(path)) ? "live" : "scanned";
+        const how = (await hasRecorder(path)) ? "live" : "scanned";
         return new Part(file, zstd, await new Scan(reader, zstd).run(start), how);
       }
       const index = verify ? await verified(reader, zstd, summary) : summary;
@@ -171,7 +171,7 @@ export class Part {
 }
 
 /** Only the newest part can be open. */
-async function isBeingWritten(path: string): Promise<boolean> {
+async function hasRecorder(path: string): Promise<boolean> {
   const part = parsePartPath(path);
   if (part !== undefined && (await fileExists(partPath(part.stem, part.number + 1)))) return false;
   return isFileNameLocked(`${part?.stem ?? path.replace(/\.mcap$/i, "")}.mcap`);

@@ -192,6 +192,8 @@ class PartsRecording implements Recording {
         }
         before = part;
         const isLast = index === wanted.length - 1;
+        const span = { fromMs: fromMs ?? 0, toMs };
+        if (isLast && index > 0 && !part.all.periods.some((each) => overlaps(each, span))) break;
         // The selection needs the state at the end of a part that it leaves early.
         const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
         for await (const chunk of chunks) {
@@ -225,7 +227,11 @@ class PartsRecording implements Recording {
       if (isBefore) return (periods[first]?.firstMs ?? fromMs) >= fromMs;
       return at === first || overlaps(period, span);
     });
-    return [...new Set(wanted.map(({ each }) => each))];
+    const parts = [...new Set(wanted.map(({ each }) => each))];
+    // A break after the last part begins within the span.
+    const last = parts.at(-1);
+    const next = last && last.part.all.endMs <= toMs && filled[filled.indexOf(last) + 1];
+    return next ? [...parts, next] : parts;
   }
 
   /** Whether the previous part has all that led to the state at the start of this one. */

@@ -7,7 +7,7 @@ import type { Period } from "../../duration.ts";
 import { allWritten } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
-import { resolveTimeSpan, type TimePoint } from "../../time-span.ts";
+import { resolveTimeSpan, type TimePoint, warningsOfZone } from "../../time-span.ts";
 
 /** The options in the form that commander returns. */
 export interface ExportFlags {
@@ -56,10 +56,11 @@ export async function runExport(
     bar?.clear();
     await recording.close();
   }
-  if (!info.isComplete) {
+  if (info.files.some(({ isComplete, isBeingWritten }) => !isComplete && !isBeingWritten)) {
     report(shell, `${file} is cut, damaged or still being written; the readable part was exported`);
   }
-  for (const warning of [...info.warnings, ...result.warnings]) report(shell, warning);
+  const warnings = [...warningsOfZone(flags), ...info.warnings, ...result.warnings];
+  for (const warning of warnings) report(shell, warning);
   for (const [index, { topic, rowCount }] of result.tables.entries()) {
     const path = result.paths[index] ?? flags.output;
     const rows = `${rowCount.toLocaleString("en-US")} ${rowCount === 1 ? "row" : "rows"}`;

@@ -99,7 +99,7 @@ function linesOf(recording: RecordingInfo, { columns: width, hasColor }: Screen)
 
 function problemOf({ path, damageCount, isBeingWritten }: RecordedFile): string {
   const places = damageCount === 1 ? "one place" : `${damageCount} places`;
-  const unfinished = isBeingWritten ? "still being written" : "cut";
+  const unfinished = isBeingWritten ? "still being written" : "cut, or still being written";
   const problem = damageCount > 0 ? `damaged in ${places}` : unfinished;
   return `${path} is ${problem}; other tools need plexo repair first`;
 }

@@ -40,7 +40,9 @@ export async function playFile(
       requests,
       topics: patterns.length > 0 ? patterns : undefined,
     };
-    if (!recording.info.isComplete) {
+    if (
+      recording.info.files.some(({ isComplete, isBeingWritten }) => !isComplete && !isBeingWritten)
+    ) {
       notify(`${file} is cut, damaged or still being written; playing what can be read`);
     }
     for (const warning of recording.info.warnings) notify(warning);
