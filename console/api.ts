@@ -153,7 +153,7 @@ export interface RowSummary {
   readonly text: string;
   readonly unit?: string;
   readonly tone: "value" | "note" | "stale" | "problem";
-  /** The main field of the last minute, oldest first; null for a gap. */
+  /** The main field of the last minute or the last 60 readings, oldest first; null for a gap. */
   readonly spark?: readonly (number | null)[];
   readonly isStep?: boolean;
 }

@@ -1,25 +1,24 @@
 /** Numbers, times, sizes and texts as the console writes them, in the page and in its server. */
+export const hourMs = 3_600_000;
+export const dayMs: number = 24 * hourMs;
+
 const english = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat("en-US", options);
 const whole = english({ maximumFractionDigits: 0 });
-const tenths = english({ maximumFractionDigits: 1 });
-const precise = english({ maximumSignificantDigits: 4 });
+const exact = english({ maximumSignificantDigits: 17 });
 const rough = english({ maximumSignificantDigits: 2 });
 
-/** `1,284`, `19.83`, `1.2e-7` */
-export function formatNumber(value: number): string {
-  return formatWith(value, whole, 1e12);
-}
-
-/** A value in the summary of a message, which has room for more digits: `1,284.5`. */
-export function formatReading(value: number): string {
-  // Adding 0 turns -0 into 0.
-  return formatWith(value + 0, tenths, 1e15);
-}
-
-function formatWith(value: number, large: Intl.NumberFormat, exponentFrom: number): string {
+/**
+ * `1,013.25`, `48.137154`, `2.5e-11`. A number of up to nine digits is written as it was sent. A longer one is
+ * rounded to four digits, or to more if that is needed to tell apart values within `spread`.
+ */
+export function formatNumber(value: number, spread = Infinity): string {
   const size = Math.abs(value);
-  if (size !== 0 && (size < 1e-4 || size >= exponentFrom)) return value.toExponential(2);
-  return (size >= 1000 ? large : precise).format(value);
+  if (size === 0 || !Number.isFinite(size)) return String(value);
+  const hasExponent = size < 1e-4 || size >= 1e15;
+  const needed = Math.max(hasExponent ? 0 : Math.log10(size) + 1, Math.log10(size / spread) + 2, 4);
+  const isShort = Number(value.toPrecision(9)) === value;
+  const rounded = isShort ? value : Number(value.toPrecision(Math.min(17, Math.ceil(needed))));
+  return hasExponent ? rounded.toExponential() : exact.format(rounded);
 }
 
 /** `6.0`, `1,284` */
@@ -56,19 +55,47 @@ export function formatAge(ageMs: number): string {
   return ageMs < 3000 ? "just now" : `${formatDuration(ageMs)} ago`;
 }
 
-/** `14:35:00` in local time. */
-export function formatClock(
-  timeMs: number,
-  precision: "minutes" | "seconds" | "ms" = "seconds",
-): string {
+type Precision = "minutes" | "seconds" | "ms";
+
+/** `14:35:00` in local time. Only for a place that shows the date too. */
+export function formatTimeOfDay(timeMs: number, precision: Precision = "seconds"): string {
   const date = new Date(timeMs);
   const text = date.toTimeString().slice(0, precision === "minutes" ? 5 : 8);
   return precision === "ms" ? `${text}.${String(date.getMilliseconds()).padStart(3, "0")}` : text;
 }
 
+/** `14:35:00` today, and else `Dec 21, 14:35:00`. The hour that clocks repeat has its UTC offset. */
+export function formatClock(
+  timeMs: number,
+  precision: Precision = "seconds",
+  isDated = !isSameDay(timeMs, Date.now()),
+): string {
+  const time = formatTimeOfDay(timeMs, precision);
+  const isRepeated = [-hourMs, hourMs].some(
+    (byMs) => formatTimeOfDay(timeMs + byMs, precision) === time,
+  );
+  return `${isDated ? `${formatDay(timeMs)}, ` : ""}${time}${isRepeated ? ` ${formatOffset(timeMs)}` : ""}`;
+}
+
+/** `UTC+2`, `UTC-3:30` */
+export function formatOffset(timeMs: number): string {
+  const [, sign, hours, minutes] = /([+-])(\d\d)(\d\d)/.exec(new Date(timeMs).toTimeString()) ?? [];
+  return `UTC${sign}${Number(hours)}${minutes === "00" ? "" : `:${minutes}`}`;
+}
+
+export function isSameDay(oneMs: number, otherMs: number): boolean {
+  return new Date(oneMs).toDateString() === new Date(otherMs).toDateString();
+}
+
+/** `Dec 21`, with the year unless it is the present one. */
+export function formatDay(timeMs: number): string {
+  return formatDate(timeMs).replace(`, ${new Date().getFullYear()}`, "");
+}
+
 /** `Dec 21, 2026` in local time. */
 export function formatDate(timeMs: number): string {
-  return new Date(timeMs).toLocaleDateString("en-US", { dateStyle: "medium" });
+  const [, month, day, year] = new Date(timeMs).toDateString().split(" ");
+  return `${month} ${Number(day)}, ${year}`;
 }
 
 /** `1 key`, `4 keys` */

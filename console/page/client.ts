@@ -20,7 +20,7 @@ export const queryError: Signal<string | undefined> = signal(undefined);
 interface Watch {
   readonly name: keyof Queries;
   readonly input: () => unknown;
-  readonly intervalMs: number;
+  readonly intervalMs: number | (() => number);
   readonly onOutput: (output: unknown) => void;
   dueMs: number;
   error?: string | undefined;
@@ -35,7 +35,7 @@ let notBeforeMs = 0;
 export function watch<Name extends keyof Queries>(
   name: Name,
   input: () => Input<Name>,
-  intervalMs: number,
+  intervalMs: Watch["intervalMs"],
   onOutput: (output: Output<Name>) => void,
 ): () => void {
   // The server answers each call with the output of its name.
@@ -43,6 +43,12 @@ export function watch<Name extends keyof Queries>(
   watches.add(entry);
   schedule();
   return () => void watches.delete(entry);
+}
+
+/** Runs the queries of this name without waiting for their interval. */
+export function hurry(name: keyof Queries): void {
+  for (const entry of watches) if (entry.name === name) entry.dueMs = 0;
+  schedule();
 }
 
 /**
@@ -137,8 +143,9 @@ async function poll(): Promise<void> {
     .slice(0, callsMax);
   if (due.length === 0) return schedule();
   for (const entry of due) {
-    const stepMs = Math.min(liveMs, entry.intervalMs);
-    entry.dueMs = Math.round((startMs + entry.intervalMs) / stepMs) * stepMs;
+    const intervalMs = typeof entry.intervalMs === "number" ? entry.intervalMs : entry.intervalMs();
+    const stepMs = Math.min(liveMs, intervalMs);
+    entry.dueMs = Math.round((startMs + intervalMs) / stepMs) * stepMs;
   }
   isPolling = true;
   const usedToken = token.peek();

@@ -8,12 +8,12 @@ import { download } from "./controls.tsx";
 import { Icon } from "./icon.tsx";
 import { shownMs, status } from "./network.ts";
 import { actionError, actionNote } from "./notices.tsx";
-import { spansMs, view } from "./view.ts";
+import { view, visibleMs } from "./view.ts";
 
 export function SaveButton(): VNode {
   const { isBusy, toggle } = useDownload();
   const storedMs = shownMs.value - (status.value?.firstMs ?? 0);
-  const length = lengthOf(Math.min(spansMs[view.span.value], storedMs));
+  const length = lengthOf(Math.min(visibleMs(), storedMs));
   const label = isBusy ? "Cancel saving" : `Save ${length}`;
   return (
     <button
@@ -32,7 +32,7 @@ export function SaveButton(): VNode {
 
 export function SpreadsheetButtons({ topic }: { readonly topic: string }): VNode {
   const { isBusy, toggle } = useDownload();
-  const save = (format: "xlsx" | "csv") => () => toggle({ format, topic });
+  const save = (format: "xlsx" | "csv") => () => toggle({ format, topic, by: view.by.value });
   return (
     <div class="split push" role="group" aria-label="Download the visible span of this type">
       <button
@@ -64,7 +64,7 @@ function useDownload(): { isBusy: boolean; toggle: (request: DownloadRequest) =>
   const running = useRef<AbortController | undefined>(undefined);
   const [isBusy, setBusy] = useState(false);
   const run = async (request: DownloadRequest, abort: AbortSignal): Promise<void> => {
-    const spanMs = view.span.value === "all" ? undefined : spansMs[view.span.value];
+    const spanMs = visibleMs() === Infinity ? undefined : visibleMs();
     const { timeZone } = new Intl.DateTimeFormat().resolvedOptions();
     actionError.value = actionNote.value = undefined;
     // A quick download shows no "Cancel", and a double click does not cancel it.
@@ -101,6 +101,8 @@ function lengthOf(spanMs: number): string {
       ? [seconds, "second"]
       : seconds < 7200 && seconds !== 3600
         ? [Math.round(seconds / 60), "minute"]
-        : [Math.round(seconds / 3600), "hour"];
+        : seconds < 172_800
+          ? [Math.round(seconds / 3600), "hour"]
+          : [Math.round(seconds / 86_400), "day"];
   return count === 1 ? `this ${unit}` : `these ${formatCount(count, unit)}`;
 }

@@ -1,35 +1,64 @@
-/** The type that the page shows: the user's choice, or else the first that can be plotted. */
+/** The type that the page shows: the user's choice, or else the most interesting one. */
 import { computed, effect, type ReadonlySignal, signal } from "@preact/signals";
+import type { TypeDetail } from "../api.ts";
 import { liveMs, watch } from "./client.ts";
 import { types } from "./network.ts";
 import { type Compared, comparedMax, comparedText, view } from "./view.ts";
 
 const probesMax = 8;
+/** Types appear one by one, so the choice may improve for this long, or until the user acts. */
+const settleMs = 15_000;
 const plottable = signal<string | undefined>(undefined);
+const isSettled = signal(false);
 
 export const shownTopic: ReadonlySignal<string | undefined> = computed(() => {
   const known = types.value ?? [];
+  const chosen = known.find(({ topic }) => topic === plottable.value);
   return (
-    view.topic.value ?? (known.find(({ topic }) => topic === plottable.value) ?? known[0])?.topic
+    view.topic.value ?? (chosen ?? known.find(({ topic }) => !isInternal(topic)) ?? known[0])?.topic
   );
 });
 
+/** Of plexo's own types, only these have the values of devices. */
+function isInternal(topic: string): boolean {
+  return topic.startsWith("plexo.") && !/^plexo\.devices\.(?:Reading|Flag|Text)\./.test(topic);
+}
+
+/** Numbers rank above states, then more keys above fewer, and then busy types above quiet ones. */
+function scoreOf({
+  topic,
+  fields: [field],
+  messageCount,
+  keyCount,
+  perSecond,
+}: TypeDetail): number {
+  if (field === undefined || messageCount === 0 || isInternal(topic)) return 0;
+  return (field.states ? 1 : 1000) + Math.min(keyCount, 900) + perSecond / (perSecond + 3);
+}
+
 export function chooseAutomatically(): void {
+  const settle = (): void => void (isSettled.value = plottable.value !== undefined);
+  for (const name of ["pointerdown", "keydown"]) addEventListener(name, settle, true);
+  let best = 0;
   effect(() => {
     const known = types.value ?? [];
-    if (view.topic.value !== undefined || known.some(({ topic }) => topic === plottable.value)) {
-      return undefined;
-    }
-    // Each poll examines a few types, round-robin, and newcomers first.
-    const candidates = known.toSorted((left, right) => Number(right.isNew) - Number(left.isNew));
+    const isChosen = known.some(({ topic }) => topic === plottable.value);
+    if (view.topic.value !== undefined || (isChosen && isSettled.value)) return undefined;
+    if (!isChosen) best = 0;
+    // Each poll examines a few types, round-robin: those with most keys first, and then newcomers.
+    const candidates = known.toSorted(
+      (left, right) => right.keyCount - left.keyCount || Number(right.isNew) - Number(left.isNew),
+    );
     let next = 0;
-    let isFound = false;
     const input = () => ({ topic: candidates[next++ % candidates.length]?.topic ?? "" });
     const stops = candidates.slice(0, probesMax).map(() =>
-      watch("type", input, liveMs, (detail) => {
-        if (isFound || !detail?.fields.length || detail.messageCount === 0) return;
-        isFound = true;
-        plottable.value = detail.topic;
+      watch("type", input, isChosen ? 5 * liveMs : liveMs, (detail) => {
+        const score = detail === null ? 0 : scoreOf(detail);
+        // The margin keeps two similar types from alternating.
+        if (detail?.topic !== plottable.peek() && score < best + 0.25) return;
+        if (best === 0) setTimeout(settle, settleMs);
+        best = score;
+        plottable.value = detail?.topic;
       }),
     );
     return () => stops.forEach((stop) => stop());
@@ -38,6 +67,7 @@ export function chooseAutomatically(): void {
   effect(() => {
     const isAdjusted =
       view.field.value !== undefined ||
+      view.by.value !== undefined ||
       view.compared.value.length > 0 ||
       view.atMs.value !== undefined;
     if (isAdjusted && view.topic.peek() === undefined) view.topic.value = shownTopic.peek();

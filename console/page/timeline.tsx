@@ -2,14 +2,14 @@
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import type { Timeline as Activity } from "../api.ts";
-import { formatClock, formatDate, formatDuration, shorten } from "../format.ts";
+import { formatClock, formatDate, formatDuration, formatTimeOfDay, shorten } from "../format.ts";
 import { connection, useQuery } from "./client.ts";
 import { SaveButton } from "./downloads.tsx";
 import { Icon } from "./icon.tsx";
 import { estimateNowMs, shownMs, status } from "./network.ts";
 import { isPlaying, speed, speeds, togglePlayback } from "./playback.ts";
 import { useSize } from "./use-size.ts";
-import { view } from "./view.ts";
+import { view, visibleMs } from "./view.ts";
 
 const barPixels = 4;
 
@@ -52,7 +52,7 @@ function RecordingTimeline(): VNode {
       <Scrubber />
       <span class="moment row">
         <span class="faint">{formatDate(shownMs.value)}</span>
-        <b>{formatClock(shownMs.value)}</b>
+        <b>{formatTimeOfDay(shownMs.value)}</b>
       </span>
       <SaveButton />
     </footer>
@@ -93,6 +93,8 @@ function Scrubber(): VNode {
   const endName = status.value?.isRecording ? "End" : "Live";
   const position = Math.min(toMs, Math.max(fromMs, atMs ?? toMs));
   const x = (timeMs: number): number => ((timeMs - fromMs) / (toMs - fromMs || 1)) * width;
+  const start = formatClock(fromMs, toMs - fromMs < 300_000 ? "seconds" : "minutes");
+  const visibleX = x(Math.max(fromMs, position - visibleMs()));
   const moveTo = (timeMs: number): void => {
     if (activity) view.atMs.value = Math.round(Math.min(estimateNowMs(), Math.max(fromMs, timeMs)));
   };
@@ -142,9 +144,12 @@ function Scrubber(): VNode {
     >
       {activity && (
         <svg width={width} height="36" aria-hidden="true">
+          {visibleX > 0 && (
+            <rect class="visible" x={visibleX} y="15" width={x(position) - visibleX} height="21" />
+          )}
           <path class="bars" d={bars(activity.counts, width)} />
-          <text y="11">{formatClock(fromMs, toMs - fromMs < 300_000 ? "seconds" : "minutes")}</text>
-          {marks(activity, x, width)}
+          <text y="11">{start}</text>
+          {marks(activity, x, width, start.length * 6.5)}
           {atMs !== undefined && (
             <g class="thumb" transform={`translate(${x(position)})`}>
               <rect y="14" width={width - x(position)} height="22" />
@@ -166,8 +171,13 @@ function bars(counts: readonly number[], width: number): string {
 }
 
 /** Every mark has a line. Where labels would overlap, warnings and then later marks get theirs. */
-function marks(activity: Activity, x: (timeMs: number) => number, width: number): VNode[] {
-  const taken: [number, number][] = [[-10, 52]];
+function marks(
+  activity: Activity,
+  x: (timeMs: number) => number,
+  width: number,
+  startWidth: number,
+): VNode[] {
+  const taken: [number, number][] = [[-10, startWidth]];
   return activity.marks
     .filter(({ timeMs }) => timeMs >= activity.fromMs)
     .sort(
@@ -179,7 +189,7 @@ function marks(activity: Activity, x: (timeMs: number) => number, width: number)
       const [at, length] = [Math.round(x(timeMs)) + 0.5, label.length * 6.2 + 10];
       const isFlipped = at + length > width;
       const [start, end] = isFlipped ? [at - length, at] : [at, at + length];
-      const isFree = taken.every(([left, right]) => end < left || start > right);
+      const isFree = start >= 0 && taken.every(([left, right]) => end < left || start > right);
       if (isFree) taken.push([start, end]);
       return (
         <g key={index} class={isWarning ? "mark is-warning" : "mark"}>

@@ -1,23 +1,28 @@
 /** What the page shows, as signals that are mirrored in the URL's fragment. */
 import { batch, effect, type Signal, signal } from "@preact/signals";
+import { dayMs, hourMs } from "../format.ts";
 import { takeToken } from "./token.ts";
 
 const tabs = ["values", "messages", "schema", "code"] as const;
 const panes = ["values", "types", "map", "why", "send"] as const;
-const spans = ["15m", "1m", "1h", "all"] as const;
+const spans = ["15m", "1m", "1h", "1d", "7d", "30d", "all"] as const;
 const scopes = ["type", "all"] as const;
 export const comparedMax = 4;
 
 type Tab = (typeof tabs)[number];
 export type Pane = (typeof panes)[number];
-type Span = (typeof spans)[number];
+export type Span = (typeof spans)[number];
 
-export const spansMs: Readonly<Record<Span, number>> = {
+const spansMs: Readonly<Record<Span, number>> = {
   "1m": 60_000,
   "15m": 900_000,
-  "1h": 3_600_000,
+  "1h": hourMs,
+  "1d": dayMs,
+  "7d": 7 * dayMs,
+  "30d": 30 * dayMs,
   all: Infinity,
 };
+const [rangeMsMin, rangeMsMax] = [100, 36_500 * dayMs];
 
 export interface Compared {
   readonly topic: string;
@@ -33,7 +38,11 @@ interface View {
   readonly tab: Signal<Tab>;
   readonly field: Signal<string | undefined>;
   readonly compared: Signal<readonly Compared[]>;
+  /** The text field by which lines are split. */
+  readonly by: Signal<string | undefined>;
   readonly span: Signal<Span>;
+  /** The length of a range that the user has zoomed to or entered. It overrides `span`, and ends at `atMs`. */
+  readonly rangeMs: Signal<number | undefined>;
   /** The paused moment; undefined while live. */
   readonly atMs: Signal<number | undefined>;
   readonly search: Signal<string>;
@@ -48,7 +57,9 @@ export const view: View = {
   tab: signal("values"),
   field: signal(undefined),
   compared: signal([]),
+  by: signal(undefined),
   span: signal("15m"),
+  rangeMs: signal(undefined),
   atMs: signal(undefined),
   search: signal(""),
   scope: signal("type"),
@@ -58,12 +69,37 @@ export const view: View = {
 export function select(topic: string, key?: string): void {
   batch(() => {
     if (topic !== view.topic.value) {
-      view.field.value = undefined;
+      view.field.value = view.by.value = undefined;
       view.compared.value = [];
     }
     view.topic.value = topic;
     view.key.value = key;
     if (view.pane.value === "types") view.pane.value = "values";
+  });
+}
+
+/** The length of the visible span; Infinity for the whole history. */
+export function visibleMs(): number {
+  return view.rangeMs.value ?? spansMs[view.span.value];
+}
+
+let atMsBeforeRange: number | undefined;
+
+export function showRange(fromMs: number, toMs: number): void {
+  if (view.rangeMs.value === undefined) atMsBeforeRange = view.atMs.value;
+  batch(() => {
+    view.atMs.value = Math.round(toMs);
+    view.rangeMs.value = Math.round(Math.min(rangeMsMax, Math.max(rangeMsMin, toMs - fromMs)));
+  });
+}
+
+/** Leaving a range also returns to the moment that was shown before it. */
+export function showSpan(span: Span = view.span.value): void {
+  batch(() => {
+    if (view.rangeMs.value !== undefined && view.atMs.value !== undefined)
+      view.atMs.value = atMsBeforeRange;
+    view.rangeMs.value = undefined;
+    view.span.value = span;
   });
 }
 
@@ -116,17 +152,20 @@ export function mirrorViewInUrl(): void {
 
 /** The part of the view whose changes the back button undoes. */
 function currentPlace(): string {
-  return JSON.stringify([view.topic.value, view.key.value, view.tab.value, view.pane.value]);
+  const { topic, key, tab, pane, rangeMs } = view;
+  return JSON.stringify([topic.value, key.value, tab.value, pane.value, rangeMs.value]);
 }
 
 function read(): void {
   const parameters = new URLSearchParams(location.hash.slice(1));
   const oneOf = <T extends string>(name: string, choices: readonly [T, ...T[]]): T =>
     choices.find((choice) => choice === parameters.get(name)) ?? choices[0];
-  const atMs = Number(parameters.get("at"));
+  const [atMs, rangeMs] = [Number(parameters.get("at")), Number(parameters.get("range"))];
   view.topic.value = parameters.get("topic") ?? undefined;
   view.key.value = parameters.get("key") ?? undefined;
   view.field.value = parameters.get("field") ?? undefined;
+  view.by.value = parameters.get("by") ?? undefined;
+  view.rangeMs.value = rangeMs >= rangeMsMin && rangeMs <= rangeMsMax ? rangeMs : undefined;
   view.tab.value = oneOf("tab", tabs);
   view.span.value = oneOf("span", spans);
   view.scope.value = oneOf("scope", scopes);
@@ -149,7 +188,9 @@ function fragment(): string {
   add("tab", view.tab.value, tabs[0]);
   add("field", view.field.value);
   for (const compared of view.compared.value) add("compare", comparedText(compared));
+  add("by", view.by.value);
   add("span", view.span.value, spans[0]);
+  add("range", view.rangeMs.value);
   add("at", view.atMs.value);
   add("search", view.search.value, "");
   add("scope", view.scope.value, scopes[0]);

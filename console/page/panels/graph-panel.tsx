@@ -29,7 +29,11 @@ export function GraphPanel({ detail }: { readonly detail: TypeDetail }): VNode {
           class="push"
           options={scopes}
           value={scope}
-          onChange={(next) => (view.scope.value = next)}
+          onChange={(next) => {
+            view.scope.value = next;
+            // Below a plot, only the heading may be visible.
+            requestAnimationFrame(() => document.getElementById("map")?.scrollIntoView(false));
+          }}
         />
       </div>
       <Links key={scope} topic={scope === "type" ? detail.topic : undefined} />

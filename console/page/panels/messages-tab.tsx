@@ -106,6 +106,6 @@ function Message({ message, isExpanded, onExpand }: MessageProps): VNode {
         />
       </li>
     ),
-    [id, timeMs, senderName, content.kind, previousJson, isExpanded],
+    [id, time, senderName, content.kind, previousJson, isExpanded],
   );
 }

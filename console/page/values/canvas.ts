@@ -1,16 +1,11 @@
-/** Draws the lines and axes of a scene with uPlot. Its legend and cursor are off: labels are SVG. */
+/** Draws the lines and the time axis of a scene with uPlot. Its legend and cursor are off: labels are SVG. */
 import uPlot from "uplot";
-import { formatClock } from "../../format.ts";
 import { resolveColor } from "../theme.ts";
 import { alignedData } from "./aligned-data.ts";
-import { type Scene, type Trace, valueText } from "./scene.ts";
+import type { Scene, Trace } from "./scene.ts";
+import { type Tick, timeTicks } from "./ticks.ts";
 
 const font = "11px Inter, system-ui, sans-serif";
-const dayMs = 86_400_000;
-const stepsMs = [
-  2, 5, 10, 15, 30, 60, 120, 180, 300, 600, 900, 1800, 3600, 7200, 21_600, 43_200,
-].map((seconds) => seconds * 1000);
-const tickFormat = new Intl.NumberFormat("en-US", { maximumSignificantDigits: 10 });
 
 export class PlotCanvas {
   readonly #parent: HTMLElement;
@@ -25,14 +20,14 @@ export class PlotCanvas {
 
   draw(scene: Scene, theme: string): void {
     this.#scene = scene;
-    const { width, height, left, right, traces, field } = scene;
+    const { width, height, left, right, traces } = scene;
     const looks = traces.map(({ tint, scale, isCompared, isStep }) => [
       tint,
       scale,
       isCompared,
       isStep,
     ]);
-    const shape = JSON.stringify([theme, width, height, left, right, looks, field]);
+    const shape = JSON.stringify([theme, width, height, left, right, looks]);
     const data = alignedData(traces);
     if (shape === this.#shape) return this.#plot?.setData(data);
     this.#shape = shape;
@@ -40,86 +35,68 @@ export class PlotCanvas {
     this.#plot = new uPlot(this.#options(), data, this.#parent);
   }
 
+  /** Dims all lines but one. */
+  focus(index: number | undefined): void {
+    this.#plot?.setSeries(index === undefined ? null : index + 1, { focus: true });
+  }
+
   close(): void {
     this.#plot?.destroy();
   }
 
   #options(): uPlot.Options {
-    const { width, height, left, right, top, bottom, traces, field, ranges } = this.#scene;
-    const axis = { font, stroke: resolveColor("--faint"), ticks: { show: false } };
-    const { states } = field;
+    const { width, height, left, right, top, bottom, traces, lanes } = this.#scene;
     const scales: uPlot.Scales = {
-      x: { time: true, range: () => [this.#scene.fromMs, this.#scene.toMs] },
+      x: { time: false, range: () => [this.#scene.fromMs, this.#scene.toMs] },
     };
-    for (const scale of ranges.keys())
-      scales[scale] = { range: () => this.#scene.ranges.get(scale) ?? [0, 1] };
+    for (const scale of lanes.keys()) scales[scale] = { range: () => this.#rangeOf(scale) };
+    let ticks: readonly Tick[] = [];
     return {
       width,
       height,
-      ms: 1,
-      padding: [top, width - right, 0, 0],
+      padding: [top, width - right, 0, left],
+      focus: { alpha: 0.2 },
       legend: { show: false },
       cursor: { show: false },
       scales,
-      series: [{}, ...traces.map(series)],
+      series: [{}, ...traces.map((trace) => series(trace, traces.length > 8 ? 1.1 : 1.75))],
       axes: [
         {
-          ...axis,
+          font,
+          stroke: resolveColor("--faint"),
+          ticks: { show: false },
+          lineGap: 1.25,
           size: height - bottom,
           gap: 8,
-          splits: (_plot, _axis, fromMs, toMs) => timeTicks(fromMs, toMs, (right - left) / 90),
+          splits: (_plot, _axis, fromMs, toMs) => {
+            ticks = timeTicks(fromMs, toMs, (right - left) / (toMs - fromMs < 600_000 ? 80 : 54));
+            return ticks.map(({ value }) => value);
+          },
           grid: { show: false },
-          border: { show: true, stroke: resolveColor("--edge"), width: 1 },
-          values: (_plot, ticks) =>
-            ticks.map((tick) =>
-              formatClock(tick, ticks.some((each) => each % 60_000 !== 0) ? "seconds" : "minutes"),
-            ),
+          values: () => ticks.map(({ label }) => label),
         },
-        {
-          ...axis,
-          size: left,
-          space: 48,
-          grid: { stroke: resolveColor("--line"), width: 1 },
-          ...(states && {
-            splits: states
-              .map((_, index) => index)
-              .filter((index) => index % Math.ceil(states.length / 10) === 0),
-          }),
-          values: (_plot, ticks) =>
-            ticks.map((tick) =>
-              states || Math.abs(tick) >= 1e12
-                ? valueText(field, tick)
-                : tickFormat.format(tick + 0),
-            ),
-        },
+        { show: false },
       ],
     };
   }
+
+  /** A scale covers the whole canvas, so it reaches beyond its lane. */
+  #rangeOf(scale: string): [number, number] {
+    const { top, bottom, lanes } = this.#scene;
+    const lane = lanes.get(scale);
+    if (lane === undefined) return [0, 1];
+    const perPixel = (lane.high - lane.low) / (lane.bottom - lane.top);
+    return [lane.low - (bottom - lane.bottom) * perPixel, lane.high + (lane.top - top) * perPixel];
+  }
 }
 
-/** Round local times. uPlot's own ticks fall on odd seconds. */
-function timeTicks(fromMs: number, toMs: number, countMax: number): number[] {
-  const stepMs =
-    stepsMs.find((step) => (toMs - fromMs) / step <= countMax) ??
-    Math.ceil((toMs - fromMs) / dayMs) * dayMs;
-  const offsetMs = new Date(toMs).getTimezoneOffset() * 60_000;
-  const ticks: number[] = [];
-  for (
-    let tick = Math.ceil((fromMs - offsetMs) / stepMs) * stepMs + offsetMs;
-    tick <= toMs;
-    tick += stepMs
-  )
-    ticks.push(tick);
-  return ticks;
-}
-
-function series({ tint, scale, isCompared, isStep }: Trace): uPlot.Series {
+function series({ tint, scale, isCompared, isStep }: Trace, width: number): uPlot.Series {
   const stroke = resolveColor(tint);
   const paths = isStep ? uPlot.paths.stepped?.({ align: 1 }) : undefined;
   return {
     scale,
     stroke,
-    width: 1.75,
+    width,
     pxAlign: false,
     points: { show: false, size: 4, fill: stroke, filter: lonePoints },
     ...(isCompared && { dash: [5, 4] }),

@@ -5,6 +5,7 @@ import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";
 import { tintOf } from "../theme.ts";
+import { tintIndexOf } from "./scene.ts";
 import { staleReasons } from "./stale-reasons.ts";
 
 interface Props {
@@ -25,8 +26,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
       : keyField
         ? `${keyField.charAt(0).toUpperCase()}${keyField.slice(1)} ${key}`
         : key;
-  const position = key === undefined ? -1 : detail.keys.indexOf(key);
-  const tint = stale ? "--faint" : tintOf(position < 0 ? index : position);
+  const tint = tintOf(tintIndexOf(detail.keys, key, index));
   const age = entry.isAgeUnknown ? "age unknown" : formatAge(shownMs.value - entry.timeMs);
   return (
     <div

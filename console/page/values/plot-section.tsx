@@ -1,15 +1,16 @@
-/** The plot with its controls: field, compared fields and span. */
+/** The plot with its controls: field, split, compared fields and span. */
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
 import type { Field, Plot, TypeDetail } from "../../api.ts";
 import { formatNumber, shorten } from "../../format.ts";
-import { Choice } from "../controls.tsx";
 import { Icon } from "../icon.tsx";
 import { types } from "../network.ts";
 import { compare, dragType, startDrag } from "../selection.ts";
 import { useSize } from "../use-size.ts";
 import { type Compared, comparedText, parseCompared, view } from "../view.ts";
 import { Chart } from "./chart.tsx";
+import { makeScene } from "./scene.ts";
+import { RangeChip, SpanControls } from "./span-controls.tsx";
 import { usePlots } from "./use-plots.ts";
 
 interface Props {
@@ -17,12 +18,6 @@ interface Props {
   readonly field: Field;
 }
 
-const spans = [
-  ["1m", "1 min"],
-  ["15m", "15 min"],
-  ["1h", "1 h"],
-  ["all", "All"],
-] as const;
 const fieldButtonsMax = 4;
 
 export function PlotSection({ detail, field }: Props): VNode {
@@ -49,15 +44,10 @@ export function PlotSection({ detail, field }: Props): VNode {
       <div class="plot-head row">
         <Fields detail={detail} field={field} />
         <span class="plot-hint faint small clip roomy">
-          {field.description ?? "Drop a type or a field here to compare."}
+          {field.description ?? "Drag in the plot to zoom."}
         </span>
         <CompareMenu detail={detail} field={field} />
-        <Choice
-          label="Span"
-          options={spans}
-          value={view.span.value}
-          onChange={(span) => (view.span.value = span)}
-        />
+        <SpanControls />
       </div>
       <Drawing detail={detail} field={field} />
     </div>
@@ -160,8 +150,16 @@ function Drawing({ detail, field }: Props): VNode {
       .join(" ");
   };
   const [main] = plots;
+  const scene = useMemo(() => {
+    const others = compared.flatMap((each, index) => {
+      const plot = plots[index + 1];
+      return plot ? [{ name: nameOf(each), plot }] : [];
+    });
+    return main && size.width > 0 ? makeScene(main, others, detail, size) : undefined;
+  }, [compared, size.width, size.height, detail.keys.join(), detail.kept === undefined, ...plots]);
   return (
     <>
+      {main && <Split fields={main.splitFields} />}
       {compared.length > 0 && (
         <div class="plot-compared row">
           <span class="faint small">Dashed:</span>
@@ -182,21 +180,39 @@ function Drawing({ detail, field }: Props): VNode {
           ))}
         </div>
       )}
-      <div ref={element} class="plot">
-        {main && size.width > 0 && (
-          <Chart
-            main={main}
-            compared={compared.flatMap((each, index) => {
-              const plot = plots[index + 1];
-              return plot ? [{ name: nameOf(each), plot }] : [];
-            })}
-            detail={detail}
-            size={size}
-          />
-        )}
+      <div ref={element} class="plot" style={{ "--least": `${scene?.heightMin ?? 0}px` }}>
+        {scene && <Chart scene={scene} />}
+        <RangeChip />
       </div>
       {main && <Thinning plot={main} />}
     </>
+  );
+}
+
+/** A line whose text field varies may mix several things, such as two tanks. */
+function Split({ fields }: { readonly fields: readonly string[] }): VNode | null {
+  const by = view.by.value;
+  const offered = fields.filter((path) => path !== by).slice(0, fieldButtonsMax);
+  if (by === undefined && offered.length === 0) return null;
+  return (
+    <div class="plot-split row small">
+      {by !== undefined && (
+        <button type="button" class="chip" onClick={() => (view.by.value = undefined)}>
+          <span class="clip">Split by {by}</span>
+          <Icon name="close" label="Join the lines" />
+        </button>
+      )}
+      {offered.length > 0 && (
+        <span class="row">
+          <Icon name="info" />A line mixes values with different {shorten(offered.join(", "), 60)}.
+        </span>
+      )}
+      {offered.map((path) => (
+        <button key={path} type="button" class="link" onClick={() => (view.by.value = path)}>
+          Split by {shorten(path, 30)}
+        </button>
+      ))}
+    </div>
   );
 }
 

@@ -3,20 +3,33 @@ import type { Field, Plot, PlotLine, TypeDetail } from "../../api.ts";
 import { formatNumber, shorten } from "../../format.ts";
 import { tintOf } from "../theme.ts";
 import type { Size } from "../use-size.ts";
+import { view } from "../view.ts";
+import { type Tick, valueTicks } from "./ticks.ts";
 import { spanMinMs } from "./use-plots.ts";
 
 export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "stale"> {
   readonly field: Field;
   /** The name of a CSS variable. */
   readonly tint: string;
-  /** Fields with the same unit or states share a scale. Only `y` has an axis. */
+  /** Names its lane. Only lines with the same unit or the same states share one. */
   readonly scale: string;
   readonly isCompared: boolean;
   readonly isStep: boolean;
   readonly last: { readonly timeMs: number; readonly value: number };
-  readonly endLabel: string;
+  /** The name at its end; empty for the only line of a type without keys. */
+  readonly shortLabel: string;
   /** Earlier spans in which a kept value was not fresh. */
   readonly outages: readonly { fromMs: number; toMs: number; value: number }[];
+}
+
+/** A horizontal band of the plot, with an axis of its own. */
+export interface Lane {
+  readonly title: string;
+  readonly low: number;
+  readonly high: number;
+  readonly top: number;
+  readonly bottom: number;
+  readonly ticks: readonly Tick[];
 }
 
 export interface Scene extends Size {
@@ -24,7 +37,9 @@ export interface Scene extends Size {
   readonly traces: readonly Trace[];
   readonly fromMs: number;
   readonly toMs: number;
-  readonly ranges: ReadonlyMap<string, [number, number]>;
+  readonly lanes: ReadonlyMap<string, Lane>;
+  /** The height at which all labels fit. */
+  readonly heightMin: number;
   /** The edges of the area with the lines, in pixels. */
   readonly left: number;
   readonly right: number;
@@ -37,7 +52,10 @@ export interface NamedPlot {
   readonly plot: Plot;
 }
 
-const characterPixels = 6.6;
+const labelPixels = 13;
+const characterPixels = 6.8;
+/** Above each lane, for its title, and below all, for the time axis. */
+const [titlePixels, axisPixels] = [22, 36];
 
 export function makeScene(
   main: Plot,
@@ -50,20 +68,14 @@ export function makeScene(
   let nextTint = Math.max(keys.length, main.lines.length);
   for (const { name, plot } of [{ name: "", plot: main }, ...compared]) {
     const isCompared = plot !== main;
-    const kind = kindOf(plot.field);
-    const scale =
-      !isCompared || (kind !== undefined && kind === kindOf(field)) ? "y" : `y ${kind ?? name}`;
     const isKept = !isCompared && kept !== undefined;
     for (const [index, given] of plot.lines.entries()) {
       const line = isKept ? withHolds(given, Math.max(2500, (toMs - plot.fromMs) / 25)) : given;
       const lastIndex = line.values.findLastIndex((value) => value !== null);
       const [timeMs, value] = [line.times[lastIndex], line.values[lastIndex]];
       if (timeMs === undefined || typeof value !== "number") continue;
-      const position = isCompared
-        ? nextTint++
-        : keys.includes(line.label)
-          ? keys.indexOf(line.label)
-          : index;
+      const position = isCompared ? nextTint++ : tintIndexOf(keys, line.label, index);
+      const unit = line.unit ?? plot.field.unit;
       const own = line.name ?? line.label;
       const label = !isCompared ? own : plot.lines.length > 1 ? `${shorten(name, 9)} ${own}` : name;
       // A kept value holds until now, or until it became stale.
@@ -78,45 +90,78 @@ export function makeScene(
         }),
         label,
         outages: isKept ? outagesOf(line) : [],
-        field: plot.field,
-        tint: line.stale ? "--faint" : tintOf(position),
-        scale,
+        field: { ...plot.field, ...(unit !== undefined && { unit }) },
+        tint: tintOf(position),
+        scale: `y ${plot.field.states?.join() ?? unit ?? `of ${name}`}`,
         isCompared,
         isStep: plot.field.states !== undefined,
         last: { timeMs: Math.max(heldMs, timeMs), value },
-        endLabel:
-          `${isNamed ? shorten(label, size.width < 500 ? 8 : 16) : ""} ${valueText(plot.field, value)}`.trim(),
+        shortLabel: isNamed ? shortenInside(label, size.width < 500 ? 9 : 21) : "",
       });
     }
   }
   const firstMs = Math.min(toMs - spanMinMs, ...traces.map(({ times }) => times[0] ?? toMs));
-  const ranges = new Map(
-    ["y", ...traces.map(({ scale }) => scale)].map((scale) => [
-      scale,
-      rangeOf(traces.filter((trace) => trace.scale === scale)),
-    ]),
-  );
-  const axisLabels =
-    field.states?.map((_, index) => valueText(field, index)) ??
-    (ranges.get("y") ?? []).map(formatNumber);
+  const { lanes, heightMin } = layOut(traces, size.height);
+  const axisLabels = [...lanes.values()].flatMap(({ ticks }) => ticks.map(({ label }) => label));
+  const endLabels = traces.map((trace) => endLabelOf({ lanes }, trace));
   return {
     ...size,
     field,
     traces,
-    fromMs: Math.max(main.fromMs, firstMs),
+    fromMs: view.rangeMs.value === undefined ? Math.max(main.fromMs, firstMs) : main.fromMs,
     toMs,
-    ranges,
-    left: margin(axisLabels, 5),
-    right:
-      size.width -
-      margin(
-        traces.map(({ endLabel }) => endLabel),
-        6,
-      ) -
-      6,
-    top: 14,
-    bottom: size.height - 24,
+    lanes,
+    heightMin,
+    left: margin(axisLabels, 4) + 4,
+    right: size.width - margin(endLabels, 6) - 10,
+    top: titlePixels,
+    bottom: Math.max(size.height, heightMin) - axisPixels,
+    height: Math.max(size.height, heightMin),
   };
+}
+
+/** A key has the same colour in the tree, on its card and in the plot. */
+export function tintIndexOf(
+  keys: readonly string[],
+  key: string | undefined,
+  index: number,
+): number {
+  const position = key === undefined || view.by.value !== undefined ? -1 : keys.indexOf(key);
+  return position < 0 ? index : position;
+}
+
+/** Each lane gets room for its labels. Lanes of numbers share the rest. */
+function layOut(traces: readonly Trace[], height: number): Pick<Scene, "lanes" | "heightMin"> {
+  const groups = [...new Set(traces.map(({ scale }) => scale))].map((scale) => {
+    const members = traces.filter((trace) => trace.scale === scale);
+    const { states, unit, path } = members[0]?.field ?? {};
+    const least = labelPixels * Math.max(members.length, Math.min(10, states?.length ?? 4) + 1);
+    return { scale, members, states, unit, path, least, weight: states ? 1 : 5 };
+  });
+  const heightMin = groups.reduce((sum, { least }) => sum + titlePixels + least, axisPixels);
+  const share =
+    Math.max(0, height - heightMin) / groups.reduce((sum, { weight }) => sum + weight, 0);
+  const lanes = new Map<string, Lane>();
+  let bottom = 0;
+  for (const { scale, members, states, unit, path = "", least, weight } of groups) {
+    const top = bottom + titlePixels;
+    bottom = top + least + weight * share;
+    const [low, high] = rangeOf(members);
+    const ticks =
+      states
+        ?.map((state, value) => ({ value, label: shorten(state, 14) }))
+        .filter(({ value }) => value % Math.ceil(states.length / 10) === 0) ??
+      valueTicks(low, high, (bottom - top) / 40);
+    lanes.set(scale, {
+      title: unit ?? (groups.length > 1 ? path : ""),
+      low,
+      high,
+      top,
+      bottom,
+      ticks,
+    });
+  }
+  return { lanes, heightMin };
 }
 
 export function xOf(scene: Scene, timeMs: number): number {
@@ -124,13 +169,35 @@ export function xOf(scene: Scene, timeMs: number): number {
   return scene.left + Math.max(0, Math.min(1, share)) * (scene.right - scene.left);
 }
 
-export function yOf(scene: Scene, { scale }: Trace, value: number): number {
-  const [low, high] = scene.ranges.get(scale) ?? [0, 1];
-  return scene.bottom - ((value - low) / (high - low)) * (scene.bottom - scene.top);
+export function yOf(scene: Scene, { scale }: Pick<Trace, "scale">, value: number): number {
+  const { low = 0, high = 1, top = 0, bottom = 0 } = scene.lanes.get(scale) ?? {};
+  return bottom - ((value - low) / (high - low)) * (bottom - top);
 }
 
-export function valueText(field: Field, value: number): string {
-  return shorten(field.states?.[value] ?? formatNumber(value), 14);
+export function valueText({ lanes }: Pick<Scene, "lanes">, trace: Trace, value: number): string {
+  const { low = 0, high = Infinity } = lanes.get(trace.scale) ?? {};
+  const state = trace.field.states?.[value];
+  return state === undefined ? formatNumber(value, high - low) : shorten(state, 14);
+}
+
+export function endLabelOf(scene: Pick<Scene, "lanes">, trace: Trace): string {
+  return `${trace.shortLabel} ${valueText(scene, trace, trace.last.value)}`.trim();
+}
+
+/** Moves labels apart until none covers another. */
+export function spread(wanted: readonly number[], { top, bottom }: Scene): number[] {
+  const sorted = wanted.map((y, index) => ({ y, index })).sort((left, right) => left.y - right.y);
+  let edge = top - labelPixels;
+  for (const label of sorted) edge = label.y = Math.max(label.y, edge + labelPixels);
+  edge = bottom + labelPixels;
+  for (const label of sorted.toReversed()) edge = label.y = Math.min(label.y, edge - labelPixels);
+  return sorted.sort((left, right) => left.index - right.index).map(({ y }) => y);
+}
+
+/** Names such as `fermenter-12` differ at their end. */
+function shortenInside(text: string, lengthMax: number): string {
+  const half = Math.floor(lengthMax / 2);
+  return text.length <= lengthMax ? text : `${text.slice(0, half)}…${text.slice(-half)}`;
 }
 
 /** A set-point that changes after a long pause has jumped: a slope would show values it never had. */
@@ -157,10 +224,6 @@ function outagesOf({ times, values }: PlotLine): Trace["outages"] {
   });
 }
 
-function kindOf({ unit, states }: Field): string | undefined {
-  return states?.join() ?? unit;
-}
-
 /** In steps of three characters, so that a changing value does not move the plot. */
 function margin(labels: readonly string[], lengthMin: number): number {
   const length = Math.max(lengthMin, ...labels.map((label) => Math.ceil(label.length / 3) * 3));
@@ -179,7 +242,7 @@ function rangeOf(traces: readonly Trace[]): [number, number] {
   // uPlot cannot find ticks for a range at the limits of floating point.
   [low, high] = [clamp(low), clamp(high)];
   const isFlat = high - low <= Math.abs(high) * 1e-9;
-  const room = isFlat ? Math.abs(high) * 0.05 || 1 : (high - low) * 0.1;
+  const room = isFlat ? Math.abs(high) * 0.05 || 1 : (high - low) * 0.06;
   return [low - room, high + room];
 }
 

@@ -1,8 +1,9 @@
 import { useLayoutEffect, useState } from "preact/hooks";
 import type { Plot } from "../../api.ts";
-import { liveMs, watch } from "../client.ts";
+import { hourMs } from "../../format.ts";
+import { hurry, liveMs, watch } from "../client.ts";
 import { estimateNowMs } from "../network.ts";
-import { type Compared, comparedText, spansMs, view } from "../view.ts";
+import { type Compared, comparedText, view, visibleMs } from "../view.ts";
 
 export const spanMinMs = 10_000;
 
@@ -13,7 +14,7 @@ export function usePlots(
 ): readonly (Plot | null | undefined)[] {
   const [plots, setPlots] = useState<ReadonlyMap<string, Plot | null>>(new Map());
   const ids = sources.map(comparedText);
-  const span = view.span.value;
+  const [wantedMs, by, isRange] = [visibleMs(), view.by.value, view.rangeMs.value !== undefined];
   const bucketCount = Math.min(500, Math.ceil(width / 100) * 50);
 
   useLayoutEffect(() => {
@@ -26,9 +27,11 @@ export function usePlots(
       const fitMs =
         spanMinMs *
         1.5 ** Math.ceil(Math.log(Math.max(1, (ageMs + 2000) / spanMinMs)) / Math.log(1.5));
-      const wantedMs = Math.min(spansMs[span], firstMs === Infinity ? Infinity : fitMs);
-      return wantedMs === Infinity ? undefined : wantedMs;
+      const askedMs = Math.min(wantedMs, isRange || firstMs === Infinity ? Infinity : fitMs);
+      return askedMs === Infinity ? undefined : askedMs;
     };
+    // A plot of days moves by less than a pixel a minute, and costs more to draw.
+    const intervalMs = (): number => ((spanMs() ?? 0) > 2 * hourMs ? 10 : 2) * liveMs;
     const store = (id: string, plot: Plot | null): void =>
       setPlots((old) => new Map([...old].filter(([other]) => ids.includes(other))).set(id, plot));
     const stops: (() => void)[] = [];
@@ -37,14 +40,18 @@ export function usePlots(
         topic,
         key,
         field,
+        by: topic === sources[0]?.topic ? by : undefined,
         bucketCount,
         toMs: view.atMs.peek(),
         spanMs: spanMs(),
       });
+      let lastJson = "";
       stops.push(
-        watch("plot", input, 2 * liveMs, (plot) => {
+        watch("plot", input, intervalMs, (plot) => {
           firstMs = Math.min(firstMs, ...plot.lines.map(({ times }) => times[0] ?? Infinity));
-          store(id, plot);
+          const json = JSON.stringify(plot);
+          if (json !== lastJson) store(id, plot);
+          lastJson = json;
         }),
       );
     };
@@ -69,7 +76,8 @@ export function usePlots(
       stops.push(stop);
     }
     return () => stops.forEach((stop) => stop());
-  }, [ids.join(), span, bucketCount]);
+  }, [ids.join(), wantedMs, isRange, by, bucketCount]);
+  useLayoutEffect(() => hurry("plot"), [view.atMs.value]);
 
   return ids.map((id) => plots.get(id));
 }

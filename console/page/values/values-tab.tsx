@@ -14,7 +14,7 @@ interface Props {
   readonly detail: TypeDetail;
 }
 
-const [cardsFew, cardsMax] = [8, 100];
+const [cardsFew, cardsMax] = [24, 100];
 
 export function ValuesTab({ detail }: Props): VNode {
   const field = detail.fields.find(({ path }) => path === view.field.value) ?? detail.fields[0];
@@ -29,7 +29,13 @@ export function ValuesTab({ detail }: Props): VNode {
 function Cards({ detail }: Props): VNode | null {
   const [limit, setLimit] = useState(cardsFew);
   const [key, atMs] = [view.key.value, view.atMs.value];
-  const input = { topic: detail.topic, atMs, limit, ...(key === undefined ? {} : { key }) };
+  const input = {
+    topic: detail.topic,
+    atMs,
+    limit,
+    by: view.by.value,
+    ...(key === undefined ? {} : { key }),
+  };
   const values = useQuery("values", input, limit === cardsFew ? liveMs : 5 * liveMs);
   // It holds the place of the cards, so that the plot does not jump.
   if (values === undefined) return <div class="no-value" />;
@@ -40,32 +46,31 @@ function Cards({ detail }: Props): VNode | null {
   const hasPlot = detail.fields.length > 0;
   return (
     <>
-      <div
-        class="cards"
-        role="list"
-        aria-label="Last values"
-        tabIndex={entries.length > 4 ? 0 : undefined}
-      >
-        {entries.map((entry, index) => (
-          <Card
-            key={entry.key ?? index}
-            entry={entry}
-            index={index}
-            detail={detail}
-            field={field}
-          />
-        ))}
-      </div>
-      {totalCount > cardsFew && (
-        <p class="cards-more faint small">
-          {entries.length} of {formatNumber(totalCount)}. The tree lists the keys.{" "}
+      <div class="cards-row" data-open={limit === cardsMax || !hasPlot}>
+        <div
+          class="cards"
+          role="list"
+          aria-label="Last values"
+          tabIndex={entries.length > 2 ? 0 : undefined}
+        >
+          {entries.map((entry, index) => (
+            <Card key={index} entry={entry} index={index} detail={detail} field={field} />
+          ))}
+        </div>
+        {totalCount > (hasPlot ? 5 : cardsFew) && (
           <button
             type="button"
-            class="link"
+            class="link small"
+            aria-expanded={limit === cardsMax}
             onClick={() => setLimit(limit === cardsFew ? cardsMax : cardsFew)}
           >
-            {limit === cardsFew ? "Show more" : "Show fewer"}
+            {limit === cardsFew ? `All ${formatNumber(totalCount)}` : "Fewer"}
           </button>
+        )}
+      </div>
+      {limit === cardsMax && totalCount > cardsMax && (
+        <p class="faint small">
+          {entries.length} of {formatNumber(totalCount)}. The tree lists the keys.
         </p>
       )}
       {(!hasPlot || (latest.content.kind === "bytes" && latest.content.hex !== "")) && (

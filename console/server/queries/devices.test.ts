@@ -28,13 +28,15 @@ test.each([
 });
 
 test.each([
-  ["plexo.devices.SetFlag.json", "note"],
-  ["plexo.devices.tasmota.SetTasmotaRelay.json", "note"],
-  ["dev.cellar.SetFlag.json", "problem"],
-])("without a sender, %s is a %s", (about, tone) => {
-  const { queries, describe } = openHistory();
+  ["plexo.devices.SetFlag.json", "command", "note"],
+  ["plexo.devices.tasmota.SetTasmotaRelay.json", "command", "note"],
+  ["dev.cellar.Alarm.json", "nobody sends", "note"],
+  ["dev.cellar.Temprature.json", "nobody sends", "problem"],
+])("without a sender, %s says %j as a %s", (about, text, tone) => {
+  const { queries, describe, send } = openHistory();
+  send(0, 11.4, { topic: "dev.cellar.Temperature.json" });
   describe(0, { topic: about, sender: undefined });
-  expect(queries.rows({ rows: [{ topic: about }] })).toMatchObject([{ tone }]);
+  expect(queries.rows({ rows: [{ topic: about }] })).toEqual([{ text, tone }]);
 });
 
 test("a search finds an entity by its present name", () => {

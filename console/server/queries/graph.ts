@@ -3,7 +3,7 @@ import type { Trouble, TypeListener } from "plexo/network";
 import type { Graph, GraphLink, GraphProgram, GraphType, Input } from "../../api.ts";
 import { partsOf } from "../history/topic-parts.ts";
 import type { Context, KnownType } from "./context.ts";
-import { areNear } from "./near-names.ts";
+import { areNear, isMisspelt } from "./near-names.ts";
 import { responderIdsOf } from "./requests.ts";
 
 /** The id of the program that stands for all non-plexo clients. */
@@ -119,7 +119,8 @@ function receiversOf(
     // Responders share the requests, and wait for them.
     if (answerTopic !== undefined) return { program, state: "ok" };
     if (hasSender) return { program, perSecond, state: "ok" };
-    return { program, state: past?.messageCount ? "silent" : "broken" };
+    if (past?.messageCount) return { program, state: "silent" };
+    return { program, state: isMisspelt(context, topic) ? "broken" : "ok" };
   });
 }
 

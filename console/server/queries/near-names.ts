@@ -1,5 +1,25 @@
 /** Recognizes topics that were probably meant to be the same. */
 import { partsOf } from "../history/topic-parts.ts";
+import type { Context } from "./context.ts";
+import { answerTopicOf } from "./requests.ts";
+
+const verdicts = new WeakMap<Context, { state: string; byTopic: Map<string, boolean> }>();
+
+/** Whether a type with nearly this name is sent. A request and its reply may have such names by design. */
+export function isMisspelt(context: Context, topic: string): boolean {
+  // Comparing with a thousand names takes too long for each poll.
+  const state = `${context.history.types.size} ${Math.floor(context.nowMs / 2000)}`;
+  let known = verdicts.get(context);
+  if (known?.state !== state) verdicts.set(context, (known = { state, byTopic: new Map() }));
+  const verdict =
+    known.byTopic.get(topic) ??
+    context.types.some(
+      (other) =>
+        other.past?.wasSent && answerTopicOf(other) !== topic && areNear(topic, other.topic),
+    );
+  known.byTopic.set(topic, verdict);
+  return verdict;
+}
 
 /** True if they differ only in the codec, in case, or by a typo. `tank1` and `tank2` are distinct. */
 export function areNear(one: string, other: string): boolean {

@@ -36,7 +36,7 @@ test("a type is in the tree, described and plotted with its first message", () =
 });
 
 test.each([
-  [{ id: 7, seq: 1, sentAt: 5, when: startMs, heat: 1450.04 }, { text: "1,450" }],
+  [{ id: 7, seq: 1, sentAt: 5, when: startMs, heat: 1450.04 }, { text: "1,450.04" }],
   [
     { name: "Probe", min: 0, value: 9.81, unit: "°C" },
     { text: "9.81", unit: "°C" },
@@ -75,6 +75,14 @@ test("units, descriptions and the order of states come from a schema that follow
     { path: "mode", states: ["off", "cool", "heat"] },
   ]);
   expect(linesOf(queries, "mode")[0].values).toEqual([2, 0]);
+});
+
+test("the sparkline of a sensor that reports each minute shows its last hour", () => {
+  const { queries, send } = openHistory();
+  for (let minute = 0; minute <= 180; minute++) send(minute * 60_000, minute);
+  const { spark } = rowOf(queries);
+  expect(new Set(spark).size).toBe(30);
+  expect([Math.round(spark[0] / 10), spark.at(-1)]).toEqual([12, 180]);
 });
 
 test("special field names and malformed schemas are harmless", () => {

@@ -7,11 +7,13 @@ import type { Context } from "./context.ts";
 import { entityNameOf, isDeviceCommand } from "./devices.ts";
 import { rankedFields, scaleOf } from "./fields.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
+import { isMisspelt } from "./near-names.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 import { summaryOf } from "./summary.ts";
 
 const rowsMax = 200;
-const sparkMs = 60_000;
+/** A sparkline covers a minute, or about this many readings of a slower sensor. */
+const sparkReadingCount = 60;
 const sparkPointCount = 30;
 
 export function rows(context: Context, query: Input<"rows">): readonly RowSummary[] {
@@ -56,10 +58,8 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
   if (answerTopicOf(type) !== undefined) {
     const [first, ...others] = respondersOf(context, type, atMs);
     if (first === undefined) {
-      const isKnown = context.network !== undefined;
-      return isKnown
-        ? { text: "nobody answers", tone: "problem" }
-        : { text: "request", tone: "note" };
+      if (context.network === undefined) return { text: "request", tone: "note" };
+      return { text: "nobody answers", tone: live?.senders.length ? "problem" : "note" };
     }
     const text = others.length === 0 ? `${first} answers` : `${others.length + 1} programs answer`;
     return { text, tone: "note" };
@@ -69,9 +69,9 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
   const isOffline = live === undefined && context.network !== undefined;
   if (isOffline) return { text: "offline", tone: "note" };
   const hasSender = live === undefined ? past?.wasSent : live.senders.length > 0;
-  return hasSender
-    ? { text: "no message yet", tone: "note" }
-    : { text: "nobody sends", tone: "problem" };
+  if (hasSender) return { text: "no message yet", tone: "note" };
+  // An alarm or a reply has no sender until its first message, so only a near name suggests a mistake.
+  return { text: "nobody sends", tone: isMisspelt(context, topic) ? "problem" : "note" };
 }
 
 function sparkOf(
@@ -85,9 +85,9 @@ function sparkOf(
   if (field === undefined || series === undefined) return {};
   // A young type fills the whole width.
   const ageMs = toMs - Math.min(...line.sources.map(({ firstMs }) => firstMs));
-  const widthMs =
-    Math.min(sparkMs, 7_500 * 2 ** Math.ceil(Math.log2(Math.max(1, ageMs / 7_500)))) /
-    sparkPointCount;
+  const wanted = Math.round(Math.log2(Math.max(8, (sparkReadingCount * line.usualMs) / 7_500)));
+  const fitting = Math.ceil(Math.log2(Math.max(1, ageMs / 7_500)));
+  const widthMs = (7_500 * 2 ** Math.min(wanted, fitting)) / sparkPointCount;
   const fromMs = (Math.floor(toMs / widthMs) + 1 - sparkPointCount) * widthMs;
   const slots = Array.from({ length: sparkPointCount + 1 }, (): number[] => []);
   let lastMs = -Infinity;

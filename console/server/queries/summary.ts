@@ -1,6 +1,6 @@
 /** The short text of a value: its main field, or why there is none. */
 import type { RowSummary, ValueEntry } from "../../api.ts";
-import { formatLine, formatReading, formatRoughBytes } from "../../format.ts";
+import { formatLine, formatNumber, formatRoughBytes } from "../../format.ts";
 import type { StoredMessage } from "../history/chunk.ts";
 import { isTooLargeUnpacked } from "../history/decoding.ts";
 import type { FieldNode } from "../history/field.ts";
@@ -59,7 +59,7 @@ function summaryOfMember(
   // Decoding may have changed the last digits of a larger number.
   const isExact = typeof member !== "number" || Math.abs(member) <= Number.MAX_SAFE_INTEGER;
   return {
-    text: formatReading(Number(member)),
+    text: formatNumber(Number(member)),
     ...(unit !== undefined && { unit }),
     ...(isExact && { exactText: formatLine(String(member)) }),
     tone: "value",

@@ -30,9 +30,10 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
   demo.stdout.on("data", (text) => (output += text));
   const patiently = { timeout: 60_000 };
   await expect.poll(() => output, patiently).toMatch(/^http:.*\n/m);
-  const tab = await browser.open(`${/^http:.*/m.exec(output)?.[0]}&topic=${Temperature.name}`);
+  const tab = await browser.open(/^http:.*/m.exec(output)?.[0] ?? "");
   await tab.setViewport({ width: 1440, height: 900 });
 
+  await expectText(tab, "#type h1").toBe("Temperature");
   await expectText(tab, "#tab-panel").toMatch(/A.*°C.*B.*°C.*C.*°C.*D.*°C/s);
   await expectText(tab, "#why").toContain("panel listens to another name");
   await expectText(tab, "#map ul").toMatch(/shed \([\d.]+\/s\)/);
