@@ -1,4 +1,6 @@
 /** Types and steps that the tests of the console's page share. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import process from "node:process";
 import axe from "axe-core";
 import { Namespace, Neuron } from "plexo";
@@ -6,6 +8,7 @@ import { jsonCodec } from "plexo/json";
 import type { Page } from "puppeteer-core";
 import { expect } from "vitest";
 import * as z from "zod";
+import { newFolder } from "../../../support/console/recordings.ts";
 import { screenshot } from "../harness.ts";
 import { textOf } from "./fixture.ts";
 
@@ -69,6 +72,23 @@ export async function openType(tab: Page, topic: string): Promise<void> {
 export async function setTheme(tab: Page, value: string): Promise<void> {
   await tab.emulateMediaFeatures([{ name: "prefers-color-scheme", value }]);
   await expectTrue(tab, `document.documentElement.dataset.theme === "${value}"`);
+}
+
+/** Clicks a button, and returns the path of the file that the browser has saved. */
+export async function download(tab: Page, selector: string, name: RegExp): Promise<string> {
+  const folder = newFolder();
+  const session = await tab.browser().target().createCDPSession();
+  const browserContextId = tab.browserContext().id ?? "";
+  await session.send("Browser.setDownloadBehavior", {
+    behavior: "allow",
+    downloadPath: folder,
+    browserContextId,
+  });
+  await tab.locator(selector).click();
+  await expect
+    .poll(() => readdirSync(folder), { timeout: 60_000 })
+    .toEqual([expect.stringMatching(name)]);
+  return join(folder, readdirSync(folder)[0] ?? "");
 }
 
 /** Runs all rules of axe on the page as it is. */

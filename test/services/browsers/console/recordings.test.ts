@@ -1,13 +1,13 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readXlsx } from "hucre/xlsx";
-import type { Page } from "puppeteer-core";
 import { expect, test } from "vitest";
 import { newFolder, readRecording, writeCellar } from "../../../support/console/recordings.ts";
 import { startConsole } from "../../../support/console/running-console.ts";
 import { useBrowser } from "../harness.ts";
 import { openConsole } from "./fixture.ts";
 import {
+  download,
   expectAccessible,
   expectText,
   expectTexts,
@@ -20,23 +20,6 @@ import {
 
 const browser = useBrowser("chromium");
 const reading = (celsius: number) => ({ tank: "A", celsius, litres: 700 });
-
-/** Clicks a button, and returns the path of the file that the browser has saved. */
-async function download(tab: Page, selector: string, name: RegExp): Promise<string> {
-  const folder = newFolder();
-  const session = await tab.browser().target().createCDPSession();
-  const browserContextId = tab.browserContext().id ?? "";
-  await session.send("Browser.setDownloadBehavior", {
-    behavior: "allow",
-    downloadPath: folder,
-    browserContextId,
-  });
-  await tab.locator(selector).click();
-  await expect
-    .poll(() => readdirSync(folder), { timeout: 60_000 })
-    .toEqual([expect.stringMatching(name)]);
-  return join(folder, readdirSync(folder)[0] ?? "");
-}
 
 test("Record begins with the kept values, also stale ones, and survives a reload", async () => {
   const folder = newFolder();
