@@ -55,7 +55,7 @@ export class PlotCanvas {
       width,
       height,
       padding: [top, width - right, 0, left],
-      focus: { alpha: 0.2 },
+      focus: { alpha: 0.3 },
       legend: { show: false },
       cursor: { show: false },
       scales,

@@ -132,8 +132,8 @@ export function Cursor({ scene, onFocusLine }: Props): VNode {
               </text>
             </g>
           ))}
-          <rect x={timeX - half} y="1" width={2 * half} height="19" rx="5" />
-          <text class="plot-time" x={timeX} y="14.5" text-anchor="middle">
+          <rect x={timeX - half} y={bottom + 4} width={2 * half} height="19" rx="5" />
+          <text class="plot-time" x={timeX} y={bottom + 17.5} text-anchor="middle">
             {time}
           </text>
         </svg>

@@ -43,21 +43,21 @@ function Cards({ detail }: Props): VNode | null {
   const latest = entries.toSorted((left, right) => right.timeMs - left.timeMs)[0];
   if (latest === undefined) return <NoValue detail={detail} />;
   const field = detail.fields.slice(1).find(({ path }) => path === view.field.value);
-  const hasPlot = detail.fields.length > 0;
+  const [hasPlot, isMany] = [detail.fields.length > 0, totalCount > 5];
   return (
     <>
-      <div class="cards-row" data-open={limit === cardsMax || !hasPlot}>
+      <div class="cards-row">
         <div
-          class="cards"
+          class={`cards ${isMany ? "is-many" : ""} ${hasPlot && limit === cardsFew ? "is-folded" : ""}`}
           role="list"
           aria-label="Last values"
-          tabIndex={entries.length > 2 ? 0 : undefined}
+          tabIndex={entries.length > 4 ? 0 : undefined}
         >
           {entries.map((entry, index) => (
             <Card key={index} entry={entry} index={index} detail={detail} field={field} />
           ))}
         </div>
-        {totalCount > (hasPlot ? 5 : cardsFew) && (
+        {(hasPlot ? isMany : totalCount > cardsFew) && (
           <button
             type="button"
             class="link small"

@@ -141,6 +141,6 @@ test("events keep their distances after a clock has been set back", () => {
 
 test("a rounded value comes with all its digits", () => {
   const { queries, send } = openHistory();
-  send(0, { latitude: 52.520008 });
-  expect(entriesOf(queries)).toMatchObject([{ text: "52.52", exactText: "52.520008" }]);
+  send(0, { latitude: 52.5200081234 });
+  expect(entriesOf(queries)).toMatchObject([{ text: "52.52", exactText: "52.5200081234" }]);
 });

@@ -243,7 +243,13 @@ test.each(
     ["json", Buffer.from("{"), "json", why("cannot be decoded"), "undecodable, 1 B"],
     ["json_gzip", Uint8Array.of(1, 2), "json", why("cannot be decoded"), "undecodable, 2 B"],
     ["json", "x".repeat(3e6), "json", { kind: "huge", start: `"${"x".repeat(1023)}` }, "3 MB"],
-    ["json", Buffer.from("[9007199254740993]"), "json", { json: "[9007199254740993]" }, "9.01e+15"],
+    [
+      "json",
+      Buffer.from("[9007199254740993]"),
+      "json",
+      { json: "[9007199254740993]" },
+      "9.007e+15",
+    ],
   ].map(([codec, payload, readability, content, text]) => ({
     codec,
     payload,

@@ -1,11 +1,18 @@
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { createRecordingFile } from "plexo/record";
 import { expect, test } from "vitest";
 import { newFolder } from "../../../support/console/recordings.ts";
 import { startConsole } from "../../../support/console/running-console.ts";
 import { useBrowser } from "../harness.ts";
-import { download, expectAccessible, expectText, expectTexts, expectTrue, sizes } from "./page-steps.ts";
-import { readFileSync } from "node:fs";
+import {
+  download,
+  expectAccessible,
+  expectText,
+  expectTexts,
+  expectTrue,
+  sizes,
+} from "./page-steps.ts";
 
 const browser = useBrowser("chromium");
 const topic = "dev.cellar.Temperature.json";
@@ -16,13 +23,29 @@ async function writeWeek(): Promise<string> {
   const file = await createRecordingFile(path);
   const startMs = Date.parse("2020-10-21T00:00+02:00");
   const about = { topic, kept: undefined, answerTopic: undefined };
-  for (const [sender, unit] of [["a", "°C"], ["b", "°F"]] as const) {
-    const text = JSON.stringify({ type: "object", properties: { degrees: { type: "number", unit } } });
-    await file.write({ kind: "type", timeMs: startMs, sender, ...about, schema: { notation: "json-schema", text } });
+  for (const [sender, unit] of [
+    ["a", "°C"],
+    ["b", "°F"],
+  ] as const) {
+    const text = JSON.stringify({
+      type: "object",
+      properties: { degrees: { type: "number", unit } },
+    });
+    await file.write({
+      kind: "type",
+      timeMs: startMs,
+      sender,
+      ...about,
+      schema: { notation: "json-schema", text },
+    });
   }
   let sequence = 0;
   for (let hour = 0; hour <= 7 * 24; hour++) {
-    for (const [sender, tank, degrees] of [["a", "A", 4], ["a", "B", 20], ["b", "C", 68]] as const) {
+    for (const [sender, tank, degrees] of [
+      ["a", "A", 4],
+      ["a", "B", 20],
+      ["b", "C", 68],
+    ] as const) {
       await file.write({
         kind: "message",
         role: "message",
@@ -46,7 +69,11 @@ test("a week: an axis for each unit, a split, a range with its download, and zoo
   await tab.setViewport(sizes.desktop);
   await expectTexts(tab, ".plot-unit", ["°C", "°F"]);
   await tab.locator(".plot-split .link").click();
-  await expectTexts(tab, ".plot-label", [/A 4$/, /B 20$/, /C.* 68$/].map((each) => expect.stringMatching(each)));
+  await expectTexts(
+    tab,
+    ".plot-label",
+    [/A 4$/, /B 20$/, /C.* 68$/].map((each) => expect.stringMatching(each)),
+  );
 
   await tab.click("#choose-range");
   await tab.locator("#range [name=from]").fill("2020-10-25T00:00");
