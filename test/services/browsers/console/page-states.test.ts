@@ -125,7 +125,7 @@ test("markup in names, keys, units and values stays text, and long names and 500
   ]) {
     await expectText(tab, selector, markup);
   }
-  await expectTexts(tab, ".plot-labels > text", [markup]);
+  await expectTexts(tab, ".plot-unit", [markup]);
   expect(await tab.evaluate(`document.querySelectorAll("img").length`)).toBe(0);
   await picture(tab, "many-keys");
   await expectAccessible(tab);
