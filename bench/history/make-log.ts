@@ -1,5 +1,6 @@
 /** Generates the log of a brewery, as `plexo record --part-time 1h` leaves it. */
-import { createRecorder } from "plexo/record";
+import { readFile } from "node:fs/promises";
+import { createRecorder, openRecording, repairRecording } from "plexo/record";
 
 export const logTopic = "dev.brewery.Temperature.json";
 export const sensorCount = 20;
@@ -71,5 +72,10 @@ export async function makeLog(options: LogOptions): Promise<number> {
     }
   }
   await recorder.close();
+  // A logger has an hour to pack each part. This one has left most of them to its successor.
+  for (const { path: part } of (await openRecording(path)).info.files) {
+    const isUnpacked = (await readFile(part)).subarray(0, 128).includes("unpacked");
+    if (isUnpacked) await repairRecording(part, part, { overwrite: true });
+  }
   return rounds * sensorCount;
 }

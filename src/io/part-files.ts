@@ -1,5 +1,5 @@
 /** The file operations with which a recorder manages its parts. */
-import { access, constants, lstat, open, readdir, rm } from "node:fs/promises";
+import { access, constants, lstat, open, readdir, rm, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { hasErrorCode } from "./system-error.ts";
 
@@ -37,6 +37,18 @@ export async function sizeIfStartsWith(
   } finally {
     await file.close();
   }
+}
+
+/** The size of a file; 0 if it is missing. */
+export async function sizeOf(path: string): Promise<number> {
+  return (await unlessMissing(lstat(path)))?.size ?? 0;
+}
+
+/** The space that this process can use beside `path`. Infinite if the file system does not tell. */
+export async function freeBytesBeside(path: string): Promise<number> {
+  const disk = await statfs(dirname(path)).catch(() => undefined);
+  if (disk === undefined || disk.blocks === 0) return Number.POSITIVE_INFINITY;
+  return disk.bsize * (process.geteuid?.() === 0 ? disk.bfree : disk.bavail);
 }
 
 export async function removeFile(path: string): Promise<void> {

@@ -56,7 +56,7 @@ export function resetWarnings(): void {
   suppressedCount = 0;
 }
 
-function warn(text: string, detail: string): void {
+export function warn(text: string, detail = ""): void {
   const type = "PlexoIncident";
   if (globalThis.process?.emitWarning !== undefined) {
     process.emitWarning(text, { type, ...(detail === "" ? {} : { detail }) });

@@ -250,7 +250,7 @@ test("--last writes at SIGUSR2 and at the end", async () => {
 });
 
 test.for([[], ["--part-size", "100kB"]])(
-  "a full disk ends it with the reason, and the files can be read, case %#",
+  "it fails with the reason if the disk stays full, and the files can be read, case %#",
   async (flags, context) => {
     needs("Linux", context);
     const disk = join(folder.path, "disk");
@@ -263,7 +263,13 @@ test.for([[], ["--part-size", "100kB"]])(
       const recorder = startRecorder(flags);
       const sender = startSender("hall");
       await untilRecorded(await sender.order(100));
+      const fill = () => writeFileSync(join(disk, "other"), Buffer.alloc(1e6));
+      expect(fill).toThrow("ENOSPC");
       await sender.order("flood");
+      if (flags.length > 0) {
+        await until(() => expect(String(recorder.stderr)).toContain("until there is room"));
+        recorder.child.kill("SIGTERM");
+      }
       expect(await recorder.exitCode).toBe(1);
       expect(recorder.stderr.lines.at(-1)).toMatch(/^plexo: .*disk.log.*ENOSPC/);
       expect((await read()).numbers.slice(0, 100)).toEqual(range(100));

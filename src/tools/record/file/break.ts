@@ -93,7 +93,7 @@ export function warningOfBreaks(parts: readonly Part[]): string[] {
     // These are steps of the clock.
     if (toMs <= fromMs || toMs - fromMs > pauseMsMax) return [];
     // A rotation repeats nothing either if there is nothing to repeat.
-    if (before.file.isComplete && before.all.info.programs.every(isGone)) return [];
+    if (!before.wasCut && before.all.info.programs.every(isGone)) return [];
     return [{ fromMs, toMs }];
   });
   const [longest] = spans.sort((one, other) => other.toMs - other.fromMs - (one.toMs - one.fromMs));

@@ -80,12 +80,18 @@ export class ChannelTable {
     const source = this.#sourceOf(name, sender);
     const topic = this.#topics.get(name);
     if (source === undefined || topic === undefined) return;
-    const schema = this.#intern(viewerSchemaOf(name, told));
+    const schema = this.#intern(viewerSchemaOf(name, told)) ?? source.schema;
     source.schema = schema;
     source.channel = undefined;
     if (schema === undefined || schema === topic.schema) return;
     topic.schema = schema;
     for (const each of topic.sources.values()) each.channel = undefined;
+  }
+
+  /** True for the first message of a sender whose payloads viewers cannot decode yet. */
+  lacksSchema(topic: string, sender: string | undefined): boolean {
+    if (this.#topics.get(topic)?.sources.has(sender) || sender === undefined) return false;
+    return this.#sourceOf(topic, sender) !== undefined && messageEncodingOf(topic) === "protobuf";
   }
 
   channelOf(topic: string, sender: string | undefined): Channel {

@@ -5,9 +5,9 @@ import { nanosecondsOf } from "./bytes.ts";
 import type { ChannelTable } from "./channel-table.ts";
 import type { ChunkEncoder } from "./chunk-encoder.ts";
 import { ChunkIndexes } from "./chunk-indexes.ts";
-import { addToCrc, compressionLevel, pack, type Zstd } from "./compression.ts";
+import { addToCrc, pack, type Zstd } from "./compression.ts";
 import type { Contents } from "./contents.ts";
-import { formatVersion, magic, names, opcodes } from "./layout.ts";
+import { formatVersion, magic, names, opcodes, unpackedVersion } from "./layout.ts";
 import type { WriteQueue } from "./write-queue.ts";
 
 export class Container {
@@ -21,7 +21,7 @@ export class Container {
   #definitionBytes = 0;
   #crc = 0;
 
-  constructor(path: string, queue: WriteQueue, zstd: Zstd) {
+  constructor(path: string, queue: WriteQueue, zstd: Zstd, isUnpacked: boolean) {
     this.#queue = queue;
     this.#zstd = zstd;
     this.#chunkIndexes = new ChunkIndexes(path, (error) => queue.fail(error));
@@ -29,6 +29,7 @@ export class Container {
     this.#build((builder) => builder.writeHeader({ profile: "", library: `plexo ${version}` }));
     const name = names.metadata;
     const metadata = new Map([["formatVersion", String(formatVersion)]]);
+    if (isUnpacked) metadata.set(names.unpacked, unpackedVersion);
     this.#metadata = { name, ...this.#build((each) => each.writeMetadata({ name, metadata })) };
   }
 
@@ -45,7 +46,8 @@ export class Container {
     this.#push(records);
   }
 
-  addChunk(chunk: ChunkEncoder): void {
+  /** @returns The offset at which the chunk record ends. */
+  addChunk(chunk: ChunkEncoder, compressionLevel: number): number {
     const records = this.#zstd.compress(chunk.records, compressionLevel);
     this.compressionRatio = records.length / chunk.byteCount;
     const shared = {
@@ -74,6 +76,7 @@ export class Container {
       compressedSize: BigInt(records.length),
     });
     this.#chunkIndexes.add(builder.buffer);
+    return Number(offset + length);
   }
 
   addAttachment(name: string, timeMs: number, value: unknown): void {

@@ -2,14 +2,15 @@
 
 import type { Clock, ClockTimer } from "../../../io/clock.ts";
 import { ClosedError, UsageError } from "../../../util/errors.ts";
-import type { MonitorEvent } from "../../monitor/events.ts";
+import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
 import { Moment, withoutStep } from "../moment.ts";
 import { bytesOfJson, timeMsMax } from "./bytes.ts";
 import { ChannelTable } from "./channel-table.ts";
 import { ChunkEncoder, chunkBytes } from "./chunk-encoder.ts";
-import type { Zstd } from "./compression.ts";
+import { compressionLevel, type Zstd } from "./compression.ts";
 import { Container } from "./container.ts";
 import { Contents } from "./contents.ts";
+import { addToCounts, type Counts } from "./counts.ts";
 import { jsonOfEvent, storedPartOf } from "./event-json.ts";
 import { names, payloadBytesMax } from "./layout.ts";
 import { stepOf } from "./periods.ts";
@@ -20,6 +21,10 @@ import { type Output, WriteQueue } from "./write-queue.ts";
 const chunkMs = 500;
 /** The first chunk competes with the start of its process, and runs code that is not yet compiled. */
 const firstChunkMs = 100;
+/** The first level that finds the short matches in times and readings: a third smaller than level 1. */
+const packedLevel = 17;
+/** That level is slow. A chunk of this size blocks the event loop for about 50 ms. */
+const packedChunkBytes = 120 * 1024;
 const backpressureBytes = 4 * 1024 * 1024;
 const queueBytesMax = 64 * 1024 * 1024;
 /** Seeking decodes at most about this much, unless the kept values are large. */
@@ -27,11 +32,20 @@ const checkpointBytes = 16 * 1024 * 1024;
 /** The same at low rates, where each chunk costs a read. */
 const checkpointChunks = 1_000;
 
-export interface WriterParts {
+export interface WriterOptions {
+  readonly onError?: ((error: Error) => void) | undefined;
+  /** How long a chunk stays open. With `Infinity`, chunks close only by size. */
+  readonly flushMs?: number | undefined;
+  /** `unpacked` marks the file for packing. `packed` spends time to save space. */
+  readonly packing?: "unpacked" | "packed" | undefined;
+  /** True for the copy of a cut file, so that readers still know of the break after it. */
+  readonly wasCut?: boolean | undefined;
+}
+
+export interface WriterParts extends WriterOptions {
   readonly file: Output;
   readonly zstd: Zstd;
   readonly clock: Clock;
-  readonly onError?: ((error: Error) => void) | undefined;
 }
 
 export class EventWriter implements RecordingFile {
@@ -47,8 +61,16 @@ export class EventWriter implements RecordingFile {
     this.#chunk.addRecords(records);
     this.#container.addDefinitions(records);
   });
+  readonly #flushMs: number;
+  readonly #isPacked: boolean;
+  readonly #wasCut: true | undefined;
+  readonly #counts: Counts = { messageCount: 0, lostCount: 0 };
+  /** The counts at the ends of the last chunk that was written, and of the later ones. */
+  readonly #chunkEnds: (Counts & { readonly offset: number })[] = [];
+  /** The events of the open chunk, while they wait for the schema of a new sender. */
+  #held: { readonly events: [MonitorEvent, boolean][]; byteCount: number } | undefined;
   #timer: ClockTimer | undefined;
-  #chunkMs = firstChunkMs;
+  #chunkMs: number;
   #lastMs = 0;
   #droppedCount = 0;
   #sinceCheckpoint = { byteCount: 0, chunkCount: 0 };
@@ -56,11 +78,15 @@ export class EventWriter implements RecordingFile {
   #closed: Promise<void> | undefined;
   #isFinished = false;
 
-  constructor({ file, zstd, clock, onError }: WriterParts) {
+  constructor({ file, zstd, clock, onError, flushMs = chunkMs, packing, wasCut }: WriterParts) {
+    this.#wasCut = wasCut || undefined;
+    this.#flushMs = flushMs;
+    this.#chunkMs = flushMs === Number.POSITIVE_INFINITY ? flushMs : firstChunkMs;
+    this.#isPacked = packing === "packed";
     this.#path = file.path;
     this.#clock = clock;
     this.#queue = new WriteQueue(file, clock, (error) => onError?.(error));
-    this.#container = new Container(file.path, this.#queue, zstd);
+    this.#container = new Container(file.path, this.#queue, zstd, packing === "unpacked");
   }
 
   get byteCount(): number {
@@ -68,7 +94,18 @@ export class EventWriter implements RecordingFile {
     const { compressionRatio, summaryBytes } = this.#container;
     const chunk = this.#chunk.byteCount * compressionRatio + this.#chunk.indexByteCount;
     const contents = this.#contents.byteCount + this.#repeated.byteCount;
-    return Math.ceil(this.#queue.position + chunk + summaryBytes + contents);
+    const held = this.#held?.byteCount ?? 0;
+    return Math.ceil(this.#queue.position + chunk + held + summaryBytes + contents);
+  }
+
+  /** What the whole chunks among the first bytes contain, after a failure. Undefined if there is none. */
+  countsWithin(byteCount: number): Counts | undefined {
+    return this.#chunkEnds.findLast(({ offset }) => offset <= byteCount);
+  }
+
+  /** Gives its schema to the messages that precede this event. */
+  anticipate(event: TypeEvent): void {
+    this.#channels.describe(event);
   }
 
   write(event: MonitorEvent): Promise<void> | undefined {
@@ -81,8 +118,7 @@ export class EventWriter implements RecordingFile {
 
   async flush(): Promise<void> {
     if (this.#closed !== undefined) return this.#closed;
-    this.#reportDropped();
-    this.#closeChunk();
+    this.#writeAll();
     await this.#queue.synced();
   }
 
@@ -109,13 +145,38 @@ export class EventWriter implements RecordingFile {
       this.#droppedCount += 1;
     } else {
       this.#reportDropped();
-      this.#add(event, isRepeated);
+      this.#addOrHold(event, isRepeated);
     }
-    this.#timer ??= this.#clock.startTimer(this.#chunkMs, () => {
-      this.#reportDropped();
-      this.#closeChunk();
-    });
+    if (this.#chunkMs !== Number.POSITIVE_INFINITY) {
+      this.#timer ??= this.#clock.startTimer(this.#chunkMs, () => this.#writeAll());
+    }
     return this.#queue.queuedBytes > backpressureBytes ? this.#backpressure() : undefined;
+  }
+
+  /** A channel cannot get its schema later, and a sender's description may follow its first messages. */
+  #addOrHold(event: MonitorEvent, isRepeated: boolean): void {
+    const isMessage = event.kind === "message";
+    if (this.#held === undefined) {
+      if (!isMessage || !this.#channels.lacksSchema(event.topic, event.sender)) {
+        this.#add(event, isRepeated);
+        return;
+      }
+      this.#closeChunk();
+      this.#held = { events: [], byteCount: 0 };
+    }
+    const copy = isMessage ? { ...event, payload: new Uint8Array(event.payload) } : event;
+    this.#held.events.push([copy, isRepeated]);
+    this.#held.byteCount += 100 + (isMessage ? event.payload : JSON.stringify(event)).length;
+    if (this.#held.byteCount >= chunkBytes) this.#writeAll();
+  }
+
+  #writeAll(): void {
+    const events = this.#held?.events ?? [];
+    this.#held = undefined;
+    for (const [event] of events.toReversed()) if (event.kind === "type") this.anticipate(event);
+    for (const [event, isRepeated] of events) this.#add(event, isRepeated);
+    this.#reportDropped();
+    this.#closeChunk();
   }
 
   #add(event: MonitorEvent, isRepeated: boolean): void {
@@ -136,7 +197,9 @@ export class EventWriter implements RecordingFile {
     }
     this.#moment.add(event);
     (isRepeated ? this.#repeated : this.#contents).add(event);
-    if (this.#chunk.byteCount >= chunkBytes) this.#closeChunk();
+    if (!isRepeated) addToCounts(this.#counts, event);
+    const bytesMax = this.#isPacked ? packedChunkBytes : chunkBytes;
+    if (this.#chunk.byteCount >= bytesMax) this.#closeChunk();
   }
 
   #reportDropped(): void {
@@ -144,20 +207,26 @@ export class EventWriter implements RecordingFile {
     if (count === 0) return;
     this.#droppedCount = 0;
     const timeMs = this.#lastMs;
-    this.#add({ kind: "loss", timeMs, topic: undefined, count, reason: "queue-full" }, false);
+    this.#addOrHold({ kind: "loss", timeMs, topic: undefined, count, reason: "queue-full" }, false);
   }
 
   #closeChunk(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
     if (this.#chunk.byteCount === 0 || this.#queue.failure !== undefined) return;
-    this.#chunkMs = chunkMs;
+    this.#chunkMs = this.#flushMs;
     const since = this.#sinceCheckpoint;
     since.byteCount += this.#chunk.byteCount;
     since.chunkCount += 1;
     try {
       const { lastMs } = this.#chunk;
-      this.#container.addChunk(this.#chunk);
+      const writtenBytes = this.#queue.writtenBytes;
+      while ((this.#chunkEnds[1]?.offset ?? Number.NaN) <= writtenBytes) this.#chunkEnds.shift();
+      const level = this.#isPacked ? packedLevel : compressionLevel;
+      this.#chunkEnds.push({
+        ...this.#counts,
+        offset: this.#container.addChunk(this.#chunk, level),
+      });
       this.#chunk.reset();
       const isDue = since.byteCount >= checkpointBytes || since.chunkCount >= checkpointChunks;
       if (!isDue || since.byteCount < 16 * this.#moment.byteCount) return;
@@ -197,9 +266,8 @@ export class EventWriter implements RecordingFile {
 
   async #finish(): Promise<void> {
     try {
-      this.#reportDropped();
-      this.#closeChunk();
-      const contents = { own: this.#contents, repeated: this.#repeated };
+      this.#writeAll();
+      const contents = { own: this.#contents, repeated: this.#repeated, wasCut: this.#wasCut };
       this.#container.addAttachment(names.contents, this.#lastMs, contents);
       const span = new Contents();
       span.merge(this.#repeated);

@@ -24,6 +24,8 @@ export interface FileIndex {
   readonly own: Contents;
   readonly repeated: Contents;
   isComplete: boolean;
+  /** True if the file is the completed copy of a cut one. */
+  wasCut?: boolean;
   damageCount: number;
 }
 
@@ -108,6 +110,7 @@ export async function readSummary(
   return unlessDamaged(() => {
     const json = object(unpack(zstd, parseAttachment(attachment?.content ?? magic).data));
     const own = Contents.fromJson(json["own"], index.chunks);
+    index.wasCut = json["wasCut"] === true;
     return { ...index, own, repeated: Contents.fromJson(json["repeated"]), isComplete: true };
   });
 }

@@ -7,6 +7,12 @@
 /** Raise it only if earlier versions would misread a file. */
 export const formatVersion = 1;
 
+/**
+ * Marks a part that its recorder may rewrite. Raise it with every addition to the format, so that an
+ * earlier version does not drop what it cannot read.
+ */
+export const unpackedVersion = "1";
+
 export const opcodes = {
   header: 0x01,
   footer: 0x02,
@@ -56,6 +62,8 @@ export const detailFlags = {
 
 export const names = {
   metadata: "plexo",
+  /** A key of the metadata. */
+  unpacked: "unpacked",
   checkpoint: "plexo.checkpoint",
   contents: "plexo.contents",
 } as const;

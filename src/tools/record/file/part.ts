@@ -34,6 +34,8 @@ export class Part {
   readonly all: Contents = new Contents();
   /** False for the first part of a run, and wherever the recorder has left events out before it. */
   readonly repeatsState: boolean;
+  /** True if its recorder did not finish it, even if it has been completed since. */
+  readonly wasCut: boolean;
   /** True once a reader has found that the file is gone. */
   isDeleted = false;
   readonly #zstd: Zstd;
@@ -52,6 +54,7 @@ export class Part {
     this.all.merge(index.repeated);
     this.all.merge(index.own);
     this.repeatsState = !index.repeated.isEmpty;
+    this.wasCut = !isComplete || index.wasCut === true;
     this.#zstd = zstd;
     this.#scanned = how === "indexed" ? undefined : index;
   }

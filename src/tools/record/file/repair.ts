@@ -1,17 +1,30 @@
 /** Copies what can be read of a file into a complete one. */
 
+import { systemClock } from "../../../io/clock.ts";
 import { lockFileName } from "../../../io/file-name-lock.ts";
+import { scheduleImmediate } from "../../../io/immediate.ts";
 import { fileExists, writeAtomically } from "../../../io/large-file.ts";
 import { absolutePath } from "../../../io/part-files.ts";
 import { wrongArgument } from "../../../util/checks/arguments.ts";
 import { checkOptions } from "../../../util/checks/options.ts";
 import { StoreError } from "../../../util/errors.ts";
-import { loadZstd } from "./compression.ts";
+import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
+import { bytesOfJson } from "./bytes.ts";
+import type { DecodedChunk } from "./chunk-decoder.ts";
+import { addToCrc, loadZstd } from "./compression.ts";
 import { Part } from "./part.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
 import { openRecording } from "./recording.ts";
 import type { RecordingInfo } from "./types.ts";
-import { createRecordingFile } from "./writer.ts";
+import { createWriter } from "./writer.ts";
+
+const slowBytesPerMs = 50;
+/** The slow compression pays only for messages up to this mean size. */
+const smallBytes = 500;
+const sliceCount = 32;
+const sliceMs = 5;
+/** Beyond this, messages that precede their type get no schema for viewers. */
+const typesMax = 10_000;
 
 /** Options of `repairRecording`. */
 export interface RepairOptions {
@@ -39,12 +52,31 @@ export async function repairRecording(
   checkOptions("repairRecording", options, { overwrite: "a boolean", signal: "an AbortSignal" });
   const { overwrite = false } = options;
   if (overwrite) await checkNotRecording(target);
+  await rewrite(path, target, { overwrite, signal: options.signal });
+  return (await openRecording(target)).info;
+}
+
+/** Writes the events of `path` in large chunks, and reads the copy again before it gets its name. */
+export async function rewrite(path: string, target: string, options: RepairOptions): Promise<void> {
+  const { overwrite = false, signal } = options;
+  const zstd = await loadZstd();
   await writeAtomically(target, { overwrite, sourcePath: path }, async (temporaryPath) => {
-    const part = await Part.open(path, await loadZstd(), { signal: options.signal });
-    const file = await createRecordingFile(temporaryPath, { overwrite: true });
+    const part = await Part.open(path, zstd, { signal });
+    const types = new Map<string, TypeEvent>();
+    const expected = await digestOf(part, signal, (event) => {
+      if (event.kind !== "type" || event.schema === undefined) return;
+      const source = JSON.stringify([event.topic, event.sender]);
+      if (!types.has(source) && types.size < typesMax) types.set(source, event);
+    });
+    const file = await createWriter(temporaryPath, true, {
+      flushMs: Number.POSITIVE_INFINITY,
+      wasCut: part.wasCut,
+      packing:
+        isSlow(part) && bytesOf(part) <= smallBytes * part.own.messageCount ? "packed" : undefined,
+    });
     try {
-      for await (const { events, repeated } of part.chunks(undefined, Number.POSITIVE_INFINITY)) {
-        options.signal?.throwIfAborted();
+      for (const type of types.values()) file.anticipate(type);
+      for await (const { events, repeated } of chunksOf(part, signal)) {
         for (const event of events) {
           const wait = repeated.has(event) ? file.repeat(event) : file.write(event);
           if (wait !== undefined) await wait;
@@ -53,8 +85,59 @@ export async function repairRecording(
     } finally {
       await file.close();
     }
+    const copy = await Part.open(temporaryPath, zstd, { signal });
+    if (!copy.file.isComplete || (await digestOf(copy, signal)) !== expected) {
+      throw new StoreError(`the copy of ${path} differs from it`, { details: { path } });
+    }
+    // A part that was deleted or moved meanwhile must not return.
+    if (!(await fileExists(path))) throw new StoreError(`${path} is gone`, { details: { path } });
   });
-  return (await openRecording(target)).info;
+}
+
+/** Whether packing takes only a few percent of the time that the part spans. */
+export function isSlow(part: Part): boolean {
+  const spanMs = part.own.periods.reduce((sum, each) => sum + each.lastMs - each.firstMs, 1_000);
+  return bytesOf(part) <= slowBytesPerMs * spanMs;
+}
+
+/** The size of its messages, with their headers. */
+function bytesOf({ own }: Part): number {
+  return own.info.topics.reduce((sum, topic) => sum + topic.byteCount, 50 * own.messageCount);
+}
+
+/** The events in slices, between which a recorder in this process gets its turn. */
+async function* chunksOf(
+  part: Part,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<DecodedChunk> {
+  let dueMs = 0;
+  for await (const { events, repeated } of part.chunks(undefined, Number.POSITIVE_INFINITY)) {
+    for (let at = 0; at < events.length; at += sliceCount) {
+      signal?.throwIfAborted();
+      yield { events: events.slice(at, at + sliceCount), repeated };
+      if (systemClock.nowMs() < dueMs) continue;
+      await new Promise<void>((resolve) => scheduleImmediate(resolve));
+      dueMs = systemClock.nowMs() + sliceMs;
+    }
+  }
+}
+
+async function digestOf(
+  part: Part,
+  signal: AbortSignal | undefined,
+  onEvent?: (event: MonitorEvent) => void,
+): Promise<number> {
+  let crc = 0;
+  for await (const { events, repeated } of chunksOf(part, signal)) {
+    for (const event of events) {
+      onEvent?.(event);
+      // The time of a damaged chunk is rounded, so the writer may have raised it.
+      const timeMs = event.kind === "loss" ? 0 : event.timeMs;
+      crc = addToCrc(crc, bytesOfJson({ ...event, timeMs, payload: repeated.has(event) }));
+      if (event.kind === "message") crc = addToCrc(crc, event.payload);
+    }
+  }
+  return crc;
 }
 
 /** A recorder whose file is replaced would go on writing into a file without a name. */

@@ -2,7 +2,7 @@
 import type { Clock, ClockTimer } from "../../../io/clock.ts";
 import type { LargeFile } from "../../../io/large-file.ts";
 
-export type Output = Pick<LargeFile, "path" | "append" | "sync" | "close">;
+export type Output = Pick<LargeFile, "path" | "byteCount" | "append" | "sync" | "close">;
 
 const syncIntervalMs = 1_000;
 
@@ -26,6 +26,10 @@ export class WriteQueue {
     this.#file = file;
     this.#clock = clock;
     this.#onError = onError;
+  }
+
+  get writtenBytes(): number {
+    return this.#file.byteCount;
   }
 
   /** Takes ownership of `bytes`. */

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { McapStreamReader } from "@mcap/core";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -19,6 +20,7 @@ import { nanosecondsOf } from "./bytes.ts";
 import { loadZstd } from "./compression.ts";
 import { EventWriter } from "./event-writer.ts";
 import { openRecording } from "./recording.ts";
+import { repairRecording } from "./repair.ts";
 import { createRecordingFile } from "./writer.ts";
 
 /** A writer on a real file, of which the test can replace some operations. */
@@ -27,6 +29,9 @@ async function writerWith(replace, { clock = systemClock, onError } = {}) {
   const real = await LargeFile.create(path, false);
   const file = {
     path,
+    get byteCount() {
+      return real.byteCount;
+    },
     append: (pieces) => real.append(pieces),
     sync: () => real.sync(),
     close: () => real.close(),
@@ -198,4 +203,37 @@ test("a large index leaves no temporary file, and byteCount foresees its size", 
   expect(await readdir(dirname(path))).toEqual(["test.mcap"]);
   const { info } = await openRecording(path, { verify: true });
   expect(info).toMatchObject({ isComplete: true, messageCount: 30_000 });
+});
+
+test("protobuf messages that precede their type get the schema of their own sender", async () => {
+  const topic = "dev.brewery.Reading.protobuf";
+  const sent = (sender) => message(0, { topic, sender });
+  const type = (sender) => ({
+    kind: "type",
+    timeMs: startMs,
+    topic,
+    sender,
+    schema: { notation: "protobuf", text: "", typeName: sender, descriptorSet: btoa(sender) },
+  });
+  const schemasOf = async (path) => {
+    const zstd = await loadZstd();
+    const decompressHandlers = { zstd: (bytes, size) => zstd.decompress(bytes, Number(size)) };
+    const reader = new McapStreamReader({ decompressHandlers });
+    reader.append(await readFile(path));
+    const [schemas, channels, found] = [new Map(), new Map(), []];
+    for (let record = reader.nextRecord(); record; record = reader.nextRecord()) {
+      if (record.type === "Schema") schemas.set(record.id, record.name);
+      if (record.type === "Channel") channels.set(record.id, schemas.get(record.schemaId));
+      if (record.type === "Message" && record.channelId > 0)
+        found.push(channels.get(record.channelId));
+    }
+    return found;
+  };
+  const path = await temporaryPath();
+  const events = [sent("old"), type("old"), sent("new"), type("new"), sent("late")];
+  await writeChunks(path, events, [type("late"), sent("late")]);
+  expect((await schemasOf(path)).slice(0, 2)).toEqual(["old", "new"]);
+  expect(await eventsOf(path)).toMatchObject([...events, type("late"), sent("late")]);
+  await repairRecording(path, `${path}.copy`);
+  expect(await schemasOf(`${path}.copy`)).toEqual(["old", "new", "late", "late"]);
 });

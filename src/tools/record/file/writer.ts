@@ -5,6 +5,7 @@ import { LargeFile } from "../../../io/large-file.ts";
 import { wrongArgument } from "../../../util/checks/arguments.ts";
 import { checkOptions } from "../../../util/checks/options.ts";
 import { loadZstd } from "./compression.ts";
+import type { EventWriter, WriterOptions } from "./event-writer.ts";
 import type { RecordingFile, RecordingFileOptions } from "./types.ts";
 
 /**
@@ -18,7 +19,15 @@ export async function createRecordingFile(
 ): Promise<RecordingFile> {
   if (typeof path !== "string") throw wrongArgument("the path of a recording", path, "a string");
   checkOptions("createRecordingFile", options, { overwrite: "a boolean", onError: "a function" });
-  const [{ EventWriter }, zstd] = await Promise.all([import("./event-writer.ts"), loadZstd()]);
-  const file = await LargeFile.create(path, options.overwrite ?? false);
-  return new EventWriter({ file, zstd, clock: systemClock, onError: options.onError });
+  return createWriter(path, options.overwrite ?? false, { onError: options.onError });
+}
+
+export async function createWriter(
+  path: string,
+  overwrite: boolean,
+  options: WriterOptions,
+): Promise<EventWriter> {
+  const [writers, zstd] = await Promise.all([import("./event-writer.ts"), loadZstd()]);
+  const file = await LargeFile.create(path, overwrite);
+  return new writers.EventWriter({ ...options, file, zstd, clock: systemClock });
 }

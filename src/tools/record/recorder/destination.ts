@@ -4,6 +4,7 @@ import { lockFileName } from "../../../io/file-name-lock.ts";
 import {
   checkDirectoryOf,
   exists,
+  freeBytesBeside,
   pathsBeside,
   removeFile,
   sizeIfStartsWith,
@@ -11,21 +12,29 @@ import {
 import { explainSystemError, hasErrorCode } from "../../../io/system-error.ts";
 import { PlexoError, StoreError, UsageError } from "../../../util/errors.ts";
 import { parsePartPath, partPath } from "../file/part-names.ts";
-import type { Settings } from "./options.ts";
+import { partBytesMin, type Settings } from "./options.ts";
 
 /** MCAP specification, "Magic". */
 const magic = [0x89, 0x4d, 0x43, 0x41, 0x50, 0x30, 0x0d, 0x0a];
 
+/** With a total limit, a small disk keeps room for three parts of at least this size. */
+const reserveBytes = 64e6;
+
 export class Destination {
+  /** As in the settings, or a tenth of a disk that is too small for the total limit. */
+  partBytesMax: number;
   readonly #settings: Settings;
   readonly #release: () => void;
   #lastNumber = 0;
+  /** The largest total in this run. */
+  #peakBytes = 0;
   /** The sizes of finished parts, so that thousands of them are not read again for each new one. */
-  #sizes = new Map<string, number | undefined>();
+  readonly #sizes = new Map<string, number>();
 
   private constructor(settings: Settings, release: () => void) {
     this.#settings = settings;
     this.#release = release;
+    this.partBytesMax = settings.partBytesMax;
   }
 
   /** @throws {StoreError} if another recorder has the name. @throws {UsageError} if it is taken. */
@@ -67,34 +76,71 @@ export class Destination {
     await checkDirectoryOf(this.#settings.path);
   }
 
+  /** Removes what a crash has left unfinished, and checks the space. @returns The parts, newest first. */
+  async recover(): Promise<string[]> {
+    const { path, totalBytesMax, onWarning } = this.#settings;
+    for (const each of await pathsBeside(path)) {
+      const copied = /^(.*)\.[\da-f]{8}\.tmp$/s.exec(each)?.[1];
+      if (copied !== undefined && numberOf(path, copied) > 0) await removeFile(each);
+    }
+    const parts = (await findParts(path)).reverse();
+    // Only the last ones: a gap in the numbers would look like a missing part.
+    while (parts[0] && (await sizeIfStartsWith(parts[0].path, magic)) === 0) {
+      await removeFile(parts[0].path);
+      parts.shift();
+    }
+    const sizes = await this.#measure(parts);
+    const roomBytes = sum(sizes) + (await freeBytesBeside(path));
+    if (totalBytesMax !== Number.POSITIVE_INFINITY && roomBytes < totalBytesMax) {
+      const [room, limit] = [roomBytes, totalBytesMax].map((bytes) => (bytes / 1e6).toFixed(1));
+      onWarning(
+        `the disk has room for ${room} MB of ${path}, less than its limit of ${limit} MB; the oldest parts will be deleted sooner`,
+      );
+      this.partBytesMax = Math.min(this.partBytesMax, Math.max(roomBytes / 10, 5 * partBytesMin));
+    }
+    return [...sizes.keys()];
+  }
+
   /** Makes room for a whole part, and returns its path. No part may be open. */
   async nextPath(): Promise<string> {
-    const { path, hasParts, partBytesMax } = this.#settings;
+    const { path, hasParts } = this.#settings;
     if (!hasParts) return path;
-    await this.prune(partBytesMax);
+    await this.prune(this.partBytesMax);
     return partPath(path, ++this.#lastNumber);
   }
 
+  /** Removes the part of the last `nextPath`, which holds nothing, and frees its number. */
+  async discardLast(): Promise<void> {
+    await removeFile(partPath(this.#settings.path, this.#lastNumber--));
+  }
+
+  /** Call this when a part has been replaced. */
+  forgetSize(path: string): void {
+    this.#sizes.delete(path);
+  }
+
   /**
-   * Deletes the oldest parts until `freeBytes` remain below the limit. The newest part always stays.
+   * Deletes the oldest parts until `freeBytes` remain below the limit, and a logger has its reserve on
+   * the disk. The numbers give the order, whatever the clock said. The newest part always stays.
    * Links and other files that merely have the name of a part are neither counted nor deleted.
    */
   async prune(freeBytes: number): Promise<void> {
-    const { path, totalBytesMax } = this.#settings;
+    const { path, totalBytesMax, isLogger } = this.#settings;
     const parts = await findParts(path);
     this.#lastNumber = Math.max(this.#lastNumber, parts.at(-1)?.number ?? 0);
     if (totalBytesMax === Number.POSITIVE_INFINITY) return;
-    const sizes = new Map<string, number>();
-    let totalBytes = freeBytes;
-    for (const part of parts) {
-      const size = this.#sizes.get(part.path) ?? (await sizeIfStartsWith(part.path, magic));
-      if (size === undefined) continue;
-      sizes.set(part.path, size);
-      totalBytes += size;
-    }
-    this.#sizes = sizes;
+    const sizes = await this.#measure(parts);
+    let totalBytes = sum(sizes);
+    this.#peakBytes = Math.max(this.#peakBytes, totalBytes);
+    const largest = [...sizes.values()].reduce((one, other) => Math.max(one, other), reserveBytes);
+    // For the next part, and for the copy that packs the previous one.
+    const wantedBytes = 3 * Math.min(freeBytes, largest);
+    const diskBytesMax = totalBytes + (await freeBytesBeside(path)) - wantedBytes;
     for (const [oldest, size] of sizes) {
-      if (totalBytes <= totalBytesMax || sizes.size === 1) return;
+      // A program that keeps filling the disk must not cost the whole log.
+      const yields =
+        isLogger && totalBytes > diskBytesMax && totalBytes - size >= this.#peakBytes / 2;
+      if ((totalBytes + freeBytes <= totalBytesMax && !yields) || sizes.size === 1) return;
       // Checked again, because months may have passed.
       if ((await sizeIfStartsWith(oldest, magic)) !== undefined) await removeFile(oldest);
       sizes.delete(oldest);
@@ -105,14 +151,40 @@ export class Destination {
   release(): void {
     this.#release();
   }
+
+  async #measure(parts: readonly { path: string }[]): Promise<Map<string, number>> {
+    const sizes = new Map<string, number>();
+    for (const { path } of parts) {
+      const size = this.#sizes.get(path) ?? (await sizeIfStartsWith(path, magic));
+      if (size === undefined) continue;
+      sizes.set(path, size);
+      this.#sizes.set(path, size);
+    }
+    for (const path of this.#sizes.keys()) if (!sizes.has(path)) this.#sizes.delete(path);
+    return sizes;
+  }
+}
+
+function sum(sizes: ReadonlyMap<string, number>): number {
+  return [...sizes.values()].reduce((total, size) => total + size, 0);
+}
+
+/** 0 unless `candidate` has the name of a part of `path`. */
+function numberOf(path: string, candidate: string): number {
+  const number = parsePartPath(candidate)?.number ?? 0;
+  return candidate === partPath(path, number) ? number : 0;
 }
 
 /** All directory entries that have the name of a part of `path`, by ascending number. */
 async function findParts(path: string): Promise<{ path: string; number: number }[]> {
   return (await pathsBeside(path))
-    .map((each) => ({ path: each, number: parsePartPath(each)?.number ?? 0 }))
-    .filter((part) => part.number > 0 && part.path === partPath(path, part.number))
+    .map((each) => ({ path: each, number: numberOf(path, each) }))
+    .filter((part) => part.number > 0)
     .sort((first, second) => first.number - second.number);
+}
+
+export function isDiskFull(error: unknown): boolean {
+  return error instanceof PlexoError && hasErrorCode(error.cause, "ENOSPC", "EDQUOT");
 }
 
 /** Explains a system error. */

@@ -1,6 +1,7 @@
 /** The options of a recorder, and their checks. */
 
 import { absolutePath } from "../../../io/part-files.ts";
+import { warn } from "../../../io/unhandled-incidents.ts";
 import { wrongArgument } from "../../../util/checks/arguments.ts";
 import type { OptionTable } from "../../../util/checks/options.ts";
 import { checkCount, checkRange } from "../../../util/checks/ranges.ts";
@@ -12,7 +13,7 @@ export interface RecorderOptions {
   readonly path: string;
   /** Replaces an existing file. Parts are never replaced: the numbering continues. */
   readonly overwrite?: boolean | undefined;
-  /** Starts a new part at this size. Default: a tenth of `totalBytesMax`, at most 1 GB. */
+  /** Starts a new part at this size. Default: a tenth of `totalBytesMax`, at most 1 GB; without `partMs`, a part also ends once it has an hour and 10,000 events. */
   readonly partBytesMax?: number | undefined;
   /** Starts a new part at each multiple of this duration in UTC, such as each full hour. */
   readonly partMs?: number | undefined;
@@ -20,6 +21,10 @@ export interface RecorderOptions {
   readonly partOffsetMs?: number | undefined;
   /** Deletes the oldest parts, those of earlier runs too, to keep all parts within this size. */
   readonly totalBytesMax?: number | undefined;
+  /** Writes to the disk this often. A longer time spares an SD card, and a crash loses more. Default: 500. */
+  readonly flushMs?: number | undefined;
+  /** Called when the disk is full or too small, or a part cannot be packed. Default: prints a warning. */
+  readonly onWarning?: ((text: string) => void) | undefined;
   /** Holds only the events of this last period, in memory, and writes them when `save` is called. */
   readonly lastMs?: number | undefined;
   /** The memory for `lastMs`. If it is full, the period becomes shorter. Default: 256 MiB. */
@@ -33,6 +38,8 @@ export const optionTable: OptionTable<RecorderOptions> = {
   partMs: "a number",
   partOffsetMs: "a number",
   totalBytesMax: "a number",
+  flushMs: "a number",
+  onWarning: "a function",
   lastMs: "a number",
   lastBytesMax: "a number",
 };
@@ -42,6 +49,12 @@ export interface Settings {
   readonly path: string;
   readonly overwrite: boolean;
   readonly hasParts: boolean;
+  /** True if it writes parts all the time. It then packs them, and outlasts a full disk. */
+  readonly isLogger: boolean;
+  /** True if the recorder chooses when a part ends. */
+  readonly choosesParts: boolean;
+  readonly flushMs: number | undefined;
+  readonly onWarning: (text: string) => void;
   readonly partBytesMax: number;
   readonly partMs: number;
   readonly partOffsetMs: number;
@@ -52,7 +65,7 @@ export interface Settings {
 
 const none = Number.POSITIVE_INFINITY;
 /** Smaller parts would hold little more than their types and index. */
-const partBytesMin = 10_000;
+export const partBytesMin = 10_000;
 /** Foxglove refuses a larger file if a crash has left it without an index. */
 const defaultPartBytesMax = 1e9;
 
@@ -77,11 +90,22 @@ export function settingsOf(options: RecorderOptions): Settings {
   }
   const { partOffsetMs: offsetMs = 0 } = options;
   checkRange("partOffsetMs", offsetMs, 0, 366 * 86_400_000);
+  const { flushMs, onWarning = warn } = options;
+  if (lastMs !== undefined && flushMs !== undefined) {
+    throw new UsageError("the option flushMs has no effect with lastMs");
+  }
+  const partLimit = options.partBytesMax ?? options.partMs;
+  const hasParts = (partLimit ?? options.totalBytesMax ?? lastMs) !== undefined;
+  const isLogger = hasParts && lastMs === undefined;
   return {
     path: absolutePath(path),
     overwrite,
-    hasParts:
-      (options.partBytesMax ?? options.partMs ?? options.totalBytesMax ?? lastMs) !== undefined,
+    hasParts,
+    isLogger,
+    choosesParts: isLogger && partLimit === undefined,
+    flushMs: flushMs === undefined ? undefined : checkRange("flushMs", flushMs, 100, 86_400_000),
+    // The recorder must go on if it throws.
+    onWarning: (text) => queueMicrotask(() => onWarning(text)),
     partBytesMax,
     partMs: checkCount("partMs", partMs),
     partOffsetMs: partMs === none ? 0 : offsetMs,

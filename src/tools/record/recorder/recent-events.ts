@@ -1,6 +1,7 @@
 /** Holds the events of the last period in bounded memory, and writes them on demand. */
 
 import type { Wait } from "../../../util/waiting/wait.ts";
+import { stepMsMin } from "../../monitor/event-queue.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { bytesOf, type PartWriter } from "./part-writer.ts";
 
@@ -20,6 +21,8 @@ export class RecentEvents {
   #slabOffset = 0;
   /** The time of the latest event that has left the memory. */
   #leftMs = 0;
+  /** The first time after the clock was last set back. */
+  #stepMs = 0;
   /** Settles, without rejecting, when all requested saves have ended. */
   #saving: Promise<void> | undefined;
 
@@ -30,6 +33,7 @@ export class RecentEvents {
   }
 
   write(event: MonitorEvent): Wait {
+    if (event.timeMs < (this.#events.at(-1)?.timeMs ?? 0) - stepMsMin) this.#stepMs = event.timeMs;
     this.#events.push(
       event.kind === "message" ? { ...event, payload: this.#copy(event.payload) } : event,
     );
@@ -79,7 +83,9 @@ export class RecentEvents {
 
   #evict(nowMs: number): void {
     for (let oldest = this.#events[this.#head]; oldest; oldest = this.#events[this.#head]) {
-      if (oldest.timeMs >= nowMs - this.#lastMs && this.#byteCount <= this.#bytesMax) return;
+      // An event from before that step is at least as old as the step.
+      const timeMs = oldest.timeMs > nowMs + stepMsMin ? this.#stepMs || nowMs : oldest.timeMs;
+      if (timeMs >= nowMs - this.#lastMs && this.#byteCount <= this.#bytesMax) return;
       this.#shift();
       this.#writer.skip(oldest);
     }

@@ -28,7 +28,7 @@ export interface RecorderStatus {
 export interface Recorder extends AsyncDisposable {
   /** The counts at this moment. */
   readonly status: RecorderStatus;
-  /** Settles like `close()`. If writing fails, the recorder closes itself, and this rejects. */
+  /** Settles like `close()`. If writing fails, the recorder closes itself, and this rejects. With parts, it waits instead while the disk is full. */
   readonly closed: Promise<void>;
   /**
    * With `lastMs`: writes the events in memory to a new part. The next save starts after them.
@@ -122,7 +122,7 @@ class QueuedRecorder implements EventRecorder {
   }
 
   async open(): Promise<void> {
-    if (this.#recent === undefined) await this.#writer.open();
+    if (this.#recent === undefined) await this.#writer.start();
     else await this.#members.destination.checkWritable();
   }
 
@@ -171,7 +171,7 @@ class QueuedRecorder implements EventRecorder {
       this.#state = "closed";
       await this.#queue.idle();
       await this.#recent?.idle();
-      await this.#writer.finish();
+      await this.#writer.close();
       if (settings.hasParts) await destination.prune(0);
     } catch (cause) {
       this.#fail(cause);

@@ -7,12 +7,14 @@ import type { RecordFlags } from "./record.ts";
 
 const help = `
 The file is compressed MCAP, with the messages, kept values, types, programs and
-losses. A crash costs at most the last second. Ctrl-C and SIGTERM complete it.
+losses. Ctrl-C and SIGTERM complete it. A crash costs at most the last second,
+or the time of --flush-every, which spares an SD card.
 
 With --part-size, --part-time, --max-size or --last, log.mcap stands for
 numbered parts. Each part can be read alone, and other commands read all of them
 by the name log.mcap. A restarted recorder continues the numbering. --max-size
-deletes the oldest parts, those of earlier runs too.
+deletes the oldest parts, those of earlier runs too. Finished parts are packed,
+cut ones are completed, and a full disk only pauses the recording.
 
 With --last, messages stay in memory. They are saved as a new part at each
 SIGUSR2 (not on Windows), and when the command ends.
@@ -28,7 +30,7 @@ With --part-time 1w, parts start on Mondays, in UTC.
 
 Examples:
   npx plexo record "dev.brewery.>" -o monday.mcap --for 8h
-  npx plexo record ">" -o log.mcap --part-time 1h --max-size 20GB
+  npx plexo record ">" -o log.mcap --max-size 20GB --flush-every 1m
   npx plexo record ">" -o fault.mcap --last 30s`;
 
 /** @param finish Called with the exit code when the command has ended. */
@@ -49,6 +51,7 @@ export function addRecord(
     .option("--part-size <size>", "start a new part at this size", sizeParser(10))
     .option("--part-time <duration>", "start a new part at each multiple of this time", parsePeriod)
     .option("--max-size <size>", "the limit for all parts together", sizeParser(100))
+    .option("--flush-every <duration>", "write this often (default: 0.5s)", parsePositiveDuration)
     .option("--last <duration>", "save only this last period, on demand", parsePositiveDuration)
     .option("--last-memory <size>", "the memory for --last (default: 256MiB)", sizeParser(10))
     .option("--force", "overwrite an existing file, but never parts")

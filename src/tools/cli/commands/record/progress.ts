@@ -32,7 +32,10 @@ export class Progress {
     ].join("  ");
   }
 
-  summary({ messageCount, byteCount, partCount }: RecorderStatus, path: string): string {
+  summary(status: RecorderStatus, path: string): string {
+    const { messageCount, lostCount, byteCount, partCount } = status;
+    // Only the recorder knows what its disk has cost.
+    if (lostCount > this.#lostCount()) this.#losses.set("disk-full", lostCount - this.#lostCount());
     const files = partCount > 1 ? `${partCount} parts of ${path}` : path;
     const recorded = `recorded ${counted(messageCount, "message")} in ${this.#elapsed()}`;
     return `${recorded} to ${files} (${bytesText(byteCount)}); ${this.losses()}`;

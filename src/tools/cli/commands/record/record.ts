@@ -35,6 +35,7 @@ export interface RecordFlags {
   readonly partSize?: number;
   readonly partTime?: Period;
   readonly maxSize?: number;
+  readonly flushEvery?: number;
   readonly last?: number;
   readonly lastMemory?: number;
   readonly force?: boolean;
@@ -105,7 +106,7 @@ class Session {
       const joinsFirst = await replacesFile(this.#flags);
       if (joinsFirst) await loadWriter();
       const joined = joinsFirst ? await this.#join() : undefined;
-      const recorder = await openOutput(this.#flags);
+      const recorder = await openOutput(this.#flags, this.#shell);
       this.#recorder = recorder;
       this.#onOpened();
       if (!quiet) printTopicHints(topics, this.#shell);
@@ -209,11 +210,14 @@ async function removeOutput(path: string): Promise<void> {
   if ((await lstat(path)).isFile()) await rm(path);
 }
 
-async function openOutput(flags: RecordFlags): Promise<EventRecorder> {
-  const { output: path, partSize, maxSize, last, lastMemory } = flags;
+async function openOutput(flags: RecordFlags, shell: Shell): Promise<EventRecorder> {
+  const { output: path, partSize, maxSize, last, lastMemory, flushEvery } = flags;
   if (path === "" || path === "-") throw new UsageError("--output needs the name of a file");
   if (lastMemory !== undefined && last === undefined) {
     throw new UsageError("--last-memory needs --last");
+  }
+  if (flushEvery !== undefined && (last !== undefined || flushEvery < 100 || flushEvery > 864e5)) {
+    throw new UsageError("--flush-every takes a time from 0.1s to 1d, and does not go with --last");
   }
   try {
     return await createRecorder({
@@ -223,6 +227,8 @@ async function openOutput(flags: RecordFlags): Promise<EventRecorder> {
       partMs: flags.partTime?.lengthMs,
       partOffsetMs: flags.partTime?.offsetMs,
       totalBytesMax: maxSize,
+      flushMs: flushEvery && Math.round(flushEvery),
+      onWarning: (text) => report(shell, text),
       lastMs: last,
       lastBytesMax: lastMemory,
     });

@@ -1,0 +1,99 @@
+/** Packs a logger's finished parts in the background, and completes those that a crash has cut. */
+
+import { systemClock } from "../../../io/clock.ts";
+import { LargeFile } from "../../../io/large-file.ts";
+import { freeBytesBeside, sizeOf } from "../../../io/part-files.ts";
+import { Fields } from "../file/bytes.ts";
+import { loadZstd } from "../file/compression.ts";
+import { magic, names, prefixBytes, unpackedVersion } from "../file/layout.ts";
+import { Part } from "../file/part.ts";
+import { unlessDamaged } from "../file/record-reader.ts";
+import { isSlow, rewrite } from "../file/repair.ts";
+import { type Destination, isDiskFull } from "./destination.ts";
+import type { Settings } from "./options.ts";
+
+/** What is not packed this long after `close` waits for the next start. */
+const closeMs = 10_000;
+
+export class Packer {
+  /** By how much the parts of this run have shrunk. */
+  savedBytes = 0;
+  readonly #settings: Settings;
+  readonly #destination: Destination;
+  /** By path: whether this run wrote the part. */
+  readonly #waiting = new Map<string, boolean>();
+  readonly #stop = new AbortController();
+  #packing: Promise<void> | undefined;
+
+  constructor(settings: Settings, destination: Destination) {
+    this.#settings = settings;
+    this.#destination = destination;
+  }
+
+  /** Also tries again the parts for which there was no space. */
+  add(paths: readonly string[], isOwn: boolean): void {
+    for (const path of paths) this.#waiting.set(path, isOwn);
+    this.#packing ??= this.#packAll();
+  }
+
+  async close(): Promise<void> {
+    const timer = systemClock.startTimer(closeMs, () => this.#stop.abort());
+    await this.#packing;
+    timer.cancel();
+  }
+
+  async #packAll(): Promise<void> {
+    // `add` has to store this promise before it is cleared.
+    await Promise.resolve();
+    for (const [path, isOwn] of this.#waiting) {
+      try {
+        const byteCount = await sizeOf(path);
+        if (byteCount > 0 && !(await this.#pack(path, byteCount))) continue;
+        const savedBytes = byteCount - (await sizeOf(path));
+        if (isOwn && savedBytes < byteCount) this.savedBytes += savedBytes;
+      } catch (cause) {
+        if (this.#stop.signal.aborted) break;
+        if (isDiskFull(cause)) continue;
+        // The limit may have deleted it.
+        if ((await sizeOf(path).catch(() => 1)) > 0) {
+          this.#settings.onWarning(`${path} stays as it is: ${(cause as Error).message}`);
+        }
+      }
+      this.#waiting.delete(path);
+    }
+    this.#packing = undefined;
+  }
+
+  /** @returns False if space is short. */
+  async #pack(path: string, byteCount: number): Promise<boolean> {
+    const { signal } = this.#stop;
+    signal.throwIfAborted();
+    if (!(await isUnpacked(path))) return true;
+    // The copy can be as large as the part, and the recorder must not run out of space for it.
+    if ((await freeBytesBeside(path)) < 1.5 * byteCount + 32_768) return false;
+    const part = await Part.open(path, await loadZstd(), { signal });
+    // At a high rate the chunks are large already.
+    if (part.file.isComplete && !isSlow(part)) return true;
+    await rewrite(path, path, { overwrite: true, signal });
+    this.#destination.forgetSize(path);
+    return true;
+  }
+}
+
+async function isUnpacked(path: string): Promise<boolean> {
+  const file = await LargeFile.open(path);
+  let start: Uint8Array;
+  try {
+    start = await file.read(magic.length, 256);
+  } finally {
+    await file.close();
+  }
+  const version = unlessDamaged(() => {
+    const fields = new Fields(start);
+    // The opcode and the content of the header, then the prefix of the metadata.
+    fields.bytes(1);
+    fields.bytes(fields.uint64() + prefixBytes);
+    return fields.string() === names.metadata ? fields.map().get(names.unpacked) : undefined;
+  });
+  return version === unpackedVersion;
+}

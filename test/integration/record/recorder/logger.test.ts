@@ -1,0 +1,214 @@
+/** A recorder with parts that nobody looks after: packing, power cuts, full disks and wrong clocks. */
+import { spawnSync } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import {
+  copyFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
+import { systemClock } from "../../../../src/io/clock.ts";
+import { partPath } from "../../../../src/tools/record/file/part-names.ts";
+import { createWriter } from "../../../../src/tools/record/file/writer.ts";
+import { createRecorder, openRecording } from "../../../../src/tools/record/index.ts";
+import { Destination } from "../../../../src/tools/record/recorder/destination.ts";
+import { settingsOf } from "../../../../src/tools/record/recorder/options.ts";
+import { needs } from "../../../support/platform.ts";
+import { eventsOf, message, startMs } from "../../../support/recording-files.ts";
+
+const hourMs = 3_600_000;
+let folder;
+let path;
+let warnings;
+
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "plexo-"));
+  path = join(folder, "log.mcap");
+  warnings = [];
+  // `close` gives packing ten seconds, which a busy machine may exceed.
+  const startTimer = systemClock.startTimer.bind(systemClock);
+  vi.spyOn(systemClock, "startTimer").mockImplementation((delayMs, callback) =>
+    startTimer(delayMs === 10_000 ? hourMs : delayMs, callback),
+  );
+});
+afterEach(() => {
+  vi.restoreAllMocks();
+  if (process.platform === "linux") spawnSync("umount", ["--lazy", folder]);
+  rmSync(folder, { recursive: true });
+});
+
+const range = (count, from = 0) => Array.from({ length: count }, (_, at) => from + at);
+const open = (options) => createRecorder({ path, onWarning: (w) => warnings.push(w), ...options });
+const sizes = () => readdirSync(folder).map((name) => statSync(join(folder, name)).size);
+const noise = (sequence) => message(sequence, { sequence, payload: randomBytes(1_000) });
+const messagesOf = async (file) => (await eventsOf(file)).filter(({ kind }) => kind === "message");
+const infoOf = async (file) => (await openRecording(file, { verify: true })).info;
+
+/** One of 20 sensors, each of which reports once a minute. */
+function reading(number) {
+  const [tank, sequence] = [`T${number % 20}`, Math.floor(number / 20)];
+  const celsius = (number % 20) + Math.round(30 * Math.random()) / 100;
+  const payload = new TextEncoder().encode(JSON.stringify({ tank, celsius }));
+  const fields = { sender: `sender-${tank}`, key: tank, sequence, payload };
+  return message(3_000 * number + 100 * Math.random(), fields);
+}
+
+async function recordAll(options, events) {
+  const recorder = await open(options);
+  for (const event of events) await recorder.write(event);
+  await recorder.close();
+  return recorder.status;
+}
+
+/** A part with a chunk for each event. */
+async function writeSlowly(number, events, packing) {
+  const file = await createWriter(partPath(path, number), false, { packing });
+  for (const event of events) {
+    await file.write(event);
+    await file.flush();
+  }
+  await file.close();
+  return partPath(path, number);
+}
+
+function mountDisk(context) {
+  needs("Linux", context);
+  const mount = () => spawnSync("mount", ["-t", "tmpfs", "-o", "size=600k", "tmpfs", folder]);
+  context.skip(process.getuid() !== 0 || mount().status !== 0, "needs root, to mount a tmpfs");
+}
+
+function fillDisk() {
+  const other = join(folder, "other");
+  expect(() => writeFileSync(other, Buffer.alloc(1e6), { flag: "a" })).toThrow("ENOSPC");
+  return () => rmSync(other);
+}
+
+test("slow readings get parts of 10,000, which take at most 30 bytes for each", async () => {
+  const events = range(10_001).map(reading);
+  const status = await recordAll({ totalBytesMax: 20e9 }, events);
+  expect(sizes()).toHaveLength(2);
+  expect(sizes()[0]).toBeLessThan(30 * 10_000);
+  expect(status.byteCount).toBe(sizes()[0] + sizes()[1]);
+  expect(await messagesOf(path)).toEqual(events);
+  expect(warnings).toEqual([]);
+});
+
+test("a restart completes a cut part, removes what packing left, and rewrites no other part", async () => {
+  const events = range(40).map(reading);
+  const foreign = await writeSlowly(1, events.slice(0, 10), undefined);
+  const cut = await writeSlowly(2, events.slice(10), "unpacked");
+  truncateSync(cut, Math.floor(statSync(cut).size / 2));
+  const [bytes, before] = [readFileSync(foreign), await eventsOf(path)];
+  copyFileSync(cut, `${cut}.0123abcd.tmp`);
+  writeFileSync(partPath(path, 3), "");
+  await recordAll({ partMs: hourMs }, [reading(40)]);
+  expect(readdirSync(folder).sort()).toEqual(range(3, 1).map((n) => partPath("log", n)));
+  expect(readFileSync(foreign)).toEqual(bytes);
+  expect(await infoOf(path)).toMatchObject({ isComplete: true, lostCount: 0 });
+  expect((await infoOf(path)).warnings).toEqual([expect.stringContaining("nothing was recorded")]);
+  expect(before.length).toBeGreaterThan(15);
+  expect((await eventsOf(path)).slice(0, before.length)).toEqual(before);
+});
+
+test("a step back of the clock starts a part, and the limit deletes in the order of writing", async () => {
+  const events = range(300).map((number) => ({
+    ...noise(number),
+    timeMs: startMs + number + (number < 100 ? 2 * hourMs : 0),
+  }));
+  await recordAll({ partMs: hourMs }, events.slice(0, 200));
+  expect(await messagesOf(partPath(path, 2))).toHaveLength(100);
+  await recordAll({ totalBytesMax: 300_000, partBytesMax: 150_000 }, events.slice(200));
+  const times = (await messagesOf(path)).map(({ timeMs }) => timeMs);
+  expect(times).toEqual(events.slice(100).map(({ timeMs }) => timeMs));
+});
+
+test("with flushMs, chunks are written that often", async () => {
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => vi.useRealTimers());
+  const recorder = await open({ flushMs: 60_000 });
+  for (const number of range(41)) {
+    await recorder.write(reading(number));
+    await vi.advanceTimersByTimeAsync(3_000);
+  }
+  await recorder.close();
+  // The name of the compression is in each chunk, and in its index.
+  expect(readFileSync(path, "latin1").match(/zstd/g)).toHaveLength(2 * 3);
+});
+
+test("a full disk pauses the logger, which deletes nothing and counts exactly what it lost", async (context) => {
+  mountDisk(context);
+  await recordAll({ partMs: hourMs }, range(10).map(noise));
+  let free = fillDisk();
+  // A start on a full disk leaves no part.
+  await expect(recordAll({ partMs: hourMs }, [noise(10)])).rejects.toThrow("the disk is full");
+  expect(readdirSync(folder).sort()).toEqual([partPath("log", 1), "other"]);
+  free();
+  const recorder = await open({ partMs: hourMs, flushMs: 100 });
+  for (const event of range(10, 10).map(noise)) await recorder.write(event);
+  await expect.poll(() => statSync(partPath(path, 2)).size).toBeGreaterThan(10_000);
+  free = fillDisk();
+  warnings = [];
+  for (const event of range(30, 20).map(noise)) await recorder.write(event);
+  await expect.poll(() => warnings).toEqual([expect.stringContaining("is full")]);
+  for (const event of range(10, 50).map(noise)) await recorder.write(event);
+  await expect.poll(() => recorder.status.messageCount).toBeLessThan(40);
+  free();
+  let [number, nowMs] = [60, systemClock.nowMs()];
+  vi.spyOn(systemClock, "nowMs").mockImplementation(() => (nowMs += 1));
+  await vi.waitFor(async () => {
+    nowMs += 2_000;
+    await recorder.write(noise(number++));
+    expect(warnings.at(-1)).toContain("again");
+  });
+  await recorder.close();
+  const info = await infoOf(path);
+  expect(info).toMatchObject({ isComplete: true, losses: [{ reason: "disk-full" }] });
+  expect(info.messageCount + info.lostCount).toBe(number);
+  expect(recorder.status.lostCount).toBe(info.lostCount);
+  const numbers = (await messagesOf(path)).map(({ sequence }) => sequence);
+  expect([...numbers.slice(0, 20), numbers.at(-1)]).toEqual([...range(20), number - 1]);
+});
+
+test("a limit that exceeds the disk gets a warning, and the oldest parts make room in time", async (context) => {
+  mountDisk(context);
+  const status = await recordAll({ totalBytesMax: 20e9 }, range(1_500).map(noise));
+  expect(warnings).toEqual([expect.stringMatching(/room for 0.6 MB .* limit of 20000.0 MB/)]);
+  expect(status).toMatchObject({ messageCount: 1_500, lostCount: 0 });
+  const numbers = (await messagesOf(path)).map(({ sequence }) => sequence);
+  expect(numbers.length).toBeGreaterThan(300);
+  expect(numbers).toEqual(range(numbers.length, 1_500 - numbers.length));
+});
+
+test("a program that keeps filling the disk costs at most half of the log", async (context) => {
+  mountDisk(context);
+  const options = { path, totalBytesMax: 500_000 };
+  await recordAll(options, range(300).map(noise));
+  const destination = await Destination.claim(settingsOf(options));
+  for (const _ of range(10)) {
+    fillDisk();
+    await destination.prune(destination.partBytesMax);
+  }
+  destination.release();
+  const { length } = await messagesOf(path);
+  expect(length).toBeGreaterThanOrEqual(140);
+  expect(length).toBeLessThan(200);
+});
+
+test("with lastMs, events from before a step back leave the memory in time", async () => {
+  const recorder = await open({ lastMs: 30_000 });
+  const nowMs = Date.now() - startMs;
+  for (const ms of [hourMs, -60_000, 0]) await recorder.write(message(nowMs + ms));
+  await recorder.save();
+  await recorder.close();
+  expect((await messagesOf(path)).map(({ timeMs }) => timeMs - startMs)).not.toContain(
+    nowMs + hourMs,
+  );
+});
