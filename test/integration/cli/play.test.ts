@@ -3,6 +3,7 @@ import { avroCodec } from "plexo/avro";
 import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { afterAll, expect, onTestFinished, test } from "vitest";
+import * as z from "zod";
 import { BuiltCommand } from "../../support/cli/command.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -158,4 +159,17 @@ test("echo decodes a live replay by the recorded schemas", async () => {
   command.child.kill("SIGINT");
   await command.exitCode;
   expect(values).toEqual([{ litres: 4 }, { gallons: 1 }]);
+});
+
+test.each([
+  [{ celsius: 11 }, 0, /^plexo: messages sent: 3\n$/],
+  [{ c: 11 }, 1, /a message of .*Heat.json was refused by .*celsius/],
+])("--live checks %j against the subscriber's schema", async (value, exitCode, text) => {
+  const url = `pair://127.0.0.1:${await freePort()}`;
+  const Heat = new Neuron("Heat", namespace, jsonCodec(z.object({ celsius: z.number() })));
+  (await join(`${url}?bind`)).react(Heat, () => {});
+  const Recorded = new Neuron("Heat", namespace, jsonCodec());
+  const file = await fileOf([0, 1, 2].map((at) => message(at, Recorded, value)));
+  const outcome = await new TestShell().run("play", file, "--live", "--via", url);
+  expect(outcome).toMatchObject({ exitCode, stderr: expect.stringMatching(text) });
 });

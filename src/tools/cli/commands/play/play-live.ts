@@ -14,6 +14,7 @@ import { reportIncidents } from "../../output/incidents.ts";
 import { interrupted, type Shell } from "../../shell.ts";
 import { describeLoss } from "../send/lost-messages.ts";
 import type { PlayFlags } from "./command.ts";
+import { watchRefusals } from "./refusals.ts";
 
 /** After the first receiver, the others get this long to connect. */
 const connectGraceMs = 500;
@@ -31,7 +32,7 @@ export async function playLive(
   options: PlayOptions,
   { via: given = [], wait: waitMs, quiet = false }: PlayFlags,
   shell: Shell,
-): Promise<{ result: PlayResult; loss: string | undefined }> {
+): Promise<{ result: PlayResult; loss: string | undefined; wasRefused: boolean }> {
   const via = chooseVia(given, shell.env);
   for (const url of via) checkCanSend(url);
   const signal = shell.interruption;
@@ -40,13 +41,17 @@ export async function playLive(
   // A recording usually has types that nobody wants now.
   const stopReports = reportIncidents(plexus, shell, { quiet, ignoresUnwanted: true });
   let result: PlayResult;
+  let wasRefused: boolean;
   try {
     // Otherwise a publisher would drop messages for a slow subscriber.
     await joinAll(plexus, via, { ...timeouts, queue: { policy: "block" } }, signal);
     const sent = topics.filter(({ answerTopic }) => options.requests || answerTopic === undefined);
     const names = sent.map(({ topic }) => topic);
     if (waitMs > 0 && names.length > 0) await awaitReceivers(plexus, names, waitMs, signal);
-    result = await play(recording, plexus, { ...options, live: true, signal });
+    const refusals = await watchRefusals(plexus, names, shell, quiet);
+    const onEvent: PlayOptions["onEvent"] = (event) => refusals.played(event);
+    result = await play(recording, plexus, { ...options, live: true, signal, onEvent });
+    wasRefused = await refusals.end();
     const isServed =
       result.restoredCount > 0 || names.some((each) => payloadFormatOf(each).needsSchema);
     // What has not left by then is counted when the plexus closes.
@@ -58,7 +63,7 @@ export async function playLive(
   }
   // No topic is named, so that messages without a subscriber do not count.
   const loss = signal.aborted ? undefined : describeLoss([plexus.stats()], "");
-  return { result, loss };
+  return { result, loss, wasRefused };
 }
 
 /** @throws {TransportError} if no topic has a receiver in time. @throws {Interruption} */

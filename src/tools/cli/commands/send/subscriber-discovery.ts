@@ -63,11 +63,11 @@ export class SubscriberDiscovery {
    * Queries the network, and resolves as soon as the subscribers are probably known. Tracks them
    * until `close`. Call it once.
    * @param timeoutMs How long to wait for receivers that have not described themselves.
+   * @param shared A view of the network that serves several topics.
    * @throws {Interruption}
    */
-  async discover(timeoutMs: number = discoveryMsMax): Promise<void> {
-    const { Network } = await import("plexo/network");
-    const network = new Network(this.#plexus);
+  async discover(timeoutMs: number = discoveryMsMax, shared?: Network): Promise<void> {
+    const network = shared ?? new (await import("plexo/network")).Network(this.#plexus);
     this.#network = network;
     this.#discoveryDeadlineMs = performance.now() + discoveryMsMax;
     const deadlineMs = performance.now() + timeoutMs;

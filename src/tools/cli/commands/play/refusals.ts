@@ -1,0 +1,56 @@
+/** Applies the check of `plexo send` to the messages of a live replay. */
+import type { Plexus } from "plexo";
+import type { MonitorEvent } from "plexo/monitor";
+import { Network } from "plexo/network";
+import { codecNameOf } from "../../payload/payload-text.ts";
+import { isCheckable } from "../../payload/schema-reader.ts";
+import type { Shell } from "../../shell.ts";
+import { RefusalReporter } from "../send/refusal-reporter.ts";
+import { SubscriberDiscovery } from "../send/subscriber-discovery.ts";
+
+export interface Refusals {
+  /** Call it after each event that was played. */
+  played(event: MonitorEvent): Promise<void> | undefined;
+  /** @returns True if every subscriber has refused one of the messages. */
+  end(): Promise<boolean>;
+}
+
+/** Resolves when the subscribers are known. @throws {Interruption} */
+export async function watchRefusals(
+  plexus: Plexus,
+  topics: readonly string[],
+  shell: Shell,
+  quiet: boolean,
+): Promise<Refusals> {
+  const network = new Network(plexus);
+  const reporters = new Map<string, RefusalReporter>();
+  const checked = topics.filter((topic) => isCheckable(codecNameOf(topic)));
+  await Promise.all(
+    checked.map(async (topic) => {
+      const subscribers = new SubscriberDiscovery(plexus, topic, shell.interruption);
+      reporters.set(topic, new RefusalReporter(subscribers, shell, { quiet }));
+      await subscribers.discover(undefined, network);
+      await subscribers.finishDiscovery();
+    }),
+  );
+  const check = (topic: string, place: string, payload: Uint8Array): Promise<void> | undefined =>
+    reporters.get(topic)?.watch({ place: `${place} of ${topic}`, payload }, async () => {});
+  /** The last restored value of each topic. It is sent later than its event, so it is checked last. */
+  const restored = new Map<string, Uint8Array>();
+  return {
+    played(event) {
+      if (event.kind !== "message" || event.role === "request") return undefined;
+      if (event.role !== "snapshot") return check(event.topic, "a message", event.payload);
+      restored.set(event.topic, new Uint8Array(event.payload));
+      return undefined;
+    },
+    async end() {
+      if (!shell.interruption.aborted)
+        await Promise.all(
+          [...restored].map(async ([topic, payload]) => check(topic, "a kept value", payload)),
+        );
+      for (const reporter of reporters.values()) reporter.end();
+      return [...reporters.values()].some(({ hasFailed }) => hasFailed);
+    },
+  };
+}
