@@ -133,6 +133,7 @@ export interface SourceEntry<T>
   readonly details?:
     | (Pick<MessageFields, "sentAtMs" | "isStored"> & {
         readonly age?: "exact" | "unknown" | undefined;
+        readonly recordedAgeMs?: (() => number) | undefined;
       })
     | undefined;
   /** When it was sent, by the monotonic clock. */
@@ -384,7 +385,7 @@ export class State<T>
 function ageMsOf({ keptAtMs, stale, details }: SourceEntry<unknown>): number | undefined {
   if (stale?.reason === "restored") return Math.max(0, Date.now() - stale.sinceMs);
   if (keptAtMs === undefined || details?.isStored || details?.age === "unknown") return undefined;
-  return Math.round(systemClock.nowMs() - keptAtMs);
+  return Math.round(details?.recordedAgeMs?.() ?? systemClock.nowMs() - keptAtMs);
 }
 
 function snapshotOf<T>(

@@ -11,6 +11,9 @@ import {
 /** Each check scans all values. Pausing for 1 ms per this many keys keeps that below 10 % of the CPU. */
 const keysPerPauseMs = 500;
 
+/** Rounding must not decide whether a value has expired whose age equals the limit. */
+const roundingMs = 1e-4;
+
 type Value = ViewedValue<unknown>;
 
 export class Expiry {
@@ -57,7 +60,17 @@ export class Expiry {
     this.#checkAt(this.#expire(this.#view.all(key), nowMs), nowMs);
   }
 
+  /** The values of a replay have aged by this much. @returns True if one may have expired. */
+  skip(skippedMs: number): boolean {
+    const isDue = this.#dueMs <= systemClock.nowMs() + skippedMs;
+    if (isDue) this.#checkAll();
+    else this.#dueMs -= skippedMs;
+    return isDue;
+  }
+
   #checkAll(): void {
+    this.#timer?.cancel();
+    this.#dueMs = Number.POSITIVE_INFINITY;
     const nowMs = systemClock.nowMs();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const values of this.#view.byKey.values())
@@ -71,8 +84,10 @@ export class Expiry {
     for (const value of values) {
       const staleAfterMs = this.#staleAfterMs ?? value.details?.staleAfterMs;
       if (staleAfterMs === undefined || this.#expired.has(value)) continue;
-      const atMs = value.keptAtMs + (value.details?.age === "unknown" ? 0 : staleAfterMs);
-      if (atMs > nowMs) {
+      const ageMs = value.details?.recordedAgeMs?.();
+      const keptAtMs = ageMs === undefined ? value.keptAtMs : nowMs - ageMs;
+      const atMs = keptAtMs + (value.details?.age === "unknown" ? 0 : staleAfterMs);
+      if (atMs > nowMs + roundingMs) {
         nextMs = Math.min(nextMs, atMs);
         continue;
       }
@@ -89,10 +104,7 @@ export class Expiry {
     this.#timer?.cancel();
     this.#dueMs = dueMs;
     const delayMs = Math.max(dueMs - nowMs, this.#view.keyCount / keysPerPauseMs);
-    this.#timer = systemClock.startTimer(Math.ceil(delayMs), () => {
-      this.#dueMs = Number.POSITIVE_INFINITY;
-      this.#checkAll();
-    });
+    this.#timer = systemClock.startTimer(Math.ceil(delayMs), () => this.#checkAll());
     this.#timer.unref();
   }
 

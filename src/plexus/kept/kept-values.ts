@@ -21,6 +21,7 @@ import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
 import { ClosedError } from "../../util/errors.ts";
+import { isThenable } from "../../util/waiting/thenable.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
@@ -42,7 +43,16 @@ export interface EarlyMessage {
 type ValueHistory = Pick<ReceivedValue, "ageMs" | "markedAgoMs" | "isOmitted"> &
   Pick<MessageFields, "durableId" | "isStored" | "isReplaced">;
 
+/** A replay that does not run in real time. */
+export interface RecordedTime {
+  /** Returns a function that gives the recorded time since this call. */
+  startAge(): () => number;
+  /** A `change` listener has returned a promise. */
+  listenerCalled(outcome: PromiseLike<unknown>): void;
+}
+
 export class KeptValues implements ControlHandler {
+  recordedTime: RecordedTime | undefined;
   readonly #host: PlexusHost;
   readonly #router: ControlRouter;
   readonly #cache: LastValueCache;
@@ -101,6 +111,10 @@ export class KeptValues implements ControlHandler {
         this.#reportFailure(topic, what, cause, "store-failed");
       },
       contested: (key) => this.#contested(replica, key),
+      notified: (outcome) => {
+        if (isThenable(outcome)) this.recordedTime?.listenerCalled(outcome);
+        return outcome;
+      },
       unused: () => {
         subscription?.unsubscribe();
         this.#replicas.delete(topic);
@@ -149,6 +163,11 @@ export class KeptValues implements ControlHandler {
     const own = view.all(key).find(({ sender }) => sender === this.#host.origin.text);
     if (own === undefined || this.#host.isClosing()) return;
     this.#cache.setReplaced(neuron.name, key, own.sequence, view.isReplaced(own));
+  }
+
+  /** See `Expiry.skip`. */
+  skip(skippedMs: number): boolean {
+    return [...this.#replicas.values()].filter((each) => each.skip(skippedMs)).length > 0;
   }
 
   /** Whether a replica records the messages of a topic. */
@@ -346,6 +365,7 @@ export class KeptValues implements ControlHandler {
       sentAtMs: impulse.sentAtMs,
       version: versionOf(impulse),
       keptAtMs: ageMs < unknownAgeMs ? nowMs - ageMs : nowMs,
+      recordedAgeMs: this.recordedTime?.startAge(),
       age: ageMs >= unknownAgeMs || isStored ? "unknown" : isExact ? "exact" : undefined,
       provenMs: (sentAfterMs ?? nowMs) - ageMs,
       staleAfterMs: impulse.staleAfterMs || undefined,

@@ -43,6 +43,8 @@ export interface ReplicaOwner extends Pick<ServerValuesOwner, "covers" | "failed
   unused(): void;
   /** A value of this key is replaced by another sender's, or was so at its last change. */
   contested(key: string): void;
+  /** Gets the result of a `change` listener, and returns it. */
+  notified(outcome: unknown): unknown;
 }
 
 /** A state or a reactant. */
@@ -261,6 +263,11 @@ export class Replica {
     for (const { expiry } of this.#users) expiry.check(key, nowMs);
   }
 
+  /** See `Expiry.skip`. */
+  skip(skippedMs: number): boolean {
+    return [...this.#users].filter(({ expiry }) => expiry.skip(skippedMs)).length > 0;
+  }
+
   /** Remembers the version of a value that it cannot decode, or has no room for. */
   noteUnusable(key: string | undefined, impulse: Impulse): void {
     const version = versionOf(impulse) ?? 0;
@@ -382,7 +389,7 @@ export class Replica {
 
   #notify(changed: (key: string) => unknown, key: string): void {
     callSafely(
-      () => changed(key),
+      () => this.#owner.notified(changed(key)),
       (cause) => this.recorder.reactantFailed(cause),
     );
   }

@@ -18,6 +18,8 @@ export interface ValueDetails {
   readonly sentAtMs?: number | undefined;
   /** When it was sent, at the latest, by the subscriber's monotonic clock. */
   readonly keptAtMs?: number | undefined;
+  /** For a value of a replay: its age in recorded time. */
+  readonly recordedAgeMs?: (() => number) | undefined;
   /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
   readonly age?: "exact" | "unknown" | undefined;
   /** For an exact age: it was not sent before then, however long its snapshot has waited. */

@@ -1,4 +1,4 @@
-import { setImmediate as tick } from "node:timers/promises";
+import { setTimeout as sleep, setImmediate as tick } from "node:timers/promises";
 import { Neuron, openGanglion, Plexus, Question, UsageError } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
@@ -135,6 +135,60 @@ describe("timing", () => {
     [{ lvie: true }, "live"],
   ])("the options %o are refused", async (options, text) => {
     await expect(play(await recordingOf([]), plexusOf(), options)).rejects.toThrow(text);
+  });
+});
+
+describe("a fast replay has the results of the original", () => {
+  const minute = 60_000;
+  const ticks = async (count) => {
+    for (let at = 0; at < count; at++) await tick();
+  };
+
+  test.each([Number.POSITIVE_INFINITY, 1e9])("reactants and listeners, at %d", async (speed) => {
+    const numbers = [0, 1, 2, 3, 4, 5];
+    const events = numbers.flatMap((n) => [
+      message(2 * n * minute, Mode, n),
+      message((2 * n + 1) * minute, Count, n),
+    ]);
+    const plexus = plexusOf();
+    const [mode, log] = [plexus.state(Mode), []];
+    mode.on("change", ({ value }) => ticks(9).then(() => log.push(`mode ${value}`)));
+    plexus.react(Count, (n) => ticks(4).then(() => plexus.transmit(Order.asked, n)));
+    plexus.react(Order.asked, (n) => ticks(4).then(() => log.push(`${n} in ${mode.get()}`)));
+    const result = await play(await recordingOf(events), plexus, { speed });
+    expect(log).toEqual(numbers.flatMap((n) => [`mode ${n}`, `${n} in ${n}`]));
+    expect(result.overtakenCount).toBe(0);
+  });
+
+  test.each([Number.POSITIVE_INFINITY, 1e9])("ages and expiry, at %d", async (speed) => {
+    const counts = [14, 15, 21, 40].map((at) => message(at * minute, Count, at));
+    const events = [level(0, "A", 1), level(20 * minute, "A", 2), ...counts];
+    const plexus = plexusOf();
+    const [levels, log] = [plexus.state(Level, { staleAfterMs: 15 * minute }), []];
+    levels.on("change", ({ isStale }) => log.push(isStale ? "stale" : "fresh"));
+    plexus.react(Count, () => void log.push(Math.floor(levels.entry("A").ageMs / minute)));
+    await play(await recordingOf(events.sort((a, b) => a.timeMs - b.timeMs)), plexus, { speed });
+    expect(log).toEqual(["fresh", 14, "stale", 15, "fresh", 1, "stale", 20]);
+  });
+
+  test("a slow test expires nothing, and real time resumes afterwards", async () => {
+    const plexus = plexusOf();
+    const levels = plexus.state(Level, { staleAfterMs: 10 });
+    const seen = [];
+    plexus.react(Count, () => sleep(30).then(() => seen.push(levels.entry("A").isStale)));
+    await play(await recordingOf([level(0, "A", 1), message(1, Count, 1)]), plexus, fast);
+    expect(seen).toEqual([false]);
+    await expect.poll(() => levels.entry("A").isStale).toBe(true);
+  });
+
+  test("a reactant that waits for a later message is overtaken, and counted", async () => {
+    const plexus = plexusOf();
+    const later = new Promise((resolve) => plexus.react(Mode, resolve));
+    plexus.react(Count, () => later);
+    const events = [message(0, Count, 1), message(1, Count, 2), message(2, Mode, 1)];
+    expect(await play(await recordingOf(events), plexus, fast)).toMatchObject({
+      overtakenCount: 1,
+    });
   });
 });
 

@@ -10,7 +10,7 @@ import type { Recording } from "../file/types.ts";
 
 /** Options of `play`. */
 export interface PlayOptions {
-  /** 2 plays twice as fast. `Infinity` plays as fast as the receivers take the messages. Default: 1. */
+  /** 2 plays twice as fast. `Infinity` plays each message when the reactants have finished the previous one. Default: 1. */
   readonly speed?: number | undefined;
   /** Starts at this time, in milliseconds since 1970, with the kept values of that moment. */
   readonly fromMs?: number | undefined;
@@ -51,6 +51,11 @@ export interface PlayResult {
   readonly failedRequestCount: number;
   /** The messages that the recording itself reports as lost in the played time. */
   readonly lostCount: number;
+  /**
+   * How often a replay at full speed went on after two seconds, although a reactant had not
+   * finished. Unless it is 0, the results may depend on timing.
+   */
+  readonly overtakenCount: number;
   /** True if `signal` has ended the replay. */
   readonly isAborted: boolean;
 }

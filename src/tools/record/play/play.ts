@@ -24,6 +24,8 @@ import { Senders } from "./senders.ts";
 /** Beyond this many requests without a reply, the replay waits. */
 const pendingRequestsMax = 100;
 const namesMax = 10_000;
+/** A reactant that takes longer may be waiting for a later message. */
+const reactantMsMax = 2_000;
 
 /**
  * Plays a recording into a plexus, in its order and with its spacing, and restores its kept values.
@@ -61,13 +63,20 @@ class Player {
   readonly #options: PlayOptions;
   readonly #senders: Senders;
   readonly #pace: Pace;
+  readonly #reactants: LocalReactants;
   readonly #patience: Patience;
   readonly #types = new Map<string, RecordedType>();
   readonly #names = new Map<string | undefined, string>();
   /** Whether the plexus can carry a topic, for each topic that has had a message. */
   readonly #isCarried = new Map<string, boolean>();
   readonly #pendingRequests = new Set<Promise<void>>();
-  readonly #counts = { sentCount: 0, restoredCount: 0, failedRequestCount: 0, lostCount: 0 };
+  readonly #counts = {
+    sentCount: 0,
+    restoredCount: 0,
+    failedRequestCount: 0,
+    lostCount: 0,
+    overtakenCount: 0,
+  };
   readonly #leftOut = { requestCount: 0, replyCount: 0, excludedCount: 0 };
   /** Why a request could not be sent. */
   #failure: { readonly cause: unknown } | undefined;
@@ -79,6 +88,7 @@ class Player {
     this.#internals = plexus.internals;
     this.#options = options;
     this.#pace = new Pace(speed, signal);
+    this.#reactants = new LocalReactants(plexus);
     // A slow reactant must lose nothing, but a peer may be gone for good.
     this.#patience = { ...(live && this.#internals.host.patience), signal };
     this.#senders = Senders.of(plexus, recording);
@@ -86,7 +96,6 @@ class Player {
 
   async run(): Promise<PlayResult> {
     const { signal, loop = false, live = false } = this.#options;
-    const reactants = new LocalReactants(this.#plexus);
     let isAborted = false;
     try {
       this.#check();
@@ -103,10 +112,12 @@ class Player {
       await Promise.all(this.#pendingRequests);
       this.#check();
       const isPlayed = (topic: string): boolean => this.#isCarried.has(topic);
-      await unlessAborted(reactants.idle(isPlayed, !live), signal);
+      await unlessAborted(this.#reactants.idle(isPlayed, !live), signal);
     } catch (cause) {
       if (signal?.aborted !== true) throw cause;
       isAborted = true;
+    } finally {
+      this.#reactants.release();
     }
     return { ...this.#counts, leftOut: { ...this.#leftOut }, isAborted };
   }
@@ -125,19 +136,20 @@ class Player {
     const startMs = Math.max(fromMs ?? firstMs, firstMs);
     let timeMs = startMs;
     let hasMessages = false;
+    let wasChange = false;
     for await (const event of withTypesFirst(this.#recording.events({ fromMs, toMs, topics }))) {
       if (event.kind === "message" || event.kind === "status") {
-        hasMessages = true;
         // The changes of one moment reach the states together, and before the next message.
         const isMessage = event.kind === "message" && event.role !== "snapshot";
         // A recorder gets its first snapshots a little after its first event.
         const isOpening =
           !isMessage && startMs === firstMs && event.timeMs <= firstMs + discoveryMs;
-        if (values.isUnsettled && (isMessage || event.timeMs > timeMs)) {
-          await this.#settle(isOpening);
-        }
-        timeMs = Math.max(timeMs, event.timeMs);
-        const due = this.#pace.until(timeMs - startMs);
+        const gapMs = Math.max(0, event.timeMs - timeMs);
+        if (values.isUnsettled && (isMessage || gapMs > 0)) await this.#settle(isOpening);
+        timeMs += gapMs;
+        const isSameMoment = wasChange && !isMessage && gapMs === 0;
+        const due = isSameMoment ? this.#pace.until(0) : this.#pause(gapMs, timeMs - startMs);
+        [hasMessages, wasChange] = [true, !isMessage];
         if (due !== undefined) await due;
       }
       this.#check();
@@ -147,7 +159,28 @@ class Player {
       if (onEvent !== undefined) await unlessAborted(Promise.resolve(onEvent(event)), signal);
     }
     await this.#settle();
+    await this.#catchUp(0);
     return hasMessages ? Math.min(toMs ?? lastMs, lastMs) - startMs : undefined;
+  }
+
+  /** Waits until an event is due. @param gapMs The recorded time since the previous event. */
+  #pause(gapMs: number, offsetMs: number): Wait {
+    const { speed = 1, live = false } = this.#options;
+    if (live || speed === 1) return this.#pace.until(offsetMs);
+    return this.#catchUp(gapMs).then(async () => {
+      this.#reactants.beginPause(gapMs, speed);
+      await this.#pace.until(offsetMs);
+      if (this.#reactants.endPause()) await this.#catchUp(gapMs);
+    });
+  }
+
+  /** In a fast replay, reactants get the time that they had in the original; at full speed, more. */
+  async #catchUp(gapMs: number): Promise<void> {
+    const { speed = 1, live = false, signal } = this.#options;
+    if (live || speed <= 1) return;
+    const isFull = speed === Number.POSITIVE_INFINITY;
+    const limitMs = isFull ? reactantMsMax : Math.min(gapMs, reactantMsMax);
+    if (!(await this.#reactants.catchUp(limitMs, signal)) && isFull) this.#counts.overtakenCount++;
   }
 
   async #settle(keepsOld = false): Promise<void> {
@@ -304,6 +337,7 @@ const aheadMsMax = 3_000;
 const aheadCountMax = 50_000;
 const aheadBytesMax = 32 * 1024 * 1024;
 
+/** Moves the description of a type in front of the first messages, which it may have followed. */
 async function* withTypesFirst(events: AsyncIterable<MonitorEvent>): AsyncGenerator<MonitorEvent> {
   let held: MonitorEvent[] = [];
   let firstIndex = 0;
@@ -318,7 +352,7 @@ async function* withTypesFirst(events: AsyncIterable<MonitorEvent>): AsyncGenera
       heldBytes += bytesOf(event);
       for (let first = held[firstIndex]; first !== undefined; first = held[++firstIndex]) {
         const isFull = held.length - firstIndex > aheadCountMax || heldBytes > aheadBytesMax;
-        if (!isFull && event.timeMs - first.timeMs <= aheadMsMax) break;
+        if (!isFull && Math.abs(event.timeMs - first.timeMs) <= aheadMsMax) break;
         heldBytes -= bytesOf(first);
         yield first;
       }
@@ -332,7 +366,6 @@ async function* withTypesFirst(events: AsyncIterable<MonitorEvent>): AsyncGenera
   yield* held.slice(firstIndex);
 }
 
-/** Moves the description of a type in front of the first messages, which it may have followed. */
 function bytesOf(event: MonitorEvent): number {
   return event.kind === "message" ? event.payload.length : 0;
 }
