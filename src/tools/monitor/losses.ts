@@ -100,7 +100,9 @@ export class Losses {
         restCount -= count;
         if (count > 0) grown(topic, reason, count);
       }
-      if (restCount > 0) grown(undefined, reason, restCount);
+      // Malformed data without a topic is foreign traffic, such as datagrams with another key.
+      // If it was a sender's message, it leaves a gap.
+      if (restCount > 0 && reason !== "malformed") grown(undefined, reason, restCount);
     }
   }
 }

@@ -124,13 +124,12 @@ test("a healthy type has one line in the why panel, and a problem has a card", a
   await hub.transmit(Lonely, 1);
   await expect.poll(linesOf(Stock)).toEqual(["ok: hub waits for requests"]);
   await expect.poll(linesOf(Lonely)).toEqual(["note: No subscriber was found"]);
-  await expect
-    .poll(linesOf(Missing))
-    .toEqual([
-      "wrong: None of the programs found has sent Missing",
-      "unseen: Other possible causes",
-    ]);
+  await expect.poll(linesOf(Missing)).toEqual(["note: No sender at present"]);
   await expect
     .poll(() => Promise.resolve(hub.transmit(Mode, 1)).then(linesOf(Mode)))
     .toEqual(["ok: panel gets Mode from hub"]);
+  const Slip = new Neuron("Lonly", cellar, jsonCodec());
+  hub.react(Lonely, () => {});
+  panel.react(Slip, () => {});
+  await expect.poll(linesOf(Slip)).toContain("wrong: panel listens to another name");
 });

@@ -337,9 +337,9 @@ test("a receiver with a slip in its name is found beside a good one", async () =
     .poll(() => findingsOf(topic, url))
     .toMatchObject([{ cause: "other-name", state: "note", text }, { cause: "arrives" }]);
   const findings = await findingsOf(Slip.name, url);
-  expect(findings.map(({ cause }) => cause)).toEqual(["nobody-sends", "other-name", "elsewhere"]);
-  expect(findings[1]).toMatchObject({
-    state: "unseen",
+  expect(findings.map(({ cause }) => cause)).toEqual(["other-name"]);
+  expect(findings[0]).toMatchObject({
+    state: "wrong",
     text: `cellar sends ${topic}, and logs listens to ${Slip.name}`,
   });
 });

@@ -325,3 +325,45 @@ test("of two responders, the one that hangs is named", async () => {
     `ok arrives: store replies to ${topic} from till`,
   ]);
 });
+
+const wrongOf = async (wanted) =>
+  (await why(wanted)).flatMap(({ state, cause }) => (state === "wrong" ? cause : []));
+
+test("a responder is no problem before, between and after a few requests", async () => {
+  const [asked, answered] = ["Adjust", "Adjusted"].map(
+    (name) => new Neuron(name, brewery, jsonCodec()),
+  );
+  const Adjust = new Question(asked, answered);
+  open("controller").answer(Adjust, (wanted) => wanted);
+  expect(await why(asked.name)).toContainEqual(
+    expect.objectContaining({ state: "note", text: `controller is ready for ${asked.name}` }),
+  );
+  const brewer = open("brewer");
+  for (const gapMs of times(5, 1_000)) await Promise.all([brewer.ask(Adjust, 1), sleep(gapMs)]);
+  await sleep(20_000);
+  expect(await wrongOf(asked.name)).toEqual([]);
+  await brewer.close();
+  expect(await wrongOf(answered.name)).toEqual([]);
+  expect(JSON.stringify(await why(asked.name))).not.toContain("spelling");
+});
+
+test("a requester that polled and has stopped is wrong", async () => {
+  open("office").answer(Level, () => 1);
+  const cellar = open("cellar");
+  for (const gapMs of times(25, 500)) await Promise.all([cellar.ask(Level, 1), sleep(gapMs)]);
+  await sleep(10_000);
+  expect(await wrongOf(topic)).toEqual(["sender-stopped"]);
+});
+
+test.each([
+  [5, []],
+  [25, ["sender-stopped"]],
+])("a kept value that pauses after %i updates", async (count, causes) => {
+  const SetPoint = new Neuron("SetPoint", brewery, jsonCodec(), { keep: true });
+  const cellar = open("cellar");
+  open("office").state(SetPoint);
+  for (const gapMs of times(count, 1_000))
+    await sleep(gapMs).then(() => cellar.transmit(SetPoint, 1));
+  await sleep(10_000);
+  expect(await wrongOf(SetPoint.name)).toEqual(causes);
+});

@@ -53,7 +53,9 @@ export function cardsOf(
   const short = (sentence: string): string => sentence.replaceAll(topic, () => own?.name ?? topic);
   const cardOf = (finding: Finding): Card => {
     const { state, text, evidence, remedy } = finding;
-    const plain = { tone: state, title: short(text), lines: sentencesOf(evidence, remedy) };
+    // Silence alone is no fault: an alarm has no sender until it fires.
+    const tone = finding.cause === "nobody-sends" && state === "wrong" ? "note" : state;
+    const plain = { tone, title: short(text), lines: sentencesOf(evidence, remedy) };
     return (own && nearMissCard(finding, own, graph)) ?? plain;
   };
   const isAbsence = ({ cause }: Finding): boolean => cause.startsWith("nobody-");
@@ -72,7 +74,7 @@ function isQuiet({ state, cause }: Finding): boolean {
   return state === "ok" || (state === "note" && cause === "idle");
 }
 
-/** A responder without a requester, and a sensor that only the console observes, are no problem. */
+/** No problem: a responder without a requester, an alarm that has not fired, a sensor that only the console observes. */
 function unusedLine(
   findings: readonly Finding[],
   own: GraphType | undefined,
@@ -80,6 +82,9 @@ function unusedLine(
 ): Line | undefined {
   if (responders.length > 0 && findings.some(({ cause }) => cause === "nobody-sends")) {
     return { tone: "ok", title: `${withVerb(responders, "wait")} for requests` };
+  }
+  if (findings.some(({ cause }) => cause === "nobody-sends")) {
+    return { tone: "note", title: "No sender at present" };
   }
   const isSent = own?.senders.some(({ state }) => state === "ok");
   if (!isSent || own?.receivers.length !== 0) return undefined;

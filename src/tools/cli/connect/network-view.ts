@@ -33,17 +33,12 @@ export async function withNetworkView<T>(
   try {
     const places = describeTransports(await joinAsObserver(plexus, urls, shell.interruption), urls);
     const network = new Network(plexus);
-    const { isComplete, missingCount } = await network.discovered();
+    const { missingCount } = await network.discovered();
     await awaitLateReplies(network);
     if (missingCount > 0 && !quiet) {
       report(
         shell,
         `no reply from ${missingCount} of the programs on the network; they are not listed`,
-      );
-    } else if (!isComplete && !quiet) {
-      report(
-        shell,
-        "this transport cannot list its programs; one that is slow to reply may be missing",
       );
     }
     return await action(network, places);

@@ -68,6 +68,17 @@ test("that nobody reacts is told once for each transport, not for the plexus as 
   expect(String(stderr.read())).toBe("plexo: nobody reacts to a.B.json so far (pair)\n");
 });
 
+test("a bridge reports what it does not forward, but no topic without a subscriber", () => {
+  const plexus = new Plexus();
+  const stderr = new PassThrough();
+  const shell = { stderr, env: {} } as unknown as Shell;
+  reportIncidents(plexus, shell, { quiet: false, isBridge: true });
+  const unclaimed = { kind: "dropped", reason: "unclaimed", topic: "a.B.json" } as const;
+  plexus.report({ ...unclaimed, message: "unwanted", ganglion: "pubsub://a:1" });
+  plexus.report({ ...unclaimed, message: "ignored", ganglion: "mqtt://a", cause: new Error("") });
+  expect(String(stderr.read())).toMatch(/^plexo: ignored.*\n$/);
+});
+
 test("that a pair brings messages for somebody else is told once", () => {
   const plexus = new Plexus();
   const stderr = new PassThrough();

@@ -18,6 +18,8 @@ export function reportIncidents(
     readonly quiet: boolean;
     /** Leaves out that a topic has no subscriber. */
     readonly ignoresUnwanted?: boolean;
+    /** The same, but still reports the messages that arrive and are not forwarded. */
+    readonly isBridge?: boolean;
   },
 ): () => void {
   const printer = new IncidentPrinter(
@@ -34,6 +36,7 @@ export function reportIncidents(
     if (isStopped || incident.kind === "transmit-failed") return;
     const isUnwanted = incident.kind === "nobody-listens" || incident.reason === "unclaimed";
     if (isUnwanted && options.ignoresUnwanted === true) return;
+    if (isUnwanted && options.isBridge === true && !isStray(incident) && !incident.cause) return;
     // Skip the plexus's own incident: each of its transports has reported the same.
     if (incident.kind === "nobody-listens" && incident.ganglion === ganglion.name) return;
     if (!isStray(incident)) printer.add(incident);

@@ -1,6 +1,7 @@
 /** Explains a type that has no sender, or no receiver. */
 import type { NetworkNode } from "../network.ts";
 import type { Finding, Side } from "./finding.ts";
+import { isOnDemand } from "./on-demand.ts";
 import { isAllKnown, transportsBetween } from "./paths.ts";
 import { nearPatterns } from "./pattern-findings.ts";
 import { connectionFindings, senderFinding } from "./sender-findings.ts";
@@ -38,7 +39,9 @@ export function missingSideFindings(
   const hasServed = listeners.some(({ deliveredCount }) => deliveredCount > 0);
   const similar = hasServed ? undefined : unpairedSimilarFinding(end, snapshot);
   if (similar?.state === "wrong") return [similar];
-  const like = similar ?? similarTopicFinding(end, snapshot);
+  const isIdle = end === "sender" && to.length > 0 && isOnDemand(snapshot.network, snapshot.topic);
+  const like =
+    similar ?? similarTopicFinding(end, snapshot, end === "sender" && !hasServed && !isIdle);
   if (like?.state === "wrong") return [like];
   const near = end === "receiver" ? nearPatterns(snapshot) : partialNameFindings(snapshot);
   if (near.some(({ state }) => state === "wrong")) return near;
@@ -54,7 +57,7 @@ export function missingSideFindings(
     ...(end === "sender" ? receiveOnlyFindings(snapshot) : unknownReceiverFindings(snapshot)),
     ...troubles,
     ...bridges,
-    absenceFinding(end, snapshot, troubles.length > 0),
+    isIdle ? readyFinding(snapshot) : absenceFinding(end, snapshot, troubles.length > 0),
     ...found.slice(arrivals.length),
     ...(like === undefined ? [] : [like]),
     ...near,
@@ -109,6 +112,12 @@ function hiddenClientFinding(missing: Side, topic: string): Finding {
         ? `npx plexo echo ${topic} shows whether it sends`
         : "permit its user to publish and subscribe to $plexo.>",
   };
+}
+
+function readyFinding(snapshot: TopicSnapshot): Finding {
+  const text = `${snapshot.namesWithVerb(snapshot.to, "is", "are")} ready for ${snapshot.topic}`;
+  const evidence = "it is sent only on demand, and no running program has sent it";
+  return { cause: "nobody-sends", state: "note", text, evidence };
 }
 
 /** @param hasReason Whether another finding explains why the missing side is not visible. */

@@ -1,6 +1,7 @@
 /** Reports types whose topics are nearly the same, as after a typo. */
 import type { NetworkType } from "../network.ts";
 import type { Finding, Side } from "./finding.ts";
+import { areRelated } from "./on-demand.ts";
 import { findSimilarTopic, type SimilarTopic } from "./similar-topic.ts";
 import { listed, type TopicSnapshot } from "./topic-snapshot.ts";
 
@@ -27,13 +28,25 @@ export function unpairedSimilarFinding(
   return { cause, state: "wrong", text, evidence: `they differ ${difference}`, remedy };
 }
 
-/** Reports a similar type that has the missing side, even if it has the other side too. */
-export function similarTopicFinding(missing: Side, snapshot: TopicSnapshot): Finding | undefined {
+/**
+ * Reports a similar type that has the missing side, even if it has the other side too.
+ * @param isLikely True if nothing else explains the missing side.
+ */
+export function similarTopicFinding(
+  missing: Side,
+  snapshot: TopicSnapshot,
+  isLikely: boolean,
+): Finding | undefined {
   const found = find(snapshot, ({ senders, listeners }) => {
     return (missing === "sender" ? senders : listeners).length > 0;
   });
   if (found?.isTypo !== true) return undefined;
-  return mismatchFinding(missing, snapshot, found, found.isCertain ? "wrong" : "unseen");
+  return mismatchFinding(
+    missing,
+    snapshot,
+    found,
+    found.isCertain || isLikely ? "wrong" : "unseen",
+  );
 }
 
 /** More findings of this kind would hide the others. */
@@ -66,7 +79,7 @@ export function strayTopicFindings(snapshot: TopicSnapshot): readonly Finding[] 
   const findings = network.types.flatMap((type): Finding | [] => {
     if (type.topic === topic || !(lacksListeners(type) || lacksSenders(type))) return [];
     const similar = findSimilarTopic(topic, [type.topic]);
-    if (similar?.isTypo !== true) return [];
+    if (similar?.isTypo !== true || areRelated(network, topic, type.topic)) return [];
     const { cause, difference, remedy } = similar;
     const text = lacksSenders(type)
       ? `${snapshot.namesWithVerb(nodesOf(type.listeners), "listens", "listen")} to ${type.topic}, which nobody sends`
@@ -86,7 +99,9 @@ function find(
   { topic, network }: TopicSnapshot,
   isFit: (type: NetworkType) => boolean,
 ): Found | undefined {
-  const types = network.types.filter((type) => type.topic !== topic && isFit(type));
+  const types = network.types.filter(
+    (type) => type.topic !== topic && isFit(type) && !areRelated(network, topic, type.topic),
+  );
   const similar = findSimilarTopic(
     topic,
     types.map((type) => type.topic),

@@ -1,5 +1,6 @@
 /** Explains from send and arrival times why no message arrives, when no other cause is known. */
 import type { Finding } from "./finding.ts";
+import { isOnDemand, mayPause } from "./on-demand.ts";
 import { transportsBetween } from "./paths.ts";
 import { countOf, listed, type TopicSnapshot } from "./topic-snapshot.ts";
 import { ageText, durationText, reportMs, type Timing, timingText } from "./traffic.ts";
@@ -113,8 +114,9 @@ function blockedFinding(
 
 /** Reports a sender that has paused for much longer than ever before. */
 export function stoppedFinding(sender: string, snapshot: TopicSnapshot): Finding | undefined {
-  const { sent } = snapshot.traffic(sender);
+  const { sent, latest } = snapshot.traffic(sender);
   if (sent?.isOverdue !== true) return undefined;
+  if (mayPause(snapshot.network, snapshot.topic, latest.sentCount, sent)) return undefined;
   const hasOther = snapshot.senders.some(({ node }) => !snapshot.traffic(node).sent?.isOverdue);
   const isServed = snapshot.to.some((node) => snapshot.traffic(node).isReceiving);
   return {
@@ -162,8 +164,11 @@ function idleFinding(sender: string, node: string, snapshot: TopicSnapshot): Fin
 export function arrivalFinding(node: string, arrived: Timing, snapshot: TopicSnapshot): Finding {
   const name = snapshot.name(node);
   const evidence = timingText("the last message arrived", arrived);
-  if (!arrived.isOverdue) {
-    const count = countOf(snapshot.traffic(node).latest.deliveredCount, "message", "messages");
+  const { network, topic } = snapshot;
+  const { deliveredCount } = snapshot.traffic(node).latest;
+  const isNormal = isOnDemand(network, topic) || mayPause(network, topic, deliveredCount, arrived);
+  if (!arrived.isOverdue || isNormal) {
+    const count = countOf(deliveredCount, "message", "messages");
     const text = `${name} has received ${count} of ${snapshot.topic}, and none is arriving now`;
     return { cause: "idle", state: "note", text, evidence };
   }

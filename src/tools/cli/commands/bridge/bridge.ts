@@ -47,7 +47,7 @@ export async function bridge(
   const screen = shell.stdout.isTTY === true && !quiet ? new Screen(shell) : undefined;
   const shown = screen?.canReplace ? { ...shell, stderr: screen.stderr } : shell;
   const plexus = new Plexus({ name, kept });
-  const stopReports = reportIncidents(plexus, shown, options);
+  const stopReports = reportIncidents(plexus, shown, { quiet, isBridge: true });
   let timer: NodeJS.Timeout | undefined;
   let status: BridgeStatus | undefined;
   try {
