@@ -152,11 +152,16 @@ describe("a fast replay has the results of the original", () => {
     ]);
     const plexus = plexusOf();
     const [mode, log] = [plexus.state(Mode), []];
-    mode.on("change", ({ value }) => ticks(9).then(() => log.push(`mode ${value}`)));
+    mode.on("change", ({ value }) => ticks(9).then(() => log.push(["mode", value])));
     plexus.react(Count, (n) => ticks(4).then(() => plexus.transmit(Order.asked, n)));
-    plexus.react(Order.asked, (n) => ticks(4).then(() => log.push(`${n} in ${mode.get()}`)));
+    plexus.react(Order.asked, (n) => ticks(4).then(() => log.push([n, mode.get()])));
     const result = await play(await recordingOf(events), plexus, { speed });
-    expect(log).toEqual(numbers.flatMap((n) => [`mode ${n}`, `${n} in ${n}`]));
+    expect(log).toEqual(
+      numbers.flatMap((n) => [
+        ["mode", n],
+        [n, n],
+      ]),
+    );
     expect(result.overtakenCount).toBe(0);
   });
 
@@ -169,6 +174,28 @@ describe("a fast replay has the results of the original", () => {
     plexus.react(Count, () => void log.push(Math.floor(levels.entry("A").ageMs / minute)));
     await play(await recordingOf(events.sort((a, b) => a.timeMs - b.timeMs)), plexus, { speed });
     expect(log).toEqual(["fresh", 14, "stale", 15, "fresh", 1, "stale", 20]);
+  });
+
+  const year = 365 * 24 * 60 * minute;
+  test.each([
+    [-60 * minute, undefined],
+    [-50 * year, undefined],
+    [10 * year, undefined],
+    [10 * year, [Level.name, Count.name]],
+    [-60 * minute, [Level.name, Count.name]],
+  ])("a clock step of %d ms is no pause, with the topics %j", async (clockStepMs, topics) => {
+    const recording = await recordingOf([
+      level(0, "A", 1),
+      message(10_000, Count, 1),
+      message(clockStepMs + 15_000, Mode, 1, { clockStepMs }),
+      message(clockStepMs + 20_000, Count, 2),
+      message(clockStepMs + 30_000, Count, 3),
+    ]);
+    const plexus = plexusOf();
+    const [levels, ages] = [plexus.state(Level), []];
+    plexus.react(Count, () => void ages.push(levels.entry("A").ageMs));
+    await play(recording, plexus, { speed: 1_000, topics });
+    expect(ages).toEqual([10_000, 20_000, 30_000]);
   });
 
   test("a slow test expires nothing, and real time resumes afterwards", async () => {

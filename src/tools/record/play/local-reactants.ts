@@ -39,7 +39,8 @@ export class LocalReactants implements RecordedTime {
    */
   async idle(isPlayed: (topic: string) => boolean, includesChains: boolean): Promise<void> {
     await Promise.all(this.#busy(isPlayed).map((receptor) => receptor.idle()));
-    for (let length = 1; includesChains && length < chainLengthMax; length++) {
+    if (!includesChains) return;
+    for (let length = 1; length < chainLengthMax; length++) {
       const busy = this.#busy(() => true).filter((each) => !this.#busyBefore.has(each));
       if (busy.length === 0) return;
       await Promise.all(busy.map((receptor) => receptor.idle()));
@@ -61,7 +62,8 @@ export class LocalReactants implements RecordedTime {
       if (busy.length === 0) break;
       let cancel = (): void => {};
       const inTime = new Promise<boolean>((resolve) => {
-        ({ cancel } = systemClock.startTimer(limitMs, () => resolve(false)));
+        const timer = systemClock.startTimer(limitMs, () => resolve(false));
+        cancel = () => timer.cancel();
         void Promise.all(busy.map((each) => each.idle())).then(() => resolve(true));
       });
       if (await unlessAborted(inTime, signal).finally(cancel)) continue;

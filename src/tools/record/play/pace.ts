@@ -3,11 +3,48 @@ import { systemClock } from "../../../io/clock.ts";
 import { nextImmediate } from "../../../io/immediate.ts";
 import { unlessAborted } from "../../../util/waiting/abort.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
+import type { RecordedPeriod } from "../file/types.ts";
 
 /** After this time without a pause, timers, sockets and signals get their turn. */
 const busyMsMax = 10;
 /** Otherwise the loop of a single moment would flood its receivers. */
 const roundMsMin = 100;
+
+/** The pause across a step of the clock is an estimate, and a span may have left events out. */
+const stepGapMsMax = 60_000;
+
+/** The time that has really passed in a recording, whatever its clock did. */
+export class Timeline {
+  offsetMs = 0;
+  #timeMs: number;
+  #stepMs: number | undefined;
+  readonly #periods: readonly RecordedPeriod[];
+  #period: RecordedPeriod | undefined;
+
+  constructor(startMs: number, periods: readonly RecordedPeriod[] = []) {
+    this.#timeMs = startMs;
+    this.#periods = periods;
+  }
+
+  stepped(stepMs: number): void {
+    this.#stepMs = (this.#stepMs ?? 0) + stepMs;
+  }
+
+  /** @returns The time since the previous event. */
+  advance(timeMs: number): number {
+    const [beforeMs, stepMs] = [this.#timeMs, this.#stepMs];
+    const hasBoth = ({ firstMs, lastMs }: RecordedPeriod): boolean =>
+      firstMs - 1 <= beforeMs && timeMs <= lastMs + 1;
+    if (!this.#period || !hasBoth(this.#period)) this.#period = this.#periods.find(hasBoth);
+    let gapMs = timeMs - beforeMs;
+    if (stepMs !== undefined) gapMs = Math.min(gapMs - stepMs, stepGapMsMax);
+    // The event that reports the step is not among those played.
+    else if (this.#period === undefined && this.#periods.length > 1) gapMs = 0;
+    [this.#timeMs, this.#stepMs, gapMs] = [timeMs, undefined, Math.max(0, gapMs)];
+    this.offsetMs += gapMs;
+    return gapMs;
+  }
+}
 
 /** All times count from the start, so that a late event delays no later one. */
 export class Pace {

@@ -16,7 +16,7 @@ import { discoveryMs } from "../file/break.ts";
 import type { Recording } from "../file/types.ts";
 import { LocalReactants } from "./local-reactants.ts";
 import { checkPlayArguments, type PlayOptions, type PlayResult } from "./options.ts";
-import { Pace } from "./pace.ts";
+import { Pace, Timeline } from "./pace.ts";
 import { RecordedType } from "./recorded-types.ts";
 import type { ReplayedSender } from "./replayed-sender.ts";
 import { Senders } from "./senders.ts";
@@ -132,23 +132,23 @@ class Player {
     const { fromMs, toMs, topics, signal, onEvent } = this.#options;
     const { values } = this.#senders;
     values.outdate((topic) => topics?.some((pattern) => matches(pattern, topic)) ?? true);
-    const { firstMs, lastMs } = this.#recording.info;
+    const { firstMs, lastMs, periods } = this.#recording.info;
     const startMs = Math.max(fromMs ?? firstMs, firstMs);
-    let timeMs = startMs;
+    const timeline = new Timeline(startMs, periods);
     let hasMessages = false;
     let wasChange = false;
     for await (const event of withTypesFirst(this.#recording.events({ fromMs, toMs, topics }))) {
+      if (event.clockStepMs !== undefined) timeline.stepped(event.clockStepMs);
       if (event.kind === "message" || event.kind === "status") {
         // The changes of one moment reach the states together, and before the next message.
         const isMessage = event.kind === "message" && event.role !== "snapshot";
         // A recorder gets its first snapshots a little after its first event.
         const isOpening =
           !isMessage && startMs === firstMs && event.timeMs <= firstMs + discoveryMs;
-        const gapMs = Math.max(0, event.timeMs - timeMs);
+        const gapMs = timeline.advance(event.timeMs);
         if (values.isUnsettled && (isMessage || gapMs > 0)) await this.#settle(isOpening);
-        timeMs += gapMs;
         const isSameMoment = wasChange && !isMessage && gapMs === 0;
-        const due = isSameMoment ? this.#pace.until(0) : this.#pause(gapMs, timeMs - startMs);
+        const due = isSameMoment ? this.#pace.until(0) : this.#pause(gapMs, timeline.offsetMs);
         [hasMessages, wasChange] = [true, !isMessage];
         if (due !== undefined) await due;
       }
@@ -160,7 +160,8 @@ class Player {
     }
     await this.#settle();
     await this.#catchUp(0);
-    return hasMessages ? Math.min(toMs ?? lastMs, lastMs) - startMs : undefined;
+    timeline.advance(Math.min(toMs ?? lastMs, lastMs));
+    return hasMessages ? timeline.offsetMs : undefined;
   }
 
   /** Waits until an event is due. @param gapMs The recorded time since the previous event. */
@@ -344,7 +345,7 @@ async function* withTypesFirst(events: AsyncIterable<MonitorEvent>): AsyncGenera
   let heldBytes = 0;
   try {
     for await (const event of events) {
-      if (event.kind === "type") {
+      if (event.kind === "type" && event.clockStepMs === undefined) {
         yield event;
         continue;
       }
