@@ -2,6 +2,7 @@
 /** What a monitor reports in cases that do not depend on the transport. */
 import { Neuron, Plexus, Question } from "plexo";
 import { avroCodec } from "plexo/avro";
+import { CustomGanglion } from "plexo/custom";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { Monitor } from "plexo/monitor";
@@ -320,4 +321,15 @@ test("a sent value stays when a restarted sender restores an older one", async (
   await wire(hub, quietPlexus({ store }));
   await sleep(3_000);
   expect(state.entry("A")).toMatchObject({ value: { celsius: 4 }, isStale: false });
+});
+
+test("foreign data is no lost message", async () => {
+  const ganglion = new CustomGanglion({ send: () => {} });
+  const plexus = quietPlexus({ ganglia: [ganglion] });
+  const { all } = observe(plexus);
+  await sleep(1_000);
+  await ganglion.receive(Uint8Array.of(255));
+  await sleep(5_000);
+  expect(plexus.stats().dropped).toEqual({ malformed: 1 });
+  expect(all("loss")).toEqual([]);
 });
