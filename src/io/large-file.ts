@@ -1,12 +1,17 @@
 /** Files that are too large for memory: one is written from start to end, the other read by offset. */
 import { randomUUID } from "node:crypto";
-import { constants } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { copyAccess } from "./file-access.ts";
 import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
+
+/** Without O_NONBLOCK, opening a named pipe would wait for its writer. */
+const readFlags = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0);
+
+export type ReadableFile = Pick<LargeFile, "path" | "identity" | "byteCount" | "read">;
 
 export class LargeFile {
   readonly path: string;
@@ -45,8 +50,7 @@ export class LargeFile {
   /** @throws {StoreError} */
   static async open(path: string): Promise<LargeFile> {
     try {
-      // Without O_NONBLOCK, opening a named pipe would wait for its writer.
-      const handle = await open(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+      const handle = await open(path, readFlags);
       try {
         // Of the handle, because the name may belong to another file by now.
         const stats = await handle.stat();
@@ -111,6 +115,35 @@ export class LargeFile {
     await this.#handle.close().catch((cause: unknown) => {
       throw fileError("write", this.path, cause);
     });
+  }
+}
+
+/**
+ * For a few short reads, which block. The thread pool would cost five times their CPU time.
+ * @throws {StoreError}
+ */
+export async function peekAt<T>(path: string, use: (file: ReadableFile) => Promise<T>): Promise<T> {
+  const explained = <Result>(act: () => Result): Result => {
+    try {
+      return act();
+    } catch (cause) {
+      throw fileError("read", path, cause);
+    }
+  };
+  const descriptor = explained(() => openSync(path, readFlags));
+  try {
+    const stats = explained(() => fstatSync(descriptor));
+    if (!stats.isFile()) throw fileError("read", path, new Error("it is not a file"));
+    const read = async (offset: number, byteCount: number): Promise<Uint8Array> => {
+      const bytes = new Uint8Array(Math.max(0, Math.min(byteCount, stats.size - offset)));
+      if (bytes.length === 0) return bytes;
+      const readCount = explained(() => readSync(descriptor, bytes, 0, bytes.length, offset));
+      return bytes.subarray(0, readCount);
+    };
+    const identity = `${stats.ino} ${stats.birthtimeMs}`;
+    return await use({ path, identity, byteCount: stats.size, read });
+  } finally {
+    closeSync(descriptor);
   }
 }
 

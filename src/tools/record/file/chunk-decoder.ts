@@ -72,7 +72,8 @@ class MessageDecoder {
   readonly #events: MonitorEvent[] = [];
   readonly #repeated = new Set<MonitorEvent>();
   readonly #texts: (string | undefined)[] = [];
-  readonly #bytes: Uint8Array;
+  readonly #buffer: ArrayBufferLike;
+  readonly #byteOffset: number;
   readonly #view: DataView;
   readonly #channels: Channels;
   #lastMs = 0;
@@ -82,7 +83,8 @@ class MessageDecoder {
   #orphanCount = 0;
 
   constructor(bytes: Uint8Array, channels: Channels) {
-    this.#bytes = bytes;
+    this.#buffer = bytes.buffer;
+    this.#byteOffset = bytes.byteOffset;
     this.#view = viewOf(bytes);
     this.#channels = channels;
   }
@@ -124,7 +126,9 @@ class MessageDecoder {
     } else if (sentAtMs === timeMs) sentAtMs = undefined;
     if (!(timeMs >= this.#lastMs && timeMs <= timeMsMax)) throw new RangeError("a time is wrong");
     this.#lastMs = timeMs;
-    const payload = this.#bytes.subarray(at + messageHeaderBytes, end);
+    // Faster than subarray().
+    const start = at + messageHeaderBytes;
+    const payload = new Uint8Array(this.#buffer, this.#byteOffset + start, end - start);
     let event: MonitorEvent | undefined;
     if (channelId === eventsChannelId) {
       const json = object(jsonOfBytes(payload));

@@ -69,6 +69,12 @@ export class Contents {
     return contents;
   }
 
+  static ofTimes({ firstMs, lastMs }: RecordedPeriod): Contents {
+    const contents = new Contents();
+    contents.#periods.push({ firstMs, lastMs });
+    return contents;
+  }
+
   get isEmpty(): boolean {
     return this.#periods.length === 0;
   }

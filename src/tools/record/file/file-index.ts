@@ -1,12 +1,17 @@
 /** Finds out what a file contains and where, from its summary or else by reading all of it. */
+import type { ReadableFile } from "../../../io/large-file.ts";
 import { StoreError } from "../../../util/errors.ts";
-import { Fields, getUint64, viewOf } from "./bytes.ts";
-import { addChannel, type Channels } from "./chunk-decoder.ts";
+import { Fields, getTime, getUint64, viewOf } from "./bytes.ts";
+import { addChannel, type Channels, type DecodedChunk } from "./chunk-decoder.ts";
 import { addToCrc, unpack, type Zstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import { object } from "./event-json.ts";
-import { footerBytes, formatVersion, magic, names, opcodes } from "./layout.ts";
+import { footerBytes, formatVersion, magic, names, opcodes, prefixBytes } from "./layout.ts";
 import { parseAttachment, type RecordReader, unlessDamaged } from "./record-reader.ts";
+import type { RecordedPeriod } from "./types.ts";
+
+/** Has the summary and the contents of a typical packed part. */
+const tailBytes = 12 * 1024;
 
 export interface ChunkPlace {
   /** Undefined for a stretch of the file that is known to be damaged. */
@@ -14,6 +19,8 @@ export interface ChunkPlace {
   readonly firstMs: number;
   readonly lastMs: number;
   readonly eventCount: number;
+  /** If a scan has kept it. */
+  readonly decoded?: DecodedChunk | undefined;
 }
 
 export interface FileIndex {
@@ -72,22 +79,31 @@ export async function checkStart(reader: RecordReader): Promise<number> {
   return metadata.end;
 }
 
-/** Undefined if the file has no summary, or a damaged one. */
+/**
+ * Undefined if the file has no summary, or a damaged one.
+ * @param isBrief Leaves out channels and chunks, and checks only a short summary for damage.
+ */
 export async function readSummary(
   reader: RecordReader,
   zstd: Zstd,
+  isBrief = false,
 ): Promise<FileIndex | undefined> {
   const footerAt = reader.byteCount - footerBytes;
   if (footerAt < magic.length) return undefined;
-  const footer = await reader.bytes(footerAt, footerBytes);
+  const tail = await reader.bytes(Math.max(0, reader.byteCount - tailBytes), tailBytes);
+  const footer = tail.subarray(-footerBytes);
   const hasMagic = magic.every((byte, at) => byte === footer[footerBytes - magic.length + at]);
   if (footer[0] !== opcodes.footer || !hasMagic) return undefined;
   const start = getUint64(viewOf(footer), 9);
-  const crc = await crcOf(reader, start, footerAt + 25);
-  if (start > footerAt || crc !== viewOf(footer).getUint32(25, true)) return undefined;
+  if (start > footerAt) return undefined;
+  if (!isBrief || footerAt - start < tailBytes) {
+    const crc = await crcOf(reader, start, footerAt + 25);
+    if (crc !== viewOf(footer).getUint32(25, true)) return undefined;
+  }
   const index = emptyIndex();
   let contentsAt = reader.byteCount;
-  for (let at = start; at < footerAt; ) {
+  const [from, to] = isBrief ? groupOf(opcodes.attachmentIndex, tail) : [start, footerAt];
+  for (let at = from; at < Math.min(to, footerAt); ) {
     const record = await reader.record(at);
     if (record === undefined) return undefined;
     const isValid = unlessDamaged(() => {
@@ -113,6 +129,32 @@ export async function readSummary(
     index.wasCut = json["wasCut"] === true;
     return { ...index, own, repeated: Contents.fromJson(json["repeated"]), isComplete: true };
   });
+}
+
+/** The earliest and the latest time, from MCAP's statistics, unchecked. Undefined if there are none. */
+export async function readTimes(file: ReadableFile): Promise<RecordedPeriod | undefined> {
+  const tail = await file.read(Math.max(0, file.byteCount - 256), 256);
+  if (!magic.every((byte, at) => byte === tail.at(at - magic.length))) return undefined;
+  const record = await file.read(groupOf(opcodes.statistics, tail)[0], prefixBytes + 42);
+  if (record[0] !== opcodes.statistics || record.length < prefixBytes + 42) return undefined;
+  const view = viewOf(record);
+  return { firstMs: getTime(view, prefixBytes + 26), lastMs: getTime(view, prefixBytes + 34) };
+}
+
+/** Where the summary's records of one kind start and end, by the offsets that precede the footer. */
+function groupOf(opcode: number, tail: Uint8Array): [number, number] {
+  const view = viewOf(tail);
+  const bytes = prefixBytes + 17;
+  for (
+    let at = tail.length - footerBytes - bytes;
+    tail[at] === opcodes.summaryOffset;
+    at -= bytes
+  ) {
+    if (tail[at + prefixBytes] !== opcode) continue;
+    const start = getUint64(view, at + prefixBytes + 1);
+    return [start, start + getUint64(view, at + prefixBytes + 9)];
+  }
+  return [0, 0];
 }
 
 /** Checks the CRC of all that precedes a valid summary. It also covers what only other tools read. */

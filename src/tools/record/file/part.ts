@@ -1,7 +1,7 @@
 /** One file of a recording. It is open only while it is read, since a recording may have thousands. */
 
 import { isFileNameLocked } from "../../../io/file-name-lock.ts";
-import { fileExists, LargeFile } from "../../../io/large-file.ts";
+import { fileExists, LargeFile, peekAt, type ReadableFile } from "../../../io/large-file.ts";
 import { StoreError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
@@ -11,21 +11,25 @@ import { eventOfJson, list } from "./event-json.ts";
 import {
   type ChunkPlace,
   checkStart,
+  emptyIndex,
   type FileIndex,
   isDataWhole,
   readSummary,
+  readTimes,
 } from "./file-index.ts";
 import { opcodes } from "./layout.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
-import { overlaps, rangeOf } from "./periods.ts";
+import { overlaps, pauseMsMax, rangeOf } from "./periods.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
 import type { OpenRecordingOptions, RecordedFile } from "./types.ts";
 
 /** The index has times rounded to nanoseconds. */
 const roundingMs = 0.001;
+/** Holds the open part of a typical logger, which most reads want. */
+const keptBytes = 8 * 1024 * 1024;
 
-type Opening = "indexed" | "scanned" | "live";
+type Opening = "outlined" | "indexed" | "scanned" | "live";
 
 export class Part {
   readonly file: RecordedFile;
@@ -36,6 +40,8 @@ export class Part {
   readonly repeatsState: boolean;
   /** True if its recorder did not finish it, even if it has been completed since. */
   readonly wasCut: boolean;
+  /** True if only its times are known. It cannot be read then. */
+  readonly isOutline: boolean;
   /** True once a reader has found that the file is gone. */
   isDeleted = false;
   readonly #zstd: Zstd;
@@ -44,7 +50,7 @@ export class Part {
 
   readonly #identity: string;
 
-  private constructor(file: LargeFile, zstd: Zstd, index: FileIndex, how: Opening) {
+  private constructor(file: ReadableFile, zstd: Zstd, index: FileIndex, how: Opening) {
     const { isComplete, damageCount } = index;
     const isBeingWritten = how === "live" && damageCount === 0;
     const { path, byteCount } = file;
@@ -53,10 +59,11 @@ export class Part {
     this.own = index.own;
     this.all.merge(index.repeated);
     this.all.merge(index.own);
-    this.repeatsState = !index.repeated.isEmpty;
     this.wasCut = !isComplete || index.wasCut === true;
+    this.isOutline = how === "outlined";
+    this.repeatsState = this.isOutline || !index.repeated.isEmpty;
     this.#zstd = zstd;
-    this.#scanned = how === "indexed" ? undefined : index;
+    this.#scanned = how === "indexed" || this.isOutline ? undefined : index;
   }
 
   /** @throws {StoreError} */
@@ -64,7 +71,12 @@ export class Part {
     path: string,
     zstd: Zstd,
     { verify, signal }: OpenRecordingOptions,
+    isNewest = false,
   ): Promise<Part> {
+    const indexed = verify
+      ? undefined
+      : await peekAt(path, (file) => Part.#openIndexed(file, zstd));
+    if (indexed !== undefined) return indexed;
     const file = await LargeFile.open(path);
     try {
       const reader = new RecordReader(file, signal);
@@ -72,13 +84,39 @@ export class Part {
       const summary = await readSummary(reader, zstd);
       if (summary === undefined) {
         const how = (await hasRecorder(path)) ? "live" : "scanned";
-        return new Part(file, zstd, await new Scan(reader, zstd).run(start), how);
+        return new Part(
+          file,
+          zstd,
+          await new Scan(reader, zstd, isNewest ? keptBytes : 0).run(start),
+          how,
+        );
       }
       const index = verify ? await verified(reader, zstd, summary) : summary;
       return new Part(file, zstd, index, index === summary ? "indexed" : "scanned");
     } finally {
       await file.close();
     }
+  }
+
+  /** A tenth of the cost of `open`. Undefined if the file is cut or unreadable, or its clock has jumped. */
+  static outline(path: string, zstd: Zstd): Promise<Part | undefined> {
+    return peekAt(path, async (file) => {
+      const times = await readTimes(file);
+      const lengthMs = times ? times.lastMs - times.firstMs : 0;
+      if (times === undefined || lengthMs <= 0 || lengthMs > pauseMsMax) return undefined;
+      const index = { ...emptyIndex(), own: Contents.ofTimes(times), isComplete: true };
+      return new Part(file, zstd, index, "outlined");
+    }).catch(() => undefined);
+  }
+
+  /** Reads only both ends, because a command opens every part of a log. */
+  static async #openIndexed(file: ReadableFile, zstd: Zstd): Promise<Part | undefined> {
+    const reader = new RecordReader(file, undefined, 1_024);
+    await checkStart(reader);
+    const index = await readSummary(reader, zstd, true);
+    // An earlier version lists no periods. Its chunks show where the clock has jumped.
+    const mayJump = index?.own.periods.some(({ firstMs, lastMs }) => lastMs - firstMs > pauseMsMax);
+    return index === undefined || mayJump ? undefined : new Part(file, zstd, index, "indexed");
   }
 
   /**
@@ -119,7 +157,8 @@ export class Part {
       // A part that has been completed since it was opened can have more events.
       const hasGrown = index !== this.#scanned && !this.file.isComplete;
       for (const place of chunks.slice(start, toEnd ? undefined : last + 1)) {
-        const chunk = (await readChunk(reader, this.#zstd, index, place)) ?? lostChunk(place);
+        const chunk =
+          place.decoded ?? (await readChunk(reader, this.#zstd, index, place)) ?? lostChunk(place);
         const end = hasGrown ? this.#endIn(chunk.events) : -1;
         yield end < 0 ? chunk : { ...chunk, events: chunk.events.slice(0, end) };
         if (end >= 0) return;
@@ -139,6 +178,10 @@ export class Part {
       const { startMs } = index.repeated.isEmpty ? index.own : index.repeated;
       const hasAll = index.own.messageCount >= this.own.messageCount;
       if (hasAll && (startMs === this.all.startMs || this.all.isEmpty)) return index;
+    }
+    // Opening has not checked a long summary.
+    if (isSame && file.byteCount === byteCount && index === undefined) {
+      return new Scan(reader, this.#zstd).run(await checkStart(reader));
     }
     throw new StoreError(`${path} has changed since it was opened`, { details: { path } });
   }

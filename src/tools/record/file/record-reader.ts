@@ -1,9 +1,7 @@
 /** Reads the records of a file by offset, through a buffer. */
-import type { LargeFile } from "../../../io/large-file.ts";
+import type { ReadableFile } from "../../../io/large-file.ts";
 import { Fields, getUint64, viewOf } from "./bytes.ts";
 import { prefixBytes, recordBytesMax } from "./layout.ts";
-
-const bufferBytes = 512 * 1024;
 
 export interface FileRecord {
   readonly opcode: number;
@@ -13,12 +11,14 @@ export interface FileRecord {
 }
 
 export class RecordReader {
-  readonly #file: LargeFile;
+  readonly #file: ReadableFile;
+  readonly #bufferBytes: number;
   readonly #signal: AbortSignal | undefined;
   #buffer: Uint8Array = new Uint8Array();
   #bufferOffset = 0;
 
-  constructor(file: LargeFile, signal?: AbortSignal) {
+  constructor(file: ReadableFile, signal?: AbortSignal, bufferBytes: number = 512 * 1024) {
+    this.#bufferBytes = bufferBytes;
     this.#signal = signal;
     this.#file = file;
   }
@@ -33,24 +33,30 @@ export class RecordReader {
 
   /** Gives fewer bytes at the end of the file. They stay valid. */
   async bytes(offset: number, byteCount: number): Promise<Uint8Array> {
-    const at = offset - this.#bufferOffset;
-    const wanted = Math.max(0, Math.min(byteCount, this.byteCount - offset));
-    if (at >= 0 && at + wanted <= this.#buffer.length)
-      return this.#buffer.subarray(at, at + wanted);
+    const buffered = this.#buffered(offset, byteCount);
+    if (buffered !== undefined) return buffered;
     this.#signal?.throwIfAborted();
-    this.#buffer = await this.#file.read(offset, Math.max(byteCount, bufferBytes));
+    this.#buffer = await this.#file.read(offset, Math.max(byteCount, this.#bufferBytes));
     this.#bufferOffset = offset;
     return this.#buffer.subarray(0, byteCount);
   }
 
   /** Undefined if the record exceeds the file, or the limit for records. */
   async record(offset: number): Promise<FileRecord | undefined> {
-    const prefix = await this.bytes(offset, prefixBytes);
+    const prefix = this.#buffered(offset, prefixBytes) ?? (await this.bytes(offset, prefixBytes));
     if (prefix.length < prefixBytes) return undefined;
     const length = getUint64(viewOf(prefix), 1);
     const end = offset + prefixBytes + length;
     if (length > recordBytesMax || end > this.byteCount) return undefined;
-    return { opcode: prefix[0] ?? 0, content: await this.bytes(offset + prefixBytes, length), end };
+    const at = offset + prefixBytes;
+    const content = this.#buffered(at, length) ?? (await this.bytes(at, length));
+    return { opcode: prefix[0] ?? 0, content, end };
+  }
+
+  #buffered(offset: number, byteCount: number): Uint8Array | undefined {
+    const at = offset - this.#bufferOffset;
+    const end = at + Math.max(0, Math.min(byteCount, this.byteCount - offset));
+    return at >= 0 && end <= this.#buffer.length ? this.#buffer.subarray(at, end) : undefined;
   }
 }
 

@@ -1,5 +1,6 @@
 /** Reads one or more files as one recording. */
 
+import { nextImmediate } from "../../../io/immediate.ts";
 import { fileExists, siblingsOf } from "../../../io/large-file.ts";
 import { wrongArgument } from "../../../util/checks/arguments.ts";
 import { checkOptions } from "../../../util/checks/options.ts";
@@ -30,7 +31,11 @@ export async function openRecording(
   pathOrPaths: string | readonly string[],
   options: OpenRecordingOptions = {},
 ): Promise<Recording> {
-  checkOptions("openRecording", options, { verify: "a boolean", signal: "an AbortSignal" });
+  checkOptions("openRecording", options, {
+    verify: "a boolean",
+    span: "a function",
+    signal: "an AbortSignal",
+  });
   const given = [pathOrPaths].flat();
   if (given.length === 0 || given.some((path) => typeof path !== "string")) {
     throw wrongArgument("the path of a recording", pathOrPaths, "a string, or a list of strings");
@@ -39,6 +44,16 @@ export async function openRecording(
   const parts: Part[] = [];
   const warnings: string[] = [];
   const unreadable: StoreError[] = [];
+  const open = async (path: string, isNewest = false): Promise<Part[]> => {
+    try {
+      return [await Part.open(path, zstd, options, isNewest)];
+    } catch (error) {
+      if (given.includes(path) || !(error instanceof StoreError)) throw error;
+      // A running recorder deletes its oldest parts.
+      if (await fileExists(path)) unreadable.push(error);
+      return [];
+    }
+  };
   for (const name of given) {
     // A part has no parts, and a shell may pass thousands of them from one directory.
     const partPaths = parsePartPath(name) === undefined ? await partPathsOf(name) : [];
@@ -49,20 +64,36 @@ export async function openRecording(
         `${name} is a file, so the parts of that name, such as ${hidden[0]}, are not read; rename the file to read them`,
       );
     }
-    for (const path of isFile ? [name] : partPaths) {
-      try {
-        parts.push(await Part.open(path, zstd, options));
-      } catch (error) {
-        if (path === name || !(error instanceof StoreError)) throw error;
-        // A running recorder deletes its oldest parts.
-        if (await fileExists(path)) unreadable.push(error);
-      }
+    const paths = isFile ? [name] : partPaths.sort();
+    for (const path of paths) {
+      // Opening a complete part blocks.
+      if (parts.length % 64 === 63) await nextImmediate();
+      options.signal?.throwIfAborted();
+      const isInner = path !== paths[0] && path !== paths.at(-1);
+      const outline =
+        isInner && options.span && !options.verify && (await Part.outline(path, zstd));
+      const isNewest = name === given.at(-1) && path === paths.at(-1);
+      parts.push(...(outline ? [outline] : await open(path, isNewest)));
+    }
+  }
+  putInOrder(parts);
+  if (options.span !== undefined) {
+    const span = options.span(new PartsRecording(parts, [], true).info);
+    Selection.check(span);
+    const wanted = new Set(partsFor(parts, span).flatMap(({ at }) => [at - 1, at, at + 1]));
+    // The times of an outline have no CRC, so those that are out of order may be damaged.
+    for (const [at, { all }] of parts.entries()) {
+      if (all.startMs < (parts[at - 1]?.all.endMs ?? 0)) wanted.add(at - 1).add(at);
+    }
+    for (const [at, part] of parts.splice(0).entries()) {
+      if (at % 64 === 63) await nextImmediate();
+      parts.push(...(part.isOutline && wanted.has(at) ? await open(part.file.path) : [part]));
     }
   }
   // One bad part must not cost the whole log.
   if (parts.length === 0 && unreadable[0] !== undefined) throw unreadable[0];
   for (const { message } of unreadable) warnings.push(`a part is left out: ${message}`);
-  return new PartsRecording(inOrder(parts), warnings, unreadable.length === 0);
+  return new PartsRecording(parts, warnings, unreadable.length === 0);
 }
 
 async function partPathsOf(path: string): Promise<string[]> {
@@ -78,7 +109,7 @@ function distance(other: Part | undefined, part: Part): number | undefined {
   return after && before?.stem === after.stem ? after.number - before.number : undefined;
 }
 
-function inOrder(parts: Part[]): Part[] {
+function putInOrder(parts: Part[]): void {
   // The numbers hold even if the clock was set back between two runs of a recorder.
   const areSiblings = parts.every((part) => distance(parts[0], part) !== undefined);
   parts.sort((one, other) => {
@@ -97,7 +128,6 @@ function inOrder(parts: Part[]): Part[] {
       throw new UsageError(message, { details: { paths } });
     }
   }
-  return parts;
 }
 
 function warningsBetween(before: Part | undefined, part: Part): string[] {
@@ -105,6 +135,28 @@ function warningsBetween(before: Part | undefined, part: Part): string[] {
   if (missingCount <= 0) return [];
   const parts = missingCount === 1 ? "1 part is" : `${missingCount} parts are`;
   return [`${parts} missing before ${part.file.path}`];
+}
+
+/** Each part begins with the state, so the parts outside the span are not needed. */
+function partsFor(
+  parts: readonly Part[],
+  { fromMs = 0, toMs = Number.POSITIVE_INFINITY }: RecordingEventsOptions,
+): { part: Part; at: number }[] {
+  const filled = parts.flatMap((part, at) => (part.all.isEmpty ? [] : { part, at }));
+  const periods = filled.flatMap((each) => each.part.all.periods.map((one) => ({ ...one, each })));
+  const span = { fromMs, toMs };
+  const [first] = rangeOf(periods, span);
+  const wanted = periods.filter((period, at) => {
+    // The span may begin in the pause before a part.
+    const isBefore = at === first - 1 && period.lastMs < fromMs;
+    if (isBefore) return (periods[first]?.firstMs ?? fromMs) >= fromMs;
+    return at === first || overlaps(period, span);
+  });
+  const found = [...new Set(wanted.map(({ each }) => each))];
+  // A break after the last part begins within the span.
+  const last = found.at(-1);
+  const next = last && last.part.all.endMs <= toMs && filled[filled.indexOf(last) + 1];
+  return next ? [...found, next] : found;
 }
 
 class PartsRecording implements Recording {
@@ -147,6 +199,9 @@ class PartsRecording implements Recording {
   batches(options: RecordingEventsOptions = {}): AsyncIterable<readonly MonitorEvent[]> {
     Selection.check(options);
     this.#checkOpen();
+    if (partsFor(this.#parts, options).some(({ part }) => part.isOutline)) {
+      throw new UsageError("these times exceed the span for which the recording was opened");
+    }
     return {
       [Symbol.asyncIterator]: () => {
         const reader: AsyncGenerator<MonitorEvent[]> = this.#read(options, () => {
@@ -178,7 +233,7 @@ class PartsRecording implements Recording {
   async *#read(options: RecordingEventsOptions, onEnd: () => void): AsyncGenerator<MonitorEvent[]> {
     const { fromMs, toMs = Number.POSITIVE_INFINITY } = options;
     const selection = new Selection(options, this.info.periods.length > 1);
-    const wanted = this.#partsFor(fromMs ?? 0, toMs);
+    const wanted = partsFor(this.#parts, options);
     let before: Part | undefined;
     try {
       this.#checkOpen();
@@ -211,27 +266,6 @@ class PartsRecording implements Recording {
     } finally {
       onEnd();
     }
-  }
-
-  /** Each part begins with the state, so the parts outside the span are not needed. */
-  #partsFor(fromMs: number, toMs: number): { part: Part; at: number }[] {
-    const filled = this.#parts.flatMap((part, at) => (part.all.isEmpty ? [] : { part, at }));
-    const periods = filled.flatMap((each) =>
-      each.part.all.periods.map((one) => ({ ...one, each })),
-    );
-    const span = { fromMs, toMs };
-    const [first] = rangeOf(periods, span);
-    const wanted = periods.filter((period, at) => {
-      // The span may begin in the pause before a part.
-      const isBefore = at === first - 1 && period.lastMs < fromMs;
-      if (isBefore) return (periods[first]?.firstMs ?? fromMs) >= fromMs;
-      return at === first || overlaps(period, span);
-    });
-    const parts = [...new Set(wanted.map(({ each }) => each))];
-    // A break after the last part begins within the span.
-    const last = parts.at(-1);
-    const next = last && last.part.all.endMs <= toMs && filled[filled.indexOf(last) + 1];
-    return next ? [...parts, next] : parts;
   }
 
   /** Whether the previous part has all that led to the state at the start of this one. */

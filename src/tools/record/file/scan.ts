@@ -22,11 +22,14 @@ export class Scan {
   readonly #reader: RecordReader;
   readonly #zstd: Zstd;
   readonly #index = emptyIndex();
+  #keptBytes: number;
   #lastMs = 0;
   /** Defined from a damaged place until the next whole chunk: the events known to be lost. */
   #lostCount: number | undefined;
 
-  constructor(reader: RecordReader, zstd: Zstd) {
+  /** @param keptBytes The memory for decoded chunks, which saves decoding them again. */
+  constructor(reader: RecordReader, zstd: Zstd, keptBytes = 0) {
+    this.#keptBytes = keptBytes;
     this.#reader = reader;
     this.#zstd = zstd;
   }
@@ -84,19 +87,22 @@ export class Scan {
     return true;
   }
 
-  #addChunk({ events, repeated }: DecodedChunk, offset: number): boolean {
+  #addChunk(chunk: DecodedChunk, offset: number): boolean {
+    const { events, repeated } = chunk;
     const firstMs = events[0]?.timeMs ?? this.#lastMs;
     // The chunk that reports a step may be the damaged one.
     const mayStep = events[0]?.clockStepMs !== undefined || this.#lostCount !== undefined;
     if (firstMs < this.#lastMs && !mayStep) return false;
     this.#endDamage(firstMs);
     this.#lastMs = events.at(-1)?.timeMs ?? firstMs;
-    this.#index.chunks.push({ offset, firstMs, lastMs: this.#lastMs, eventCount: events.length });
     for (const event of events) {
+      this.#keptBytes -= 500 + (event.kind === "message" ? event.payload.length : 0);
       (repeated.size > 0 && repeated.has(event) ? this.#index.repeated : this.#index.own).add(
         event,
       );
     }
+    const [lastMs, decoded] = [this.#lastMs, this.#keptBytes > 0 ? chunk : undefined];
+    this.#index.chunks.push({ offset, firstMs, lastMs, eventCount: events.length, decoded });
     return true;
   }
 

@@ -38,6 +38,13 @@ export interface RecordingFile extends AsyncDisposable {
 export interface OpenRecordingOptions {
   /** Reads every chunk, so that `info` reports damage also in a file with an index. Default: false. */
   readonly verify?: boolean | undefined;
+  /**
+   * Makes opening a long log quick. It gets the times of the recording, and returns the only span that
+   * you will read. The counts, topics, programs and warnings of `info` can then omit other parts.
+   */
+  readonly span?:
+    | ((times: Pick<RecordingInfo, "firstMs" | "lastMs" | "periods">) => RecordingEventsOptions)
+    | undefined;
   /** Stops opening, which takes long for a large file without an index. */
   readonly signal?: AbortSignal | undefined;
 }
