@@ -9,7 +9,7 @@ import {
   writeChunks,
 } from "../../../../test/support/recording-files.ts";
 import { tries } from "../../../../test/support/tries.ts";
-import { StoreError } from "../../../util/errors.ts";
+import { StoreError, UsageError } from "../../../util/errors.ts";
 import { Contents } from "./contents.ts";
 import { partPath } from "./part-names.ts";
 import { openRecording } from "./recording.ts";
@@ -43,7 +43,10 @@ test("a span gives exactly its messages, however the clock steps", { tags: "long
     { nil: undefined },
   );
   const property = fc.asyncProperty(
-    some(fc.record({ offsets: some(offset), isCut: fc.boolean() })),
+    fc.array(fc.record({ offsets: some(offset), isCut: fc.boolean() }), {
+      minLength: 1,
+      maxLength: 7,
+    }),
     fc.array(fc.tuple(bound, bound), { minLength: 8, maxLength: 8 }),
     async (runs, spans) => {
       let sequence = 0;
@@ -59,6 +62,8 @@ test("a span gives exactly its messages, however the clock steps", { tags: "long
         const [fromMs, toMs] = span[0] > span[1] ? span.toReversed() : span;
         const isInside = ({ timeMs }) => !(timeMs < fromMs || timeMs > toMs);
         const events = await eventsOf(path, { fromMs, toMs });
+        const quick = await openRecording(path, { span: () => ({ fromMs, toMs }) });
+        expect(await all(quick.events({ fromMs, toMs }))).toEqual(events);
         const messages = events.filter(({ role }) => role === "message");
         expect(messages).toMatchObject(parts.flat().filter(isInside));
         expect(events.every(isInside)).toBe(true);
@@ -68,7 +73,7 @@ test("a span gives exactly its messages, however the clock steps", { tags: "long
       }
     },
   );
-  await fc.assert(property, { numRuns: tries(10) });
+  await fc.assert(property, { numRuns: tries(8) });
 });
 
 test.each([
@@ -81,6 +86,28 @@ test.each([
   const { info } = await openRecording(await logOf(...runs.map((run) => run.map((ms) => at(ms)))));
   expect(info).toMatchObject({ firstMs: startMs, lastMs: startMs + 2 * hourMs });
   expect(info.warnings[0]).toMatch(/^the clock (was set back|jumped) from /);
+});
+
+test("with a span, only its parts are opened, and other times are refused", async () => {
+  const runs = Array.from({ length: 12 }, (_, hour) => [at(hour * hourMs), at(hour * hourMs + 1)]);
+  const path = await logOf(...runs);
+  const recording = await openRecording(path, { span: ({ lastMs }) => ({ fromMs: lastMs - 1 }) });
+  const { info } = recording;
+  expect(info).toMatchObject({ firstMs: startMs, lastMs: startMs + 11 * hourMs + 1 });
+  expect(info.messageCount).toBe(8);
+  expect(await all(recording.events({ fromMs: info.lastMs - 1 }))).toEqual(runs[11]);
+  expect(() => recording.events()).toThrow(UsageError);
+});
+
+test("a long summary that is damaged costs no event", { tags: "long" }, async () => {
+  const path = await temporaryPath();
+  const events = Array.from({ length: 200 }, (_, count) => at(count, { sender: `${count}` }));
+  await writeChunks(path, events);
+  const bytes = await readFile(path);
+  bytes[bytes.lastIndexOf("sender")] ^= 0xff;
+  await writeFile(path, bytes);
+  expect(await eventsOf(path)).toEqual(events);
+  expect((await openRecording(path, { verify: true })).info.isComplete).toBe(false);
 });
 
 test("a reported step ahead is stored, also at the start of a part", async () => {

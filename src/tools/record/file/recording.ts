@@ -77,7 +77,7 @@ export async function openRecording(
     }
   }
   putInOrder(parts);
-  if (options.span !== undefined) {
+  if (options.span !== undefined && parts.length > 0) {
     const span = options.span(new PartsRecording(parts, [], true).info);
     Selection.check(span);
     const wanted = new Set(partsFor(parts, span).flatMap(({ at }) => [at - 1, at, at + 1]));

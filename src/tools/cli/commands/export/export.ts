@@ -27,7 +27,10 @@ export async function runExport(
   flags: ExportFlags,
   shell: Shell,
 ): Promise<number> {
-  const recording = await openRecording(file, { signal: shell.interruption });
+  const recording = await openRecording(file, {
+    span: (flags.from ?? flags.to) && ((times) => resolveTimeSpan(flags, times)),
+    signal: shell.interruption,
+  });
   const { info } = recording;
   const bar = shell.stdout.isTTY ? new ProgressBar(shell, info.messageCount) : undefined;
   let result: ExportResult;
