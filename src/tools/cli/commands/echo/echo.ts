@@ -127,7 +127,7 @@ export async function echo(
 }
 
 /**
- * The time of a monitor never decreases, but a log shows the time of the system.
+ * A monitor follows a small step of the clock slowly, but a log shows the time of the system.
  * @param leadMs How far the monitor is ahead, after the system's clock was set back.
  */
 function onWallClock(
