@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- console`: the real `plexo console` with Chromium, on a busy network. It needs
- * Linux. `start`, `load` or `million` runs one part. The load lasts a minute, or `--minutes 10`.
+ * Linux. `start`, `load`, `million` or `month` runs one part. The load lasts a minute, or `--minutes 10`.
  * With `--quick` the runs are short, and their results are not saved. `--publish` also replaces the
  * console's tables of bench/RESULTS.md.
  */
@@ -9,6 +9,7 @@ import { parseArgs } from "node:util";
 import { launch } from "../test/services/browsers/launch.ts";
 import { underLoad } from "./console/load.ts";
 import { millionPoints } from "./console/million.ts";
+import { monthOfReadings } from "./console/month.ts";
 import { starting } from "./console/start.ts";
 import { consoleTables } from "./console/table.ts";
 import { machine } from "./machine.ts";
@@ -26,7 +27,14 @@ const { values, positionals } = parseArgs({
 const isQuick = values.quick === true;
 const minutes = Number(values.minutes ?? (isQuick ? 0.1 : 1));
 if (!(minutes > 0)) throw new Error(`--minutes needs a positive number, not ${values.minutes}`);
-const parts = new Map(Object.entries({ start: starting, load: underLoad, million: millionPoints }));
+const parts = new Map(
+  Object.entries({
+    start: starting,
+    load: underLoad,
+    million: millionPoints,
+    month: monthOfReadings,
+  }),
+);
 
 const { browser, close } = await launch("chromium");
 try {

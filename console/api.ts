@@ -73,10 +73,11 @@ interface Split {
 }
 
 export interface Status {
-  /** The transports without credentials, or the recording's file name. */
+  /** The recording's file name, and the transports without credentials. */
   readonly places: readonly string[];
   /** The URLs of `--via` with their options, for other programs; without credentials. */
   readonly urls?: readonly string[];
+  /** True if there is no network. */
   readonly isRecording: boolean;
   /** Why commands are refused; absent if they are not. */
   readonly readOnlyReason?: string;
@@ -111,6 +112,7 @@ export interface RecorderStatus {
   readonly error?: string;
 }
 
+/** A table has a row for each message, and so never mixes the values of `by`, which is one of its columns. */
 export interface DownloadRequest extends Split {
   readonly format: "mcap" | "xlsx" | "csv";
   /** The type of a spreadsheet. A recording has all types. */

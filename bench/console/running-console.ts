@@ -25,8 +25,12 @@ export class RunningConsole implements Disposable {
     this.url = url;
   }
 
-  static async start(via: string): Promise<RunningConsole> {
-    const args = [command, "console", "--via", via, "--port", "0", "--no-open"];
+  static start(via: string): Promise<RunningConsole> {
+    return RunningConsole.startWith("--via", via);
+  }
+
+  static async startWith(...given: readonly string[]): Promise<RunningConsole> {
+    const args = [command, "console", ...given, "--port", "0", "--no-open"];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
     endWithUs(child);
     for await (const line of createInterface(child.stdout)) {
@@ -69,8 +73,16 @@ export class RunningConsole implements Disposable {
   }
 
   get residentBytes(): number {
+    return this.#bytesOf("VmRSS");
+  }
+
+  get peakResidentBytes(): number {
+    return this.#bytesOf("VmHWM");
+  }
+
+  #bytesOf(name: string): number {
     const status = readFileSync(`/proc/${this.#child.pid}/status`, "utf8");
-    return Number(/VmRSS:\s*(\d+)/.exec(status)?.[1]) * 1024;
+    return Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)?.[1]) * 1024;
   }
 
   get cpuMs(): number {

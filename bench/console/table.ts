@@ -5,6 +5,7 @@ export const titles = {
   start: "Console, start",
   load: "Console, busy network",
   million: "Console, a million points",
+  month: "Console, a month's log",
 } as const;
 
 /** What was measured, the result, and its target with whether that is met. */

@@ -3,18 +3,14 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import type { MonitorEvent } from "plexo/monitor";
 import type { DownloadRequest } from "../api.ts";
 import { formatNumber } from "../format.ts";
 import { downloadProblemOf } from "./calls.ts";
 import { safeNameOf, stampOf } from "./file-names.ts";
 import { type Download, HttpError } from "./http-server.ts";
-
-interface Span {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
+import { Pauses } from "./pauses.ts";
+import type { Span } from "./recording-loader.ts";
 
 export interface DownloadSource {
   /** What the page can show. */
@@ -29,8 +25,6 @@ export interface DownloadSource {
 /** The reason of the losses that stand for what the history has dropped. */
 const droppedReason = "history-limit";
 const downloadsMax = 2;
-/** The longest time for which a download keeps the monitor and other requests waiting. */
-const sliceMs = 20;
 const contentTypes = {
   mcap: "application/octet-stream",
   xlsx: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
@@ -125,12 +119,12 @@ class Reading {
 
   async *events(): AsyncGenerator<MonitorEvent> {
     this.#droppedCount = 0;
-    let pauseMs = 0;
+    this.#signal.throwIfAborted();
+    const pauses = new Pauses();
     for await (const event of this.#open()) {
-      if (performance.now() >= pauseMs) {
-        await setImmediate();
+      if (pauses.isDue) {
+        await pauses.pause();
         this.#signal.throwIfAborted();
-        pauseMs = performance.now() + sliceMs;
       }
       const topic = event.kind === "program" ? undefined : event.topic;
       if (this.#topic !== undefined && topic !== undefined && topic !== this.#topic) continue;

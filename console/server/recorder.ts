@@ -37,14 +37,14 @@ export class ConsoleRecorder {
       return status;
     },
   };
-  readonly #history: History;
+  readonly #history: () => History;
   readonly #clock: () => number;
   readonly #options: RecordOptions;
   #run: Run | undefined;
   /** Commands of several pages run one after the other. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(history: History, clock: () => number, options: RecordOptions) {
+  constructor(history: () => History, clock: () => number, options: RecordOptions) {
     this.#clock = clock;
     this.#history = history;
     this.#options = options;
@@ -85,8 +85,8 @@ export class ConsoleRecorder {
 
   /** A type's description can follow its first values, and the recording can start between them. */
   #addLateValues(topic: string, timeMs: number): void {
-    const nextMs = (this.#history.lastMs ?? timeMs) + 0.001;
-    for (const event of this.#history.events(nextMs, nextMs)) {
+    const nextMs = (this.#history().lastMs ?? timeMs) + 0.001;
+    for (const event of this.#history().events(nextMs, nextMs)) {
       const isValue = event.kind === "message" || event.kind === "status";
       if (isValue && event.topic === topic) this.add({ ...event, timeMs });
     }
@@ -103,7 +103,7 @@ export class ConsoleRecorder {
     const path = freePath(resolve(this.#options.folder, `plexo-${stampOf(Date.now())}`));
     const recorder = await createRecorder({ path });
     // After the last event, so that the history yields only what holds now.
-    const startMs = Math.max(this.#clock(), (this.#history.lastMs ?? 0) + 0.001);
+    const startMs = Math.max(this.#clock(), (this.#history().lastMs ?? 0) + 0.001);
     const end = (): void => {
       run.state = "ended";
       this.#options.onEnd(statusOf(run));
@@ -112,13 +112,13 @@ export class ConsoleRecorder {
       run.error = error instanceof Error ? error.message : String(error);
       end();
     });
-    const unkept = [...this.#history.types.values()].filter(
+    const unkept = [...this.#history().types.values()].filter(
       (type) => !type.isKept && type.messageCount > 0,
     );
     const unkeptTopics = new Set(unkept.map(({ topic }) => topic));
     const run: Run = { path, recorder, startMs, ended, unkeptTopics, state: "running" };
     this.#run = run;
-    for (const event of this.#history.events(startMs, startMs)) this.add(event);
+    for (const event of this.#history().events(startMs, startMs)) this.add(event);
     return run;
   }
 }

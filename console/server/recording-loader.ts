@@ -1,36 +1,102 @@
-/** Reads a recording into the history, while the server already answers. */
+/** Reads a recording, newest first, while the server already answers. */
 import { basename } from "node:path";
-import { setImmediate } from "node:timers/promises";
+import { setTimeout } from "node:timers/promises";
+import type { MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
 import type { Status } from "../api.ts";
+import { Eras } from "./eras.ts";
+import { reasonOf } from "./history/decoding.ts";
 import type { History } from "./history/index.ts";
+import { Store } from "./history/store.ts";
+import { Pauses } from "./pauses.ts";
+import { seamMs } from "./queries/pieces.ts";
 
-export interface TimeSpan {
-  readonly fromMs?: number | undefined;
-  readonly toMs?: number | undefined;
+export interface LogOptions {
+  /** The caller closes it. */
+  readonly recording: Recording;
+  /** Opens the same files again, as they are now. */
+  readonly reopen: (signal: AbortSignal) => Promise<Recording>;
+  /** The names of its files. */
+  readonly names: readonly string[];
+  /** The part to show. */
+  readonly span: { readonly fromMs?: number | undefined; readonly toMs?: number | undefined };
 }
 
-/** The longest time for which loading keeps requests waiting. */
-const sliceMs = 30;
+/** Where the network takes over from the log. */
+export interface Seam {
+  readonly timeMs: number;
+  /** Whether the console has received this event of the log itself. */
+  readonly isLive: (event: MonitorEvent) => boolean;
+}
+
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The number of messages that can be read in about a second. */
+export const quickCount = 250_000;
+/** The least distance between two times of a recording that are told apart. */
+const tickMs = 0.0005;
+const dayMs = 86_400_000;
+const excerptsMax = 3;
+/** A logger may flush rarely. The waits for it double, and add up to 17 minutes. */
+const seamTriesMax = 10;
 /** Of cut files, and of warnings. */
 const listedMax = 5;
 const repairHint = "The page shows what can be read; plexo repair makes a whole file of that.";
 
 export class RecordingLoader {
+  /** The end of the log, in full detail. */
+  readonly recent: Eras;
+  /** The rest, which is thinned sooner. */
+  readonly older: Eras;
+  /** What a logger wrote after the log was opened. */
+  readonly seam: Eras;
+  /** What is shown of the log. It grows up to the seam. */
+  readonly span: { fromMs: number; toMs: number };
+  readonly #options: LogOptions;
+  readonly #seam: Seam | undefined;
+  readonly bytesMax: number;
+  readonly #stop = new AbortController();
   /** Never rejects. */
-  readonly #ended: Promise<void>;
+  readonly #ended: Promise<unknown>;
   readonly #problems: Set<string>;
+  /** The most recently used is last. */
+  #excerpts: (Span & { readonly topic: string | undefined; readonly eras: Eras })[] = [];
+  #lastExcerpt: Promise<unknown> = Promise.resolve();
+  #recording: Recording;
   #share: number | undefined = 0;
-  #isClosed = false;
 
-  constructor(recording: Recording, span: TimeSpan, history: History) {
+  constructor(options: LogOptions, bytesMax: number, seam?: Seam) {
+    const { recording, span } = options;
+    const { firstMs, lastMs, periods, messageCount } = recording.info;
+    this.#options = options;
+    this.#recording = recording;
+    this.#seam = seam;
+    this.bytesMax = bytesMax;
     this.#problems = new Set(problemsOf(recording.info));
-    this.#ended = this.#load(recording, span, history)
-      .catch((error: unknown) => {
-        const reason = error instanceof Error ? error.message : String(error);
-        this.#problems.add(`Its rest cannot be read: ${reason}.`);
-      })
-      .finally(() => (this.#share = undefined));
+    // A run in the future had a wrong clock, but the last run may have had one, too.
+    const ends = periods.map((each) => each.lastMs).filter((each) => each <= Date.now());
+    const endMs = Math.max(lastMs, ...ends);
+    const latestMs = Math.max(endMs, ...periods.map((each) => each.lastMs));
+    const isLate = (span.fromMs ?? 0) > endMs;
+    const toMs = Math.min(
+      span.toMs ?? Infinity,
+      seam?.timeMs ?? Infinity,
+      isLate ? latestMs : endMs,
+    );
+    this.span = { fromMs: Math.min(toMs, span.fromMs ?? (toMs < firstMs ? 0 : firstMs)), toMs };
+    const quickMs = ((endMs - firstMs) * quickCount) / messageCount;
+    const recentMs = messageCount <= quickCount ? Infinity : Math.max(1, Math.min(dayMs, quickMs));
+    const isWhole = seam === undefined && toMs - recentMs <= this.span.fromMs;
+    this.recent = this.#erasWith(isWhole ? undefined : { messages: 0.1, series: 0.05 });
+    this.older = this.#erasWith({ messages: 0.02, series: 0.12 });
+    this.seam = new Eras(this.recent.store);
+    this.#ended = Promise.all([
+      this.#reporting(this.#load(recentMs)).finally(() => (this.#share = undefined)),
+      seam && span.toMs === undefined && this.#reporting(this.#closeSeam(seam)),
+    ]);
   }
 
   get status(): Pick<Status, "loadedShare" | "fileProblem"> {
@@ -40,31 +106,141 @@ export class RecordingLoader {
     };
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true;
-    await this.#ended;
+  /** The events of a span, without those that the console has received itself. */
+  async *batches(
+    { fromMs, toMs }: Span,
+    topics?: readonly string[],
+  ): AsyncGenerator<readonly MonitorEvent[]> {
+    const recording = this.#recording;
+    const { firstMs, periods } = recording.info;
+    const isStart = fromMs <= firstMs && periods.every((each) => each.firstMs >= fromMs);
+    const seam = this.#seam;
+    for await (const batch of recording.batches({
+      fromMs: isStart ? undefined : fromMs,
+      toMs,
+      topics,
+    })) {
+      const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
+      yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
+    }
   }
 
-  async #load(recording: Recording, span: TimeSpan, history: History): Promise<void> {
-    const { firstMs, lastMs } = recording.info;
-    const fromMs = Math.max(firstMs, span.fromMs ?? 0);
-    const lengthMs = Math.min(lastMs, span.toMs ?? Infinity) - fromMs;
-    let pauseMs = 0;
-    for await (const event of recording.events(span)) {
-      if (this.#isClosed) return;
-      history.add(event);
-      if (event.kind === "loss" && event.reason === "damaged") {
-        this.#problems.add("Some of its messages are damaged.").add(repairHint);
+  /**
+   * Reads a span again, in full detail; undefined if the log no longer has it.
+   * @param padMs Read in addition on both sides, since the next query is likely to be near.
+   */
+  excerpt(wanted: Span, padMs: number, topic?: string): Promise<readonly History[] | undefined> {
+    const read = async (): Promise<readonly History[] | undefined> => {
+      const [fromMs, toMs] = [
+        Math.max(wanted.fromMs, this.span.fromMs),
+        Math.min(wanted.toMs, this.span.toMs),
+      ];
+      if (fromMs > toMs) return undefined;
+      let found = this.#excerpts.find(
+        (each) => each.fromMs <= fromMs && each.toMs >= toMs && each.topic === topic,
+      );
+      if (found === undefined) {
+        const eras = this.#erasWith({ messages: topic === undefined ? 0.03 : 0.005, series: 0.05 });
+        const span = {
+          fromMs: Math.max(fromMs - padMs, this.span.fromMs),
+          toMs: Math.min(toMs + padMs, this.span.toMs),
+        };
+        // The summary in memory has what a logger has deleted since.
+        const isWhole = await this.#read(span, eras, topic).catch(() => false);
+        found = { ...span, topic, eras: isWhole ? eras : this.#erasWith(undefined) };
       }
-      // A type may need a codec library. Its messages would be dropped unplotted while that loads.
-      if (event.kind === "type") await history.schemas.settled();
-      if (performance.now() < pauseMs) continue;
-      this.#share = Math.min(1, Math.max(0, (event.timeMs - fromMs) / (lengthMs || 1)));
-      await history.settled();
-      await setImmediate();
-      pauseMs = performance.now() + sliceMs;
+      this.#excerpts = [...this.#excerpts.filter((each) => each !== found), found].slice(
+        -excerptsMax,
+      );
+      const filled = found.eras.all.filter(({ lastMs }) => lastMs !== undefined);
+      return filled.length > 0 ? filled : undefined;
+    };
+    // One at a time, which bounds the memory.
+    const result = this.#lastExcerpt.then(read);
+    this.#lastExcerpt = result;
+    return result;
+  }
+
+  async close(): Promise<void> {
+    this.#stop.abort();
+    await Promise.all([this.#ended, this.#lastExcerpt]);
+    if (this.#recording !== this.#options.recording) await this.#recording.close();
+  }
+
+  #erasWith(shares: { messages: number; series: number } | undefined): Eras {
+    return new Eras(new Store({ bytesMax: this.bytesMax, shares }));
+  }
+
+  async #reporting(work: Promise<void>): Promise<void> {
+    await work.catch((error: unknown) => {
+      this.#problems.add(`Its rest cannot be read: ${reasonOf(error)}.`);
+    });
+  }
+
+  /** Each span is as long as all before it, so a log of any length has few. */
+  async #load(recentMs: number): Promise<void> {
+    const { fromMs: firstMs, toMs: lastMs } = this.span;
+    for (let toMs = lastMs; toMs >= firstMs; ) {
+      const doneMs = lastMs - toMs;
+      const fromMs = Math.max(firstMs, toMs - Math.max(recentMs, doneMs));
+      await this.#read(
+        { fromMs, toMs },
+        doneMs === 0 ? this.recent : this.older,
+        undefined,
+        (timeMs) => {
+          const share = (doneMs + timeMs - fromMs) / (lastMs - firstMs || 1);
+          this.#share = Math.min(1, Math.max(this.#share ?? 0, share));
+        },
+      );
+      toMs = fromMs - tickMs;
     }
-    await history.settled();
+  }
+
+  /** Adds what a running logger had not yet written when the console joined the network. */
+  async #closeSeam(seam: Seam): Promise<void> {
+    const { signal } = this.#stop;
+    const endMs = seam.timeMs + seamMs;
+    for (let tries = 0; tries < seamTriesMax && this.span.toMs < endMs; tries += 1) {
+      await setTimeout(1_000 * 2 ** tries, undefined, { signal });
+      // A recording holds no file open between reads, so the previous one needs no closing.
+      this.#recording = await this.#options.reopen(signal);
+      const { lastMs, files } = this.#recording.info;
+      const span = { fromMs: this.span.toMs + tickMs, toMs: Math.min(lastMs, endMs) };
+      if (span.toMs >= span.fromMs) {
+        await this.#read(span, this.seam, undefined);
+        this.span.toMs = span.toMs;
+      } else if (files.every(({ isComplete }) => isComplete)) return;
+    }
+  }
+
+  /** @returns False if a part of the span has been deleted. */
+  async #read(
+    span: Span,
+    eras: Eras,
+    topic: string | undefined,
+    onPause?: (timeMs: number) => void,
+  ): Promise<boolean> {
+    const pauses = new Pauses();
+    let [isWhole, count] = [true, 0];
+    for await (const batch of this.batches(span, topic === undefined ? undefined : [topic])) {
+      for (const event of batch) {
+        if (event.kind === "loss" && event.reason === "deleted") isWhole = false;
+        else eras.add(event);
+        if (event.kind === "loss" && event.reason === "damaged") {
+          this.#problems.add("Some of its messages are damaged.").add(repairHint);
+        }
+        // A type may need a codec library. Its messages would be dropped unplotted while that loads.
+        if (event.kind === "type") await eras.store.schemas.settled();
+        if (++count % 64 !== 0 || !pauses.isDue) continue;
+        onPause?.(event.timeMs);
+        await eras.current.settled();
+        await pauses.pause();
+        this.#stop.signal.throwIfAborted();
+      }
+    }
+    await eras.current.settled();
+    eras.next(span.toMs);
+    return isWhole;
   }
 }
 

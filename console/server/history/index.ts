@@ -1,66 +1,64 @@
 /** The recent past of a network, in bounded memory. */
-import { UsageError } from "plexo";
 import type { LossEvent, MonitorEvent } from "plexo/monitor";
-import { limits, Thinning } from "./limits.ts";
-import { Pool } from "./pool.ts";
+import { limits, type Thinning } from "./limits.ts";
 import { Programs } from "./programs.ts";
 import { Rate } from "./rate.ts";
 import { replay } from "./replay.ts";
-import { Schemas } from "./schemas.ts";
+import type { Schemas } from "./schemas.ts";
+import { Store, type StoreOptions } from "./store.ts";
 import { type Resources, TypeHistory } from "./type-history.ts";
 
-export interface HistoryOptions {
-  /** The memory for messages, plots, keys and schemas. Default: 256 MiB; at least 1 MiB. */
-  readonly bytesMax?: number | undefined;
+export interface HistoryOptions extends StoreOptions {
+  /** Default: one of its own. */
+  readonly store?: Store | undefined;
 }
 
-const bytesMaxDefault = 256 * 2 ** 20;
-const bytesMaxMin = 2 ** 20;
-/** Each type can have this much, however many there are. */
-const typeBytesMin = 32 * 1024;
 /** An event that is at most this late does not mean that a clock has been set back. */
-const disorderMsMax = 1_000;
+export const disorderMsMax = 1_000;
 
 /** Stores the events of a `Monitor` or of a recording. It reads no clock. */
 export class History {
-  readonly thinning: Thinning = new Thinning();
-  readonly programs: Programs = new Programs(this.thinning);
+  // Shared by all histories, since one list of messages, or one tree, can come from several.
+  static #serial = 0;
+  static #version = 0;
+  readonly thinning: Thinning;
+  readonly programs: Programs;
   /** All messages but snapshots. */
   readonly rate: Rate = new Rate(4_096);
   readonly schemas: Schemas;
   readonly #types = new Map<string, TypeHistory>();
   readonly #losses: { readonly serial: number; readonly event: LossEvent }[] = [];
   readonly #resources: Resources;
-  readonly #typesMax: number;
+  readonly #store: Store;
   #firstMs: number | undefined;
   #lastMs = -Infinity;
-  /** The time that the last event was given, while that is far behind `#lastMs`. */
-  #behindMs: number | undefined;
-  #serial = 0;
-  #version = 0;
+  #endMs = Infinity;
   #lostCount = 0;
-  #isClosed = false;
 
   /** @throws {UsageError} if `bytesMax` is too small. */
-  constructor({ bytesMax = bytesMaxDefault }: HistoryOptions = {}) {
-    if (!(Number.isFinite(bytesMax) && bytesMax >= bytesMaxMin)) {
-      throw new UsageError(`a history of ${bytesMax} bytes, at least ${bytesMaxMin} needed`);
-    }
-    this.#typesMax = Math.min(limits.typesMax, bytesMax / typeBytesMin);
-    this.schemas = new Schemas(0.07 * bytesMax);
-    this.#resources = {
-      pools: {
-        messages: new Pool(0.5 * bytesMax),
-        series: new Pool(0.3 * bytesMax),
-        keys: new Pool(0.13 * bytesMax),
-      },
-      schemas: this.schemas,
-      thinning: this.thinning,
-      storedBytesMax: Math.min(limits.storedBytesMax, bytesMax / 16),
-      onChange: () => {
-        this.#version += 1;
-      },
+  constructor(options: HistoryOptions = {}) {
+    const store = options.store ?? new Store(options);
+    this.#store = store;
+    this.thinning = store.thinning;
+    this.schemas = store.schemas;
+    this.programs = new Programs(store.thinning);
+    const onChange = (): void => {
+      History.#version += 1;
     };
+    const { pools, schemas, thinning, storedBytesMax } = store;
+    this.#resources = {
+      pools,
+      schemas,
+      thinning,
+      storedBytesMax,
+      programs: this.programs,
+      onChange,
+    };
+  }
+
+  /** Up to when it tells what held. Infinity until it is closed. */
+  get endMs(): number {
+    return this.#endMs;
   }
 
   /** The time of the first event; undefined before it. */
@@ -75,7 +73,7 @@ export class History {
 
   /** Increases when a type, key, field, description, status or program appears or changes. */
   get version(): number {
-    return this.#version;
+    return History.#version;
   }
 
   get lostCount(): number {
@@ -96,15 +94,16 @@ export class History {
     return this.#types;
   }
 
-  /** Stores an event, and copies its payload. Its time is changed if it would go back. */
+  /** Stores an event, and copies its payload. Its time is raised if it would go back. */
   add(given: MonitorEvent): void {
-    if (this.#isClosed) return;
-    const timeMs = this.#timeOf(given.timeMs);
+    const timeMs = Number.isFinite(given.timeMs)
+      ? Math.max(given.timeMs, this.#lastMs)
+      : (this.lastMs ?? 0);
     const event = timeMs === given.timeMs ? given : { ...given, timeMs };
     this.#firstMs ??= event.timeMs;
     this.#lastMs = event.timeMs;
-    this.#serial += 1;
-    const serial = this.#serial;
+    History.#serial += 1;
+    const serial = History.#serial;
     switch (event.kind) {
       case "message":
         if (event.role !== "snapshot") this.rate.add(event.timeMs);
@@ -118,7 +117,7 @@ export class History {
         break;
       case "program":
         this.programs.add(event, serial);
-        this.#version += 1;
+        History.#version += 1;
         break;
       case "loss":
         this.#addLoss(event, serial);
@@ -151,28 +150,24 @@ export class History {
   events(fromMs: number, toMs: number): Generator<MonitorEvent> {
     const { programs } = this;
     const types = [...this.#types.values()];
-    const parts = { types, programs, losses: this.#losses, lastSerial: this.#serial };
+    const parts = { types, programs, losses: this.#losses, lastSerial: History.#serial };
     return replay(parts, { fromMs: Math.max(fromMs, this.#firstMs ?? 0), toMs });
   }
 
-  /** Ignores further events. What is stored stays readable. */
-  close(): void {
-    this.#isClosed = true;
+  /** Marks its end. What is stored stays readable. */
+  close(endMs: number): void {
+    this.#endMs = endMs;
   }
 
-  /** After a clock has been set back, the events continue from the last time, at their distances. */
-  #timeOf(givenMs: number): number {
-    if (!Number.isFinite(givenMs)) return this.lastMs ?? 0;
-    const beforeMs = this.#behindMs ?? givenMs;
-    this.#behindMs = givenMs < this.#lastMs - disorderMsMax ? givenMs : undefined;
-    if (this.#behindMs === undefined) return Math.max(givenMs, this.#lastMs);
-    return this.#lastMs + Math.max(0, givenMs - beforeMs);
+  /** Returns its memory to the store. It must not be used afterwards. */
+  release(): void {
+    for (const pool of Object.values(this.#store.pools)) pool.leave(this.#resources);
   }
 
   #typeOf(topic: string): TypeHistory | undefined {
     let type = this.#types.get(topic);
     if (type !== undefined) return type;
-    if (this.#types.size >= this.#typesMax) {
+    if (this.#types.size >= this.#store.typesMax) {
       this.thinning.note("types", topic);
       return undefined;
     }

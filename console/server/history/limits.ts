@@ -17,6 +17,11 @@ export const limits = {
   depthMax: 5,
   elementsMax: 16,
   statesMax: 16,
+  /** Text fields of one type by which lines can be split, and the values of each in one line. */
+  splitFieldsMax: 16,
+  splitValuesMax: 64,
+  /** Schemas of one sender. */
+  meaningsMax: 16,
   /** Larger payloads are neither shown in full nor plotted. */
   decodedBytesMax: 64 * 1024,
   /** Of a larger payload, only `startBytes` are stored. */
@@ -39,6 +44,7 @@ const sentences = {
   truncated: "Only the beginning of very large payloads is kept",
   types: "There are too many types, so further ones are ignored",
   schemas: "The schemas are too large in total, so further ones are ignored",
+  eras: "The clock was set so often that the shortest periods between two steps were dropped",
   programs: "The oldest records of programs were dropped",
   losses: `Only the last ${limits.lossesMax} reports of lost messages are kept`,
 } as const;

@@ -1,13 +1,14 @@
 /** What is known about one key of a type, or about one sender if the type has no keys. */
 import type { StoredMessage } from "./chunk.ts";
-import type { Series } from "./series.ts";
 import type { Source, StatusChange } from "./source.ts";
+import type { Track } from "./track.ts";
 
 /** The value of a line at one moment. */
 export interface Reading {
   readonly source: Source;
   /** Undefined if the message has been dropped from the history. */
   readonly message: StoredMessage | undefined;
+  readonly track: Track | undefined;
   /** Present if the value is stale. */
   readonly problem: StatusChange | undefined;
 }
@@ -16,15 +17,7 @@ export class Line {
   readonly key: string | undefined;
   /** One for each sender. */
   readonly sources: Source[] = [];
-  /** By the index of the field. */
-  series: (Series | undefined)[] = [];
-  /** The last value of each member called `unit`, by the path of the object that has it. */
-  units: Map<string, string> | undefined;
   lastMs = 0;
-  /** When the last plotted message arrived, how many there were, and the usual time between two. */
-  plottedMs = 0;
-  plottedCount = 0;
-  usualMs = 0;
 
   constructor(key: string | undefined) {
     this.key = key;
@@ -44,20 +37,10 @@ export class Line {
     for (const source of this.sources) {
       const problem = source.problemAt(atMs);
       if (!source.isKnownAt(atMs) || problem?.status === "withdrawn") continue;
-      const reading = { source, message: source.messageAt(atMs), problem };
+      const reading = { source, message: source.messageAt(atMs), track: source.track, problem };
       if (best === undefined || isBetter(reading, best)) best = reading;
     }
     return best;
-  }
-
-  /** Whether a value has been missing for far longer than the usual time between two. */
-  isOverdue(pauseMs: number): boolean {
-    return this.plottedCount >= 5 && pauseMs > Math.max(2_000, 8 * this.usualMs);
-  }
-
-  dropSeries(): void {
-    for (const series of this.series) series?.release();
-    this.series = [];
   }
 }
 

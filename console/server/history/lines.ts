@@ -104,7 +104,6 @@ export class Lines {
 
   #forgetLine(id: string | Sender, line: Line): void {
     this.#lines.delete(id);
-    line.dropSeries();
     for (const source of line.sources) this.#forgetSource(source);
     this.#changed();
   }
@@ -120,7 +119,9 @@ export class Lines {
   }
 }
 
-const byKey = new Intl.Collator("en", { numeric: true }).compare;
+export const byKey: (one: string, other: string) => number = new Intl.Collator("en", {
+  numeric: true,
+}).compare;
 
 function byAge(one: { lastMs: number }, other: { lastMs: number }): number {
   return one.lastMs - other.lastMs;

@@ -2,13 +2,15 @@
 import type { SchemaField } from "plexo/schemas";
 import { type FieldKind, FieldNode } from "./field.ts";
 import { limits, type Thinning } from "./limits.ts";
-import type { Line } from "./line.ts";
 import type { Share } from "./pool.ts";
-import { type Hint, hintOf } from "./schema-hints.ts";
-import { Series } from "./series.ts";
+import type { Programs } from "./programs.ts";
+import { type Hint, hintOf, memberOf } from "./schema-hints.ts";
+import { type Origin, Track } from "./track.ts";
 
 /** Thinning a shorter series would free next to nothing. */
 const thinnedPointsMin = 48;
+/** Beyond this many tracks of a key, those of a program that has restarted are joined. */
+const tracksUnjoinedMax = 16;
 const nodesMax = 4 * limits.fieldsMax;
 /** Fields of these names hold a state even if their schema allows any string. */
 const stateName = /^(?:value|state|status|mode)$/;
@@ -17,6 +19,7 @@ export interface PlotsOptions {
   readonly topic: string;
   readonly share: Share;
   readonly thinning: Thinning;
+  readonly programs: Programs;
   /** ProtoJSON writes 64-bit integers as strings. */
   readonly hasQuotedIntegers: boolean;
   /** Called when a field appears or changes its kind. */
@@ -27,11 +30,16 @@ export class Plots {
   /** The fields that have held a number, a boolean or a string, in the order of their appearance. */
   readonly fields: FieldNode[] = [];
   readonly root: FieldNode = new FieldNode();
+  /** By key, oldest first. */
+  readonly tracks: Map<string | undefined, Track[]> = new Map();
+  readonly #textFields: FieldNode[] = [];
   readonly #options: PlotsOptions;
   readonly #hintCache = new Map<FieldNode, Hint>();
   #hints: SchemaField | undefined;
   #nodeCount = 0;
   #plottedCount = 0;
+  /** Of the value that is being visited. */
+  #isKept = false;
 
   constructor(options: PlotsOptions) {
     this.#options = options;
@@ -53,37 +61,51 @@ export class Plots {
     return hint;
   }
 
-  /** @param isKept A kept value holds until it is stale, so a pause is no gap. */
-  add(line: Line, timeMs: number, value: unknown, isKept: boolean): void {
-    const pauseMs = timeMs - line.plottedMs;
-    if (pauseMs >= 0) {
-      if (!isKept && line.isOverdue(pauseMs)) this.addGap(line, line.plottedMs + line.usualMs + 1);
-      // The mean of the first pauses, and then a moving mean.
-      if (line.plottedCount > 0) {
-        line.usualMs += (pauseMs - line.usualMs) / Math.min(line.plottedCount, 16);
-      }
-      line.plottedMs = timeMs;
-      line.plottedCount += 1;
-    }
-    this.#visit(this.root, value, line, timeMs);
+  addTrack(origin: Origin): Track {
+    const tracks = this.tracks.get(origin.key) ?? [];
+    const isMany = tracks.length > 0 && tracks.length % tracksUnjoinedMax === 0;
+    const track = new Track(origin, this.#options.share);
+    this.tracks.set(origin.key, [...(isMany ? this.#joined(tracks) : tracks), track]);
+    return track;
   }
 
-  addGap(line: Line, timeMs: number): void {
-    for (const series of line.series) series?.add(timeMs, Number.NaN);
+  /** @param isKept A kept value holds until it is stale, so a pause is no gap. */
+  add(track: Track, timeMs: number, value: unknown, isKept: boolean): void {
+    const { texts } = track;
+    const knownCount = this.#textFields.length;
+    for (const field of this.#textFields) {
+      const text = textOf(field, value);
+      if (texts.get(field) === text) continue;
+      if (!texts.has(field)) texts.set(field, track.count === 0 ? text : "");
+      const part = texts.get(field) === text ? undefined : track.partOf(field, text);
+      if (part !== undefined) this.#addTo(part, timeMs, value, false);
+    }
+    this.#addTo(track, timeMs, value, isKept);
+    if (track.count > 1) return;
+    for (const field of this.#textFields.slice(knownCount)) texts.set(field, textOf(field, value));
+  }
+
+  addGap(track: Track | undefined, timeMs: number): void {
+    for (const { series } of track?.family ?? []) {
+      for (const each of series) each?.add(timeMs, Number.NaN);
+    }
   }
 
   /** Ends a gap with the values from before it. */
-  resume(line: Line, timeMs: number): void {
-    for (const series of line.series) {
-      if (series?.isAbsent === false) series.add(timeMs, series.valueAt(timeMs) ?? Number.NaN);
+  resume(track: Track | undefined, timeMs: number): void {
+    for (const part of track?.family ?? []) {
+      for (const series of part.lastMs === track?.lastMs ? part.series : []) {
+        if (series?.isAbsent === false) series.add(timeMs, series.valueAt(timeMs) ?? Number.NaN);
+      }
     }
   }
 
-  /** Thins the longest series. If all are short, drops those of the least recently updated lines. */
-  shrink(lines: readonly Line[]): void {
+  /** Thins the longest series. If all are short, drops the least recently updated tracks. */
+  shrink(): void {
     const { share, thinning, topic } = this.#options;
     const before = share.bytes;
-    const all = lines.flatMap((line) => line.series.filter((each) => each !== undefined));
+    const tracks = [...this.tracks.values()].flat();
+    const all = tracks.flatMap(({ family }) => family).flatMap(({ allSeries }) => allSeries);
     all.sort((one, other) => other.pointCount - one.pointCount);
     for (const series of all) {
       // Small steps keep the pauses short.
@@ -92,28 +114,68 @@ export class Plots {
       thinning.note("points");
     }
     if (share.bytes < 0.98 * before) return;
-    for (const line of lines.toSorted((one, other) => one.lastMs - other.lastMs)) {
+    for (const track of tracks.sort((one, other) => one.lastMs - other.lastMs)) {
       if (share.bytes < 0.9 * before) break;
-      line.dropSeries();
+      track.release();
+    }
+    for (const [key, each] of this.tracks) {
+      const left = each.filter(({ isReleased }) => !isReleased);
+      if (left.length > 0) this.tracks.set(key, left);
+      else this.tracks.delete(key);
     }
     thinning.note("series", topic);
   }
 
-  #visit(field: FieldNode, value: unknown, line: Line, timeMs: number): void {
-    if (typeof value === "object" && value !== null && !(value instanceof Uint8Array)) {
-      this.#beginGap(field, line, timeMs);
-      this.#visitAll(field, value, line, timeMs);
-      return;
-    }
-    if (field.children.size > 0) this.#visitMissing(field, {}, line, timeMs);
-    if (typeof value === "number") this.#plot(field, "number", value, line, timeMs);
-    else if (typeof value === "string") this.#visitString(field, value, line, timeMs);
-    else if (typeof value === "boolean") this.#plot(field, "boolean", Number(value), line, timeMs);
-    else if (typeof value === "bigint") this.#plot(field, "number", Number(value), line, timeMs);
-    else this.#beginGap(field, line, timeMs);
+  /** A program that runs once a minute must not cost a track each time. */
+  #joined(tracks: readonly Track[]): Track[] {
+    const { programs } = this.#options;
+    const latest = new Map<string | undefined, Track>();
+    return tracks.filter((track) => {
+      const { sender, meaning } = track.origin;
+      const name = programs.nameOf(sender.id);
+      if (name === undefined || !programs.hadGone(sender.id, Infinity)) return true;
+      const before = latest.get(name);
+      const follows =
+        before !== undefined &&
+        before.origin.meaning.schema === meaning.schema &&
+        before.lastMs <= sender.firstMs &&
+        programs.hadGone(before.origin.sender.id, sender.firstMs);
+      if (follows) before.absorb(track);
+      else latest.set(name, track);
+      return !follows;
+    });
   }
 
-  #visitAll(field: FieldNode, value: object, line: Line, timeMs: number): void {
+  #addTo(track: Track, timeMs: number, value: unknown, isKept: boolean): void {
+    const pauseMs = timeMs - track.lastMs;
+    if (!isKept && track.isOverdue(pauseMs)) {
+      for (const each of track.allSeries) each.add(track.lastMs + track.usualMs + 1, Number.NaN);
+    }
+    // The mean of the first pauses, and then a moving mean.
+    if (track.count > 0) track.usualMs += (pauseMs - track.usualMs) / Math.min(track.count, 16);
+    track.lastMs = timeMs;
+    track.count += 1;
+    this.#isKept = isKept;
+    this.#visit(this.root, value, track, timeMs);
+  }
+
+  /** @param unit The member `unit` beside the value. */
+  #visit(field: FieldNode, value: unknown, track: Track, timeMs: number, unit?: string): void {
+    if (typeof value === "object" && value !== null && !(value instanceof Uint8Array)) {
+      this.#beginGap(field, track, timeMs);
+      this.#visitAll(field, value, track, timeMs);
+      return;
+    }
+    if (field.children.size > 0) this.#visitMissing(field, {}, track, timeMs);
+    if (typeof value === "number") this.#plot(field, "number", value, track, timeMs, unit);
+    else if (typeof value === "string") this.#visitString(field, value, track, timeMs, unit);
+    else if (typeof value === "boolean") this.#plot(field, "boolean", Number(value), track, timeMs);
+    else if (typeof value === "bigint")
+      this.#plot(field, "number", Number(value), track, timeMs, unit);
+    else this.#beginGap(field, track, timeMs);
+  }
+
+  #visitAll(field: FieldNode, value: object, track: Track, timeMs: number): void {
     const isArray = Array.isArray(value);
     if (field.names.length >= limits.depthMax || (isArray && value.length > limits.elementsMax)) {
       this.#options.thinning.note("fields", this.#options.topic);
@@ -124,63 +186,66 @@ export class Plots {
       string,
       unknown
     >;
+    const unit = unitMemberOf(members);
     let visitedCount = 0;
     for (const name of Object.keys(members)) {
       const child = field.children.get(name) ?? this.#addChild(field, name);
       if (child === undefined) continue;
-      this.#visit(child, members[name], line, timeMs);
+      this.#visit(child, members[name], track, timeMs, unit);
       visitedCount += 1;
     }
-    if (visitedCount < field.children.size) this.#visitMissing(field, members, line, timeMs);
+    if (visitedCount < field.children.size) this.#visitMissing(field, members, track, timeMs);
   }
 
   /** A field that a message lacks has no value now, whatever it had before. */
-  #visitMissing(field: FieldNode, members: object, line: Line, timeMs: number): void {
+  #visitMissing(field: FieldNode, members: object, track: Track, timeMs: number): void {
     for (const [name, child] of field.children) {
-      if (!Object.hasOwn(members, name)) this.#visit(child, null, line, timeMs);
+      if (!Object.hasOwn(members, name)) this.#visit(child, null, track, timeMs);
     }
   }
 
-  #beginGap(field: FieldNode, line: Line, timeMs: number): void {
-    const series = field.index < 0 ? undefined : line.series[field.index];
+  #beginGap(field: FieldNode, track: Track, timeMs: number): void {
+    const series = field.index < 0 ? undefined : track.series[field.index];
     if (series === undefined) return;
-    const isLatest = timeMs >= line.plottedMs;
-    if (!(isLatest && series.isAbsent)) series.add(timeMs, Number.NaN);
-    if (isLatest) series.isAbsent = true;
+    if (!series.isAbsent) series.add(timeMs, Number.NaN);
+    series.isAbsent = true;
   }
 
-  #visitString(field: FieldNode, value: string, line: Line, timeMs: number): void {
+  #visitString(field: FieldNode, value: string, track: Track, timeMs: number, unit?: string): void {
     if (this.#options.hasQuotedIntegers && /^-?\d{1,20}$/.test(value)) {
-      this.#plot(field, "number", Number(value), line, timeMs);
+      this.#plot(field, "number", Number(value), track, timeMs, unit);
       return;
     }
     if (field.kind === undefined) this.#setKind(field, this.#stringKindOf(field));
-    if (field.name === "unit" && field.parent !== undefined && value.length <= 32) {
-      line.units ??= new Map();
-      line.units.set(field.parent.path, value);
-    }
-    if (field.isKey && value === line.key) return;
+    if (field.isKey && value === track.origin.key) return;
     if (field.isKey) this.#clearIsKey(field);
     if (field.kind === "text") return;
     if (field.kind !== "state") {
-      this.#beginGap(field, line, timeMs);
+      this.#beginGap(field, track, timeMs);
       return;
     }
     const declared = this.hintOf(field)?.states;
     const state = field.stateOf(value, declared);
-    if (state !== undefined) this.#plot(field, "state", state, line, timeMs);
+    if (state !== undefined) this.#plot(field, "state", state, track, timeMs);
     else if (declared === undefined) this.#setKind(field, "text");
-    else this.#beginGap(field, line, timeMs);
+    else this.#beginGap(field, track, timeMs);
   }
 
-  #plot(field: FieldNode, kind: FieldKind, value: number, line: Line, timeMs: number): void {
+  #plot(
+    field: FieldNode,
+    kind: FieldKind,
+    value: number,
+    track: Track,
+    timeMs: number,
+    unit?: string,
+  ): void {
     // A sensor may report "unavailable" before its first number.
     if (field.kind === undefined || (kind === "number" && isStringKind(field.kind))) {
       this.#setKind(field, kind);
       field.index = -1;
       field.isTime = (value > 1e9 && value < 4e9) || (value > 1e12 && value < 4e12);
     }
-    if (field.isKey && (line.key === undefined || String(value) !== line.key)) {
+    if (field.isKey && (track.origin.key === undefined || String(value) !== track.origin.key)) {
       this.#clearIsKey(field);
     }
     if (field.index < 0) {
@@ -192,14 +257,14 @@ export class Plots {
       this.#plottedCount += 1;
       this.#options.onChange();
     }
-    let series = line.series[field.index];
-    if (series === undefined) {
-      series = new Series(this.#options.share);
-      line.series[field.index] = series;
+    let series = track.series[field.index];
+    if (series === undefined || series.unit !== unit) {
+      if (this.#isKept) this.#beginGap(field, track, timeMs);
+      series = track.seriesOf(field.index, unit);
     }
     const isPlottable = field.kind === kind && Number.isFinite(value);
     series.add(timeMs, isPlottable ? value : Number.NaN);
-    if (timeMs >= line.plottedMs) series.isAbsent = !isPlottable;
+    series.isAbsent = !isPlottable;
   }
 
   #stringKindOf(field: FieldNode): FieldKind {
@@ -210,7 +275,11 @@ export class Plots {
   }
 
   #setKind(field: FieldNode, kind: FieldKind): void {
-    if (field.kind === undefined) this.fields.push(field);
+    if (field.kind === undefined) {
+      this.fields.push(field);
+      const isSplit = isStringKind(kind) && field.parent !== undefined && field.name !== "unit";
+      if (isSplit && this.#textFields.length < limits.splitFieldsMax) this.#textFields.push(field);
+    }
     field.kind = kind;
     this.#options.onChange();
   }
@@ -231,6 +300,22 @@ export class Plots {
     this.#options.onChange();
     return child;
   }
+}
+
+/** The member `unit` of an object. */
+export function unitMemberOf(object: unknown): string | undefined {
+  const unit = memberOf(object, "unit");
+  return typeof unit === "string" && unit !== "" && unit.length <= 32 ? unit : undefined;
+}
+
+/** Empty if the value has no text there. A long text is replaced, so that no track holds it. */
+export function textOf(field: FieldNode, value: unknown): string {
+  let member = value;
+  for (const name of field.names) member = memberOf(member, name);
+  if (typeof member !== "string") return "";
+  return member.length > limits.fieldNameLengthMax
+    ? "…".repeat(limits.fieldNameLengthMax + 1)
+    : member;
 }
 
 function isStringKind(kind: FieldKind): boolean {

@@ -10,11 +10,14 @@ export interface Share {
 interface Member {
   bytes: number;
   readonly shrink: () => void;
+  readonly owner: unknown;
 }
 
 export class Pool {
   readonly #bytesMax: number;
-  readonly #members: Member[] = [];
+  #members: Member[] = [];
+  /** The largest members that have not paid yet. Finding them anew each time would be slow. */
+  #largest: Member[] = [];
   #bytes = 0;
 
   constructor(bytesMax: number) {
@@ -26,10 +29,11 @@ export class Pool {
   }
 
   /** @param shrink Releases a part of the share. Only `enforce` calls it. */
-  join(shrink: () => void): Share {
+  join(shrink: () => void, owner?: unknown): Share {
     const member = {
       bytes: 0,
       shrink,
+      owner,
       charge: (bytes: number): void => {
         member.bytes += bytes;
         this.#bytes += bytes;
@@ -39,11 +43,22 @@ export class Pool {
     return member;
   }
 
+  /** Removes the shares of an owner. */
+  leave(owner: unknown): void {
+    for (const member of this.#members) if (member.owner === owner) this.#bytes -= member.bytes;
+    this.#members = this.#members.filter((member) => member.owner !== owner);
+    this.#largest = [];
+  }
+
   /** Shrinks the largest shares until the pool is within its budget. */
   enforce(): void {
     while (this.#bytes > this.#bytesMax) {
       const before = this.#bytes;
-      this.#members.reduce((most, each) => (each.bytes > most.bytes ? each : most)).shrink();
+      if (this.#largest.length === 0) {
+        const most = this.#members.reduce((max, { bytes }) => Math.max(max, bytes), 0);
+        this.#largest = this.#members.filter(({ bytes }) => bytes >= 0.9 * most);
+      }
+      this.#largest.pop()?.shrink();
       if (this.#bytes >= before) return;
     }
   }

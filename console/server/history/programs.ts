@@ -61,6 +61,12 @@ export class Programs {
     return first?.status === "joined" && first.timeMs >= Math.max(endedMs, aliveMs);
   }
 
+  /** Whether a program had gone by `atMs`, although its silence may have been noticed later. */
+  hadGone(id: string | undefined, atMs: number): boolean {
+    const last = this.statusOf(id, Infinity);
+    return last === undefined || (hasGone(last) && last.timeMs - silenceMs <= atMs);
+  }
+
   /** When it was first seen. */
   firstMsOf(id: string | undefined): number | undefined {
     return id === undefined ? undefined : this.#changes.get(id)?.[0]?.timeMs;

@@ -63,6 +63,16 @@ class Block {
 export class Series {
   /** True if the last message had no value for it. */
   isAbsent = false;
+  /** That of its field. */
+  readonly index: number;
+  /** The member `unit` beside its values. */
+  readonly unit: string | undefined;
+  /** The times of its first and its last value. */
+  firstMs: number = Infinity;
+  lastMs: number = -Infinity;
+  /** The intervals of which only the extremes are left; 0 if it has all points. */
+  thinnedMs = 0;
+  thinnedUntilMs: number = -Infinity;
   readonly #share: Share;
   #blocks: Block[] = [];
   #open: Block | undefined;
@@ -72,7 +82,9 @@ export class Series {
   #pointCount = 0;
   #bytes = 0;
 
-  constructor(share: Share) {
+  constructor(share: Share, index = 0, unit?: string) {
+    this.index = index;
+    this.unit = unit;
     this.#share = share;
     this.#charge(seriesOverheadBytes);
   }
@@ -82,6 +94,8 @@ export class Series {
   }
 
   add(timeMs: number, value: number): void {
+    if (timeMs < this.firstMs) this.firstMs = timeMs;
+    if (timeMs > this.lastMs && !Number.isNaN(value)) this.lastMs = timeMs;
     if (timeMs < this.#lastMs) {
       this.#late ??= [];
       if (this.#late.push({ timeMs, value }) >= lateMax) this.#mergeLate();
@@ -100,6 +114,19 @@ export class Series {
     this.#lastMs = timeMs;
   }
 
+  /** Copies the points of a later series. */
+  append(later: Series): void {
+    later.#mergeLate();
+    // The gap of a killed sender may begin after the first value of its successor.
+    if (this.#lastMs > later.firstMs) {
+      for (const block of this.#clear()) this.#copy(block, later.firstMs);
+    }
+    for (const block of later.#blocks) this.#copy(block, Infinity);
+    this.isAbsent = later.isAbsent;
+    this.thinnedMs = Math.max(this.thinnedMs, later.thinnedMs);
+    this.thinnedUntilMs = Math.max(this.thinnedUntilMs, later.thinnedUntilMs);
+  }
+
   /** Returns the last point that is not later than `atMs`. */
   at(atMs: number): Point | undefined {
     this.#mergeLate();
@@ -112,12 +139,16 @@ export class Series {
 
   /** Returns the last value up to `atMs`, even if a gap has begun since. */
   valueAt(atMs: number): number | undefined {
+    return this.lastValueAt(atMs)?.value;
+  }
+
+  lastValueAt(atMs: number): Point | undefined {
     this.#mergeLate();
     const end = countEarly(this.#blocks, ({ firstMs }) => firstMs <= atMs);
     for (const block of this.#blocks.slice(Math.max(0, end - 2), end).reverse()) {
       for (let index = block.length - 2; index >= 0; index -= 2) {
-        const value = block.valueAt(index);
-        if (block.timeAt(index) <= atMs && !Number.isNaN(value)) return value;
+        const [timeMs, value] = [block.timeAt(index), block.valueAt(index)];
+        if (timeMs <= atMs && !Number.isNaN(value)) return { timeMs, value };
       }
     }
     return undefined;
@@ -158,6 +189,8 @@ export class Series {
     // With powers of two, intervals nest, and thinning again loses nothing until the width doubles.
     const spanMs = Math.max(splitMs - (blocks[0]?.firstMs ?? 0), 0.001);
     const widthMs = 2 ** Math.ceil(Math.log2(spanMs / Math.max(1, oldCount / 8)));
+    this.thinnedMs = Math.max(this.thinnedMs, widthMs);
+    this.thinnedUntilMs = Math.max(this.thinnedUntilMs, splitMs);
     const extremes = new Extremes(widthMs, (timeMs, value) => this.add(timeMs, value));
     index = 0;
     for (const block of blocks) {
@@ -172,6 +205,12 @@ export class Series {
   /** Returns its memory to the pool. It must not be used afterwards. */
   release(): void {
     this.#charge(-this.#bytes);
+  }
+
+  #copy(block: Block, toMs: number): void {
+    for (let at = 0; at < block.length && block.timeAt(at) <= toMs; at += 2) {
+      this.add(block.timeAt(at), block.valueAt(at));
+    }
   }
 
   #mergeLate(): void {

@@ -5,6 +5,7 @@ import { limits } from "./limits.ts";
 import type { Share } from "./pool.ts";
 import type { Sender } from "./sender.ts";
 import { countEarly, lastAt } from "./sorted.ts";
+import type { Track } from "./track.ts";
 
 export interface StatusChange extends Pick<StatusEvent, "timeMs" | "status" | "sinceMs"> {
   readonly serial: number;
@@ -29,6 +30,10 @@ export class Source {
   lastOffset = 0;
   readonly changes: StatusChange[] = [];
   isFresh = true;
+  /** Where its values are plotted now. */
+  track: Track | undefined;
+  /** The sequence number from which on it has its sender's messages, snapshots aside. */
+  firstSequence: number | undefined;
   /** The serial of its first message that still waits for a decoder. */
   undecodedSerial: number | undefined;
   /** True if the key of its last message was read from the payload, because it came without one. */

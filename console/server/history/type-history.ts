@@ -2,6 +2,7 @@
 import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
 import type { KeptDescription } from "plexo/network";
 import { type Decoder, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
+import type { StoredMessage } from "./chunk.ts";
 import { isTooLargeUnpacked } from "./decoding.ts";
 import { limits, type Thinning } from "./limits.ts";
 import type { Line } from "./line.ts";
@@ -9,6 +10,7 @@ import { Lines } from "./lines.ts";
 import { MessageLog } from "./message-log.ts";
 import { Plots } from "./plots.ts";
 import type { Pool } from "./pool.ts";
+import type { Programs } from "./programs.ts";
 import { memberOf } from "./schema-hints.ts";
 import type { KnownSchema, Schemas } from "./schemas.ts";
 import type { Sender } from "./sender.ts";
@@ -20,6 +22,7 @@ export interface Resources {
   readonly pools: Readonly<Record<"messages" | "series" | "keys", Pool>>;
   readonly schemas: Schemas;
   readonly thinning: Thinning;
+  readonly programs: Programs;
   readonly storedBytesMax: number;
   /** Called when a key, sender, field or description appears or goes. */
   readonly onChange: () => void;
@@ -43,6 +46,8 @@ export class TypeHistory {
   /** True if a snapshot or a status shows that values are kept, even without a description. */
   seemsKept = false;
   hasRequests = false;
+  /** The time of its first message. */
+  firstMs: number | undefined;
   messageCount = 0;
   payloadBytes = 0;
   /** Increases when a key, sender, field or description appears or goes. */
@@ -55,7 +60,7 @@ export class TypeHistory {
   #lastSource: Source | undefined;
 
   constructor(topic: string, resources: Resources) {
-    const { pools, thinning } = resources;
+    const { pools, thinning, programs } = resources;
     const onChange = (): void => this.#changed();
     this.topic = topic;
     this.codec = payloadFormatOf(partsOf(topic).codec);
@@ -64,22 +69,23 @@ export class TypeHistory {
       pools.messages.join(() => {
         this.log.dropOldest();
         thinning.note("messages", topic);
-      }),
+      }, resources),
     );
     this.lines = new Lines({
       share: pools.keys.join(() => {
         if (this.lines.shrink()) thinning.note("truncated", topic);
-      }),
+      }, resources),
       onChange,
       onForget: (source) => {
         if (source !== undefined) this.#waiting.delete(source);
+        if (source?.isFresh && this.isKept) this.plots.addGap(source.track, source.lastMs);
         this.#lastSource = undefined;
         thinning.note("lines", topic);
       },
     });
-    const share = pools.series.join(() => this.plots.shrink(this.lines.unsorted));
+    const share = pools.series.join(() => this.plots.shrink(), resources);
     const hasQuotedIntegers = this.codec.codecName === "protobuf";
-    this.plots = new Plots({ topic, share, thinning, hasQuotedIntegers, onChange });
+    this.plots = new Plots({ topic, share, thinning, programs, hasQuotedIntegers, onChange });
   }
 
   get isKept(): boolean {
@@ -105,6 +111,9 @@ export class TypeHistory {
       const found = this.#senderOf(event, serial);
       line = this.lines.get(key ?? found) ?? this.lines.addLine(key, found);
       source = sourceOf(line, found) ?? this.lines.addSource(line, found, timeMs, serial);
+      if (event.sequence !== undefined) {
+        source.firstSequence ??= event.sequence + (role === "snapshot" ? 1 : 0);
+      }
       this.#lastLine = line;
       this.#lastSource = source;
     }
@@ -130,6 +139,7 @@ export class TypeHistory {
     sender.lastMs = timeMs;
     line.lastMs = timeMs;
     source.lastMs = timeMs;
+    this.firstMs ??= timeMs;
     this.messageCount += 1;
     this.payloadBytes += payload.length;
 
@@ -140,12 +150,14 @@ export class TypeHistory {
     if (!isWhole) this.#resources.thinning.note("truncated", this.topic);
     this.log.add(event, serial, source, isWhole ? payload : payload.subarray(0, limits.startBytes));
 
-    if (line.sources.length > 1) {
-      // A snapshot may be older than the value of another sender.
-      if (role === "snapshot" && line.readingAt(timeMs)?.source !== source) return;
+    // A snapshot may be older than the value of another sender.
+    if (
+      line.sources.length > 1 &&
+      (role !== "snapshot" || line.readingAt(timeMs)?.source === source)
+    ) {
       this.#withdrawDerived(line, source, serial);
     }
-    if (decoder !== undefined) this.#plot(decoder, line, timeMs, payload);
+    if (decoder !== undefined) this.#plot(decoder, source, event, payload.length);
     else if (!this.codec.isEncrypted && sender.decoding?.failure === undefined) {
       source.undecodedSerial ??= serial;
       this.#waiting.add(source);
@@ -157,33 +169,19 @@ export class TypeHistory {
     const id = this.#keyOf(event.key) ?? sender;
     const line = id === undefined ? undefined : this.lines.get(id);
     const source = line?.sources.findLast((each) => each.sender.id === event.sender);
-    if (line !== undefined && source !== undefined) this.#setStatus(line, source, event, serial);
+    if (source !== undefined) this.#setStatus(source, event, serial);
     // A value without a key is withdrawn when it has come again with its key.
     if (event.key !== undefined || event.status === "withdrawn" || !sender?.hasKeys) return;
     for (const each of this.lines.unsorted) {
       const derived = sourceOf(each, sender);
       if (!derived?.isKeyDerived || derived.changes.at(-1)?.status === "withdrawn") continue;
-      this.#setStatus(each, derived, event, serial);
+      this.#setStatus(derived, event, serial);
     }
   }
 
-  #setStatus(line: Line, source: Source, event: StatusEvent, serial: number): void {
-    const { timeMs, status, sinceMs } = event;
+  #setStatus(source: Source, { timeMs, status, sinceMs }: StatusEvent, serial: number): void {
     this.seemsKept = true;
-    const shown = line.sources.length > 1 ? line.readingAt(timeMs)?.source : source;
-    const wasFresh = line.sources.some(({ isFresh }) => isFresh);
     this.#change(source, { serial, timeMs, status, sinceMs });
-    const reading = line.sources.length > 1 ? line.readingAt(timeMs) : undefined;
-    if (reading !== undefined && reading.problem === undefined && reading.source !== shown) {
-      // The value of another sender takes over.
-      const [decoder, message] = [reading.source.sender.decoding?.decoder, reading.message];
-      if (decoder && message) this.#plot(decoder, line, timeMs, message.payload, message.byteCount);
-      else this.plots.addGap(line, timeMs);
-      return;
-    }
-    if (wasFresh === line.sources.some(({ isFresh }) => isFresh)) return;
-    if (wasFresh) this.plots.addGap(line, Math.max(sinceMs ?? timeMs, line.lastMs));
-    else this.plots.resume(line, timeMs);
   }
 
   describe(event: TypeEvent, serial: number): void {
@@ -194,6 +192,7 @@ export class TypeHistory {
     const schema = announced ?? sender.description?.schema;
     const { kept, answerTopic } = event;
     sender.description = { schema, kept, answerTopic };
+    if (schema !== undefined) sender.useSchema(schema, event.timeMs);
     const isSender = event.sender !== undefined;
     this.schema = isSender ? (schema ?? this.schema) : (this.schema ?? schema);
     this.kept = isSender ? (kept ?? this.kept) : (this.kept ?? kept);
@@ -219,11 +218,11 @@ export class TypeHistory {
       this.#resources.thinning.note("undecoded", this.topic);
     }
     for (const messages of [bases, this.log.between(fromMs, Infinity)]) {
-      for (const { source, serial, timeMs, payload, byteCount } of messages) {
+      for (const message of messages) {
+        const { source, serial, byteCount } = message;
         if (!ready.has(source) || serial < (source.undecodedSerial ?? Infinity)) continue;
-        const line = this.lines.get(source.key ?? source.sender);
         const decoder = source.sender.decoding?.decoder;
-        if (line && decoder) this.#plot(decoder, line, timeMs, payload, byteCount);
+        if (decoder) this.#plot(decoder, source, message, byteCount);
       }
     }
     for (const source of ready) this.#finishWaiting(source);
@@ -232,12 +231,9 @@ export class TypeHistory {
 
   /** Adds the gaps that had no series to go into. */
   #finishWaiting(source: Source): void {
-    const line = this.lines.get(source.key ?? source.sender);
-    if (line?.sources.length === 1) {
-      for (const { status, timeMs, isImplied } of source.changes) {
-        if (status !== "fresh") this.plots.addGap(line, timeMs);
-        else if (isImplied !== true) this.plots.resume(line, timeMs);
-      }
+    for (const { status, timeMs, isImplied } of source.changes) {
+      if (status !== "fresh") this.plots.addGap(source.track, timeMs);
+      else if (isImplied !== true) this.plots.resume(source.track, timeMs);
     }
     source.undecodedSerial = undefined;
     this.#waiting.delete(source);
@@ -246,10 +242,9 @@ export class TypeHistory {
   /** A payload that is too large, truncated or malformed begins a gap. */
   #plot(
     decoder: Decoder,
-    line: Line,
-    timeMs: number,
-    payload: Uint8Array,
-    byteCount = payload.length,
+    source: Source,
+    { timeMs, payload, role, sequence }: MessageEvent | StoredMessage,
+    byteCount: number,
   ): void {
     let isHuge = byteCount > limits.decodedBytesMax;
     let value: unknown = null;
@@ -260,7 +255,16 @@ export class TypeHistory {
       isHuge = isTooLargeUnpacked(error);
     }
     if (isHuge) this.#resources.thinning.note("huge", this.topic);
-    this.plots.add(line, timeMs, value, this.isKept);
+    const { key, sender } = source;
+    let { track } = source;
+    if (track === undefined || track.isReleased || track.origin.meaning !== sender.meaning) {
+      if (this.isKept) this.plots.addGap(track, timeMs);
+      track = this.plots.addTrack({ key, sender, meaning: sender.meaning });
+      if (role === "snapshot") track.snapshot = { timeMs, sequence };
+      source.track = track;
+    }
+    track.lastSequence = sequence;
+    this.plots.add(track, timeMs, value, this.isKept);
   }
 
   /** `plexo send` and non-plexo clients send no keys. Subscribers then read them from the values. */
@@ -310,6 +314,12 @@ export class TypeHistory {
   }
 
   #change(source: Source, change: StatusChange): void {
+    const { status, timeMs, sinceMs, isImplied } = change;
+    if (source.isFresh && status !== "fresh") {
+      this.plots.addGap(source.track, Math.max(sinceMs ?? timeMs, source.lastMs));
+    } else if (!source.isFresh && status === "fresh" && isImplied !== true) {
+      this.plots.resume(source.track, timeMs);
+    }
     if (!source.change(change)) this.#resources.thinning.note("changes", this.topic);
     this.#changed();
   }

@@ -20,6 +20,8 @@ export class Context {
   readonly #startedMs = Date.now();
   readonly #ownId: string | undefined;
   readonly #clock: () => number;
+  /** The histories of earlier eras, whose types are listed too. */
+  readonly #others: () => readonly History[];
   readonly #offlineTypes: OfflineTypes;
   #liveTypes: readonly NetworkType[] = [];
   #listedMs = -Infinity;
@@ -29,7 +31,9 @@ export class Context {
     network: Network | undefined,
     ownId: string | undefined,
     clock: () => number = Date.now,
+    others: () => readonly History[] = () => [],
   ) {
+    this.#others = others;
     this.history = history;
     this.network = network;
     this.#ownId = ownId;
@@ -37,9 +41,10 @@ export class Context {
     this.#offlineTypes = new OfflineTypes(history, clock);
   }
 
-  /** Without a network, the time of the last event. */
+  /** Without a network, the end of the history, or the time of its last event. */
   get nowMs(): number {
-    const lastMs = this.history.lastMs ?? 0;
+    const { lastMs = 0, endMs } = this.history;
+    if (endMs < Infinity) return Math.max(lastMs, endMs);
     return this.network === undefined ? lastMs : Math.max(this.#clock(), lastMs);
   }
 
@@ -71,6 +76,12 @@ export class Context {
       if (found.has(topic)) continue;
       const stays = this.network === undefined || past.wasSent || this.#offlineTypes.has(topic);
       if (stays) found.set(topic, { topic, past, live: undefined });
+    }
+    for (const other of this.#others()) {
+      for (const [topic, past] of other === this.history ? [] : other.types) {
+        const stays = this.network === undefined || past.wasSent;
+        if (stays && !found.has(topic)) found.set(topic, { topic, past, live: undefined });
+      }
     }
     return [...found.values()];
   }

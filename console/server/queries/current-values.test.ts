@@ -114,10 +114,11 @@ test("a snapshot has the age of its timestamp or none, and does not beat a newer
   expect(entriesOf(queries)).toMatchObject([{ text: "2", timeMs: sentAtMs }]);
   status(4000, "withdrawn", { key: "A", sender: "b" });
   expect(entriesOf(queries)).toMatchObject([{ text: "3", isAgeUnknown: true }]);
-  expect(lineOf(queries, "")).toMatchObject({
-    times: [startMs, startMs + 3000, startMs + 4000],
-    values: [1, 2, 3],
-  });
+  expect(queries.plot({ topic, field: "", bucketCount: 1000 }).lines).toMatchObject([
+    { label: "A · a", values: [1, null] },
+    { label: "A · b", values: [2, null] },
+    { label: "A · c", values: [3], isHeld: true },
+  ]);
 });
 
 test("a value whose status has been dropped from the history is not shown as fresh", () => {
@@ -128,15 +129,6 @@ test("a value whose status has been dropped from the history is not shown as fre
   }
   const at = (ms) => entriesOf(queries, { atMs: startMs + ms }).map(({ stale }) => stale?.reason);
   expect([5, 15, 2995, 3000].map(at)).toEqual([[undefined], [], ["silent"], [undefined]]);
-});
-
-test("events keep their distances after a clock has been set back", () => {
-  const { queries, send } = openHistory();
-  for (const ms of [0, 100, 90, -60_000, -59_900, -59_700, 1000]) send(ms, 1);
-  const { messages } = queries.messages({ topic, limit: 9 });
-  expect(messages.map(({ timeMs }) => timeMs - startMs).reverse()).toEqual([
-    0, 100, 100, 100, 200, 400, 1000,
-  ]);
 });
 
 test("a rounded value comes with all its digits", () => {

@@ -3,12 +3,13 @@ import type { SchemaText } from "plexo/network";
 import { payloadFormatOf } from "plexo/schemas";
 import type { Input, TypeDetail } from "../../api.ts";
 import type { Line } from "../history/line.ts";
+import type { KnownSchema } from "../history/schemas.ts";
 import { partsOf } from "../history/topic-parts.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { contentOf } from "./content.ts";
 import type { Context, KnownType } from "./context.ts";
 import { exampleOf } from "./example.ts";
-import { describeField, rankedFields } from "./fields.ts";
+import { describeField, rankedFields, unitOf } from "./fields.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 
@@ -29,7 +30,6 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
   const recent = past && recentOf(past, keyed, atMs, query.key);
   const example = recent?.json ?? (formSchema === undefined ? undefined : exampleOf(formSchema));
   const exampleKey = query.key ?? recent?.key;
-  const sample = lines.slice(0, keysMax);
   return {
     topic,
     ...partsOf(topic),
@@ -41,7 +41,7 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
     perSecond: past?.perSecond(atMs) ?? 0,
     bytesEach: past?.messageCount ? Math.round(past.payloadBytes / past.messageCount) : 0,
     messageCount: past?.messageCount ?? 0,
-    fields: past ? rankedFields(past).plotted.map((each) => describeField(past, each, sample)) : [],
+    fields: past ? fieldsOf(past) : [],
     ...(answerTopic !== undefined && { answerTopic }),
     receivers: listeners
       // A request handler counts as one reactant.
@@ -53,6 +53,22 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
     ...(example !== undefined && { example }),
     ...(exampleKey !== undefined && { exampleKey }),
   };
+}
+
+function fieldsOf(type: TypeHistory): TypeDetail["fields"] {
+  const tracks = [...type.plots.tracks.values()].slice(0, keysMax).flat();
+  return rankedFields(type).plotted.map((field) => {
+    const units = new Map<KnownSchema | undefined, Set<string | undefined>>();
+    for (const { origin, allSeries } of tracks) {
+      const members = units.get(origin.meaning.schema) ?? new Set();
+      for (const { index, unit } of allSeries) if (index === field.index) members.add(unit);
+      units.set(origin.meaning.schema, members);
+    }
+    const all = [...units].flatMap(([schema, members]) =>
+      [...members].map((unit) => unitOf(type, field, schema, unit)),
+    );
+    return describeField(type, field, all);
+  });
 }
 
 export function keptOf({ past, live }: KnownType): TypeDetail["kept"] {

@@ -1,7 +1,7 @@
 /** Ranks the fields of a type by their interest, and describes them. */
 import type { Field } from "../../api.ts";
 import type { FieldNode } from "../history/field.ts";
-import type { Line } from "../history/line.ts";
+import type { KnownSchema } from "../history/schemas.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 
 export interface RankedFields {
@@ -62,11 +62,14 @@ function wordsOf(name: string): readonly string[] {
     .split(/[ _-]+/);
 }
 
-/** @param lines A member called `unit` counts if it is the same in all of these. */
-export function describeField(type: TypeHistory, field: FieldNode, lines: readonly Line[]): Field {
+/** @param units Those of its lines. The field has a unit only if they agree. */
+export function describeField(
+  type: TypeHistory,
+  field: FieldNode,
+  units: readonly (string | undefined)[],
+): Field {
   const description = type.plots.hintOf(field)?.description;
-  const units = new Set(lines.map((line) => unitOf(type, field, line)));
-  const [unit] = units.size > 1 ? [] : units.size === 1 ? units : [unitOf(type, field)];
+  const [unit] = new Set(units).size === 1 ? units : [];
   const states = statesOf(type, field);
   return {
     path: field.path,
@@ -76,13 +79,20 @@ export function describeField(type: TypeHistory, field: FieldNode, lines: readon
   };
 }
 
-export function unitOf(type: TypeHistory, field: FieldNode, line?: Line): string | undefined {
+/**
+ * @param schema That of the value's sender.
+ * @param unit The member `unit` beside the value.
+ */
+export function unitOf(
+  type: TypeHistory,
+  field: FieldNode,
+  schema: KnownSchema | undefined,
+  unit: string | undefined,
+): string | undefined {
   if (field.kind !== "number") return undefined;
-  const declared = type.plots.hintOf(field)?.unit;
+  const declared = schema?.hints?.at(field.names).unit?.slice(0, 32);
   const { parent } = field;
-  if (declared !== undefined || parent === undefined) return declared;
-  const unit = line?.units?.get(parent.path);
-  if (!unit) return undefined;
+  if (declared !== undefined || parent === undefined || unit === undefined) return declared;
   const isMeant = parent.children.has("value")
     ? /^(?:value|min|max|step)$/.test(field.name)
     : rankedFields(type).plotted.find((each) => each.parent === parent) === field;

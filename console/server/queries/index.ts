@@ -36,9 +36,11 @@ export type QueryHandlers = {
   ) => Name extends "why" | "code" ? Promise<Output<Name>> : Output<Name>;
 };
 
-export function createQueries(options: QueriesOptions): QueryHandlers {
-  const { history, network, ownId } = options;
-  const context = new Context(history, network, ownId, options.clock);
+export function createQueries(
+  options: QueriesOptions,
+  context: Context = new Context(options.history, options.network, options.ownId, options.clock),
+): QueryHandlers {
+  const { history, network } = options;
   const trees = new Trees(context);
   const explainer = network && new Explainer(network);
   return {
@@ -51,7 +53,7 @@ export function createQueries(options: QueriesOptions): QueryHandlers {
     messages: (query) => messages(context, query),
     graph: (query) => graph(context, query),
     why: async ({ topic }) => (await explainer?.explain(topic)) ?? [],
-    timeline: (query) => timeline(context, query),
+    timeline: (query) => timeline([history], context, query),
     code: (query) => code(context, query),
   };
 }

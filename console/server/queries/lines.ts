@@ -52,9 +52,14 @@ function withoutPredecessors(context: Context, type: TypeHistory, atMs: number):
   });
 }
 
+/** Joins the parts of a label. An empty text stands for messages that lack the field. */
+export function labelOf(...parts: readonly (string | undefined)[]): string {
+  return parts.flatMap((part) => (part === "" ? "(none)" : (part ?? []))).join(" · ");
+}
+
 export function stalenessOf({
   problem,
-}: Reading): { reason: StaleReason; sinceMs: number } | undefined {
+}: Pick<Reading, "problem">): { reason: StaleReason; sinceMs: number } | undefined {
   if (problem === undefined || problem.status === "fresh" || problem.status === "withdrawn") {
     return undefined;
   }

@@ -221,7 +221,7 @@ test("each sender's messages are decoded by its own schema", async () => {
   expect(queries.messages({ ...about, limit: 2 }).messages[1].content.why).toContain("schema");
   describe(3000, { ...about, sender: "b", schema: current.schema });
   await history.settled();
-  expect(linesOf(queries, "level", about.topic)[0].values).toEqual([1, 2]);
+  expect(linesOf(queries, "level", about.topic).map(({ values }) => values)).toEqual([[1], [2]]);
   expect(queries.messages({ ...about, limit: 1 }).messages).toMatchObject([
     { content: { json: '{"level":2}' }, previousJson: '{"flow":9,"level":1}' },
   ]);

@@ -39,14 +39,14 @@ function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummar
   }
   if (type === undefined || best === undefined) return { text: "no value", tone: "note" };
   const { line, reading } = best;
-  const { text, unit, tone } = summaryOf(type, line, reading, atMs);
+  const { text, unit, tone } = summaryOf(type, reading, atMs);
   return {
     text,
     ...(unit !== undefined && { unit }),
     tone,
     ...(reading.problem && { tone: "stale" }),
     ...(key !== undefined && entityNameOf(type, line, atMs)),
-    ...sparkOf(type, line, atMs),
+    ...sparkOf(type, reading, atMs),
   };
 }
 
@@ -76,16 +76,17 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
 
 function sparkOf(
   type: TypeHistory,
-  line: Line,
+  { track }: Reading,
   toMs: number,
 ): Pick<RowSummary, "spark" | "isStep"> {
   const { plotted, shown } = rankedFields(type);
   const [field] = plotted;
-  const series = field === shown && field !== undefined ? line.series[field.index] : undefined;
-  if (field === undefined || series === undefined) return {};
+  const series =
+    field === shown && field !== undefined ? track?.seriesAt(field.index, toMs) : undefined;
+  if (field === undefined || track === undefined || series === undefined) return {};
   // A young type fills the whole width.
-  const ageMs = toMs - Math.min(...line.sources.map(({ firstMs }) => firstMs));
-  const wanted = Math.round(Math.log2(Math.max(8, (sparkReadingCount * line.usualMs) / 7_500)));
+  const ageMs = toMs - series.firstMs;
+  const wanted = Math.round(Math.log2(Math.max(8, (sparkReadingCount * track.usualMs) / 7_500)));
   const fitting = Math.ceil(Math.log2(Math.max(1, ageMs / 7_500)));
   const widthMs = (7_500 * 2 ** Math.min(wanted, fitting)) / sparkPointCount;
   const fromMs = (Math.floor(toMs / widthMs) + 1 - sparkPointCount) * widthMs;
@@ -95,7 +96,7 @@ function sparkOf(
     slots[Math.max(0, Math.floor((timeMs - fromMs) / widthMs) + 1)]?.push(value);
     lastMs = timeMs;
   });
-  const endMs = !type.isKept && line.isOverdue(toMs - lastMs) ? lastMs : Infinity;
+  const endMs = !type.isKept && track.isOverdue(toMs - lastMs) ? lastMs : Infinity;
   const scale = scaleOf(type, field);
   let held = slots.shift()?.at(-1) ?? Number.NaN;
   const spark = slots.map((values, index) => {

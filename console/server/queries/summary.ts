@@ -4,7 +4,8 @@ import { formatLine, formatNumber, formatRoughBytes } from "../../format.ts";
 import type { StoredMessage } from "../history/chunk.ts";
 import { isTooLargeUnpacked } from "../history/decoding.ts";
 import type { FieldNode } from "../history/field.ts";
-import type { Line, Reading } from "../history/line.ts";
+import type { Reading } from "../history/line.ts";
+import { unitMemberOf } from "../history/plots.ts";
 import { memberOf } from "../history/schema-hints.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { isHuge } from "./content.ts";
@@ -12,9 +13,9 @@ import { rankedFields, statesOf, unitOf } from "./fields.ts";
 
 export type Summary = Pick<RowSummary, "text" | "unit" | "tone"> & Pick<ValueEntry, "exactText">;
 
-export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs: number): Summary {
+export function summaryOf(type: TypeHistory, reading: Reading, atMs: number): Summary {
   const { message } = reading;
-  if (message === undefined) return summaryFromPlot(type, line, atMs);
+  if (message === undefined) return summaryFromPlot(type, reading, atMs);
   const size = formatRoughBytes(message.byteCount);
   const { decoding } = message.source.sender;
   if (type.codec.isEncrypted) return { text: `encrypted, ${size}`, tone: "note" };
@@ -22,7 +23,7 @@ export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs:
   if (decoding.decoder === undefined || isHuge(message)) return { text: size, tone: "note" };
   try {
     const value = decoding.decoder.toValue(message.payload);
-    return summaryOfValue(type, line, value) ?? summaryOfJson(message);
+    return summaryOfValue(type, message, value) ?? summaryOfJson(message);
   } catch (error) {
     if (isTooLargeUnpacked(error)) return { text: `compressed, ${size}`, tone: "note" };
     // The list of messages shows the reason.
@@ -30,13 +31,19 @@ export function summaryOf(type: TypeHistory, line: Line, reading: Reading, atMs:
   }
 }
 
-function summaryOfValue(type: TypeHistory, line: Line, value: unknown): Summary | undefined {
+function summaryOfValue(
+  type: TypeHistory,
+  message: StoredMessage,
+  value: unknown,
+): Summary | undefined {
+  const schema = message.source.sender.schemaAt(message.timeMs);
   const { shown, plotted } = rankedFields(type);
   // Another sender's schema, or an optional field, may lack the first choice.
   for (const field of shown === undefined ? [] : [shown, ...plotted]) {
     const member = field.names.reduce(memberOf, value);
     if (member === null) return { text: "no value", tone: "note" };
-    const summary = summaryOfMember(type, line, field, member);
+    const unitMember = unitMemberOf(field.parent?.names.reduce(memberOf, value));
+    const summary = summaryOfMember(type, field, member, unitOf(type, field, schema, unitMember));
     if (summary !== undefined) return summary;
   }
   return undefined;
@@ -44,9 +51,9 @@ function summaryOfValue(type: TypeHistory, line: Line, value: unknown): Summary 
 
 function summaryOfMember(
   type: TypeHistory,
-  line: Line,
   field: FieldNode,
   member: unknown,
+  unit: string | undefined,
 ): Summary | undefined {
   if (typeof member === "boolean") {
     const states = field.kind === "boolean" ? statesOf(type, field) : undefined;
@@ -55,7 +62,6 @@ function summaryOfMember(
   const isQuoted = field.kind === "number" && typeof member === "string" && /^-?\d+$/.test(member);
   if (typeof member === "string" && !isQuoted) return { text: formatLine(member), tone: "value" };
   if (typeof member !== "number" && typeof member !== "bigint" && !isQuoted) return undefined;
-  const unit = unitOf(type, field, line);
   // Decoding may have changed the last digits of a larger number.
   const isExact = typeof member !== "number" || Math.abs(member) <= Number.MAX_SAFE_INTEGER;
   return {
@@ -74,13 +80,15 @@ function summaryOfJson({ source, payload }: StoredMessage): Summary {
 }
 
 /** Plots reach further back than messages do. */
-function summaryFromPlot(type: TypeHistory, line: Line, atMs: number): Summary {
+function summaryFromPlot(type: TypeHistory, { track }: Reading, atMs: number): Summary {
   const missing = { text: "no longer stored", tone: "note" } as const;
   const [field] = rankedFields(type).plotted;
-  const value = field && line.series[field.index]?.valueAt(atMs);
+  const series = field && track?.seriesAt(field.index, atMs);
+  const value = series?.valueAt(atMs);
   if (field === undefined || value === undefined) return missing;
   const member = field.kind === "state" ? field.states[value] : value;
+  const unit = unitOf(type, field, track?.origin.meaning.schema, series?.unit);
   return (
-    summaryOfMember(type, line, field, field.kind === "boolean" ? value === 1 : member) ?? missing
+    summaryOfMember(type, field, field.kind === "boolean" ? value === 1 : member, unit) ?? missing
   );
 }

@@ -1,11 +1,15 @@
 /** The last value of each key or sender. */
 import type { Content, Input, ValueEntry, Values } from "../../api.ts";
-import { madeMsOf } from "../history/line.ts";
+import type { StoredMessage } from "../history/chunk.ts";
+import { madeMsOf, type Reading } from "../history/line.ts";
+import { byKey } from "../history/lines.ts";
+import { textOf } from "../history/plots.ts";
+import type { TypeHistory } from "../history/type-history.ts";
 import { contentReader } from "./content.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf } from "./devices.ts";
 import { rankedFields } from "./fields.ts";
-import { linesAt, stalenessOf } from "./lines.ts";
+import { labelOf, linesAt, stalenessOf } from "./lines.ts";
 import { summaryOf } from "./summary.ts";
 
 const dropped: Content = {
@@ -23,18 +27,24 @@ export function values(context: Context, query: Input<"values">): Values {
   const contentOf = contentReader(type);
   const mainIndex = rankedFields(type).plotted[0]?.index ?? -1;
   const shown = type.hasKeys ? lines.slice(0, query.limit) : lines.slice(-query.limit);
-  const entries = shown.flatMap((line): ValueEntry | [] => {
+  const cards = shown.flatMap((line) => {
     const reading = line.readingAt(atMs);
     if (reading === undefined) return [];
-    const { message, source } = reading;
-    const { text, unit, exactText } = summaryOf(type, line, reading, atMs);
+    return split(type, reading, query.by, atMs).map((part) => ({ line, ...part }));
+  });
+  const entries = cards.slice(0, query.limit).map(({ line, reading, label }): ValueEntry => {
+    const { message, source, track } = reading;
+    const { text, unit, exactText } = summaryOf(type, reading, atMs);
+    const entity = entityNameOf(type, line, atMs);
     const senderName = context.nameOf(source.sender.id);
     const stale = stalenessOf(reading);
     const madeMs = message && madeMsOf(message);
-    const arrivedMs = message?.timeMs ?? line.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs;
+    const arrivedMs =
+      message?.timeMs ?? track?.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs;
     return {
       ...(line.key !== undefined && { key: line.key }),
-      ...entityNameOf(type, line, atMs),
+      ...entity,
+      ...(label !== undefined && { name: labelOf(entity.name ?? line.key, label) }),
       text,
       ...(unit !== undefined && { unit }),
       ...(exactText !== undefined && { exactText }),
@@ -45,5 +55,39 @@ export function values(context: Context, query: Input<"values">): Values {
       ...(stale && { stale }),
     };
   });
-  return { entries, totalCount: lines.length };
+  return { entries, totalCount: lines.length + Math.max(0, cards.length - shown.length) };
+}
+
+/** The last reading of a sender for each value of the text field `by`. */
+function split(
+  type: TypeHistory,
+  reading: Reading,
+  by: string | undefined,
+  atMs: number,
+): readonly { readonly reading: Reading; readonly label?: string }[] {
+  const field = type.plots.fields.find(({ path }) => path === by);
+  const parts = field && reading.track?.texts.get(field);
+  if (field === undefined || parts === undefined) return [{ reading }];
+  if (typeof parts === "string") return [{ reading, label: parts }];
+  const { source } = reading;
+  const hasText = ({ payload }: StoredMessage, text: string): boolean => {
+    try {
+      return textOf(field, source.sender.decoding?.decoder?.toValue(payload)) === text;
+    } catch {
+      // The list of messages shows the reason.
+      return text === "";
+    }
+  };
+  return [...parts.keys()].sort(byKey).flatMap((label) => {
+    const track = parts.get(label);
+    const times = track?.allSeries.map((series) => series.lastValueAt(atMs)?.timeMs ?? -Infinity);
+    const timeMs = track && track.lastMs <= atMs ? track.lastMs : Math.max(...(times ?? []));
+    if (timeMs === -Infinity) return [];
+    for (const message of type.log.backwards(timeMs)) {
+      if (message.timeMs < timeMs) break;
+      if (message.source !== source || !hasText(message, label)) continue;
+      return { label, reading: { ...reading, track, message } };
+    }
+    return { label, reading: { ...reading, track, message: undefined } };
+  });
 }

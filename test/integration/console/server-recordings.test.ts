@@ -4,7 +4,8 @@ import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from
 import { join } from "node:path";
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { expect, test } from "vitest";
+import { record } from "plexo/record";
+import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { startMs, topic } from "../../support/console/events.ts";
 import { openNetwork } from "../../support/console/network.ts";
@@ -181,9 +182,37 @@ test("the plot has a gap where no recorder ran, and the banner names the cut and
   expect(lines.map(({ values }) => values)).toEqual([[0, 1, 2, null, 100, 101, 102]]);
 });
 
+test("a log and the network are one plot, whose current value comes from the network", async () => {
+  const [path, { via, program }] = [join(newFolder(), "log.mcap"), await openNetwork()];
+  const Level = new Neuron("Level", new Namespace("dev.cellar"), jsonCodec(z.number()), {
+    keep: true,
+  });
+  const about = { topic: "dev.cellar.Level.json" };
+  const sender = await program("cellar");
+  const recorder = await record(sender, { path });
+  onTestFinished(() => recorder.close());
+  for (const level of [1, 2]) await sender.transmit(Level, level);
+  const server = await startLoaded([path, "--via", via]);
+  const current = async () => (await server.call("values", { ...about, limit: 9 })).entries;
+  await expect.poll(current, patience).toMatchObject([{ text: "2" }]);
+  await sender.transmit(Level, 3);
+  const lines = async () =>
+    (await server.call("plot", { ...about, field: "", bucketCount: 10_000 })).lines;
+  await expect
+    .poll(lines, patience)
+    .toMatchObject([{ label: "cellar", values: [1, 2, 3], isHeld: true }]);
+  expect((await saved(server)).values).toEqual([1, 2, 3]);
+  const status = await server.call("status", {});
+  expect([status.isRecording, status.readOnlyReason, status.fileProblem]).toEqual([
+    false,
+    undefined,
+    undefined,
+  ]);
+});
+
 test.for([
   [["missing.mcap"], "missing.mcap"],
-  [["a.mcap", "--via", "inproc://a"], "--via does not apply to a recording"],
+  [["a.mcap", "--record-mb", "1"], "--record-mb does not apply to a recording"],
   [["--via", "inproc://a", "--from", "1s"], "--from needs the file of a recording"],
   [["--via", "inproc://a", "--record-dir", "missing"], "--record-dir missing is not a directory"],
 ] as const)("%j is refused", async ([args, message]) => {

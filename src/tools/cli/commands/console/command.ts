@@ -6,7 +6,7 @@ import type { Shell } from "../../shell.ts";
 import { parseTimePoint, timePointHelp } from "../../time-span.ts";
 import { type ConsoleFlags, portDefault, recordMbDefault } from "./flags.ts";
 
-const liveFlags = ["via", "allowRemoteWrites", "recordDir", "recordMb"];
+const liveFlags = ["allowRemoteWrites", "recordDir", "recordMb"];
 const fileFlags = ["from", "to"];
 
 const help = `
@@ -16,7 +16,7 @@ The connection is not encrypted: from another machine, prefer an SSH tunnel to
 --host. BROWSER names the program that opens the page.
 The console forwards nothing between its transports. Given the URL of a program
 that listens, it connects to that program.
-With files, it shows that recording, and joins no network.
+With files, it shows that recording, and joins a network only with --via.
 
 "plexo help" lists the transports for --via.
 
@@ -24,6 +24,7 @@ Examples:
   npx plexo console
   npx plexo console --via nats://127.0.0.1:4222 --read-only
   npx plexo console --port 8080 --no-open
+  npx plexo console log.mcap --via nats://127.0.0.1:4222
   npx plexo console monday.mcap --from 2h --to 3h`;
 
 /** @param finish Called with the exit code when the command has ended. */
@@ -36,7 +37,10 @@ export function addConsole(
     .command("console")
     .summary("show the network in a browser")
     .description("Serve a page that shows the types, values and programs on the network, live.")
-    .argument("[files...]", "a recording, or its parts, to show instead of the network")
+    .argument(
+      "[files...]",
+      "a recording, or its parts, to show; with --via, before the live values",
+    )
     .addOption(viaOption())
     .option(
       "--port <number>",
@@ -68,7 +72,7 @@ export function addConsole(
     .addOption(quietOption())
     .addHelpText("after", help)
     .action(async (files: readonly string[], flags: ConsoleFlags, command: Command) => {
-      refuseOtherFlags(command, files.length > 0);
+      refuseOtherFlags(command, files.length > 0, Boolean(flags.via?.length));
       // Loaded lazily, so that other commands start faster.
       if (files.length > 0) {
         const { showRecording } = await import("./show-recording.ts");
@@ -79,15 +83,18 @@ export function addConsole(
     });
 }
 
-/** Refuses the options for a network with files, and those for files without. */
-function refuseOtherFlags(command: Command, hasFiles: boolean): void {
+/** Refuses the options for a network with files alone, and those for files without. */
+function refuseOtherFlags(command: Command, hasFiles: boolean, hasVia: boolean): void {
+  if (hasFiles && hasVia) return;
   const given = command.options.find((option) => {
     const name = option.attributeName();
     const isOther = (hasFiles ? liveFlags : fileFlags).includes(name);
     return isOther && command.getOptionValueSource(name) === "cli";
   });
   if (given === undefined) return;
-  const why = hasFiles ? "does not apply to a recording" : "needs the file of a recording";
+  const why = hasFiles
+    ? "does not apply to a recording without --via"
+    : "needs the file of a recording";
   throw new UsageError(`${given.long} ${why}`);
 }
 

@@ -10,7 +10,7 @@ import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { type ConsoleFlags, recordMbDefault, serverOptionsOf } from "./flags.ts";
 import { serveUntilInterrupted } from "./serve.ts";
-import { loadServer } from "./server-module.ts";
+import { type LogOptions, loadServer, type NetworkOptions } from "./server-module.ts";
 import { TransportTroubles } from "./troubles.ts";
 
 /**
@@ -18,7 +18,11 @@ import { TransportTroubles } from "./troubles.ts";
  * @throws {UsageError} if a URL is malformed. @throws {TransportError} if a transport or the port
  *   cannot be opened.
  */
-export async function runConsole(flags: ConsoleFlags, shell: Shell): Promise<number> {
+export async function runConsole(
+  flags: ConsoleFlags,
+  shell: Shell,
+  log?: LogOptions,
+): Promise<number> {
   const { via = [], recordDir = ".", recordMb = recordMbDefault, quiet = false } = flags;
   await checkFolder(recordDir);
   const urls = asPassive(chooseVia(via, shell.env), shell);
@@ -31,11 +35,10 @@ export async function runConsole(flags: ConsoleFlags, shell: Shell): Promise<num
     const ganglia = await Promise.race([joinAsObserver(plexus, urls, shell.interruption), stopped]);
     if (ganglia === undefined) return exitCodes.done;
     troubles.watch(ganglia);
-    const running = await startConsole({
+    const network: NetworkOptions = {
       plexus,
       places: describeTransports(ganglia, urls).split(", "),
       urls: urls.map(withLoginHidden),
-      ...serverOptionsOf(flags),
       readOnlyReason: flags.readOnly ? "the console was started with --read-only" : undefined,
       muteReason: whyMute(urls),
       allowsRemoteWrites: flags.allowRemoteWrites === true,
@@ -47,7 +50,8 @@ export async function runConsole(flags: ConsoleFlags, shell: Shell): Promise<num
       },
       readSchema,
       troubles: () => troubles.current,
-    });
+    };
+    const running = await startConsole({ ...serverOptionsOf(flags), network, log });
     await serveUntilInterrupted(running, flags, shell);
     return exitCodes.done;
   } finally {

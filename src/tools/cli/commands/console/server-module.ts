@@ -20,7 +20,7 @@ export interface RunningConsole {
   close(): Promise<void>;
 }
 
-interface LiveOptions extends ServerOptions {
+export interface NetworkOptions {
   readonly plexus: Plexus;
   readonly places: readonly string[];
   readonly urls: readonly string[];
@@ -36,15 +36,20 @@ interface LiveOptions extends ServerOptions {
   readonly troubles: () => readonly string[];
 }
 
-interface FileOptions extends ServerOptions {
+export interface LogOptions {
   readonly recording: Recording;
-  readonly places: readonly string[];
+  readonly reopen: (signal: AbortSignal) => Promise<Recording>;
+  readonly names: readonly string[];
   readonly span: { readonly fromMs?: number; readonly toMs?: number };
 }
 
 export interface ServerModule {
-  readonly startConsole: (options: LiveOptions) => Promise<RunningConsole>;
-  readonly showRecording: (options: FileOptions) => Promise<RunningConsole>;
+  readonly startConsole: (
+    options: ServerOptions & {
+      readonly network?: NetworkOptions | undefined;
+      readonly log?: LogOptions | undefined;
+    },
+  ) => Promise<RunningConsole>;
 }
 
 /** The field `imports` of package.json resolves `specifier`. Compilers do not follow a variable. */

@@ -1,11 +1,11 @@
-/** `plexo console FILE`: serves the console for a recording, and joins no network. */
+/** `plexo console FILE`: serves the console for a recording, and joins a network only with `--via`. */
 import { basename } from "node:path";
 import { openRecording } from "plexo/record";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { resolveTimeSpan } from "../../time-span.ts";
 import { type ConsoleFlags, serverOptionsOf } from "./flags.ts";
 import { serveUntilInterrupted } from "./serve.ts";
-import { loadServer } from "./server-module.ts";
+import { type LogOptions, loadServer } from "./server-module.ts";
 
 /**
  * @returns The exit code.
@@ -18,13 +18,16 @@ export async function showRecording(
 ): Promise<number> {
   const recording = await openRecording(paths, { signal: shell.interruption });
   try {
-    const server = await loadServer();
-    const running = await server.showRecording({
-      ...serverOptionsOf(flags),
+    const log: LogOptions = {
       recording,
-      places: paths.map((path) => basename(path)),
+      reopen: (signal) => openRecording(paths, { signal }),
+      names: paths.map((path) => basename(path)),
       span: resolveTimeSpan(flags, recording.info),
-    });
+    };
+    if (flags.via?.length)
+      return await (await import("./console.ts")).runConsole(flags, shell, log);
+    const { startConsole } = await loadServer();
+    const running = await startConsole({ ...serverOptionsOf(flags), log });
     await serveUntilInterrupted(running, flags, shell);
     return exitCodes.done;
   } finally {

@@ -1,0 +1,149 @@
+// @module-tag long
+/** A log and a network in one console, and clocks that step. */
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { createRecordingFile, openRecording } from "plexo/record";
+import { expect, onTestFinished, test } from "vitest";
+import { keptByTank, topic } from "../../../test/support/console/events.ts";
+import { newFolder } from "../../../test/support/console/recordings.ts";
+import { Eras } from "../eras.ts";
+import { Store } from "../history/store.ts";
+import { RecordingLoader } from "../recording-loader.ts";
+import { joinedEvents, seamOf } from "../seam.ts";
+import { EraQueries } from "./era-queries.ts";
+
+const startMs = Date.UTC(2024, 0);
+const patience = { timeout: 60_000, interval: 20 };
+const about = { topic, sender: "a" };
+const described = (timeMs) => ({ kind: "type", timeMs, ...about, kept: keptByTank });
+const reading = (timeMs, sequence, celsius = sequence, role = "message") => {
+  const payload = Buffer.from(JSON.stringify({ tank: "A", celsius }));
+  return { kind: "message", timeMs, ...about, key: "A", payload, sequence, role };
+};
+const readings = (fromMs, first, count, everyMs = 1000) =>
+  Array.from({ length: count }, (_, index) => reading(fromMs + everyMs * index, first + index));
+
+async function write(path, events) {
+  const file = await createRecordingFile(path, { overwrite: true });
+  for (const event of events) await file.write(event);
+  await file.close();
+}
+
+async function open(
+  path,
+  {
+    live,
+    seamMs = 0,
+    bytesMax = 2 ** 24,
+  }: { live?: Eras; seamMs?: number; bytesMax?: number } = {},
+) {
+  const reopen = () => openRecording(path);
+  const options = path && { recording: await reopen(), reopen, names: [], span: {} };
+  const log =
+    options && new RecordingLoader(options, bytesMax, live && seamOf(() => live.all[0], seamMs));
+  onTestFinished(() => log?.close());
+  const { handlers } = new EraQueries({ live, log, places: [], troubles: () => [] });
+  await expect.poll(() => handlers.status({}), patience).not.toHaveProperty("loadedShare");
+  const plot = (query = {}) =>
+    handlers.plot({ topic, field: "celsius", bucketCount: 5000, ...query });
+  return {
+    log,
+    handlers,
+    plot,
+    lines: async (query) => (await plot(query)).lines.map(({ values }) => values),
+  };
+}
+
+function liveWith(events) {
+  const live = new Eras(new Store({}));
+  for (const event of events) live.add(event);
+  return live;
+}
+
+test("each reading is plotted and downloaded once, also if the logger writes it late", async () => {
+  const path = join(newFolder(), "log.mcap");
+  await write(path, [described(startMs), ...readings(startMs, 0, 3)]);
+  const seamMs = startMs + 4500;
+  const live = liveWith([
+    described(seamMs),
+    reading(startMs + 5500, 5, 5, "snapshot"),
+    ...readings(startMs + 5999, 6, 3),
+  ]);
+  const { log, handlers, plot, lines } = await open(path, { live, seamMs });
+  await write(path, [described(startMs), ...readings(startMs, 0, 12)]);
+  const all = [0, 1, 2, 3, 4, 5, 6, 7, 8];
+  await expect.poll(lines, patience).toEqual([all]);
+  expect((await plot()).pointCount).toBe(9);
+  const { messages } = await handlers.messages({ topic, limit: 99 });
+  expect(messages.map(({ content }) => JSON.parse(content.json).celsius).reverse()).toEqual(all);
+  const sequences = [];
+  for await (const event of joinedEvents(
+    log,
+    live.all,
+    { fromMs: startMs, toMs: Infinity },
+    undefined,
+  )) {
+    if (event.kind === "message") sequences.push(event.sequence);
+  }
+  expect(sequences).toEqual(all);
+});
+
+test.each([
+  ["has a gap if readings were missed", 7, [0, 1, 2, null, 7]],
+  ["has none if the value has not changed", 2, [0, 1, 2]],
+])("after a log that ended long ago, a line %s", async (_, sequence, values) => {
+  const path = join(newFolder(), "log.mcap");
+  await write(path, [described(startMs), ...readings(startMs, 0, 3)]);
+  const seamMs = startMs + 60_000;
+  const live = liveWith([described(seamMs), reading(seamMs, sequence, sequence, "snapshot")]);
+  const { plot } = await open(path, { live, seamMs });
+  expect((await plot()).lines).toMatchObject([{ values, isHeld: true }]);
+});
+
+test.each([1970, 2036])(
+  "a run in %i costs only its own readings, live and recorded",
+  async (year) => {
+    const wrongMs = Date.UTC(year, 5);
+    const events = [
+      described(startMs),
+      ...readings(startMs, 0, 3),
+      ...readings(wrongMs, 3, 2),
+      ...readings(startMs + 5000, 5, 3),
+    ];
+    const path = join(newFolder(), "log.mcap");
+    await write(path, events);
+    for (const { plot } of [await open(path), await open(undefined, { live: liveWith(events) })]) {
+      const { fromMs, toMs, lines } = await plot();
+      expect([fromMs, toMs]).toEqual([startMs, startMs + 7000]);
+      const points = lines.flatMap(({ times, values }) =>
+        times.map((timeMs, at) => [timeMs, values[at]]),
+      );
+      for (const second of [0, 1, 2, 5, 6, 7])
+        expect(points).toContainEqual([startMs + 1000 * second, second]);
+      expect(lines).toHaveLength(1);
+    }
+  },
+);
+
+test("a long log keeps its spike, and an old hour has its true readings until it is deleted", async () => {
+  const path = join(newFolder(), "log.mcap");
+  const count = 260_000;
+  const celsiusOf = (index) => (index === 777 ? 500 : index % 17);
+  await write(
+    path,
+    (function* () {
+      yield described(startMs);
+      for (let index = 0; index < count; index += 1)
+        yield reading(startMs + 10_000 * index, index, celsiusOf(index));
+    })(),
+  );
+  const { handlers, lines } = await open(path, { bytesMax: 2 ** 22 });
+  const [month, ...others] = await lines({ bucketCount: 500 });
+  expect([month.includes(500), month.includes(null), others]).toEqual([true, false, []]);
+  const hour = { toMs: startMs + 10_000 * 1000 + 1, spanMs: 3_600_000 };
+  expect(await lines(hour)).toEqual([Array.from({ length: 361 }, (_, at) => celsiusOf(640 + at))]);
+  const { entries } = await handlers.values({ topic, limit: 1, atMs: startMs + 10_000 * 778 + 1 });
+  expect(entries).toMatchObject([{ text: "13", content: { kind: "json" } }]);
+  rmSync(path);
+  expect((await lines({ ...hour, spanMs: 9_000_000 }))[0]).toContain(500);
+});

@@ -1,0 +1,105 @@
+/** Values of different senders, keys or units never share a line or a label. */
+import { expect, test } from "vitest";
+import {
+  jsonSchemaOf,
+  keptByTank,
+  openHistory,
+  startMs,
+  topic,
+} from "../../../test/support/console/events.ts";
+
+const schemaIn = (unit) => jsonSchemaOf({ properties: { degrees: { type: "number", unit } } });
+const plotOf = (queries, query = {}) =>
+  queries.plot({ topic, field: "degrees", bucketCount: 5000, ...query });
+const linesOf = (queries, query = {}) =>
+  plotOf(queries, query).lines.map(({ label, unit, values }) => [label, unit, values]);
+const cardsOf = (queries, query = {}) =>
+  queries
+    .values({ topic, limit: 9, ...query })
+    .entries.map(({ name, text, unit }) => [name, text, unit].filter(Boolean).join(" "));
+
+test("each value has the unit of its own sender, or none", () => {
+  const { queries, send, describe } = openHistory();
+  describe(0, { schema: schemaIn("°C"), kept: keptByTank });
+  send(1, { tank: "A", degrees: 20 }, { key: "A" });
+  send(2, { tank: "B", degrees: 68 }, { key: "B", sender: "b" });
+  describe(3, { sender: "b", schema: schemaIn("°F"), kept: keptByTank });
+  send(4, { tank: "C", degrees: 293 }, { key: "C", sender: "c" });
+  expect(cardsOf(queries)).toEqual(["20 °C", "68 °F", "293"]);
+  expect(queries.rows({ rows: [{ topic, key: "A" }] })).toMatchObject([{ unit: "°C" }]);
+  expect(linesOf(queries)).toEqual([
+    ["A", "°C", [20]],
+    ["B", "°F", [68]],
+    ["C", undefined, [293]],
+  ]);
+  expect(plotOf(queries).field.unit).toBeUndefined();
+  expect(plotOf(queries, { key: "B" }).field.unit).toBe("°F");
+  expect(queries.type({ topic }).fields).toEqual([{ path: "degrees" }]);
+});
+
+test.each([
+  ["a restart", "b", (unit) => [{ schema: schemaIn(unit) }, {}]],
+  ["a new schema", "a", (unit) => [{ schema: schemaIn(unit) }, {}]],
+  ["a member called unit", "a", (unit) => [{}, { unit }]],
+])("old values keep their unit when %s changes it", (_, sender, inUnit) => {
+  const { queries, send, describe, program, status } = openHistory();
+  program(0, "a", "probe", "joined");
+  describe(0, { ...inUnit("°C")[0], kept: keptByTank });
+  send(1000, { degrees: 20, ...inUnit("°C")[1] }, { key: "A" });
+  if (sender === "b") status(2000, "closed", { key: "A" });
+  program(2000, "b", "probe", "joined");
+  describe(2000, { ...inUnit("°F")[0], kept: keptByTank, sender });
+  send(3000, { degrees: 68, ...inUnit("°F")[1] }, { key: "A", sender });
+  expect(linesOf(queries)).toEqual([
+    ["A · °C", "°C", [20, null]],
+    ["A · °F", "°F", [68]],
+  ]);
+  expect([cardsOf(queries, { atMs: startMs + 1500 }), cardsOf(queries)]).toEqual([
+    ["20 °C"],
+    ["68 °F"],
+  ]);
+});
+
+test("a program that restarts continues its line, however often, and a second copy has its own", () => {
+  const { history, queries, send, describe, program } = openHistory();
+  const run = (index, isClosed) => {
+    const [ms, sender] = [60_000 * index, `run ${index}`];
+    program(ms, sender, "cron", "joined");
+    send(ms, { degrees: index, tank: index % 2 === 0 ? "A" : "B" }, { sender });
+    describe(ms + 1, { sender, schema: schemaIn("°C") });
+    if (isClosed) program(ms + 2, sender, "cron", "closed");
+  };
+  for (let index = 0; index < 400; index += 1) run(index, true);
+  const all = [...new Array(400).keys()];
+  expect(linesOf(queries)).toEqual([["cron", "°C", all]]);
+  expect(linesOf(queries, { by: "tank" })[1]).toEqual([
+    "B",
+    "°C",
+    all.filter((each) => each % 2 === 1),
+  ]);
+  expect(history.types.get(topic).plots.tracks.get(undefined).length).toBeLessThanOrEqual(17);
+  run(400, false);
+  run(401, false);
+  expect(plotOf(queries).lines.map(({ label, values }) => [label, values.at(-1)])).toEqual([
+    ["cron · 1", 400],
+    ["cron · 2", 401],
+  ]);
+});
+
+test("a text field that varies within a line is offered, and splits lines and cards", () => {
+  const { queries, send } = openHistory();
+  for (let ms = 0; ms < 100; ms += 1) {
+    send(ms, { site: "north", id: `a${ms}`, tank: "A", degrees: 11.4 });
+    send(ms, { site: "north", id: `b${ms}`, tank: "B", degrees: 19.8 });
+  }
+  expect(plotOf(queries)).toMatchObject({ splitFields: ["tank"], lineCount: 1 });
+  expect(plotOf(queries, { by: "tank" }).splitFields).toEqual(["tank"]);
+  expect(linesOf(queries, { by: "tank" })).toEqual([
+    ["A", undefined, new Array(100).fill(11.4)],
+    ["B", undefined, new Array(100).fill(19.8)],
+  ]);
+  for (const atMs of [undefined, startMs + 50.5]) {
+    expect(cardsOf(queries, { by: "tank", atMs })).toEqual(["A 11.4", "B 19.8"]);
+  }
+  for (const by of ["id", "unknown"]) expect(plotOf(queries, { by }).pointCount).toBe(200);
+});

@@ -1,0 +1,80 @@
+/** Joins a log and the network, so that each message is in exactly one of them. */
+import type { MessageEvent, MonitorEvent, StatusEvent } from "plexo/monitor";
+import type { History } from "./history/index.ts";
+import type { Source } from "./history/source.ts";
+import { seamMs } from "./queries/pieces.ts";
+import type { RecordingLoader, Seam, Span } from "./recording-loader.ts";
+
+/** The logger and the console receive a message at slightly different times. */
+const jitterMs = 20;
+
+/** The network provides a sender's key from the first message on that the console has received. */
+export function seamOf(live: () => History, timeMs: number): Seam {
+  const sourceOf = ({ topic, key, sender }: MessageEvent | StatusEvent): Source | undefined => {
+    const lines = live().types.get(topic)?.lines;
+    const id = key ?? lines?.senders.get(sender);
+    return id === undefined
+      ? undefined
+      : lines?.get(id)?.sources.find((each) => each.sender.id === sender);
+  };
+  const isLive = (event: MonitorEvent): boolean => {
+    if (event.timeMs < timeMs - seamMs || event.kind === "type") return false;
+    if (event.kind === "loss") return event.timeMs >= timeMs;
+    if (event.kind === "program") return event.timeMs >= timeMs && event.status !== "running";
+    const source = sourceOf(event);
+    if (source === undefined) return false;
+    const sequence = event.kind === "message" ? event.sequence : undefined;
+    if (sequence !== undefined && source.firstSequence !== undefined)
+      return sequence >= source.firstSequence;
+    return event.timeMs >= source.firstMs - jitterMs;
+  };
+  return { timeMs, isLive };
+}
+
+/** The events of a span in time order: those of the log, and then those of the network. */
+export async function* joinedEvents(
+  log: RecordingLoader | undefined,
+  live: readonly History[],
+  span: Span,
+  topics: readonly string[] | undefined,
+): AsyncGenerator<MonitorEvent> {
+  const { fromMs, toMs } = span;
+  const reached = live.filter(
+    ({ firstMs = Infinity, endMs }) => firstMs <= toMs && endMs >= fromMs,
+  );
+  const streams = reached.map((history) => history.events(fromMs, toMs));
+  const seamStartMs = (reached[0]?.firstMs ?? Infinity) - seamMs;
+  /** The last logged message of each kept value. The network repeats it as a snapshot. */
+  const logged = new Map<string, number | undefined>();
+  const idOf = ({ topic, key, sender }: MessageEvent): string => `${topic} ${sender} ${key}`;
+  const late: MonitorEvent[] = [];
+  if (log !== undefined && fromMs <= log.span.toMs) {
+    for await (const batch of log.batches(
+      { fromMs, toMs: Math.min(toMs, log.span.toMs) },
+      topics,
+    )) {
+      for (const event of batch) {
+        if (event.kind === "message" && reached[0]?.types.get(event.topic)?.isKept) {
+          logged.set(idOf(event), event.sequence);
+        }
+        if (event.timeMs < seamStartMs) yield event;
+        else late.push(event);
+      }
+    }
+  }
+  late.reverse();
+  for (const stream of streams) {
+    for (const event of stream) {
+      for (let next = late.at(-1); next && next.timeMs <= event.timeMs; next = late.at(-1)) {
+        yield next;
+        late.pop();
+      }
+      const isSnapshot = event.kind === "message" && event.role === "snapshot";
+      if (
+        !(isSnapshot && event.sequence !== undefined && logged.get(idOf(event)) === event.sequence)
+      )
+        yield event;
+    }
+  }
+  yield* late.reverse();
+}
