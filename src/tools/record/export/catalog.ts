@@ -1,63 +1,162 @@
-/** What the first pass learns: schemas and program names may follow the messages that need them. */
+/** The schemas and program names. They may follow the messages that need them, so it reads ahead. */
 
 import type { SchemaText } from "../../../plexus/network/description.ts";
-import type { MonitorEvent } from "../../monitor/events.ts";
+import { obtain } from "../../../util/collections/obtain.ts";
+import type { MonitorEvent, ProgramEvent, TypeEvent } from "../../monitor/events.ts";
+import { isGone } from "../moment.ts";
 import { UniqueNames } from "./names.ts";
 
-export class Catalog {
-  /** The topics that have rows. */
-  readonly topics: Set<string> = new Set();
-  /** By topic and sender. */
-  readonly #schemas = new Map<string, Map<string | undefined, SchemaText>>();
-  readonly #distinctSchemas = new Map<string, SchemaText>();
-  readonly #programNames = new Map<string, string>();
-  readonly #senderNames = new Map<string, string>();
-  readonly #uniqueNames = new UniqueNames();
+/** A program that has crashed is reported as gone some seconds after its successor has started. */
+const overlapMs = 10_000;
 
-  add(event: MonitorEvent): void {
+type Id = string | undefined;
+
+interface Program {
+  readonly firstMs: number;
+  /** The numbers of its first event, and of its last message that is no snapshot. */
+  readonly firstAt: number;
+  lastAt: number;
+  event: ProgramEvent | undefined;
+}
+
+/** One sender of one type. */
+interface Entry {
+  readonly program: Program;
+  /** Its first schema, which also applies to earlier messages. */
+  schema: SchemaText | undefined;
+  isKept: boolean;
+}
+
+export class Catalog {
+  readonly #entries = new Map<string, Map<Id, Entry>>();
+  readonly #programs = new Map<Id, Program>();
+  readonly #distinctSchemas = new Map<string, SchemaText>();
+  #eventCount = 0;
+
+  /** Returns true if a sender is new, so that its description may follow. */
+  add(event: MonitorEvent): boolean {
+    this.#eventCount += 1;
     if (event.kind === "program") {
-      this.#programNames.set(event.id, event.name);
-    } else if (event.kind !== "type") {
-      if (event.topic !== undefined) this.topics.add(event.topic);
-    } else if (this.#schemas.get(event.topic)?.has(event.sender) !== true) {
-      this.setSchema(event.topic, event.sender, event.schema);
+      const program = this.#programOf(event.id, event.timeMs);
+      if (!(isGone(event) && program.event && isGone(program.event))) program.event = event;
     }
+    if (event.kind !== "message" && event.kind !== "type" && event.kind !== "status") return false;
+    const known = this.entryOf(event.topic, event.sender);
+    const entry = known ?? {
+      program: this.#programOf(event.sender, event.timeMs),
+      schema: undefined,
+      isKept: false,
+    };
+    if (!known) obtain(this.#entries, event.topic, () => new Map()).set(event.sender, entry);
+    if (event.kind === "type") {
+      entry.schema ??= this.distinct(event.schema);
+      entry.isKept ||= event.kept !== undefined && event.sender !== undefined;
+    } else if (event.kind === "status" || event.role === "snapshot") entry.isKept = true;
+    else entry.program.lastAt = this.#eventCount;
+    return !known;
   }
 
-  /** The second pass calls it too, so that a changed schema applies from its announcement on. */
-  setSchema(topic: string, sender: string | undefined, schema: SchemaText | undefined): void {
-    if (schema === undefined) return;
-    const id = JSON.stringify([
-      schema.notation,
-      schema.text,
-      schema.typeName,
-      schema.descriptorSet,
-    ]);
-    const distinct = this.#distinctSchemas.get(id) ?? schema;
-    this.#distinctSchemas.set(id, distinct);
-    const bySender = this.#schemas.get(topic) ?? new Map<string | undefined, SchemaText>();
-    this.#schemas.set(topic, bySender.set(sender, distinct));
+  entryOf(topic: string, sender: Id): Entry | undefined {
+    return this.#entries.get(topic)?.get(sender);
+  }
+
+  programOf(id: Id): ProgramEvent | undefined {
+    return this.#programs.get(id)?.event;
+  }
+
+  /** Whether a program had ended when another one started. */
+  precedes(oneId: string, otherId: string): boolean {
+    const [one, other] = [this.#programs.get(oneId), this.#programs.get(otherId)];
+    if (one?.event === undefined || other === undefined || !isGone(one.event)) return false;
+    return one.lastAt < other.firstAt && one.event.timeMs <= other.firstMs + overlapMs;
+  }
+
+  /** Makes equal schemas identical, so that they share a decoder. */
+  distinct(schema: SchemaText | undefined): SchemaText | undefined {
+    if (schema === undefined) return undefined;
+    const { notation, text, typeName, descriptorSet } = schema;
+    const id = JSON.stringify([notation, text, typeName, descriptorSet]);
+    return obtain(this.#distinctSchemas, id, () => schema);
+  }
+
+  #programOf(id: Id, firstMs: number): Program {
+    const firstAt = this.#eventCount;
+    return obtain(this.#programs, id, () => ({ firstMs, firstAt, lastAt: 0, event: undefined }));
+  }
+}
+
+/** What one pass takes from a catalog that may still be incomplete. */
+export class Senders {
+  readonly #catalog: Catalog;
+  readonly #joinsRestarts: boolean;
+  /** The schemas that the pass has reached, by topic and sender. */
+  readonly #schemas = new Map<string, Map<Id, SchemaText>>();
+  readonly #names = new Map<string, string>();
+  readonly #uniqueNames = new UniqueNames();
+  /** By name and host, the programs that have no successor yet. */
+  readonly #latest = new Map<string, Set<string>>();
+  /** For each answer, a test of whether it still holds. */
+  readonly #answers = new Map<string, () => boolean>();
+
+  constructor(catalog: Catalog, joinsRestarts: boolean) {
+    this.#catalog = catalog;
+    this.#joinsRestarts = joinsRestarts;
+  }
+
+  /** True if the catalog has learned something too late, so that the pass must be repeated. */
+  get areOutdated(): boolean {
+    return [...this.#answers.values()].some((holds) => !holds());
+  }
+
+  /** A changed schema applies from its announcement on. */
+  announce({ topic, sender, schema }: TypeEvent): void {
+    const distinct = this.#catalog.distinct(schema);
+    if (distinct) obtain(this.#schemas, topic, () => new Map()).set(sender, distinct);
   }
 
   /**
-   * Returns the sender's schema, or else that of the subscribers; equal schemas are identical.
-   * Another sender's version could yield wrong values without an error.
+   * Returns the sender's schema, or else that of the subscribers. Another sender's version could
+   * yield wrong values without an error.
    */
-  schemaOf(topic: string, sender: string | undefined): SchemaText | undefined {
-    const bySender = this.#schemas.get(topic);
-    return bySender?.get(sender) ?? bySender?.get(undefined);
+  schemaOf(topic: string, sender: Id): SchemaText | undefined {
+    const schema =
+      this.#schemas.get(topic)?.get(sender) ??
+      this.#ask(`schema ${sender} ${topic}`, () => this.#catalog.entryOf(topic, sender)?.schema);
+    return schema ?? (sender === undefined ? undefined : this.schemaOf(topic, undefined));
   }
 
-  /** Returns the program's name, with a number if it is taken, or else the id. */
-  nameOf(sender: string | undefined): string | null {
-    if (sender === undefined) return null;
-    let name = this.#senderNames.get(sender);
-    if (name === undefined) {
-      const programName = this.#programNames.get(sender);
-      if (!programName) return sender;
-      name = this.#uniqueNames.take(programName);
-      this.#senderNames.set(sender, name);
-    }
-    return name;
+  isKept(topic: string, sender: Id): boolean {
+    const read = (): boolean => this.#catalog.entryOf(topic, sender)?.isKept === true;
+    return this.#ask(`kept ${sender} ${topic}`, read);
+  }
+
+  /** Returns the program's name, with a number if another program has it, or else the id. */
+  nameOf(id: Id): string | null {
+    if (id === undefined) return null;
+    return obtain(this.#names, id, () => {
+      const name = this.#ask(`name ${id}`, () => this.#catalog.programOf(id)?.name);
+      return name ? (this.#inheritedName(id, name) ?? this.#uniqueNames.take(name)) : id;
+    });
+  }
+
+  /** A restarted program continues the series of its predecessor, unless several could be that. */
+  #inheritedName(id: string, name: string): string | undefined {
+    if (!this.#joinsRestarts) return undefined;
+    const place = JSON.stringify([name, this.#catalog.programOf(id)?.host]);
+    const latest = obtain(this.#latest, place, () => new Set());
+    const ended = [...latest].filter((other) => this.#catalog.precedes(other, id));
+    for (const other of ended) latest.delete(other);
+    latest.add(id);
+    const [only] = ended;
+    if (only === undefined || ended.length > 1) return undefined;
+    // A silent program may return.
+    this.#ask(`end ${only}`, () => this.#catalog.precedes(only, id));
+    return this.#names.get(only);
+  }
+
+  #ask<Answer>(question: string, read: () => Answer): Answer {
+    const answer = read();
+    if (!this.#answers.has(question)) this.#answers.set(question, () => read() === answer);
+    return answer;
   }
 }

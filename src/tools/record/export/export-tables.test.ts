@@ -174,7 +174,7 @@ describe("decoding", () => {
 });
 
 describe("intervals", () => {
-  test("a row has the mean of numbers and the last of the rest; nothing is carried on", async () => {
+  test("a row has the mean of numbers and the texts that do not vary; nothing is carried on", async () => {
     const { lines } = await csvOf(
       [
         message(1, { t: "unavailable", mode: "off" }, { key: "A" }),
@@ -190,10 +190,11 @@ describe("intervals", () => {
     );
     expect(lines).toEqual([
       '"time (UTC)","key","sender","messages","note","t","mode"',
-      '2026-03-01 12:00:00.000,"A","s",3,,0.15,"cool"',
+      '2026-03-01 12:00:00.000,"A","s",3,"mixed: mode",0.15,',
       '2026-03-01 12:00:00.000,"B","s",1,"stale: silent",5,',
       '2026-03-01 12:01:00.000,"A","s",0,"stale: silent",,',
-      '2026-03-01 12:05:00.000,"B","s",1,"fresh",6,',
+      '2026-03-01 12:05:00.000,"B","old",0,"stale: silent",,',
+      '2026-03-01 12:05:00.000,"B","s",1,,6,',
     ]);
   });
 

@@ -1,14 +1,10 @@
-/** Exports a recording as spreadsheets: scans it, decodes it into a spool, and writes the files. */
+/** Exports a recording as spreadsheets: decodes it into a spool, and writes the files. */
 
-import { TopicSet } from "../../../core/topic.ts";
-import { nextImmediate } from "../../../io/immediate.ts";
 import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
 import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
 import { UsageError } from "../../../util/errors.ts";
-import type { MonitorEvent } from "../../monitor/events.ts";
 import { Catalog } from "./catalog.ts";
 import { csvPathsOf } from "./names.ts";
-import type { ExportProgress } from "./options.ts";
 import {
   type ExportOptions,
   type ExportResult,
@@ -16,12 +12,12 @@ import {
   type Settings,
   settingsOf,
 } from "./options.ts";
+import { runPass } from "./pass.ts";
+import { Progress } from "./progress.ts";
 import type { Cell, Sheet } from "./row.ts";
 import { Spool } from "./spool.ts";
 import { countOf } from "./table.ts";
 import { Tabulator } from "./tabulator.ts";
-
-const tablesMax = 2_000;
 
 /**
  * Writes a table for each type: the sheets of one XLSX file, or a CSV file each. Memory does not
@@ -55,30 +51,32 @@ async function exportThrough(
 ): Promise<ExportResult> {
   const catalog = new Catalog();
   const scan = new Progress(settings, "scan");
-  await forEachEvent(source, settings, scan, (event) => {
-    catalog.add(event);
-    if (catalog.topics.size <= tablesMax) return undefined;
-    throw new UsageError(`there are more than ${tablesMax} types; select some of them`);
-  });
-  // Fails before the slow part.
-  await checkDestinations(pathsOf([...catalog.topics].sort(), settings), settings.overwrite);
-
-  const spool = new Spool(await staging.create());
-  const tabulator = new Tabulator(settings, catalog, spool);
-  const decoding = new Progress(settings, "decode", scan.count);
-  await forEachEvent(
-    source,
-    settings,
-    decoding,
-    (event) => tabulator.add(event) ?? (spool.isFull ? spool.flush() : undefined),
+  const first = await staging.create();
+  let tabulator = new Tabulator(settings, catalog, new Spool(first));
+  await runPass(source, settings, tabulator, scan, catalog);
+  await checkDestinations(
+    pathsOf([...tabulator.tables.keys()].sort(), settings),
+    settings.overwrite,
   );
-  tabulator.flush();
-  await spool.flush();
+
+  const decoding = new Progress(settings, "decode", scan.count);
+  if (tabulator.senders.areOutdated) {
+    await first.remove();
+    tabulator = new Tabulator(settings, catalog, new Spool(await staging.create()));
+    await runPass(source, settings, tabulator, decoding);
+  } else {
+    decoding.advance(scan.count);
+    await decoding.report();
+  }
 
   const tables = [...tabulator.tables.values()].sort((one, other) =>
     one.topic < other.topic ? -1 : 1,
   );
   const warnings = tables.flatMap((table) => table.warnings);
+  for (const name of settings.by) {
+    if (tables.some(({ fields }) => fields.columnsOf(name).length > 0)) continue;
+    warnings.push(`no message has the field ${JSON.stringify(name)}, so it splits no rows`);
+  }
   const { unassignedLosses } = tabulator;
   for (const [reason, count] of unassignedLosses) {
     const messages = count > 0 ? countOf(count, "message") : "messages";
@@ -95,27 +93,6 @@ async function exportThrough(
     lostCount: sumOf([...tables.map((table) => table.lostCount), ...unassignedLosses.values()]),
     warnings,
   };
-}
-
-async function forEachEvent(
-  source: ExportSource,
-  { fromMs, toMs, topics }: Settings,
-  progress: Progress,
-  take: (event: MonitorEvent) => Promise<void> | undefined,
-): Promise<void> {
-  const selected = new TopicSet();
-  for (const pattern of topics ?? []) selected.add(pattern);
-  for await (const event of source.events({ fromMs, toMs, topics })) {
-    const topic = event.kind === "program" ? undefined : event.topic;
-    const isLate = toMs !== undefined && event.timeMs > toMs;
-    const isSelected =
-      (topics === undefined || topic === undefined || selected.has(topic)) &&
-      (!isLate || event.kind === "type" || event.kind === "program");
-    const wait = isSelected ? take(event) : undefined;
-    if (wait !== undefined) await wait;
-    if (progress.advance(isSelected && event.kind === "message" ? 1 : 0)) await progress.report();
-  }
-  await progress.report();
 }
 
 /** Returns the finished files by their destinations. */
@@ -198,40 +175,4 @@ function quoted(text: string): string {
   // Some readers skip a NUL, and would then find a formula behind it.
   const inert = text.replaceAll("\0", "\ufffd").replace(innerFormulaStart, "$&'");
   return `"${formulaStart.test(inert) ? "'" : ""}${inert.replaceAll('"', '""')}"`;
-}
-
-const stepsPerReport = 2_000;
-
-/** Reports the progress of one phase, and keeps the export interruptible. */
-class Progress {
-  count = 0;
-  readonly #options: ExportOptions;
-  readonly #phase: ExportProgress["phase"];
-  readonly #totalCount: number | undefined;
-  #stepCount = 0;
-
-  constructor(options: ExportOptions, phase: ExportProgress["phase"], totalCount?: number) {
-    this.#options = options;
-    this.#phase = phase;
-    this.#totalCount = totalCount;
-  }
-
-  /** Returns true if `report` is due. */
-  advance(count: number): boolean {
-    this.count += count;
-    this.#stepCount += 1;
-    return this.#stepCount % stepsPerReport === 0;
-  }
-
-  /** Rejects if the export was cancelled. */
-  async report(): Promise<void> {
-    const { count } = this;
-    // A live source may have grown since the scan.
-    const totalCount =
-      this.#totalCount === undefined ? undefined : Math.max(this.#totalCount, count);
-    this.#options.onProgress?.({ phase: this.#phase, count, totalCount });
-    // A synchronous source would otherwise block the event loop, and with it the signal.
-    await nextImmediate();
-    this.#options.signal?.throwIfAborted();
-  }
 }

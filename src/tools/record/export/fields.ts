@@ -24,9 +24,15 @@ class FieldNode {
   }
 }
 
+export interface Column {
+  readonly name: string;
+  readonly unit?: string | undefined;
+}
+
 export class Fields {
   /** One for each column, in the order of their appearance. */
-  readonly headings: string[] = [];
+  readonly columns: Column[] = [];
+  readonly #columnsByName = new Map<string, number[]>();
   readonly #root = new FieldNode([]);
   #nodeCount = 0;
   #restColumn: number | undefined;
@@ -40,17 +46,22 @@ export class Fields {
     return this.#restColumn !== undefined;
   }
 
-  /** Returns a sparse array, indexed like `headings`. */
+  /** Returns a sparse array, indexed like `columns`. */
   flatten(value: unknown, schema: SchemaText | undefined): Cell[] {
     this.#cells = [];
-    this.#rest = [];
+    if (this.#rest.length > 0) this.#rest = [];
     this.#schema = schema;
     this.#visit(this.#root, value, undefined);
     if (this.#rest.length > 0) {
-      this.#restColumn ??= this.headings.push("other fields") - 1;
+      this.#restColumn ??= this.columns.push({ name: "other fields" }) - 1;
       this.#cells[this.#restColumn] = jsonOfValue(Object.fromEntries(this.#rest));
     }
     return this.#cells;
+  }
+
+  /** Returns the columns of a field, one for each unit. */
+  columnsOf(name: string): readonly number[] {
+    return this.#columnsByName.get(name) ?? [];
   }
 
   #visit(node: FieldNode, value: unknown, siblingUnit: string | undefined): void {
@@ -92,9 +103,10 @@ export class Fields {
 
   #columnOf(node: FieldNode, unit: string | undefined): number | undefined {
     let column = node.columns.get(unit);
-    if (column === undefined && this.headings.length < columnsMax) {
+    if (column === undefined && this.columns.length < columnsMax) {
       const name = node.path.join(".") || "value";
-      column = this.headings.push(unit === undefined ? name : `${name} (${unit})`) - 1;
+      column = this.columns.push({ name, unit }) - 1;
+      this.#columnsByName.set(name, [...this.columnsOf(name), column]);
       node.columns.set(unit, column);
     }
     return column;

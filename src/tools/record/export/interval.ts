@@ -1,55 +1,130 @@
-/** Merges what happened to one key within one interval into a row. */
-import type { Cell, Row } from "./row.ts";
+/** Merges what happened to one series within one interval into a row. */
+import type { Cell, Row, Stats } from "./row.ts";
+
+export type Cells = readonly (Cell | undefined)[];
+
+/** The numbers of one column. */
+class Numbers {
+  count = 0;
+  mean = 0;
+  weightMs = 0;
+  weighted = 0;
+  min = Infinity;
+  max = -Infinity;
+}
 
 export class IntervalRow {
-  sender: string | null = null;
-  messageCount = 0;
   undecodedCount = 0;
   lostCount = 0;
   /** The last change of freshness. */
   status: string | undefined;
-  readonly #cells: Cell[] = [];
-  /** For each column, how many numbers its mean covers. */
-  readonly #numberCounts: number[] = [];
-  #hasMessages = false;
+  #messageCount = 0;
+  /** A snapshot may be hours old, so the mean takes it only if the interval has no message. */
+  #snapshot: Cells | undefined;
+  readonly #numbers: (Numbers | undefined)[] = [];
+  /** The last cells that are no numbers, and the columns in which texts differ. */
+  readonly #texts: Cell[] = [];
+  #varied: Set<number> | undefined;
+  #previous: Cells | undefined;
+  /** The value in effect, and the time from which it has yet to be weighed. */
+  #held: Cells | undefined;
+  #heldMs = 0;
 
-  /** A snapshot may be hours old, so its value shows only if the interval has no other. */
-  add(cells: readonly (Cell | undefined)[], isSnapshot: boolean): void {
-    if (this.#hasMessages && isSnapshot) return;
-    if (!this.#hasMessages) {
-      this.#cells.length = 0;
-      this.#numberCounts.length = 0;
-      this.messageCount = 0;
-      this.#hasMessages = !isSnapshot;
+  get isEmpty(): boolean {
+    const count = this.#messageCount + this.lostCount;
+    return count === 0 && !(this.#snapshot ?? this.#previous ?? this.status);
+  }
+
+  /** @param cells Empty for a message that was not decoded. */
+  add(cells: Cells, isSnapshot: boolean): void {
+    if (isSnapshot) {
+      this.#snapshot = cells;
+      return;
     }
-    this.messageCount += 1;
-    for (const [column, cell] of cells.entries()) {
-      if (cell === undefined) continue;
-      const count = this.#numberCounts[column] ?? 0;
-      if (typeof cell === "number") {
-        const mean = count === 0 ? cell : Number(this.#cells[column]);
-        // Unlike a sum, this neither overflows nor changes a constant value.
-        this.#cells[column] = mean + (cell / (count + 1) - mean / (count + 1));
-        this.#numberCounts[column] = count + 1;
-      } else if (count === 0) {
-        this.#cells[column] = cell;
-      }
+    this.#messageCount += 1;
+    this.#addTexts(cells);
+    for (let column = 0; column < cells.length; column += 1) {
+      const cell = cells[column];
+      if (typeof cell !== "number") continue;
+      const numbers = this.#extend(column, cell);
+      numbers.count += 1;
+      // Unlike a sum, this neither overflows nor changes a constant value.
+      numbers.mean += cell / numbers.count - numbers.mean / numbers.count;
     }
   }
 
-  toRow(clockMs: number, offsetMs: number, key: string | null): Row {
+  /** Weighs the value in effect up to `timeMs`, and replaces it. */
+  hold(cells: Cells | undefined, timeMs: number): void {
+    const [held, heldMs] = [this.#held, timeMs - this.#heldMs];
+    this.#held = cells;
+    this.#heldMs = timeMs;
+    if (held === undefined || heldMs <= 0) return;
+    this.#addTexts(held);
+    for (let column = 0; column < held.length; column += 1) {
+      const cell = held[column];
+      if (typeof cell !== "number") continue;
+      const numbers = this.#extend(column, cell);
+      numbers.weightMs += heldMs;
+      const share = heldMs / numbers.weightMs;
+      numbers.weighted += cell * share - numbers.weighted * share;
+    }
+  }
+
+  /** Continues the value in effect across a step of the clock. */
+  step(fromMs: number, toMs: number): void {
+    this.hold(this.#held, fromMs);
+    this.#heldMs = toMs;
+  }
+
+  /** @param noteOf Returns the note about the columns whose text varies within the row's means. */
+  finish(noteOf: (varied: readonly number[]) => string | undefined): Tail {
+    if (this.#messageCount === 0 && this.#snapshot) this.add(this.#snapshot, false);
+    const cells = this.#texts;
+    const hasNumbers = this.#numbers.length > 0;
+    const varied = [...(this.#varied ?? [])].filter((at) => hasNumbers && !this.#numbers[at]);
+    for (const column of varied) cells[column] = null;
+    const stats: Stats[] = [];
+    for (const [column, numbers] of this.#numbers.entries()) {
+      if (numbers === undefined) continue;
+      const { count, mean, weightMs, weighted, min, max } = numbers;
+      // The last digits of a mean are rounding errors.
+      const rounded = (value: number): number => (min === max ? min : +value.toPrecision(15));
+      cells[column] = count > 0 ? rounded(mean) : null;
+      stats[column] = { weighted: weightMs > 0 ? rounded(weighted) : null, min, max };
+    }
     const notes = [
       this.status,
       this.undecodedCount > 0 ? `${this.undecodedCount} not decoded` : undefined,
       this.lostCount > 0 ? `${this.lostCount} lost` : undefined,
+      noteOf(varied),
     ];
-    const note = notes.filter((each) => each !== undefined).join(", ") || null;
-    // The last digits of a mean are rounding errors.
-    const cells = this.#cells.map((cell, column) =>
-      typeof cell === "number" && (this.#numberCounts[column] ?? 0) > 1
-        ? Number(cell.toPrecision(15))
-        : cell,
-    );
-    return [clockMs, offsetMs, key, this.sender, this.messageCount, note, cells];
+    return [this.#messageCount, notes.filter(Boolean).join(", ") || null, cells, stats];
   }
+
+  #extend(column: number, cell: number): Numbers {
+    const numbers = (this.#numbers[column] ??= new Numbers());
+    if (cell < numbers.min) numbers.min = cell;
+    if (cell > numbers.max) numbers.max = cell;
+    return numbers;
+  }
+
+  #addTexts(cells: Cells): void {
+    const previous = this.#previous;
+    if (cells === previous || cells.length === 0) return;
+    this.#previous = cells;
+    for (let column = Math.max(cells.length, previous?.length ?? 0) - 1; column >= 0; column -= 1) {
+      const cell = cells[column];
+      if (typeof cell === "number" || cell === previous?.[column]) continue;
+      if (cell !== undefined) this.#texts[column] = cell;
+      if (previous === undefined || this.#varied?.has(column)) continue;
+      if (isName(cell) || isName(previous[column])) (this.#varied ??= new Set()).add(column);
+    }
+  }
+}
+
+type Tail = [messageCount: Row[4], note: Row[5], cells: Cell[], stats: Stats[]];
+
+/** A text may tell what the numbers beside it belong to, unless it is a time. */
+function isName(cell: Cell | undefined): boolean {
+  return typeof cell === "string" && !/^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/.test(cell);
 }

@@ -7,15 +7,16 @@ import { checkOptions } from "../../../util/checks/options.ts";
 import { checkRange } from "../../../util/checks/ranges.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
+import type { RecordingEventsOptions, RecordingInfo } from "../file/types.ts";
 
 /** A `Recording`, or anything else that can replay its events. */
 export interface ExportSource {
-  /** Returns the events in time order. It is called twice, and may ignore `toMs` and `topics`. */
-  events(selection: {
-    readonly fromMs?: number | undefined;
-    readonly toMs?: number | undefined;
-    readonly topics?: readonly TopicPattern[] | undefined;
-  }): AsyncIterable<MonitorEvent> | Iterable<MonitorEvent>;
+  /** Returns the events in their order. It may be called twice, and may ignore `toMs` and `topics`. */
+  events(selection: RecordingEventsOptions): AsyncIterable<MonitorEvent> | Iterable<MonitorEvent>;
+  /** If present, it is called instead of `events`. Its payloads must stay valid. */
+  batches?(selection: RecordingEventsOptions): AsyncIterable<readonly MonitorEvent[]>;
+  /** With `stats`, kept values count until the end of their period. Default: until the last event. */
+  readonly info?: Pick<RecordingInfo, "periods">;
 }
 
 /** What `exportTables` writes, and how. */
@@ -24,8 +25,15 @@ export interface ExportOptions {
   readonly path: string;
   /** Default: by the extension of `path`. */
   readonly format?: "csv" | "xlsx" | undefined;
-  /** One row per interval and key, with the mean of numbers and the last of other values. */
+  /** One row per interval, sender and key, with the mean of each field's numbers. */
   readonly everyMs?: number | undefined;
+  /** With `everyMs`: fields, such as `tank` or `place.room`, whose values each get their own rows. */
+  readonly by?: readonly string[] | undefined;
+  /**
+   * With `everyMs`: further columns for each number. `weighted` is the time-weighted mean. A kept
+   * value counts while it is fresh, also in intervals without a message.
+   */
+  readonly stats?: readonly ("weighted" | "min" | "max")[] | undefined;
   /** Intervals count from this long after 1 January 1970, a Thursday: 4 days for Mondays. Default: 0. */
   readonly everyOffsetMs?: number | undefined;
   /** An IANA name, such as `Europe/Berlin` or `UTC`. Default: the local time zone. */
@@ -50,7 +58,10 @@ export interface ExportOptions {
 
 /** How far an export has come. */
 export interface ExportProgress {
-  /** In this order. `scan` and `decode` count messages, and `write` counts rows. */
+  /**
+   * In this order. `scan` and `decode` count messages, and `write` counts rows. `decode` is complete
+   * at once, unless a schema or a name came so late that the source must be read again.
+   */
   readonly phase: "scan" | "decode" | "write";
   /** How many are done. */
   readonly count: number;
@@ -84,6 +95,8 @@ export interface ExportedTable {
 
 export interface Settings extends ExportOptions {
   readonly format: "csv" | "xlsx";
+  readonly by: readonly string[];
+  readonly stats: readonly ("weighted" | "min" | "max")[];
   readonly separator: string;
   readonly decimalComma: boolean;
   readonly overwrite: boolean;
@@ -97,6 +110,8 @@ export function settingsOf(options: ExportOptions): Settings {
     format: "a string",
     everyMs: "a number",
     everyOffsetMs: "a number",
+    by: "an array",
+    stats: "an array",
     timeZone: "a string",
     separator: "a string",
     decimalComma: "a boolean",
@@ -116,11 +131,19 @@ export function settingsOf(options: ExportOptions): Settings {
     throw new UsageError("a decimal comma needs another separator than the comma");
   }
   if (everyMs !== undefined) checkRange("everyMs", everyMs, 1, 366 * 86_400_000);
+  const [by, stats] = [[...new Set(options.by)], [...new Set(options.stats)]];
+  for (const each of stats) checkChoice("a statistic", each, ["weighted", "min", "max"]);
+  if (by.some((name) => typeof name !== "string")) {
+    throw wrongArgument("the option by of exportTables", by, "a list of field names");
+  }
+  if (everyMs === undefined && by.length + stats.length > 0) {
+    throw new UsageError(`the option ${by.length > 0 ? "by" : "stats"} needs everyMs`);
+  }
   checkRange("everyOffsetMs", options.everyOffsetMs ?? 0, 0, 366 * 86_400_000);
   if (!(fromMs <= toMs)) throw new UsageError(`fromMs (${fromMs}) must not follow toMs (${toMs})`);
   for (const pattern of topics) checkPattern(pattern);
   const zone = new Zone(options.timeZone);
-  return { ...options, format, separator, decimalComma, overwrite, zone };
+  return { ...options, format, by, stats, separator, decimalComma, overwrite, zone };
 }
 
 function formatOf(path: string): "csv" | "xlsx" {
@@ -158,5 +181,18 @@ class Zone {
       this.#minute = minute;
     }
     return this.#offsetMs;
+  }
+
+  /** Returns `toMs`, or an earlier time at which the offset changes. */
+  sameOffsetUntil(fromMs: number, toMs: number): number {
+    const offsetMs = this.offsetMsAt(fromMs);
+    if (this.offsetMsAt(toMs) === offsetMs) return toMs;
+    let [before, after] = [Math.floor(fromMs / 60_000), Math.floor(toMs / 60_000)];
+    while (after - before > 1) {
+      const middle = Math.floor((before + after) / 2);
+      if (this.offsetMsAt(middle * 60_000) === offsetMs) before = middle;
+      else after = middle;
+    }
+    return after * 60_000;
   }
 }

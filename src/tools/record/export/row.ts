@@ -12,7 +12,15 @@ export type Row = readonly [
   messageCount: number,
   note: string | null,
   fields: readonly (Cell | undefined)[],
+  /** Indexed like `fields`. */
+  stats?: readonly (Stats | null | undefined)[],
 ];
+
+export interface Stats {
+  readonly weighted: number | null;
+  readonly min: number;
+  readonly max: number;
+}
 
 /** A finished table. The first cell of each row is its `clockMs`. */
 export interface Sheet {

@@ -8,10 +8,18 @@ import type { Cell, Row, Sheet } from "./row.ts";
 import type { Spool } from "./spool.ts";
 
 const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
-const firstHeadings = [/^(?:time|UTC offset) \(/, /^name$/, /^value(?: \(|$)/, /^note$/, /^/];
+const firstHeadings = [/^(?:time|UTC offset) \(/, /^name$/, /^value(?: |$)/, /^note$/, /^/];
 
 function rankOf(heading: string): number {
   return firstHeadings.findIndex((pattern) => pattern.test(heading));
+}
+
+/** What is the same for all messages of one sender, until its schema changes. */
+export interface Source {
+  readonly schema: SchemaText | undefined;
+  readonly decoder: Decoder | string;
+  readonly name: string | null;
+  readonly isKept: boolean;
 }
 
 export class Table {
@@ -19,12 +27,15 @@ export class Table {
   readonly fields: Fields = new Fields();
   /** A string is the reason why there is no decoder. */
   readonly decoders: Map<SchemaText | undefined, Decoder | string> = new Map();
+  readonly sources: Map<string | undefined, Source> = new Map();
   undecodedCount = 0;
   /** Why the first undecoded message has failed. */
   failure: string | undefined;
   lostCount = 0;
   readonly #spool: Spool;
   readonly #offsets = new Set<number>();
+  readonly #variedNames = new Set<string>();
+  readonly #columnsWithStats = new Set<number>();
   #rowCount = 0;
   #hasKeys = false;
 
@@ -37,8 +48,16 @@ export class Table {
     const [, offsetMs, key] = row;
     this.#offsets.add(offsetMs);
     this.#hasKeys ||= key !== null;
+    row[7]?.forEach((_, column) => void this.#columnsWithStats.add(column));
     this.#rowCount += 1;
     this.#spool.add(this.topic, row);
+  }
+
+  /** Returns the note for a row whose means mix several texts of these columns. */
+  noteOfVaried(columns: readonly number[]): string | undefined {
+    const names = columns.map((column) => this.fields.columns[column]?.name ?? "");
+    for (const name of names) this.#variedNames.add(name);
+    return names.length > 0 ? `mixed: ${names.join(", ")}` : undefined;
   }
 
   get warnings(): readonly string[] {
@@ -47,6 +66,15 @@ export class Table {
       warnings.push(`${countOf(this.undecodedCount, "message")} not decoded: ${this.failure}`);
     }
     if (this.lostCount > 0) warnings.push(`${countOf(this.lostCount, "message")} lost`);
+    if (this.#variedNames.size > 0) {
+      const names = [...this.#variedNames].slice(0, 10);
+      const options = names.map(
+        (name) => `--by ${/^[\w.]+$/.test(name) ? name : JSON.stringify(name)}`,
+      );
+      warnings.push(
+        `some means mix several values of ${names.join(", ")}, so those cells are empty; split the rows with ${options.join(" or ")}`,
+      );
+    }
     if (this.fields.hasOverflowed) {
       warnings.push(`the column "other fields" holds what does not fit into ${columnsMax} columns`);
     }
@@ -54,7 +82,7 @@ export class Table {
   }
 
   /** Call it after the last row has been flushed. */
-  toSheet({ zone, everyMs }: Settings): Sheet {
+  toSheet({ zone, everyMs, by, stats }: Settings): Sheet {
     const columns: (readonly [string, (row: Row) => Cell])[] = [
       [`time (${zone.name})`, (row) => row[0]],
     ];
@@ -64,8 +92,12 @@ export class Table {
     columns.push(["sender", (row) => row[3]]);
     if (everyMs !== undefined) columns.push(["messages", (row) => row[4]]);
     columns.push(["note", (row) => row[5]]);
-    for (const [column, heading] of this.fields.headings.entries()) {
-      columns.push([heading, (row) => row[6][column] ?? null]);
+    for (const [column, { name, unit }] of this.fields.columns.entries()) {
+      const suffix = unit === undefined ? "" : ` (${unit})`;
+      columns.push([name + suffix, (row) => row[6][column] ?? null]);
+      for (const stat of this.#columnsWithStats.has(column) && !by.includes(name) ? stats : []) {
+        columns.push([`${name} ${stat}${suffix}`, (row) => row[7]?.[column]?.[stat] ?? null]);
+      }
     }
     // In the order of the message, ten columns about the device would precede its value.
     if (entityTopic.test(this.topic)) columns.sort(([one], [other]) => rankOf(one) - rankOf(other));

@@ -1,4 +1,4 @@
-/** Turns events into the rows of tables: one row per event, or per interval and key. */
+/** Turns events into the rows of tables: one row per event, or per interval and series. */
 
 import type { SchemaText } from "../../../plexus/network/description.ts";
 import { UsageError } from "../../../util/errors.ts";
@@ -6,49 +6,53 @@ import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { LossEvent, MessageEvent, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
 import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../schemas/payload-format.ts";
-import type { Catalog } from "./catalog.ts";
-import { IntervalRow } from "./interval.ts";
+import type { RecordedPeriod } from "../file/types.ts";
+import { type Catalog, Senders } from "./catalog.ts";
+import { Intervals } from "./intervals.ts";
 import { shortened } from "./names.ts";
 import type { Settings } from "./options.ts";
 import type { Cell } from "./row.ts";
 import type { Spool } from "./spool.ts";
 import { Table } from "./table.ts";
 
-const hourMs = 3_600_000;
-const keysPerIntervalMax = 250_000;
+const tablesMax = 2_000;
+
+/** The time of an event that is not exported. */
+export type Tick = { readonly kind: "tick" } & Pick<MonitorEvent, "timeMs" | "clockStepMs">;
 
 export class Tabulator {
   readonly tables: Map<string, Table> = new Map();
   /** The counts of lost messages of unknown topics, by reason. A damaged file may give no count. */
   readonly unassignedLosses: Map<string, number> = new Map();
+  readonly senders: Senders;
   readonly #settings: Settings;
-  readonly #catalog: Catalog;
   readonly #spool: Spool;
-  /** The rows of the current interval, by key. */
-  readonly #open = new Map<Table, Map<string | null, IntervalRow>>();
-  #openCount = 0;
-  /** The time of the current event, or the start of its interval. */
-  #clockMs = Number.NaN;
-  #offsetMs = 0;
+  readonly #intervals: Intervals | undefined;
+  #lastStep: object | undefined;
 
   constructor(settings: Settings, catalog: Catalog, spool: Spool) {
+    const { everyMs } = settings;
+    this.senders = new Senders(catalog, everyMs !== undefined);
     this.#settings = settings;
-    this.#catalog = catalog;
     this.#spool = spool;
+    this.#intervals = everyMs === undefined ? undefined : new Intervals(settings, everyMs);
   }
 
-  /** Await a returned promise before the next call. */
-  add(event: MonitorEvent): Promise<void> | undefined {
-    if (event.kind === "program") return undefined;
+  /** If it returns a promise, it has not taken the event: await that, and call it again. */
+  add(event: MonitorEvent | Tick): Promise<void> | undefined {
+    const wait = this.#takeStep(event) ?? this.#advanceTo(event.timeMs);
+    if (wait !== undefined || event.kind === "program" || event.kind === "tick") return wait;
     if (event.kind === "type") {
-      this.#catalog.setSchema(event.topic, event.sender, event.schema);
+      this.senders.announce(event);
+      const sources = this.tables.get(event.topic)?.sources;
+      if (event.sender === undefined) sources?.clear();
+      else sources?.delete(event.sender);
     } else if (event.topic === undefined) {
       if (event.kind !== "loss") return undefined;
       const { count, reason } = event;
       this.unassignedLosses.set(reason, (this.unassignedLosses.get(reason) ?? 0) + count);
     } else {
       const table = this.tables.get(event.topic) ?? this.#addTable(event.topic);
-      this.#advanceTo(event.timeMs);
       if (event.kind === "message") return this.#addMessage(table, event);
       if (event.kind === "status") this.#addStatus(table, event);
       else this.#addLoss(table, event);
@@ -56,44 +60,62 @@ export class Tabulator {
     return undefined;
   }
 
-  /** Ends the current interval. */
-  flush(): void {
-    for (const [table, rows] of this.#open) {
-      for (const [key, row] of rows) table.add(row.toRow(this.#clockMs, this.#offsetMs, key));
+  #takeStep(event: MonitorEvent | Tick): Promise<void> | undefined {
+    const { timeMs, clockStepMs } = event;
+    if (clockStepMs === undefined || event === this.#lastStep) return undefined;
+    const { toMs = Infinity } = this.#settings;
+    const nowMs = this.#intervals?.nowMs ?? -Infinity;
+    // Until this event, the values were in effect by the old clock.
+    const wait = this.#advanceTo(Math.max(nowMs, Math.min(timeMs - clockStepMs, toMs)));
+    if (wait !== undefined) return wait;
+    this.#lastStep = event;
+    const note = `clock set ${clockStepMs < 0 ? "back" : "forward"}`;
+    if (this.#intervals !== undefined) this.#intervals.step(timeMs, note);
+    else for (const table of this.tables.values()) this.#addRow(table, { timeMs }, note, []);
+    return undefined;
+  }
+
+  /** A kept value may fill any number of rows before the next event. */
+  #advanceTo(timeMs: number): Promise<void> | undefined {
+    while (!this.#spool.isFull) if (this.#intervals?.advanceTo(timeMs) !== false) return undefined;
+    return this.#spool.flush();
+  }
+
+  /** @param periods When the source has observed. Kept values count until the current one ends. */
+  async end(periods: readonly RecordedPeriod[]): Promise<void> {
+    const nowMs = this.#intervals?.nowMs ?? Infinity;
+    const period = periods.findLast(({ firstMs, lastMs }) => firstMs <= nowMs && nowMs <= lastMs);
+    const endMs = Math.min(period?.lastMs ?? -Infinity, this.#settings.toMs ?? Infinity);
+    while (endMs > (this.#intervals?.nowMs ?? Infinity)) {
+      await this.#advanceTo(endMs);
+      this.#settings.signal?.throwIfAborted();
     }
-    this.#open.clear();
-    this.#openCount = 0;
+    this.#intervals?.end();
+    await this.#spool.flush();
   }
 
   #addTable(topic: string): Table {
+    if (this.tables.size >= tablesMax) {
+      throw new UsageError(`there are more than ${tablesMax} types; select some of them`);
+    }
     const table = new Table(topic, this.#spool);
     this.tables.set(topic, table);
     return table;
   }
 
-  #advanceTo(timeMs: number): void {
-    const { zone, everyMs = 1, everyOffsetMs = 0 } = this.#settings;
-    const offsetMs = zone.offsetMsAt(timeMs);
-    const index = Math.floor((timeMs + offsetMs - everyOffsetMs) / everyMs);
-    const clockMs = index * everyMs + everyOffsetMs;
-    // An hour that the clock repeats has rows of its own, but a day of 25 hours is one day.
-    if (clockMs === this.#clockMs && (offsetMs === this.#offsetMs || everyMs > hourMs)) return;
-    if (this.#openCount > 0) this.flush();
-    this.#clockMs = clockMs;
-    this.#offsetMs = offsetMs;
+  async #addSource(table: Table, sender: string | undefined): Promise<void> {
+    const { topic, decoders } = table;
+    const schema = this.senders.schemaOf(topic, sender);
+    const decoder = decoders.get(schema) ?? (await decoderOrReason(topic, schema));
+    decoders.set(schema, decoder);
+    const isKept = this.#settings.stats.length > 0 && this.senders.isKept(topic, sender);
+    table.sources.set(sender, { schema, decoder, name: this.senders.nameOf(sender), isKept });
   }
 
   #addMessage(table: Table, event: MessageEvent): Promise<void> | undefined {
-    const schema = this.#catalog.schemaOf(event.topic, event.sender);
-    const decoder = table.decoders.get(schema);
-    if (decoder === undefined) {
-      // A live source may reuse the bytes meanwhile.
-      const copy = { ...event, payload: new Uint8Array(event.payload) };
-      return decoderOrReason(event.topic, schema).then((loaded) => {
-        table.decoders.set(schema, loaded);
-        return this.#addMessage(table, copy);
-      });
-    }
+    const source = table.sources.get(event.sender);
+    if (source === undefined) return this.#addSource(table, event.sender);
+    const { schema, decoder } = source;
     let cells: Cell[] = [];
     let failure = typeof decoder === "string" ? decoder : undefined;
     try {
@@ -108,66 +130,38 @@ export class Tabulator {
       table.undecodedCount += 1;
       table.failure ??= failure;
     }
-    const row = this.#intervalRowOf(table, event.key);
-    if (row === undefined) {
+    if (this.#intervals === undefined) {
       const role = event.role === "message" ? null : event.role;
       this.#addRow(table, event, failure === undefined ? role : `not decoded: ${failure}`, cells);
-      return undefined;
+    } else {
+      const row = this.#intervals.addMessage(table, source, event, cells);
+      if (failure !== undefined) row.undecodedCount += 1;
     }
-    row.sender = this.#catalog.nameOf(event.sender);
-    if (failure !== undefined) row.undecodedCount += 1;
-    if (row.status !== undefined) row.status = "fresh";
-    row.add(cells, event.role === "snapshot");
     return undefined;
   }
 
   #addStatus(table: Table, event: StatusEvent): void {
-    const { status } = event;
+    const { status, sender } = event;
     const note = status === "fresh" || status === "withdrawn" ? status : `stale: ${status}`;
-    const row = this.#intervalRowOf(table, event.key);
-    if (row === undefined) {
-      this.#addRow(table, event, note, []);
-      return;
-    }
-    const sender = this.#catalog.nameOf(event.sender);
-    row.sender ??= sender;
-    // After a restart, the old program's value becomes stale while the row shows the new one's.
-    row.status = sender === row.sender || sender === null ? note : `${note} (${sender})`;
+    if (this.#intervals === undefined) this.#addRow(table, event, note, []);
+    else this.#intervals.addStatus(table, this.senders.nameOf(sender), event, note);
   }
 
-  #addLoss(table: Table, { count, reason }: LossEvent): void {
+  #addLoss(table: Table, { timeMs, count, reason }: LossEvent): void {
     table.lostCount += count;
-    const row = this.#intervalRowOf(table, undefined);
-    if (row !== undefined) row.lostCount += count;
-    else this.#addRow(table, { key: undefined, sender: undefined }, `${count} lost: ${reason}`, []);
+    if (this.#intervals !== undefined) this.#intervals.addLoss(table, count);
+    else this.#addRow(table, { timeMs }, `${count} lost: ${reason}`, []);
   }
 
   #addRow(
     table: Table,
-    { key, sender }: Pick<MessageEvent, "key" | "sender">,
+    { timeMs, key, sender }: Partial<Pick<MessageEvent, "key" | "sender">> & { timeMs: number },
     note: string | null,
     cells: readonly Cell[],
   ): void {
-    const name = this.#catalog.nameOf(sender);
-    table.add([this.#clockMs, this.#offsetMs, key ?? null, name, 0, note, cells]);
-  }
-
-  /** Returns undefined if each event has its own row. */
-  #intervalRowOf(table: Table, key: string | null = null): IntervalRow | undefined {
-    if (this.#settings.everyMs === undefined) return undefined;
-    const rows = this.#open.get(table) ?? new Map<string | null, IntervalRow>();
-    let row = rows.get(key);
-    if (row === undefined) {
-      this.#openCount += 1;
-      if (this.#openCount > keysPerIntervalMax) {
-        throw new UsageError(
-          `one interval has more than ${keysPerIntervalMax} keys; choose a shorter one, or fewer topics`,
-        );
-      }
-      row = new IntervalRow();
-      this.#open.set(table, rows.set(key, row));
-    }
-    return row;
+    const offsetMs = this.#settings.zone.offsetMsAt(timeMs);
+    const name = this.senders.nameOf(sender);
+    table.add([Math.floor(timeMs + offsetMs), offsetMs, key ?? null, name, 0, note, cells]);
   }
 }
 

@@ -11,9 +11,12 @@ Each type becomes a table: a sheet of OUT.xlsx, or a file OUT.TOPIC.csv. A
 single type goes to OUT.csv itself. Prefer XLSX for spreadsheets: CSV has no
 types, so they may read the text 007 as a number.
 
-With --every, a cell holds the mean of the interval's numbers, or else its last
-value. An interval without messages or changes of freshness has no row. The
-intervals of 1w start on Mondays.
+With --every, each sender and key has a row with the means of its numbers. A
+text that varies within those means is left empty, and --by splits the rows by
+it. The intervals of 1w start on Mondays.
+
+For values that are sent on change, use --stats weighted. With --stats, a kept
+value counts while it is fresh, also in intervals without a message.
 
 The column "note" shows stale values, losses and undecodable messages. export
 warns of the last two, and still exits with 0.
@@ -24,7 +27,14 @@ ${durationHelp}
 
 Examples:
   npx plexo export monday.mcap -o monday.xlsx --every 1m
+  npx plexo export log.mcap -o day.xlsx --every 1d --by tank --stats "min,max"
   npx plexo export log.mcap "dev.>" -o hour.csv --from -1h --decimal-comma`;
+
+const append = (text: string, earlier: readonly string[] = []): string[] => [...earlier, text];
+const appendList = (text: string, earlier: readonly string[] = []): string[] => [
+  ...earlier,
+  ...text.trim().split(/[\s,]+/),
+];
 
 /** @param finish Called with the exit code when the command has ended. */
 export function addExport(
@@ -39,7 +49,9 @@ export function addExport(
     .addArgument(new PathArgument("<file>", "the recording"))
     .argument("[topic...]", "topics or patterns, as for echo (default: all)")
     .requiredOption("-o, --output <file>", "a name that ends in .csv or .xlsx")
-    .option("--every <duration>", "one row per interval and key, such as 1m or 1d", parsePeriod)
+    .option("--every <duration>", "means per interval, such as 1m or 1d", parsePeriod)
+    .option("--by <field>", "split the means by this field; repeatable", append)
+    .option("--stats <list>", "more columns: weighted (by time), min, max", appendList)
     .option("--time-zone <name>", "such as Europe/Berlin or UTC (default: local)")
     .option("--separator <character>", 'for CSV: "," (default), ";", "|" or tab')
     .option("--decimal-comma", 'for CSV: write 1,5; the separator defaults to ";"')

@@ -1,6 +1,6 @@
 /** `plexo export`: converts a recording to spreadsheets. */
 import { UsageError } from "plexo";
-import type { ExportProgress } from "plexo/record";
+import type { ExportOptions, ExportProgress } from "plexo/record";
 import { type ExportResult, exportTables, openRecording } from "plexo/record";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import type { Period } from "../../duration.ts";
@@ -13,6 +13,8 @@ import { resolveTimeSpan, type TimePoint, warningsOfZone } from "../../time-span
 export interface ExportFlags {
   readonly output: string;
   readonly every?: Period;
+  readonly by?: readonly string[];
+  readonly stats?: ExportOptions["stats"];
   readonly timeZone?: string;
   readonly separator?: string;
   readonly decimalComma?: boolean;
@@ -27,6 +29,9 @@ export async function runExport(
   flags: ExportFlags,
   shell: Shell,
 ): Promise<number> {
+  if (flags.every === undefined && (flags.by ?? flags.stats) !== undefined) {
+    throw new UsageError(`${flags.by ? "--by" : "--stats"} needs --every, such as --every 1h`);
+  }
   const recording = await openRecording(file, {
     span: (flags.from ?? flags.to) && ((times) => resolveTimeSpan(flags, times)),
     signal: shell.interruption,
@@ -41,6 +46,8 @@ export async function runExport(
       ...resolveTimeSpan(flags, info),
       everyMs: flags.every?.lengthMs,
       everyOffsetMs: flags.every?.offsetMs,
+      by: flags.by,
+      stats: flags.stats,
       timeZone: flags.timeZone,
       separator: flags.separator?.replace(/^(?:tab|\\t)$/, "\t"),
       decimalComma: flags.decimalComma,

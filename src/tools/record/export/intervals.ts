@@ -1,0 +1,196 @@
+/** Divides time into intervals, and gives each series a row in each. */
+
+import { obtain } from "../../../util/collections/obtain.ts";
+import { UsageError } from "../../../util/errors.ts";
+import type { MessageEvent, StatusEvent } from "../../monitor/events.ts";
+import { type Cells, IntervalRow } from "./interval.ts";
+import type { Settings } from "./options.ts";
+import type { Source, Table } from "./table.ts";
+
+const hourMs = 3_600_000;
+const rowsMax = 250_000;
+
+/** The values of one sender and key. */
+class Series {
+  /** The rows of the current interval, by the result of `groupOf`. */
+  readonly rows = new Map<string, IntervalRow>();
+  /** The program that sent the last value, and that value's group of rows. */
+  id: string | undefined;
+  group = "";
+  /** The kept value, if later intervals need it. */
+  kept: Cells | undefined;
+  isFresh = false;
+}
+
+export class Intervals {
+  readonly #settings: Settings;
+  readonly #everyMs: number;
+  readonly #weighs: boolean;
+  /** By table, sender's name and key. */
+  readonly #series = new Map<Table, Map<string | null, Map<string | undefined, Series>>>();
+  /** The current interval: its start on the zone's clock, and its span. The end may be extended. */
+  #clockMs = Number.NaN;
+  #offsetMs = 0;
+  #endMs = -Infinity;
+  #nowMs = -Infinity;
+  #rowCount = 0;
+  #note: string | undefined;
+
+  constructor(settings: Settings, everyMs: number) {
+    this.#settings = settings;
+    this.#everyMs = everyMs;
+    this.#weighs = settings.stats.length > 0;
+  }
+
+  /** Returns false if it has ended an interval, and must be called again. */
+  advanceTo(timeMs: number): boolean {
+    if (timeMs < this.#nowMs) this.step(timeMs, "clock set back");
+    if (timeMs < this.#endMs) {
+      this.#nowMs = timeMs;
+      return true;
+    }
+    const isOpen = this.#rowCount > 0;
+    this.#moveTo(isOpen ? this.#endMs : timeMs, isOpen ? this.#endMs : timeMs);
+    return !isOpen;
+  }
+
+  /** The clock has jumped. No value is weighed for the time between, and no row is made for it. */
+  step(toMs: number, note: string): void {
+    this.#note = note;
+    this.#moveTo(this.#nowMs, toMs);
+    this.#note = note;
+  }
+
+  get nowMs(): number {
+    return this.#nowMs;
+  }
+
+  /** Ends the last interval. */
+  end(): void {
+    this.#flush(this.#nowMs, Number.NaN);
+  }
+
+  addMessage(table: Table, source: Source, event: MessageEvent, cells: Cells): IntervalRow {
+    const { timeMs, sender, role, key } = event;
+    const isKept = source.isKept || key !== undefined;
+    const { by } = this.#settings;
+    const series = this.#seriesOf(table, source.name, key);
+    const group = by.length > 0 ? groupOf(table, by, cells) : "";
+    const row = this.#rowOf(series, group);
+    if (row.status !== undefined) row.status = "fresh";
+    row.add(cells, role === "snapshot");
+    if (this.#weighs) {
+      if (isKept && group !== series.group) series.rows.get(series.group)?.hold(undefined, timeMs);
+      row.hold(cells, timeMs);
+    }
+    if (isKept && (this.#weighs || by.length > 0)) series.kept = cells;
+    series.id = sender;
+    series.group = group;
+    series.isFresh = true;
+    return row;
+  }
+
+  addStatus(table: Table, name: string | null, event: StatusEvent, note: string): void {
+    const { status, timeMs } = event;
+    const series = this.#seriesOf(table, name, event.key);
+    // After a restart, the old program's value becomes stale while the series has the new one's.
+    if (series.id !== undefined && series.id !== event.sender) return;
+    const row = this.#rowOf(series, series.group);
+    row.status = note;
+    series.isFresh = status === "fresh";
+    if (status === "withdrawn" || status === "closed") series.kept = undefined;
+    if (!this.#weighs) return;
+    if (series.isFresh) row.hold(series.kept, timeMs);
+    else row.hold(undefined, Math.min(event.sinceMs ?? timeMs, timeMs));
+  }
+
+  addLoss(table: Table, count: number): void {
+    this.#rowOf(this.#seriesOf(table, null, undefined), "").lostCount += count;
+  }
+
+  #moveTo(fromMs: number, toMs: number): void {
+    const { zone, everyOffsetMs = 0 } = this.#settings;
+    const everyMs = this.#everyMs;
+    const offsetMs = zone.offsetMsAt(toMs);
+    const clockMs =
+      Math.floor((toMs + offsetMs - everyOffsetMs) / everyMs) * everyMs + everyOffsetMs;
+    // An hour that the clock repeats has rows of its own, but a day of 25 hours is one day.
+    if (clockMs === this.#clockMs && (offsetMs === this.#offsetMs || everyMs > hourMs)) {
+      for (const [, , , { rows }] of this.#all())
+        for (const row of rows.values()) row.step(fromMs, toMs);
+    } else {
+      this.#flush(fromMs, toMs);
+      this.#clockMs = clockMs;
+      this.#offsetMs = offsetMs;
+    }
+    this.#nowMs = toMs;
+    // With a fractional length, rounding could leave the end at the start.
+    this.#endMs = zone.sameOffsetUntil(toMs, Math.max(clockMs + everyMs - offsetMs, toMs + 0.001));
+  }
+
+  /** Writes the rows, and begins those of the next interval with the kept values that are fresh. */
+  #flush(endMs: number, nextMs: number): void {
+    this.#rowCount = 0;
+    let staleCount = 0;
+    for (const [table, name, key, series] of this.#all()) {
+      for (const [group, row] of series.rows) {
+        row.hold(undefined, endMs);
+        if (row.isEmpty) continue;
+        const [count, note, cells, stats] = row.finish((varied) =>
+          [table.noteOfVaried(varied), this.#note].filter(Boolean).join(", "),
+        );
+        // "as": `groupOf` has written it. A row without a message needs these cells too.
+        Object.assign(cells, JSON.parse(`{${group}}`) as object);
+        const more = this.#weighs ? stats : [];
+        table.add([this.#clockMs, this.#offsetMs, key ?? null, name, count, note, cells, more]);
+      }
+      series.rows.clear();
+      // Senders that never return must not fill the memory.
+      if (!series.isFresh && ++staleCount > rowsMax) series.kept = undefined;
+      if (series.kept === undefined) this.#series.get(table)?.get(name)?.delete(key);
+      else if (this.#weighs && series.isFresh)
+        this.#rowOf(series, series.group).hold(series.kept, nextMs);
+      if (this.#series.get(table)?.get(name)?.size === 0) this.#series.get(table)?.delete(name);
+    }
+    this.#note = undefined;
+  }
+
+  *#all(): Iterable<[Table, string | null, string | undefined, Series]> {
+    for (const [table, byName] of this.#series) {
+      for (const [name, byKey] of byName) {
+        for (const [key, series] of byKey) yield [table, name, key, series];
+      }
+    }
+  }
+
+  #seriesOf(table: Table, name: string | null, key: string | undefined): Series {
+    return obtain(obtain(obtain(this.#series, table, newMap), name, newMap), key, newSeries);
+  }
+
+  #rowOf({ rows }: Series, group: string): IntervalRow {
+    let row = rows.get(group);
+    if (row !== undefined) return row;
+    if (++this.#rowCount > rowsMax) {
+      throw new UsageError(
+        `one interval has more than ${rowsMax} keys or rows; choose a shorter one, or fewer topics`,
+      );
+    }
+    rows.set(group, (row = new IntervalRow()));
+    return row;
+  }
+}
+
+/** Returns the cells of the fields `by`, as the members of a JSON object. */
+function groupOf({ fields }: Table, by: readonly string[], cells: Cells): string {
+  let group = "";
+  for (const name of by) {
+    for (const column of fields.columnsOf(name)) {
+      const cell = cells[column];
+      if (cell !== undefined) group += `${group && ","}"${column}":${JSON.stringify(cell)}`;
+    }
+  }
+  return group;
+}
+
+const newMap = <Key, Value>(): Map<Key, Value> => new Map();
+const newSeries = (): Series => new Series();
