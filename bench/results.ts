@@ -18,6 +18,7 @@ const runs = [
   "websocket",
   "console",
   "record",
+  "history",
   "multicast throughput ready quiet",
   "epgm --fast",
   "kept newcomer stale durable",

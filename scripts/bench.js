@@ -37,6 +37,7 @@ const others = {
   },
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
+  history: { about: "exports of a log of 3 and of 30 days, beside DuckDB on Parquet (Linux)" },
   epgm: { about: "reliable multicast beside libzmq's, between network namespaces (Linux, root)" },
   multicast: { about: "multicast beside TCP pub/sub, idle traffic and time until ready (Linux)" },
   kept: { about: "kept values beside MQTT's retained messages and a NATS bucket (Linux)" },
@@ -63,7 +64,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       websocket, console, record: replace their tables in bench/RESULTS.md
+  --publish       websocket, console, record, history: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

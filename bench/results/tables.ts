@@ -1,6 +1,7 @@
 /** Chooses what bench/RESULTS.md shows of all results. */
 
 import { consoleTables } from "../console/table.ts";
+import { historyTitle } from "../history/table.ts";
 import { machine } from "../machine.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
@@ -85,6 +86,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     websocket: webSocketTable(read),
     console: consoleTables(read),
     record: read.text(recordTitle),
+    history: read.text(historyTitle),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
       "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",

@@ -68,7 +68,8 @@ export class Catalog {
   precedes(oneId: string, otherId: string): boolean {
     const [one, other] = [this.#programs.get(oneId), this.#programs.get(otherId)];
     if (one?.event === undefined || other === undefined || !isGone(one.event)) return false;
-    return one.lastAt < other.firstAt && one.event.timeMs <= other.firstMs + overlapMs;
+    const endMs = one.event.timeMs - (one.event.status === "silent" ? overlapMs : 0);
+    return one.lastAt < other.firstAt && endMs <= other.firstMs;
   }
 
   /** Makes equal schemas identical, so that they share a decoder. */

@@ -1,0 +1,39 @@
+/**
+ * `npm run bench -- history`: exports the hourly means and the last hour of a log of 3 days and of 30,
+ * beside DuckDB on Parquet. With `--quick` it takes only 3 days, and the result is not saved.
+ * `--publish` also replaces the table in bench/RESULTS.md.
+ */
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { setUpPythonEnvironment } from "../test/support/set-up/python-environment.ts";
+import { type Figures, measure } from "./history/measure.ts";
+import { historyTable, historyTitle } from "./history/table.ts";
+import { machine } from "./machine.ts";
+import { tell } from "./results-file.ts";
+
+const { values } = parseArgs({
+  options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
+});
+const isQuick = values.quick === true;
+const statement = 'import duckdb; print("DuckDB", duckdb.__version__)';
+const { python, description } = await setUpPythonEnvironment("duckdb", statement);
+
+console.log(`Made by \`npm run bench -- history\` on ${machine}.\n`);
+const results: Figures[] = [];
+for (const days of isQuick ? [3] : [3, 30]) {
+  const folder = await mkdtemp(join(tmpdir(), "plexo-bench-"));
+  try {
+    results.push(await measure(folder, days, python));
+  } finally {
+    await rm(folder, { recursive: true });
+  }
+}
+const text = historyTable(results, description);
+await tell([{ title: historyTitle, text }], { keeps: !isQuick });
+if (values.publish) {
+  const file = new URL("../../bench/RESULTS.md", import.meta.url);
+  const block = /(?<=<!-- history -->\n)[^]*?(?=<!-- end -->)/;
+  await writeFile(file, (await readFile(file, "utf8")).replace(block, `\n${text}\n\n`));
+}
