@@ -54,7 +54,10 @@ export async function measure(folder: string, days: number, python: string): Pro
   };
 }
 
-async function usageOf(file: string, args: string[]): Promise<{ cpuMs: number; mebibytes: number }> {
+async function usageOf(
+  file: string,
+  args: string[],
+): Promise<{ cpuMs: number; mebibytes: number }> {
   const [, cpuMs, kibibytes] = /usage (\S+) (\S+)/.exec(await run(file, args)) ?? [];
   return { cpuMs: Number(cpuMs), mebibytes: Number(kibibytes) / 1_024 };
 }

@@ -34,9 +34,13 @@ function scene() {
     byReader("ended", at, { serial: "q", outcome });
     for (const start of starts) bySender("ran", start, { serial: "q" });
   };
+  const exportRow = (at: number, value: number, more = {}) => {
+    const row = { sender: "sender", timeMs: at * 1_000, originMs: 0, isSnapshot: false };
+    byReader("exported", 0, { ...item(value), ...row, ...more });
+  };
   send(1, 1);
   show(1, 1);
-  return { history, sender, item, bySender, byReader, send, show, ask };
+  return { history, sender, item, bySender, byReader, send, show, ask, exportRow };
 }
 
 type Story = (it: ReturnType<typeof scene>, isWrong: boolean) => void;
@@ -106,6 +110,31 @@ const stories: Record<string, Story> = {
     for (const value of [2, 3]) send(value, value);
     for (const value of [1, 3]) byReader("recorded", value, item(value));
     byReader("incident", 5, { message: "gap", lostCount: isWrong ? 0 : 1 });
+  },
+  "an export has each recorded message once"({ byReader, item, exportRow }, isWrong) {
+    byReader("recorded", 1, item(1));
+    if (!isWrong) exportRow(1, 1);
+  },
+  "an exported row has its sender, and the time of the logger's clock"(it, isWrong) {
+    it.byReader("clockSet", 0, { errorMs: 30_000 });
+    it.byReader("clockSet", 10, { errorMs: 0 });
+    it.send(20, 2);
+    it.exportRow(31, 1);
+    it.exportRow(isWrong ? 50 : 20, 2);
+  },
+  "an exported mean is that of one sender, key, unit and interval"(it, isWrong) {
+    it.send(2, 2);
+    it.exportRow(1, 1);
+    it.exportRow(2, 2, { sender: "other" });
+    const row = { ...it.item(1), timeMs: 0, count: 1 };
+    it.byReader("averaged", 0, { ...row, sender: "sender", mean: 1, min: 1, max: 1 });
+    it.byReader("averaged", 0, {
+      ...row,
+      sender: "other",
+      mean: isWrong ? 1.5 : 2,
+      min: 2,
+      max: 2,
+    });
   },
   "all readers converge"({ show }, isWrong) {
     show(59, 1, { isFresh: !isWrong });

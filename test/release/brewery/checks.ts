@@ -1,5 +1,12 @@
 /** Checks: the promises that every history must keep. None of them knows an action or a transport. */
-import type { History, Item, Run, Trouble } from "./history.ts";
+import {
+  type History,
+  type Item,
+  intervalMs,
+  type Row,
+  type Run,
+  type Trouble,
+} from "./history.ts";
 import { fits, groupBy, type Sent, type Showing, type Truth } from "./truth.ts";
 
 /** How long a calm reader may lag behind a calm sender. It covers a lost message and its repair. */
@@ -8,6 +15,8 @@ const delayMs = 4_000;
 const silenceMs = 4_000;
 /** A request may start this long after its end, since the cancellation has to travel. */
 const cancelMs = 1_500;
+/** A logger notices a step of its clock within this time. */
+const stepMs = 1_500;
 /** A relay may stay on this long after its thermostat or its thermometer has failed. */
 const failSafeMs = 6_000;
 
@@ -18,7 +27,7 @@ type Expect = (isRight: boolean, where: Where, text: string, tag?: string) => vo
 
 export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
   "a value arrives as it was sent, with its key and unit"({ history, fresh, sent }, expect) {
-    for (const item of [...fresh, ...history.all("received", "recorded")]) {
+    for (const item of [...fresh, ...history.all("received", "recorded", "exported")]) {
       const real = sent.get(item.serial);
       const isSame = real?.type === item.type && real.key === item.key && real.value === item.value;
       const text = `has ${describe(item)}, but the truth is ${describe(real)}`;
@@ -201,6 +210,67 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       const lostCount = incidents.reduce((sum, each) => sum + each.lostCount, 0);
       const text = `lacks ${missing.length} messages from ${missing[0]?.serial} on, and counts ${lostCount}`;
       expect(missing.length <= lostCount, { ...(missing[0] ?? first), run }, text);
+    }
+  },
+
+  "an export has each recorded message once"({ history }, expect) {
+    const idOf = ({ run, serial }: Where & Item) => run.name + serial;
+    const rows = groupBy(history.all("exported"), idOf);
+    for (const [id, items] of groupBy(history.all("recorded"), idOf)) {
+      const count = rows.get(id)?.length ?? 0;
+      const text = `has ${count} rows for ${items.length} of ${describe(items[0])}`;
+      if (items[0].value !== null) expect(count === items.length, items[0], text);
+    }
+  },
+
+  "an exported row has its sender, and the time of the logger's clock"(truth, expect) {
+    const { history, sent, calmMs, troublesOf, pathOf } = truth;
+    for (const row of history.all("exported")) {
+      const [{ run, sender }, value] = [row, sent.get(row.serial)];
+      // At rest, a device repeats its last value.
+      if (!value || row.isSnapshot || row.type === "Reading") continue;
+      const path = [value.run.place, ...pathOf(run, value.run)];
+      const steps = history.all("clockSet").filter((each) => each.run === run);
+      const isOnTime = [{ atMs: -Infinity, errorMs: 0 }, ...steps].some((step, index) => {
+        const atMs = row.timeMs - row.originMs - step.errorMs;
+        const slackMs = troublesOf([run.place], atMs, atMs).length > 0 ? Infinity : stepMs;
+        const untilMs = steps[index]?.atMs ?? Infinity;
+        if (atMs < step.atMs - stepMs || atMs > untilMs + slackMs) return false;
+        return atMs > value.atMs - stepMs && calmMs(path, value.atMs, atMs) <= delayMs;
+      });
+      const isNamed = sender === value.run.name || !history.runs.some((at) => at.name === sender);
+      const lateMs = Math.round(row.timeMs - row.originMs - value.atMs);
+      const text = `exports ${describe(value)} from ${sender}, ${lateMs} ms after it was sent`;
+      expect(isOnTime && isNamed, { ...value, run }, text);
+    }
+  },
+
+  "an exported mean is that of one sender, key, unit and interval"({ history, sent }, expect) {
+    // Without intervals, a restarted bridge gets a number.
+    const seriesOf = ({ run, type, key, sender, unit }: Where & Row) =>
+      [run.name, type, key, sender.replace(/ #\d+$/, ""), unit].join(" ");
+    const idOf = (row: Where & Row) => `${seriesOf(row)} ${Math.floor(row.timeMs / intervalMs)}`;
+    const numbers = history.all("exported").filter(({ value }) => typeof value === "number");
+    const [series, sources] = [groupBy(numbers, seriesOf), groupBy(numbers, idOf)];
+    const means = groupBy(history.all("averaged"), idOf);
+    const trueValueOf = ({ serial }: Item) => Number(sent.get(serial)?.value);
+    for (const id of new Set([...sources.keys(), ...means.keys()])) {
+      const [all, rows] = [sources.get(id) ?? [], means.get(id) ?? []];
+      const messages = all.filter(({ isSnapshot }) => !isSnapshot);
+      // After a step of the clock, an interval can have several rows, and one may show a snapshot.
+      if (rows.length > 1 && messages.length < all.length) continue;
+      const values = (messages.length > 0 ? messages : all.slice(-1)).map(trueValueOf);
+      const total = rows.reduce((sum, { count, mean = 0 }) => sum + count * mean, 0);
+      const isMeanRight =
+        rows.reduce((sum, { count }) => sum + count, 0) === values.length &&
+        Math.abs(values.reduce((sum, value) => sum + value, -total)) < 1e-6;
+      const areStatsRight = rows.every(({ min, max, weighted = min, ...row }) => {
+        const own = series.get(seriesOf(row))?.map(trueValueOf) ?? [];
+        return own.includes(min) && own.includes(max) && min <= weighted && weighted <= max;
+      });
+      const shown = rows.map((at) => [at.count, at.mean, at.weighted, at.min, at.max].join("/"));
+      const text = `exports ${shown.join()} for ${id}, whose values are ${values.join()}`;
+      expect(isMeanRight && areStatsRight, rows[0] ?? all[0], text);
     }
   },
 

@@ -39,6 +39,11 @@ export function readingItem({ entity, value, unit = "" }: DeviceReading): Item {
 }
 type DeviceReading = { entity: string; value: number | null; unit?: string };
 
+/** `timeMs` is by the logger's clock. */
+export type Row = { type: string; key: string; sender: string; unit?: string; timeMs: number };
+/** The length of the intervals of exported means. */
+export const intervalMs = 10_000;
+
 export interface Reports {
   /**
    * Precedes `transmit`; for a device, the truth has changed. `clockMs` is the sender's wall clock.
@@ -71,6 +76,12 @@ export interface Reports {
   /** A message in the run's recording, with or without its sender's schema. */
   recorded: Item;
   undecoded: { serial: string };
+  /** A row of the recording's export. `originMs` is the true time of day at `atMs` 0. */
+  exported: Item & Row & { isSnapshot: boolean; originMs: number };
+  /** A row of its export with `--every`. */
+  averaged: Row & { count: number; mean?: number; weighted?: number; min: number; max: number };
+  /** From now on, the program's clock is wrong by this much. */
+  clockSet: { errorMs: number };
   /** A program has ended by itself or hangs, or its recording is unreadable. */
   broke: { message: string };
 }

@@ -34,11 +34,16 @@ console.log(title);
 await open(cellar, office, random);
 const inOffice = [...networkOf.keys()].filter((place) => networkOf.get(place) === "office");
 console.log(timed(nowMs(), `all are up; in the office: ${inOffice.join(", ")}`));
+// Every run checks exports after these.
+const forLogger = ["set back the clock of", "set forward the clock of", "kill"];
 for (const stopMs = nowMs() + Number(options.minutes ?? 3) * 60_000; nowMs() < stopMs; ) {
   // Most promises apply only after all have recovered. A guest then finds a calm network.
   await sleep(recoveryMs + 2_000);
   const guest = random.pick(["visitor-a", "visitor-b", "job-a", "job-b"]);
   await Promise.all([act("run", guest, random.uint32()), sleep(4_000)]);
+  for (const name of forLogger.splice(0, forLogger.length > 2 ? 2 : 1)) {
+    await act(name, "logger", random.uint32());
+  }
   await round(random);
 }
 const endMs = await rest();

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { SchemaText } from "plexo/network";
 import { openRecording } from "plexo/record";
 import { loadDecoder, readFields } from "plexo/schemas";
+import { readExports } from "./exports.ts";
 import { type Item, nowMs, readingItem } from "./history.ts";
 import type { Program } from "./program.ts";
 
@@ -76,6 +77,7 @@ export async function readRecording(program: Program): Promise<void> {
       history.add("recorded", run, { ...item, key: event.key ?? item.key }, run.upMs);
     }
     await recording.close();
+    await readExports(program, recordedTopics);
   } catch (error) {
     // A logger that is killed early may leave an empty file.
     if (run.endMs - run.upMs > 10_000) program.broke(`left a bad recording (${String(error)})`);

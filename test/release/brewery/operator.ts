@@ -93,10 +93,13 @@ function disturbServer(turn: Turn, begin: "stop" | "pause", end: "restart" | "re
 
 function changeHost(turn: Turn, change: HostChange) {
   const normal = { isCut: false, delayMs: 0, clockErrorMs: 0 };
-  const { child } = programs.get(turn.target) ?? {};
+  const { child, run } = programs.get(turn.target) ?? {};
   // A wrong clock is no excuse for any check.
   const target = change.clockErrorMs === undefined ? turn.target : "a clock";
-  const send = (isOn: boolean) => child?.send(isOn ? change : normal, () => {});
+  const send = (isOn: boolean) => {
+    if (run) history.add("clockSet", run, { errorMs: isOn ? (change.clockErrorMs ?? 0) : 0 });
+    return child?.send(isOn ? change : normal, () => {});
+  };
   return fault({ ...turn, target }, send, change.isCut !== true);
 }
 

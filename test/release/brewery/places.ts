@@ -1,6 +1,6 @@
 /** Places: which programs the brewery has, and how each is started. */
 import { existsSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { plexo } from "./exports.ts";
 import type { Run } from "./history.ts";
 import { pollConsole, readRecording } from "./observers.ts";
 import type { Program } from "./program.ts";
@@ -32,7 +32,6 @@ export interface Place {
   readonly observe?: (program: Program) => Promise<void>;
 }
 
-const plexo = fileURLToPath(new URL("./cli/main.js", import.meta.resolve("plexo")));
 const controller = { versions: ["wide", "narrow"], hasStore: true };
 const tank = { versions: ["plain", "jams", "psi", "released"] };
 const tools = ["ls", "why dev.brewery.SetPoint.json", "echo > --kept --for 3s"];
