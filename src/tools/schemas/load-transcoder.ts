@@ -84,7 +84,8 @@ export const textTranscoders: ReadonlyMap<string, Transcoder> = new Map([
 
 /** Removes a byte order mark, which `JSON.parse` rejects. */
 export function jsonTextOf(payload: Uint8Array): string {
-  return stringCodec.decode(payload).replace(/^\ufeff/, "");
+  const text = stringCodec.decode(payload);
+  return text.charCodeAt(0) === 0xfeff ? text.slice(1) : text;
 }
 
 function checkedJson(text: string): string {

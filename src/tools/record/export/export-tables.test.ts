@@ -140,6 +140,20 @@ describe("decoding", () => {
     expect(withoutTimes(lines)[1]).toBe('"s",,7,"12",0');
   });
 
+  test("repeated payloads keep their own values, and follow a change of schema", async () => {
+    const values = Array.from({ length: 1_000 }, (_, index) => 1_000 + ((index * 7) % 500));
+    const { lines } = await csvOf([
+      described(0, unitSchema("°C")),
+      ...values.map((t) => message(0, { t })),
+      described(1, unitSchema("°F")),
+      message(1, { t: 1_000 }),
+    ]);
+    expect(withoutTimes(lines).slice(1)).toEqual([
+      ...values.map((t) => `"s",,${t},`),
+      '"s",,,1000',
+    ]);
+  });
+
   test("compressed messages are decoded", async () => {
     const more = {
       topic: "dev.A.json_gzip",

@@ -55,7 +55,8 @@ export class IntervalRow {
 
   /** Weighs the value in effect up to `timeMs`, and replaces it. */
   hold(cells: Cells | undefined, timeMs: number): void {
-    const [held, heldMs] = [this.#held, timeMs - this.#heldMs];
+    const held = this.#held;
+    const heldMs = timeMs - this.#heldMs;
     this.#held = cells;
     this.#heldMs = timeMs;
     if (held === undefined || heldMs <= 0) return;

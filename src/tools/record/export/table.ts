@@ -16,8 +16,9 @@ function rankOf(heading: string): number {
 
 /** What is the same for all messages of one sender, until its schema changes. */
 export interface Source {
-  readonly schema: SchemaText | undefined;
-  readonly decoder: Decoder | string;
+  /** Why none of them can be decoded. */
+  readonly failure: string | undefined;
+  readonly decode: (payload: Uint8Array) => readonly Cell[];
   readonly name: string | null;
   readonly isKept: boolean;
 }

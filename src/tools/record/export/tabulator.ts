@@ -8,6 +8,7 @@ import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../schemas/payload-format.ts";
 import type { RecordedPeriod } from "../file/types.ts";
 import { type Catalog, Senders } from "./catalog.ts";
+import { CellCache } from "./cell-cache.ts";
 import { Intervals } from "./intervals.ts";
 import { shortened } from "./names.ts";
 import type { Settings } from "./options.ts";
@@ -28,6 +29,7 @@ export class Tabulator {
   readonly #settings: Settings;
   readonly #spool: Spool;
   readonly #intervals: Intervals | undefined;
+  readonly #cache = new CellCache();
   #lastStep: object | undefined;
 
   constructor(settings: Settings, catalog: Catalog, spool: Spool) {
@@ -109,19 +111,21 @@ export class Tabulator {
     const decoder = decoders.get(schema) ?? (await decoderOrReason(topic, schema));
     decoders.set(schema, decoder);
     const isKept = this.#settings.stats.length > 0 && this.senders.isKept(topic, sender);
-    table.sources.set(sender, { schema, decoder, name: this.senders.nameOf(sender), isKept });
+    const failure = typeof decoder === "string" ? decoder : undefined;
+    const decode = (payload: Uint8Array): Cell[] =>
+      typeof decoder === "string"
+        ? []
+        : table.fields.flatten(decoder.toExactValue(payload), schema);
+    table.sources.set(sender, { failure, decode, name: this.senders.nameOf(sender), isKept });
   }
 
   #addMessage(table: Table, event: MessageEvent): Promise<void> | undefined {
     const source = table.sources.get(event.sender);
     if (source === undefined) return this.#addSource(table, event.sender);
-    const { schema, decoder } = source;
-    let cells: Cell[] = [];
-    let failure = typeof decoder === "string" ? decoder : undefined;
+    let cells: readonly Cell[] = [];
+    let { failure } = source;
     try {
-      if (typeof decoder !== "string") {
-        cells = table.fields.flatten(decoder.toExactValue(event.payload), schema);
-      }
+      cells = this.#cache.cellsOf(source, event.payload);
     } catch (cause) {
       // Besides a CodecError, a deeply nested value may overflow the stack.
       failure = shortened(reasonOf(cause), 200);
