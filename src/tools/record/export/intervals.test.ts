@@ -19,8 +19,8 @@ const everyMs = hour * 1_000;
 const at = (seconds: number) => noonMs + seconds * 1_000;
 const stats = ["weighted", "min", "max"] as const;
 
-function program(seconds: number, id: string, status: ProgramEvent["status"], host = "pi") {
-  return { kind: "program", timeMs: at(seconds), id, name: "probe", host, status } as const;
+function program(seconds: number, id: string, to: ProgramEvent["status"], host = "pi") {
+  return { kind: "program", timeMs: at(seconds), id, name: "probe", host, status: to } as const;
 }
 function status(seconds: number, to: StatusEvent["status"], more = {}): MonitorEvent {
   const value = { topic, key: "K", sender: "s", sinceMs: undefined };

@@ -66,7 +66,10 @@ async function* batchesOf(
   // A value may be in effect for days. Other topics show when the clock has stepped meanwhile.
   const topics =
     stats.length > 0 && source.info?.periods.length !== 1 ? undefined : settings.topics;
-  if (source.batches !== undefined) return yield* source.batches({ fromMs, toMs, topics });
+  if (source.batches !== undefined) {
+    yield* source.batches({ fromMs, toMs, topics });
+    return;
+  }
   let batch: MonitorEvent[] = [];
   let byteCount = 0;
   for await (const event of source.events({ fromMs, toMs, topics })) {
