@@ -57,6 +57,21 @@ test.each([
   ]);
 });
 
+test("--by and --stats add rows and columns, and need --every", async () => {
+  const { path, out } = await newRecording();
+  const run = (...args: string[]) =>
+    new TestShell().run("export", path, topic, "-o", out, "--force", ...args);
+  await run("--every", "1h", "--stats", "max,min", "--stats", "weighted");
+  expect(readFileSync(out, "utf8")).toMatch(
+    /"t","t max","t min","t weighted"\r\n.*,80.75,200,0,43.\d+/,
+  );
+  expect((await run("--every", "1h", "--by", "t")).stdout).toContain("4 rows");
+  expect(await run("--by", "t")).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining("--by needs --every"),
+  });
+});
+
 test("a type name in place of a topic gets a hint", async () => {
   const { directory, path } = await newRecording();
   const out = join(directory, "out.csv");

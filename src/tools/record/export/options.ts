@@ -12,7 +12,11 @@ import type { RecordingEventsOptions, RecordingInfo } from "../file/types.ts";
 /** A `Recording`, or anything else that can replay its events. */
 export interface ExportSource {
   /** Returns the events in their order. It may be called twice, and may ignore `toMs` and `topics`. */
-  events(selection: RecordingEventsOptions): AsyncIterable<MonitorEvent> | Iterable<MonitorEvent>;
+  events(selection: {
+    readonly fromMs?: number | undefined;
+    readonly toMs?: number | undefined;
+    readonly topics?: readonly TopicPattern[] | undefined;
+  }): AsyncIterable<MonitorEvent> | Iterable<MonitorEvent>;
   /** If present, it is called instead of `events`. Its payloads must stay valid. */
   batches?(selection: RecordingEventsOptions): AsyncIterable<readonly MonitorEvent[]>;
   /** With `stats`, kept values count until the end of their period. Default: until the last event. */
