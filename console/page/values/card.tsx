@@ -5,7 +5,7 @@ import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";
 import { tintOf } from "../theme.ts";
-import { tintIndexOf } from "./scene.ts";
+import { lineTints } from "./scene.ts";
 import { staleReasons } from "./stale-reasons.ts";
 
 interface Props {
@@ -26,7 +26,9 @@ export function Card({ entry, index, detail, field }: Props): VNode {
       : keyField
         ? `${keyField.charAt(0).toUpperCase()}${keyField.slice(1)} ${key}`
         : key;
-  const tint = tintOf(tintIndexOf(detail.keys, key, index));
+  const position = key === undefined ? -1 : detail.keys.indexOf(key);
+  const tint =
+    lineTints.value.get(entry.name ?? key ?? senderName) ?? tintOf(position < 0 ? index : position);
   const age = entry.isAgeUnknown ? "age unknown" : formatAge(shownMs.value - entry.timeMs);
   return (
     <div
@@ -57,7 +59,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
           <b>{senderName}</b> {staleReasons[stale.reason].long}, {formatClock(stale.sinceMs)}
         </p>
       ) : (
-        <p class="clip">{key === undefined ? age : `${senderName}, ${age}`}</p>
+        <p class="clip">{(entry.name ?? key) === undefined ? age : `${senderName}, ${age}`}</p>
       )}
     </div>
   );

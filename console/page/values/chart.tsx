@@ -5,7 +5,7 @@ import { shorten } from "../../format.ts";
 import { theme } from "../theme.ts";
 import { PlotCanvas } from "./canvas.ts";
 import { Cursor } from "./cursor.tsx";
-import { endLabelOf, type Scene, spread, type Trace, xOf, yOf } from "./scene.ts";
+import { endLabelOf, lineTints, type Scene, spread, type Trace, xOf, yOf } from "./scene.ts";
 import { staleReasons } from "./stale-reasons.ts";
 
 export function Chart({ scene }: { readonly scene: Scene }): VNode {
@@ -17,6 +17,7 @@ export function Chart({ scene }: { readonly scene: Scene }): VNode {
     if (parent.current !== null) canvas.current ??= new PlotCanvas(parent.current, scene);
     canvas.current?.draw(scene, theme.value);
     canvas.current?.focus(focused.current);
+    lineTints.value = new Map(traces.map(({ label, tint }) => [label, tint]));
   }, [scene, theme.value]);
   useLayoutEffect(() => () => canvas.current?.close(), []);
   const labelYs = spread(

@@ -1,4 +1,5 @@
 /** Turns plots into lines and scales, which the canvas and the labels above it share. */
+import { type Signal, signal } from "@preact/signals";
 import type { Field, Plot, PlotLine, TypeDetail } from "../../api.ts";
 import { formatNumber, shorten } from "../../format.ts";
 import { tintOf } from "../theme.ts";
@@ -52,6 +53,9 @@ export interface NamedPlot {
   readonly plot: Plot;
 }
 
+/** The colours of the drawn lines by their labels, for the cards. */
+export const lineTints: Signal<ReadonlyMap<string, string>> = signal(new Map());
+
 const labelPixels = 13;
 const characterPixels = 6.8;
 /** Above each lane, for its title, and below all, for the time axis. */
@@ -74,7 +78,10 @@ export function makeScene(
       const lastIndex = line.values.findLastIndex((value) => value !== null);
       const [timeMs, value] = [line.times[lastIndex], line.values[lastIndex]];
       if (timeMs === undefined || typeof value !== "number") continue;
-      const position = isCompared ? nextTint++ : tintIndexOf(keys, line.label, index);
+      // A key has the colour of its row in the tree. A label may add a unit or a sender to the key.
+      const keyIndex = keys.indexOf(line.label.split(" · ")[0] ?? "");
+      const isOfKey = keyIndex >= 0 && view.by.value === undefined;
+      const position = isCompared ? nextTint++ : isOfKey ? keyIndex : index;
       const unit = line.unit ?? plot.field.unit;
       const own = line.name ?? line.label;
       const label = !isCompared ? own : plot.lines.length > 1 ? `${shorten(name, 9)} ${own}` : name;
@@ -118,16 +125,6 @@ export function makeScene(
     bottom: Math.max(size.height, heightMin) - axisPixels,
     height: Math.max(size.height, heightMin),
   };
-}
-
-/** A key has the same colour in the tree, on its card and in the plot. */
-export function tintIndexOf(
-  keys: readonly string[],
-  key: string | undefined,
-  index: number,
-): number {
-  const position = key === undefined || view.by.value !== undefined ? -1 : keys.indexOf(key);
-  return position < 0 ? index : position;
 }
 
 /** Each lane gets room for its labels. Lanes of numbers share the rest. */
