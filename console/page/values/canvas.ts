@@ -69,7 +69,7 @@ export class PlotCanvas {
           size: height - bottom,
           gap: 8,
           splits: (_plot, _axis, fromMs, toMs) => {
-            ticks = timeTicks(fromMs, toMs, (right - left) / (toMs - fromMs < 600_000 ? 80 : 54));
+            ticks = timeTicks(fromMs, toMs, (right - left) / (toMs - fromMs < 600_000 ? 72 : 54));
             return ticks.map(({ value }) => value);
           },
           grid: { show: false },

@@ -32,7 +32,7 @@ export function Card({ entry, index, detail, field }: Props): VNode {
   const age = entry.isAgeUnknown ? "age unknown" : formatAge(shownMs.value - entry.timeMs);
   return (
     <div
-      class={`card ${stale ? "is-stale" : ""} ${text.length > 9 ? "is-long" : ""}`}
+      class={`card ${stale ? "is-stale" : ""} ${text.length + (unit?.length ?? 0) / 2 > 9 ? "is-long" : ""}`}
       role="listitem"
     >
       <div class="row">

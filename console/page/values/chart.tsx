@@ -100,7 +100,7 @@ function LineEnd({ scene, trace, labelY }: { scene: Scene; trace: Trace; labelY:
         <text
           class="plot-stale"
           x={isTight ? scene.right : x}
-          y={y - 11}
+          y={y + (scene.areNamesInside ? 18 : -11)}
           text-anchor={isTight ? "end" : "start"}
         >
           {staleText}
@@ -110,6 +110,11 @@ function LineEnd({ scene, trace, labelY }: { scene: Scene; trace: Trace; labelY:
         <path d={`M${scene.right + 3} ${y}L${scene.right + 12} ${labelY}`} />
       )}
       <circle cx={x} cy={y} r={scene.traces.length > 8 ? 2 : 3} />
+      {scene.areNamesInside && (
+        <text class="plot-name" x={scene.right - 6} y={labelY - 4} text-anchor="end">
+          {trace.shortLabel}
+        </text>
+      )}
       <text class="plot-label" x={scene.right + 14} y={labelY + 4}>
         {endLabelOf(scene, trace)}
       </text>

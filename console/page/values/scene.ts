@@ -39,6 +39,8 @@ export interface Scene extends Size {
   readonly fromMs: number;
   readonly toMs: number;
   readonly lanes: ReadonlyMap<string, Lane>;
+  /** On a phone, long names lie above their lines, so that the margin stays narrow. */
+  readonly areNamesInside: boolean;
   /** The height at which all labels fit. */
   readonly heightMin: number;
   /** The edges of the area with the lines, in pixels. */
@@ -103,14 +105,15 @@ export function makeScene(
         isCompared,
         isStep: plot.field.states !== undefined,
         last: { timeMs: Math.max(heldMs, timeMs), value },
-        shortLabel: isNamed ? shortenInside(label, size.width < 500 ? 9 : 21) : "",
+        shortLabel: isNamed ? shortenInside(label, 21) : "",
       });
     }
   }
   const firstMs = Math.min(toMs - spanMinMs, ...traces.map(({ times }) => times[0] ?? toMs));
   const { lanes, heightMin } = layOut(traces, size.height);
   const axisLabels = [...lanes.values()].flatMap(({ ticks }) => ticks.map(({ label }) => label));
-  const endLabels = traces.map((trace) => endLabelOf({ lanes }, trace));
+  const areNamesInside = size.width < 500 && traces.some(({ shortLabel }) => shortLabel.length > 6);
+  const endLabels = traces.map((trace) => endLabelOf({ lanes, areNamesInside }, trace));
   return {
     ...size,
     field,
@@ -118,6 +121,7 @@ export function makeScene(
     fromMs: view.rangeMs.value === undefined ? Math.max(main.fromMs, firstMs) : main.fromMs,
     toMs,
     lanes,
+    areNamesInside,
     heightMin,
     left: margin(axisLabels, 4) + 4,
     right: size.width - margin(endLabels, 6) - 10,
@@ -177,8 +181,8 @@ export function valueText({ lanes }: Pick<Scene, "lanes">, trace: Trace, value: 
   return state === undefined ? formatNumber(value, high - low) : shorten(state, 14);
 }
 
-export function endLabelOf(scene: Pick<Scene, "lanes">, trace: Trace): string {
-  return `${trace.shortLabel} ${valueText(scene, trace, trace.last.value)}`.trim();
+export function endLabelOf(scene: Pick<Scene, "lanes" | "areNamesInside">, trace: Trace): string {
+  return `${scene.areNamesInside ? "" : trace.shortLabel} ${valueText(scene, trace, trace.last.value)}`.trim();
 }
 
 /** Moves labels apart until none covers another. */
