@@ -80,7 +80,7 @@ test("a sensor without plexo is ok while it sends, and ls shows its rate", async
   };
   await expect.poll(list).toMatchObject({
     lines: [{ senders: [], hasUnknownSender: true, perSecond: expect.any(Number) }],
-    stderr: expect.stringContaining("may be missing"),
+    stderr: "",
   });
   clearInterval(timer);
   await client.flush();
