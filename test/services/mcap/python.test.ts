@@ -1,7 +1,7 @@
 import { execFile } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { promisify } from "node:util";
-import { repairRecording } from "plexo/record";
+import { createRecorder, repairRecording } from "plexo/record";
 import { beforeAll, expect, test } from "vitest";
 import { goldenEvents } from "../../support/record/golden-events.ts";
 import {
@@ -83,4 +83,14 @@ test("Python refuses a cut file, and reads it after repair", async () => {
   await repairRecording(path, `${path}.whole`);
   const { indexed } = await read(`${path}.whole`);
   expect(indexed.map(({ sequence }) => sequence)).toEqual([1, 2]);
+});
+
+test("Python reads a part that a logger has packed", async () => {
+  const path = await temporaryPath("log.mcap");
+  const recorder = await createRecorder({ path, totalBytesMax: 1e9 });
+  for (const at of [0, 1, 2]) await recorder.write(message(1_000 * at, { key: "T1" }));
+  await recorder.close();
+  const found = await read(recorder.status.path);
+  expect(found.streamed).toEqual(found.indexed);
+  expect(found).toMatchObject({ indexedCount: 3, metadata: { plexo: { packed: "1" } } });
 });

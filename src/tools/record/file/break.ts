@@ -88,7 +88,9 @@ export function warningOfBreaks(parts: readonly Part[]): string[] {
   const filled = parts.filter(({ all }) => !all.isEmpty);
   const spans = filled.flatMap((part, at) => {
     const before = filled[at - 1];
-    if (before === undefined || part.repeatsState) return [];
+    if (before === undefined) return [];
+    // Once a cut part has been completed, nothing else tells of its missing end.
+    if (part.repeatsState && !(before.wasCut && before.file.isComplete)) return [];
     const [fromMs, toMs] = [before.all.endMs, part.all.startMs];
     // These are steps of the clock.
     if (toMs <= fromMs || toMs - fromMs > pauseMsMax) return [];

@@ -7,7 +7,7 @@ import type { ChunkEncoder } from "./chunk-encoder.ts";
 import { ChunkIndexes } from "./chunk-indexes.ts";
 import { addToCrc, pack, type Zstd } from "./compression.ts";
 import type { Contents } from "./contents.ts";
-import { formatVersion, magic, names, opcodes, unpackedVersion } from "./layout.ts";
+import { formatVersion, magic, names, opcodes, type Packing, packingVersion } from "./layout.ts";
 import type { WriteQueue } from "./write-queue.ts";
 
 export class Container {
@@ -21,7 +21,7 @@ export class Container {
   #definitionBytes = 0;
   #crc = 0;
 
-  constructor(path: string, queue: WriteQueue, zstd: Zstd, isUnpacked: boolean) {
+  constructor(path: string, queue: WriteQueue, zstd: Zstd, packing: Packing | undefined) {
     this.#queue = queue;
     this.#zstd = zstd;
     this.#chunkIndexes = new ChunkIndexes(path, (error) => queue.fail(error));
@@ -29,7 +29,7 @@ export class Container {
     this.#build((builder) => builder.writeHeader({ profile: "", library: `plexo ${version}` }));
     const name = names.metadata;
     const metadata = new Map([["formatVersion", String(formatVersion)]]);
-    if (isUnpacked) metadata.set(names.unpacked, unpackedVersion);
+    if (packing !== undefined) metadata.set(packing, packingVersion);
     this.#metadata = { name, ...this.#build((each) => each.writeMetadata({ name, metadata })) };
   }
 

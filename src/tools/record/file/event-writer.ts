@@ -12,7 +12,7 @@ import { Container } from "./container.ts";
 import { Contents } from "./contents.ts";
 import { addToCounts, type Counts } from "./counts.ts";
 import { jsonOfEvent, storedPartOf } from "./event-json.ts";
-import { names, payloadBytesMax } from "./layout.ts";
+import { names, type Packing, payloadBytesMax } from "./layout.ts";
 import { stepOf } from "./periods.ts";
 import type { RecordingFile } from "./types.ts";
 import { type Output, WriteQueue } from "./write-queue.ts";
@@ -22,9 +22,9 @@ const chunkMs = 500;
 /** The first chunk competes with the start of its process, and runs code that is not yet compiled. */
 const firstChunkMs = 100;
 /** The first level that finds the short matches in times and readings: a third smaller than level 1. */
-const packedLevel = 17;
-/** That level is slow. A chunk of this size blocks the event loop for about 50 ms. */
-const packedChunkBytes = 120 * 1024;
+const denseLevel = 17;
+/** That level is slow. A chunk of this size blocks the event loop for up to 0.1 s. */
+const denseChunkBytes = 120 * 1024;
 const backpressureBytes = 4 * 1024 * 1024;
 const queueBytesMax = 64 * 1024 * 1024;
 /** Seeking decodes at most about this much, unless the kept values are large. */
@@ -36,8 +36,10 @@ export interface WriterOptions {
   readonly onError?: ((error: Error) => void) | undefined;
   /** How long a chunk stays open. With `Infinity`, chunks close only by size. */
   readonly flushMs?: number | undefined;
-  /** `unpacked` marks the file for packing. `packed` spends time to save space. */
-  readonly packing?: "unpacked" | "packed" | undefined;
+  /** Lets a logger rewrite the file. */
+  readonly packing?: Packing | undefined;
+  /** Spends time to save space. */
+  readonly isDense?: boolean | undefined;
   /** True for the copy of a cut file, so that readers still know of the break after it. */
   readonly wasCut?: boolean | undefined;
 }
@@ -62,7 +64,7 @@ export class EventWriter implements RecordingFile {
     this.#container.addDefinitions(records);
   });
   readonly #flushMs: number;
-  readonly #isPacked: boolean;
+  readonly #isDense: boolean;
   readonly #wasCut: true | undefined;
   readonly #counts: Counts = { messageCount: 0, lostCount: 0 };
   /** The counts at the ends of the last chunk that was written, and of the later ones. */
@@ -78,15 +80,24 @@ export class EventWriter implements RecordingFile {
   #closed: Promise<void> | undefined;
   #isFinished = false;
 
-  constructor({ file, zstd, clock, onError, flushMs = chunkMs, packing, wasCut }: WriterParts) {
+  constructor({
+    file,
+    zstd,
+    clock,
+    onError,
+    flushMs = chunkMs,
+    packing,
+    isDense,
+    wasCut,
+  }: WriterParts) {
     this.#wasCut = wasCut || undefined;
     this.#flushMs = flushMs;
     this.#chunkMs = flushMs === Number.POSITIVE_INFINITY ? flushMs : firstChunkMs;
-    this.#isPacked = packing === "packed";
+    this.#isDense = isDense === true;
     this.#path = file.path;
     this.#clock = clock;
     this.#queue = new WriteQueue(file, clock, (error) => onError?.(error));
-    this.#container = new Container(file.path, this.#queue, zstd, packing === "unpacked");
+    this.#container = new Container(file.path, this.#queue, zstd, packing);
   }
 
   get byteCount(): number {
@@ -198,7 +209,7 @@ export class EventWriter implements RecordingFile {
     this.#moment.add(event);
     (isRepeated ? this.#repeated : this.#contents).add(event);
     if (!isRepeated) addToCounts(this.#counts, event);
-    const bytesMax = this.#isPacked ? packedChunkBytes : chunkBytes;
+    const bytesMax = this.#isDense ? denseChunkBytes : chunkBytes;
     if (this.#chunk.byteCount >= bytesMax) this.#closeChunk();
   }
 
@@ -222,7 +233,7 @@ export class EventWriter implements RecordingFile {
       const { lastMs } = this.#chunk;
       const writtenBytes = this.#queue.writtenBytes;
       while ((this.#chunkEnds[1]?.offset ?? Number.NaN) <= writtenBytes) this.#chunkEnds.shift();
-      const level = this.#isPacked ? packedLevel : compressionLevel;
+      const level = this.#isDense ? denseLevel : compressionLevel;
       this.#chunkEnds.push({
         ...this.#counts,
         offset: this.#container.addChunk(this.#chunk, level),

@@ -8,10 +8,12 @@
 export const formatVersion = 1;
 
 /**
- * Marks a part that its recorder may rewrite. Raise it with every addition to the format, so that an
+ * In the metadata, under the name of its `Packing`, it marks a part that a logger may rewrite.
+ * Raise it with every addition to the format, so that an
  * earlier version does not drop what it cannot read.
  */
-export const unpackedVersion = "1";
+export const packingVersion = "1";
+export type Packing = "unpacked" | "packed";
 
 export const opcodes = {
   header: 0x01,
@@ -62,8 +64,6 @@ export const detailFlags = {
 
 export const names = {
   metadata: "plexo",
-  /** A key of the metadata. */
-  unpacked: "unpacked",
   checkpoint: "plexo.checkpoint",
   contents: "plexo.contents",
 } as const;

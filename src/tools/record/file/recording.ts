@@ -271,7 +271,7 @@ class PartsRecording implements Recording {
   /** Whether the previous part has all that led to the state at the start of this one. */
   #follows(at: number): boolean {
     const [before, part] = [this.#parts[at - 1], this.#parts[at]];
-    if (before === undefined || part === undefined || !before.file.isComplete) return false;
+    if (before === undefined || part === undefined || before.wasCut) return false;
     return distance(before, part) === 1;
   }
 

@@ -71,8 +71,8 @@ export async function rewrite(path: string, target: string, options: RepairOptio
     const file = await createWriter(temporaryPath, true, {
       flushMs: Number.POSITIVE_INFINITY,
       wasCut: part.wasCut,
-      packing:
-        isSlow(part) && bytesOf(part) <= smallBytes * part.own.messageCount ? "packed" : undefined,
+      packing: "packed",
+      isDense: isSlow(part) && bytesOf(part) <= smallBytes * part.own.messageCount,
     });
     try {
       for (const type of types.values()) file.anticipate(type);

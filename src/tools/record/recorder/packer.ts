@@ -5,7 +5,7 @@ import { LargeFile } from "../../../io/large-file.ts";
 import { freeBytesBeside, sizeOf } from "../../../io/part-files.ts";
 import { Fields } from "../file/bytes.ts";
 import { loadZstd } from "../file/compression.ts";
-import { magic, names, prefixBytes, unpackedVersion } from "../file/layout.ts";
+import { magic, names, packingVersion, prefixBytes } from "../file/layout.ts";
 import { Part } from "../file/part.ts";
 import { unlessDamaged } from "../file/record-reader.ts";
 import { isSlow, rewrite } from "../file/repair.ts";
@@ -68,7 +68,7 @@ export class Packer {
   async #pack(path: string, byteCount: number): Promise<boolean> {
     const { signal } = this.#stop;
     signal.throwIfAborted();
-    if (!(await isUnpacked(path))) return true;
+    if (!(await needsRewrite(path))) return true;
     // The copy can be as large as the part, and the recorder must not run out of space for it.
     if ((await freeBytesBeside(path)) < 1.5 * byteCount + 32_768) return false;
     const part = await Part.open(path, await loadZstd(), { signal });
@@ -80,20 +80,24 @@ export class Packer {
   }
 }
 
-async function isUnpacked(path: string): Promise<boolean> {
+/** Whether this version wrote the part, and it is unpacked or cut. It reads only the two ends. */
+async function needsRewrite(path: string): Promise<boolean> {
   const file = await LargeFile.open(path);
-  let start: Uint8Array;
   try {
-    start = await file.read(magic.length, 256);
+    const fields = new Fields(await file.read(magic.length, 256));
+    const metadata = unlessDamaged(() => {
+      // The opcode and the content of the header, then the prefix of the metadata.
+      fields.bytes(1);
+      fields.bytes(fields.uint64() + prefixBytes);
+      return fields.string() === names.metadata ? fields.map() : undefined;
+    });
+    if (metadata?.get("packed") !== packingVersion) {
+      return metadata?.get("unpacked") === packingVersion;
+    }
+    // A card can lose data that it has confirmed.
+    const end = await file.read(file.byteCount - magic.length, magic.length);
+    return !magic.every((byte, at) => byte === end[at]);
   } finally {
     await file.close();
   }
-  const version = unlessDamaged(() => {
-    const fields = new Fields(start);
-    // The opcode and the content of the header, then the prefix of the metadata.
-    fields.bytes(1);
-    fields.bytes(fields.uint64() + prefixBytes);
-    return fields.string() === names.metadata ? fields.map().get(names.unpacked) : undefined;
-  });
-  return version === unpackedVersion;
 }

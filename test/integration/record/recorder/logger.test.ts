@@ -70,7 +70,7 @@ async function recordAll(options, events) {
 
 /** A part with a chunk for each event. */
 async function writeSlowly(number, events, packing) {
-  const file = await createWriter(partPath(path, number), false, { packing });
+  const file = await createWriter(partPath(path, number), true, { packing });
   for (const event of events) {
     await file.write(event);
     await file.flush();
@@ -211,4 +211,15 @@ test("with lastMs, events from before a step back leave the memory in time", asy
   expect((await messagesOf(path)).map(({ timeMs }) => timeMs - startMs)).not.toContain(
     nowMs + hourMs,
   );
+});
+
+test("a packed part that loses its end is completed too, and readers still warn of the gap", async () => {
+  await recordAll({ partMs: hourMs }, [0, 1, 1_200].map(reading));
+  const cut = await writeSlowly(1, range(30).map(reading), "packed");
+  truncateSync(cut, Math.floor(statSync(cut).size / 2));
+  const before = await eventsOf(path);
+  await recordAll({ partMs: hourMs }, []);
+  const warning = expect.stringContaining("nothing was recorded");
+  expect(await infoOf(path)).toMatchObject({ isComplete: true, warnings: [warning] });
+  expect(await eventsOf(path)).toEqual(before);
 });
