@@ -32,7 +32,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       const isSame = real?.type === item.type && real.key === item.key && real.value === item.value;
       const text = `has ${describe(item)}, but the truth is ${describe(real)}`;
       if (!isSame) expect(false, item, text);
-      else expect(item.unit === undefined || item.unit === real.unit, item, text, "unit");
+      else expect(item.unit === undefined || item.unit === real.unit, item, text);
     }
   },
 
@@ -328,9 +328,7 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
 };
 
 /** Findings that are printed, but do not fail the run. Remove a case when plexo handles it. */
-export const knownCases: Record<string, (finding: Finding) => boolean> = {
-  "the console mixes the units of senders": (at) => at.run.place === "console" && at.tag === "unit",
-};
+export const knownCases: Record<string, (finding: Finding) => boolean> = {};
 
 /** @returns The findings of a check, oldest first, and the number of cases that it has judged. */
 export function runCheck(name: string, truth: Truth): { findings: Finding[]; count: number } {
