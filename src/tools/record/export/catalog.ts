@@ -25,6 +25,7 @@ interface Entry {
   /** Its first schema, which also applies to earlier messages. */
   schema: SchemaText | undefined;
   isKept: boolean;
+  keyField?: string | undefined;
 }
 
 export class Catalog {
@@ -42,7 +43,7 @@ export class Catalog {
     }
     if (event.kind !== "message" && event.kind !== "type" && event.kind !== "status") return false;
     const known = this.entryOf(event.topic, event.sender);
-    const entry = known ?? {
+    const entry: Entry = known ?? {
       program: this.#programOf(event.sender, event.timeMs),
       schema: undefined,
       isKept: false,
@@ -50,6 +51,7 @@ export class Catalog {
     if (!known) obtain(this.#entries, event.topic, () => new Map()).set(event.sender, entry);
     if (event.kind === "type") {
       entry.schema ??= this.distinct(event.schema);
+      entry.keyField ??= event.kept?.keyField;
       entry.isKept ||= event.kept !== undefined && event.sender !== undefined;
     } else if (event.kind === "status" || event.role === "snapshot") entry.isKept = true;
     else entry.program.lastAt = this.#eventCount;
@@ -129,6 +131,11 @@ export class Senders {
   isKept(topic: string, sender: Id): boolean {
     const read = (): boolean => this.#catalog.entryOf(topic, sender)?.isKept === true;
     return this.#ask(`kept ${sender} ${topic}`, read);
+  }
+
+  /** It repeats no pass: without it, a message that lacks its key only gets a row of its own. */
+  keyFieldOf(topic: string, sender: Id): string | undefined {
+    return this.#catalog.entryOf(topic, sender)?.keyField;
   }
 
   /** Returns the program's name, with a number if another program has it, or else the id. */

@@ -199,6 +199,22 @@ describe("stats", () => {
     ]);
   });
 
+  test("a first message without its key joins the series of that key", async () => {
+    const description = { hasKeys: true, keyField: "tank", isDurable: false, keyCount: 1 };
+    const events = [
+      message(0, { tank: "K", t: 10 }),
+      described(0, undefined, { kept: description }),
+      kept(1, { tank: "K", t: 10 }, { role: "snapshot" }),
+      status(2, "withdrawn", { key: undefined }),
+      kept(0.5 * hour, { tank: "K", t: 30 }),
+      status(hour, "closed"),
+    ];
+    expect(await rowsOf(events, { stats: ["weighted"] })).toEqual([
+      "12,K,s,2,,K,20,20",
+      "13,K,s,0,stale: closed,,,",
+    ]);
+  });
+
   test("a message that is not kept counts only in its own interval", async () => {
     const events = [message(0, 10), message(0.75 * hour, 50), message(3.5 * hour, 1)];
     expect(await rowsOf(events, { stats })).toEqual(["12,s,2,,30,20,10,50", "15,s,1,,1,,1,1"]);

@@ -71,7 +71,8 @@ export class Intervals {
   }
 
   addMessage(table: Table, source: Source, event: MessageEvent, cells: Cells): IntervalRow {
-    const { timeMs, sender, role, key } = event;
+    const { timeMs, sender, role } = event;
+    const key = event.key ?? keyOf(table, source, cells);
     const isKept = source.isKept || key !== undefined;
     const { by } = this.#settings;
     const series = this.#seriesOf(table, source.name, key);
@@ -93,6 +94,9 @@ export class Intervals {
   addStatus(table: Table, name: string | null, event: StatusEvent, note: string): void {
     const { status, timeMs } = event;
     const series = this.#seriesOf(table, name, event.key);
+    // Such a status is about a message that came without its key.
+    const hasKeys = table.sources.get(event.sender)?.keyField !== undefined;
+    if (hasKeys && event.key === undefined && series.id === undefined) return;
     // After a restart, the old program's value becomes stale while the series has the new one's.
     if (series.id !== undefined && series.id !== event.sender) return;
     const row = this.#rowOf(series, series.group);
@@ -178,6 +182,13 @@ export class Intervals {
     rows.set(group, (row = new IntervalRow()));
     return row;
   }
+}
+
+/** Multicast leaves the key out of a sender's first messages. */
+function keyOf({ fields }: Table, { keyField }: Source, cells: Cells): string | undefined {
+  if (keyField === undefined) return undefined;
+  const cell = cells[fields.columnsOf(keyField)[0] ?? -1];
+  return cell === undefined || cell === null ? undefined : String(cell);
 }
 
 /** Returns the cells of the fields `by`, as the members of a JSON object. */

@@ -21,6 +21,7 @@ export interface Source {
   readonly decode: (payload: Uint8Array) => readonly Cell[];
   readonly name: string | null;
   readonly isKept: boolean;
+  readonly keyField: string | undefined;
 }
 
 export class Table {

@@ -116,7 +116,8 @@ export class Tabulator {
       typeof decoder === "string"
         ? []
         : table.fields.flatten(decoder.toExactValue(payload), schema);
-    table.sources.set(sender, { failure, decode, name: this.senders.nameOf(sender), isKept });
+    const [name, keyField] = [this.senders.nameOf(sender), this.senders.keyFieldOf(topic, sender)];
+    table.sources.set(sender, { failure, decode, name, isKept, keyField });
   }
 
   #addMessage(table: Table, event: MessageEvent): Promise<void> | undefined {
