@@ -25,6 +25,16 @@ test("a local time causes a warning if the output has another zone", () => {
   expect(warningsOfZone({ from, to, timeZone })).toEqual([]);
 });
 
+test("an offset excludes the periods of a wrong clock, and an ISO time can select them", () => {
+  const lastMs = firstMs + 3_600_000;
+  const periods = [5, firstMs, lastMs, 2 * firstMs].map((ms) => ({ firstMs: ms, lastMs: ms }));
+  const resolve = (name, text) =>
+    resolveTimeSpan({ [name]: parseTimePoint(text) }, { firstMs, lastMs, periods });
+  expect(resolve("from", "-1s")).toEqual({ fromMs: lastMs - 1_000, toMs: lastMs });
+  expect(resolve("to", "1s")).toEqual({ fromMs: firstMs, toMs: firstMs + 1_000 });
+  expect(resolve("to", "1971-01-01T00:00Z")).toEqual({ toMs: Date.UTC(1971, 0) });
+});
+
 test("an offset has the units of any duration", () => {
   expect(["15min", "-1w"].map(parseTimePoint)).toEqual([
     { origin: "start", offsetMs: 900_000 },

@@ -93,6 +93,9 @@ export function resolveTimeSpan(
     throw new UsageError("--to is before --from", { details });
   }
   return {
+    // The last hour has no events of a clock that was ahead, and the first none of 1970.
+    ...(to?.origin === "start" && earliestMs < firstMs && { fromMs: firstMs }),
+    ...(from?.origin === "end" && latestMs > lastMs && { toMs: lastMs }),
     ...(fromMs !== undefined && fromMs > earliestMs && { fromMs }),
     ...(toMs !== undefined && { toMs }),
   };
