@@ -98,10 +98,11 @@ export class Part {
     }
   }
 
-  /** A tenth of the cost of `open`. Undefined if the file is cut or unreadable, or its clock has jumped. */
+  /** A tenth of the cost of `open`. Undefined if the file is unreadable, or its clock has jumped. */
   static outline(path: string, zstd: Zstd): Promise<Part | undefined> {
     return peekAt(path, async (file) => {
-      const times = await readTimes(file);
+      const times =
+        (await readTimes(file)) ?? (await new Scan(new RecordReader(file), zstd).times());
       const lengthMs = times ? times.lastMs - times.firstMs : 0;
       if (times === undefined || lengthMs <= 0 || lengthMs > pauseMsMax) return undefined;
       const index = { ...emptyIndex(), own: Contents.ofTimes(times), isComplete: true };

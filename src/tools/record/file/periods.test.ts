@@ -1,4 +1,4 @@
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import {
@@ -50,6 +50,8 @@ test("a span gives exactly its messages, however the clock steps", { tags: "long
     fc.array(fc.tuple(bound, bound), { minLength: 8, maxLength: 8 }),
     async (runs, spans) => {
       let sequence = 0;
+      // Only a recorder leaves cut parts, and it begins another at a step back.
+      for (const { offsets, isCut } of runs.slice(0, -1)) if (isCut) offsets.sort((a, b) => a - b);
       const parts = runs.map(({ offsets }) =>
         offsets.map((each) => at(each, { key: `k${sequence % 3}`, sequence: ++sequence })),
       );
@@ -91,10 +93,11 @@ test.each([
 test("with a span, only its parts are opened, and other times are refused", async () => {
   const runs = Array.from({ length: 12 }, (_, hour) => [at(hour * hourMs), at(hour * hourMs + 1)]);
   const path = await logOf(...runs);
+  await truncate(partPath(path, 1), (await readFile(partPath(path, 1))).length - 1);
   const recording = await openRecording(path, { span: ({ lastMs }) => ({ fromMs: lastMs - 1 }) });
   const { info } = recording;
   expect(info).toMatchObject({ firstMs: startMs, lastMs: startMs + 11 * hourMs + 1 });
-  expect(info.messageCount).toBe(8);
+  expect(info).toMatchObject({ messageCount: 4, isComplete: true });
   expect(await all(recording.events({ fromMs: info.lastMs - 1 }))).toEqual(runs[11]);
   expect(() => recording.events()).toThrow(UsageError);
 });

@@ -69,22 +69,23 @@ export async function openRecording(
       // Opening a complete part blocks.
       if (parts.length % 64 === 63) await nextImmediate();
       options.signal?.throwIfAborted();
-      const isInner = path !== paths[0] && path !== paths.at(-1);
-      const outline =
-        isInner && options.span && !options.verify && (await Part.outline(path, zstd));
+      const maySkip = options.span !== undefined && !options.verify && path !== paths.at(-1);
+      const outline = maySkip && (await Part.outline(path, zstd));
       const isNewest = name === given.at(-1) && path === paths.at(-1);
       parts.push(...(outline ? [outline] : await open(path, isNewest)));
     }
   }
   putInOrder(parts);
-  if (options.span !== undefined && parts.length > 0) {
+  // Opening a part can change the times, and with them the span.
+  while (options.span !== undefined && parts.some(({ isOutline }) => isOutline)) {
     const span = options.span(new PartsRecording(parts, [], true).info);
     Selection.check(span);
-    const wanted = new Set(partsFor(parts, span).flatMap(({ at }) => [at - 1, at, at + 1]));
+    const wanted = new Set(partsFor(parts, span).map(({ at }) => at));
     // The times of an outline have no CRC, so those that are out of order may be damaged.
     for (const [at, { all }] of parts.entries()) {
       if (all.startMs < (parts[at - 1]?.all.endMs ?? 0)) wanted.add(at - 1).add(at);
     }
+    if (!parts.some(({ isOutline }, at) => isOutline && wanted.has(at))) break;
     for (const [at, part] of parts.splice(0).entries()) {
       if (at % 64 === 63) await nextImmediate();
       parts.push(...(part.isOutline && wanted.has(at) ? await open(part.file.path) : [part]));
@@ -170,7 +171,7 @@ class PartsRecording implements Recording {
     const contents = new Contents();
     for (const [at, part] of parts.entries())
       contents.merge(this.#follows(at) ? part.own : part.all);
-    const files = parts.map(({ file }) => file);
+    const files = parts.flatMap(({ file, isOutline }) => (isOutline ? [] : file));
     const { info } = contents;
     const last = parts.findLast(({ all }) => !all.isEmpty);
     const remaining = new Set(last?.all.info.programs.map(({ id }) => id));

@@ -1,6 +1,6 @@
 /** Indexes a file by decoding all of it. It may be cut or damaged anywhere. */
 import { asBuffer } from "../../../io/node-buffer.ts";
-import { getUint64, viewOf } from "./bytes.ts";
+import { getTime, getUint64, viewOf } from "./bytes.ts";
 import { addChannel, type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
 import type { Zstd } from "./compression.ts";
 import { emptyIndex, type FileIndex } from "./file-index.ts";
@@ -11,6 +11,7 @@ import {
   type RecordReader,
   unlessDamaged,
 } from "./record-reader.ts";
+import type { RecordedPeriod } from "./types.ts";
 
 /** The compression field of a chunk, by which the scan finds the next chunk after damage. */
 const chunkMark = Uint8Array.of(4, 0, 0, 0, 0x7a, 0x73, 0x74, 0x64);
@@ -58,6 +59,23 @@ export class Scan {
     }
     this.#endDamage(this.#lastMs);
     return this.#index;
+  }
+
+  /**
+   * From the first chunk and the last, which suffices for a part: a recorder begins another when its
+   * clock is set back. Undefined if it finds no chunk.
+   */
+  async times(): Promise<RecordedPeriod | undefined> {
+    const first = await this.#findChunk(0);
+    let last: number | undefined;
+    for (let bytes = 4_096; last === undefined && bytes <= 16 * 2 ** 20; bytes *= 8) {
+      let next = await this.#findChunk(Math.max(0, this.#reader.byteCount - bytes));
+      for (; next !== undefined; next = await this.#findChunk(next + 1)) last = next;
+    }
+    if (first === undefined || last === undefined) return undefined;
+    const timeAt = async (at: number) => getTime(viewOf(await this.#reader.bytes(at, 8)), 0);
+    const firstMs = await timeAt(first + prefixBytes);
+    return { firstMs, lastMs: await timeAt(last + prefixBytes + 8) };
   }
 
   /** @returns False if the record cannot be one of ours. */

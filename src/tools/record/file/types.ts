@@ -40,7 +40,7 @@ export interface OpenRecordingOptions {
   readonly verify?: boolean | undefined;
   /**
    * Makes opening a long log quick. It gets the times of the recording, and returns the only span that
-   * you will read. The counts, topics, programs and warnings of `info` can then omit other parts.
+   * you will read. Except for its times, `info` can then omit other parts. It may be called again.
    */
   readonly span?:
     | ((times: Pick<RecordingInfo, "firstMs" | "lastMs" | "periods">) => RecordingEventsOptions)
