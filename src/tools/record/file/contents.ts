@@ -28,19 +28,21 @@ export class Contents {
 
   /**
    * The inverse of `JSON.stringify`.
-   * @param chunks Show where the clock jumped in a file that lists no periods.
+   * @param times Of some events. They show where the clock jumped in a file that lists no periods.
    * @throws {Error} if `value` is malformed.
    */
-  static fromJson(value: unknown, chunks: readonly RecordedPeriod[] = []): Contents {
+  static fromJson(value: unknown, times: readonly number[] = []): Contents {
     const json = object(value);
     const contents = new Contents();
     if (json["isEmpty"] === true) return contents;
     if (json["periods"] === undefined) {
       const [firstMs, lastMs] = [time(json["firstMs"]), time(json["lastMs"])];
       contents.#addTime(firstMs, false);
-      const times = lastMs - firstMs > pauseMsMax ? chunks : [];
-      for (const timeMs of times.flatMap((chunk) => [chunk.firstMs, chunk.lastMs])) {
-        contents.#addTime(Math.min(timeMs, lastMs), timeMs - contents.endMs > pauseMsMax);
+      for (const timeMs of times) {
+        contents.#addTime(
+          Math.max(firstMs, Math.min(timeMs, lastMs)),
+          timeMs - contents.endMs > pauseMsMax,
+        );
       }
       contents.#addTime(lastMs, false);
     }

@@ -2,11 +2,12 @@
 import type { ReadableFile } from "../../../io/large-file.ts";
 import { StoreError } from "../../../util/errors.ts";
 import { Fields, getTime, getUint64, viewOf } from "./bytes.ts";
-import { addChannel, type Channels, type DecodedChunk } from "./chunk-decoder.ts";
+import { addChannel, type Channels, type DecodedChunk, decodeChunk } from "./chunk-decoder.ts";
 import { addToCrc, unpack, type Zstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import { object } from "./event-json.ts";
 import { footerBytes, formatVersion, magic, names, opcodes, prefixBytes } from "./layout.ts";
+import { pauseMsMax } from "./periods.ts";
 import { parseAttachment, type RecordReader, unlessDamaged } from "./record-reader.ts";
 import type { RecordedPeriod } from "./types.ts";
 
@@ -122,13 +123,31 @@ export async function readSummary(
     if (isValid === undefined) return undefined;
     at = record.end;
   }
+  const times = await timesAroundJumps(reader, zstd, index);
   const attachment = await reader.record(contentsAt);
   return unlessDamaged(() => {
     const json = object(unpack(zstd, parseAttachment(attachment?.content ?? magic).data));
-    const own = Contents.fromJson(json["own"], index.chunks);
+    const own = Contents.fromJson(json["own"], times);
     index.wasCut = json["wasCut"] === true;
     return { ...index, own, repeated: Contents.fromJson(json["repeated"]), isComplete: true };
   });
+}
+
+/** The first and the last time of each chunk, and all of a chunk within which the clock has jumped. */
+async function timesAroundJumps(
+  reader: RecordReader,
+  zstd: Zstd,
+  index: FileIndex,
+): Promise<number[]> {
+  const times: number[] = [];
+  for (const { offset = 0, firstMs, lastMs } of index.chunks) {
+    times.push(firstMs);
+    const record = lastMs - firstMs > pauseMsMax ? await reader.record(offset) : undefined;
+    const chunk = record && unlessDamaged(() => decodeChunk(zstd, record.content, index.channels));
+    for (const { timeMs } of chunk?.events ?? []) times.push(timeMs);
+    times.push(lastMs);
+  }
+  return times;
 }
 
 /** The earliest and the latest time, from MCAP's statistics, unchecked. Undefined if there are none. */

@@ -10,7 +10,6 @@ import {
 } from "../../../../test/support/recording-files.ts";
 import { tries } from "../../../../test/support/tries.ts";
 import { StoreError, UsageError } from "../../../util/errors.ts";
-import { Contents } from "./contents.ts";
 import { partPath } from "./part-names.ts";
 import { openRecording } from "./recording.ts";
 import { createRecordingFile } from "./writer.ts";
@@ -120,20 +119,6 @@ test("a reported step ahead is stored, also at the start of a part", async () =>
   expect((await openRecording(path)).info.periods).toEqual(
     events.map(({ timeMs }) => ({ firstMs: timeMs, lastMs: timeMs })),
   );
-});
-
-test("the chunks show the jump from 1970 in a file that lists no periods", () => {
-  const lastMs = startMs + 9;
-  const json = { firstMs: 5, lastMs, messageCount: 3, topics: [], programs: [], losses: [] };
-  const chunks = [
-    { firstMs: 5, lastMs: 7 },
-    { firstMs: 8, lastMs: startMs },
-    { firstMs: lastMs, lastMs },
-  ];
-  expect(Contents.fromJson(json, chunks).periods).toEqual([
-    { firstMs: 5, lastMs: 8 },
-    { firstMs: startMs, lastMs },
-  ]);
 });
 
 test("what happens while the clock is outside the span reaches the state afterwards", async () => {

@@ -48,8 +48,10 @@ export class RecordReader {
     const length = getUint64(viewOf(prefix), 1);
     const end = offset + prefixBytes + length;
     if (length > recordBytesMax || end > this.byteCount) return undefined;
-    const at = offset + prefixBytes;
-    const content = this.#buffered(at, length) ?? (await this.bytes(at, length));
+    // With its prefix, so that a scan finds that in the buffer.
+    const content =
+      this.#buffered(offset + prefixBytes, length) ??
+      (await this.bytes(offset, end - offset)).subarray(prefixBytes);
     return { opcode: prefix[0] ?? 0, content, end };
   }
 

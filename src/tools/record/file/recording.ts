@@ -81,10 +81,6 @@ export async function openRecording(
     const span = options.span(new PartsRecording(parts, [], true).info);
     Selection.check(span);
     const wanted = new Set(partsFor(parts, span).map(({ at }) => at));
-    // The times of an outline have no CRC, so those that are out of order may be damaged.
-    for (const [at, { all }] of parts.entries()) {
-      if (all.startMs < (parts[at - 1]?.all.endMs ?? 0)) wanted.add(at - 1).add(at);
-    }
     if (!parts.some(({ isOutline }, at) => isOutline && wanted.has(at))) break;
     for (const [at, part] of parts.splice(0).entries()) {
       if (at % 64 === 63) await nextImmediate();
