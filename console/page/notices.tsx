@@ -18,6 +18,7 @@ export const actionNote: Signal<{ name: string; notes: readonly string[] } | und
 
 export function Notices(): VNode {
   const [seenLostCount, setSeenLostCount] = useState(0);
+  const [isThinningSeen, setThinningSeen] = useState(false);
   const current = status.value;
   const isOpen = connection.value === "open";
   return (
@@ -63,6 +64,7 @@ export function Notices(): VNode {
       )}
       {isOpen && current?.loadedShare !== undefined && (
         <Notice
+          isCalm
           title="The recording is loading."
           action={<progress aria-label="Loaded" value={current.loadedShare} />}
         >
@@ -80,8 +82,12 @@ export function Notices(): VNode {
           Plots and lists lack them. Other programs may have received them.
         </Notice>
       )}
-      {isOpen && current && current.thinning.length > 0 && (
-        <Notice title="Data is thinned out.">
+      {isOpen && current && current.thinning.length > 0 && !isThinningSeen && (
+        <Notice
+          isCalm
+          title="Data is thinned out."
+          action={<Dismiss onClick={() => setThinningSeen(true)} />}
+        >
           {current.thinning.join(" ")}
           {current.isRecording &&
             " Downloads have everything. --from and --to open a part in full detail."}
@@ -122,14 +128,26 @@ interface NoticeProps {
   readonly icon?: IconName;
   readonly title: string;
   readonly isWrong?: boolean;
+  /** For the normal course of things. */
+  readonly isCalm?: boolean;
   readonly action?: VNode;
   readonly children?: ComponentChildren;
 }
 
-function Notice({ title, icon = "info", isWrong = false, action, children }: NoticeProps): VNode {
+function Notice({
+  title,
+  icon = "info",
+  isWrong = false,
+  isCalm,
+  action,
+  children,
+}: NoticeProps): VNode {
   // The counts in the other notices change too often to be read aloud.
   return (
-    <div class={`notice row ${isWrong ? "is-wrong" : ""}`} role={isWrong ? "alert" : "note"}>
+    <div
+      class={`notice row ${isWrong ? "is-wrong" : isCalm ? "is-calm" : ""}`}
+      role={isWrong ? "alert" : "note"}
+    >
       <Icon name={isWrong ? "warning" : icon} />
       <p>
         <b>{title}</b> {children}

@@ -82,7 +82,10 @@ function LineEnd({ scene, trace, labelY }: { scene: Scene; trace: Trace; labelY:
     stale && `${shorten(stale.senderName ?? "sender", 20)} ${staleReasons[stale.reason].short}`;
   const isTight = scene.right - x < characterWidth * (staleText?.length ?? 0);
   return (
-    <g class={stale ? "plot-end is-stale" : "plot-end"} style={{ color: `var(${trace.tint})` }}>
+    <g
+      class={stale || trace.hasEnded ? "plot-end is-stale" : "plot-end"}
+      style={{ color: `var(${trace.tint})` }}
+    >
       {trace.outages.map(({ fromMs, toMs, value }) => (
         <rect
           key={fromMs}

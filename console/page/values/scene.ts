@@ -16,6 +16,8 @@ export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "st
   readonly scale: string;
   readonly isCompared: boolean;
   readonly isStep: boolean;
+  /** True if it ends in a gap, so that its last value is not the present one. */
+  readonly hasEnded: boolean;
   readonly last: { readonly timeMs: number; readonly value: number };
   /** The name at its end; empty for the only line of a type without keys. */
   readonly shortLabel: string;
@@ -103,6 +105,7 @@ export function makeScene(
         tint: tintOf(position),
         scale: `y ${plot.field.states?.join() ?? unit ?? `of ${name}`}`,
         isCompared,
+        hasEnded: line.values.at(-1) === null,
         isStep: plot.field.states !== undefined,
         last: { timeMs: Math.max(heldMs, timeMs), value },
         shortLabel: isNamed ? shortenInside(label, 21) : "",
@@ -123,8 +126,8 @@ export function makeScene(
     lanes,
     areNamesInside,
     heightMin,
-    left: margin(axisLabels, 4) + 4,
-    right: size.width - margin(endLabels, 6) - 10,
+    left: margin(axisLabels, 4, 1) + 6,
+    right: size.width - margin(endLabels, 6, 3) - 10,
     top: titlePixels,
     bottom: Math.max(size.height, heightMin) - axisPixels,
     height: Math.max(size.height, heightMin),
@@ -225,9 +228,12 @@ function outagesOf({ times, values }: PlotLine): Trace["outages"] {
   });
 }
 
-/** In steps of three characters, so that a changing value does not move the plot. */
-function margin(labels: readonly string[], lengthMin: number): number {
-  const length = Math.max(lengthMin, ...labels.map((label) => Math.ceil(label.length / 3) * 3));
+/** In steps of some characters, so that a changing value does not move the plot. */
+function margin(labels: readonly string[], lengthMin: number, step: number): number {
+  const length = Math.max(
+    lengthMin,
+    ...labels.map((label) => Math.ceil(label.length / step) * step),
+  );
   return Math.round(length * characterPixels) + 4;
 }
 

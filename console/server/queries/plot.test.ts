@@ -7,6 +7,8 @@ import {
   startMs,
   topic,
 } from "../../../test/support/console/events.ts";
+import { Context } from "./context.ts";
+import { plotSteps } from "./plot.ts";
 
 const schemaIn = (unit) => jsonSchemaOf({ properties: { degrees: { type: "number", unit } } });
 const plotOf = (queries, query = {}) =>
@@ -102,4 +104,18 @@ test("a text field that varies within a line is offered, and splits lines and ca
     expect(cardsOf(queries, { by: "tank", atMs })).toEqual(["A 11.4", "B 19.8"]);
   }
   for (const by of ["id", "unknown"]) expect(plotOf(queries, { by }).pointCount).toBe(200);
+});
+
+test("a kept value is not held across the part of a log that is still loading", () => {
+  const contexts = [0, 3_600_000].map((ms) => {
+    const { history, describe, send } = openHistory();
+    describe(ms, { kept: keptByTank });
+    send(ms, { tank: "A", celsius: ms === 0 ? 4 : 20 }, { key: "A" });
+    return new Context(history, undefined, undefined);
+  });
+  const span = { fromMs: startMs, toMs: startMs + 3_600_000, widthMs: 1000 };
+  const steps = plotSteps(contexts, { topic, field: "celsius", bucketCount: 9 }, span);
+  let step = steps.next();
+  while (!step.done) step = steps.next();
+  expect(step.value.lines).toMatchObject([{ values: [4, null, 20] }]);
 });

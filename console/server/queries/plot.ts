@@ -130,7 +130,10 @@ function addEnd(piece: Piece, next: Piece | undefined, toMs: number, points: Poi
     if (next && track.isOverdue(nextMs - series.lastMs)) push(points, series.lastMs + 1, null);
     return;
   }
-  const { endMs } = context.history;
+  const { history } = context;
+  // An open history before another one is still loading, and knows nothing of the time between.
+  const isLoading = history.endMs === Infinity && next && next.context.history !== history;
+  const endMs = isLoading ? (history.lastMs ?? series.lastMs) : history.endMs;
   const sequence = next?.senderId === piece.senderId ? next?.track.snapshot?.sequence : undefined;
   const isUnchanged = sequence !== undefined && sequence === track.lastSequence;
   if (nextMs > endMs + (next ? seamMs : 0) && !isUnchanged) push(points, endMs, null);
