@@ -44,7 +44,7 @@ export function Header(): VNode {
 
 function Places(): VNode | null {
   if (status.value === undefined) return null;
-  const { places, troubles, readOnlyReason, isRecording } = status.value;
+  const { places, troubles, readOnlyReason, isRecording, thinning } = status.value;
   const isWell = troubles.length === 0 && connection.value === "open";
   const sign = isRecording ? <Icon name="file" class="faint" /> : <span class="dot" />;
   const first = places[0] ?? "";
@@ -62,6 +62,7 @@ function Places(): VNode | null {
           <code key={place}>{place}</code>
         ))}
         <Totals />
+        {thinning.length > 0 && <p class="faint small">{thinning.join(" ")}</p>}
         {readOnlyReason !== undefined && <p class="faint small">{readOnlyReason}</p>}
         <a class="link small" href="licenses.txt" target="_blank" rel="noreferrer">
           Licenses of this page's libraries

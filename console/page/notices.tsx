@@ -88,9 +88,11 @@ export function Notices(): VNode {
           title="Data is thinned out."
           action={<Dismiss onClick={() => setThinningSeen(true)} />}
         >
-          {current.thinning.join(" ")}
-          {current.isRecording &&
-            " Downloads have everything. --from and --to open a part in full detail."}
+          <span class="roomy">
+            {current.thinning.join(" ")}
+            {current.isRecording &&
+              " Downloads have everything. --from and --to open a part in full detail."}
+          </span>
         </Notice>
       )}
     </section>

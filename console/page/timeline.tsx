@@ -144,7 +144,7 @@ function Scrubber(): VNode {
     >
       {activity && (
         <svg width={width} height="36" aria-hidden="true">
-          {visibleX > 0 && (
+          {visibleX > barPixels && (
             <rect class="visible" x={visibleX} y="15" width={x(position) - visibleX} height="21" />
           )}
           <path class="bars" d={bars(activity.counts, width)} />
@@ -153,7 +153,7 @@ function Scrubber(): VNode {
           {atMs !== undefined && (
             <g class="thumb" transform={`translate(${x(position)})`}>
               <rect y="14" width={width - x(position)} height="22" />
-              <path d="M0 2v34" />
+              <path d="M0 14v22" />
               <circle cy="25" r="5" />
             </g>
           )}

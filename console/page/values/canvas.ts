@@ -59,7 +59,10 @@ export class PlotCanvas {
       legend: { show: false },
       cursor: { show: false },
       scales,
-      series: [{}, ...traces.map((trace) => series(trace, traces.length > 8 ? 1.1 : 1.75))],
+      series: [
+        {},
+        ...traces.map((trace) => series(trace, traces.length <= 8 ? 1.75 : width < 500 ? 0.7 : 1)),
+      ],
       axes: [
         {
           font,

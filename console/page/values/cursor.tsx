@@ -48,7 +48,10 @@ export function Cursor({ scene, onFocusLine }: Props): VNode {
   const onPointer = (event: PointerEvent & { currentTarget: HTMLElement }): void => {
     const next = Math.max(0, Math.min(1, (event.offsetX - left) / (right - left)));
     const nextMs = fromMs + next * spanMs;
-    moveTo(next, event.offsetY);
+    // A label stands for its line, although it may have been moved aside.
+    const endYs = traces.map((trace) => yOf(scene, trace, trace.last.value));
+    const label = spread(endYs, scene).findIndex((y) => Math.abs(y - event.offsetY) <= 6.5);
+    moveTo(next, (next === 1 ? endYs[label] : undefined) ?? event.offsetY);
     if (event.type === "pointerdown" && event.button === 0) {
       event.currentTarget.setPointerCapture(event.pointerId);
       setDragMs(nextMs);
