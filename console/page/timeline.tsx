@@ -2,7 +2,14 @@
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
 import type { Timeline as Activity } from "../api.ts";
-import { formatClock, formatDate, formatDuration, formatTimeOfDay, shorten } from "../format.ts";
+import {
+  formatClock,
+  formatDate,
+  formatDuration,
+  formatTimeOfDay,
+  isSameDay,
+  shorten,
+} from "../format.ts";
 import { connection, useQuery } from "./client.ts";
 import { SaveButton } from "./downloads.tsx";
 import { Icon } from "./icon.tsx";
@@ -74,8 +81,13 @@ function Moment(): VNode {
   const isLive = atMs === undefined && connection.value === "open";
   const word = atMs === undefined ? (isLive ? "Live" : "Offline") : "Paused";
   const behindMs = (status.value?.nowMs ?? 0) - shownMs.value;
+  const isDated = !isSameDay(status.value?.firstMs ?? 0, Date.now());
   return (
-    <span class="moment row" title={isLive ? undefined : `${formatDuration(behindMs)} ago`}>
+    <span
+      class="moment row"
+      data-dated={isDated}
+      title={isLive ? undefined : `${formatDuration(behindMs)} ago`}
+    >
       {isLive ? <span class="dot" /> : <Icon name={atMs === undefined ? "warning" : "clock"} />}
       <b>{word}</b>
       <span class="faint">{formatClock(shownMs.value)}</span>

@@ -61,7 +61,9 @@ export class PlotCanvas {
       scales,
       series: [
         {},
-        ...traces.map((trace) => series(trace, traces.length <= 8 ? 1.75 : width < 500 ? 0.7 : 1)),
+        ...traces.map((trace) =>
+          series(trace, traces.length <= 8 ? 1.75 : width < 500 ? 0.7 : 1.15),
+        ),
       ],
       axes: [
         {

@@ -204,7 +204,11 @@ function Split({ fields }: { readonly fields: readonly string[] }): VNode | null
       )}
       {offered.length > 0 && (
         <span class="row">
-          <Icon name="info" />A line mixes values with different {shorten(offered.join(", "), 60)}.
+          <Icon name="info" />
+          {offered.length > 1
+            ? "Several text fields vary"
+            : `The field ${shorten(offered.join(), 30)} varies`}{" "}
+          within a line.
         </span>
       )}
       {offered.map((path) => (

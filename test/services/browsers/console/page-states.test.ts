@@ -114,7 +114,7 @@ test("markup in names, keys, units and values stays text, and long names and 500
     await sender.transmit(neuron, { id: `${markup}${100 + index}`, [markup]: index });
   }
   await expectText(tab, ".about", "500 keys");
-  await expectText(tab, ".plot-note", "12 of 500 lines");
+  await expectText(tab, ".plot-note", "24 of 500 lines");
   for (const selector of [
     ".is-key .name",
     ".is-key .value",
