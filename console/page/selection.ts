@@ -7,7 +7,7 @@ import { type Compared, comparedMax, comparedText, view } from "./view.ts";
 
 const probesMax = 8;
 /** Types appear one by one, so the choice may improve for this long, or until the user acts. */
-const settleMs = 15_000;
+const settleMs = 60_000;
 const plottable = signal<string | undefined>(undefined);
 const isSettled = signal(false);
 
