@@ -91,7 +91,9 @@ export class RecordingLoader {
     const recentMs = messageCount <= quickCount ? Infinity : Math.max(1, Math.min(dayMs, quickMs));
     const isWhole = seam === undefined && toMs - recentMs <= this.span.fromMs;
     this.recent = this.#erasWith(isWhole ? undefined : { messages: 0.1, series: 0.05 });
-    this.older = this.#erasWith({ messages: 0.02, series: 0.12 });
+    this.older = new Eras(
+      new Store({ bytesMax, shares: { messages: 0.02, series: 0.12 }, isSummary: true }),
+    );
     this.seam = new Eras(this.recent.store);
     this.#ended = Promise.all([
       this.#reporting(this.#load(recentMs)).finally(() => (this.#share = undefined)),

@@ -45,12 +45,13 @@ export class History {
     const onChange = (): void => {
       History.#version += 1;
     };
-    const { pools, schemas, thinning, storedBytesMax } = store;
+    const { pools, schemas, thinning, storedBytesMax, isSummary } = store;
     this.#resources = {
       pools,
       schemas,
       thinning,
       storedBytesMax,
+      isSummary,
       programs: this.programs,
       onChange,
     };

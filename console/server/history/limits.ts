@@ -7,6 +7,8 @@ export const limits = {
   keyLengthMax: 1_024,
   sendersMax: 256,
   sendersPerKeyMax: 8,
+  /** Plotted senders of one key. The runs of one program count as one. */
+  tracksMax: 512,
   programsMax: 5_000,
   /** Changes of status of one kept value, or of one program. */
   changesMax: 200,

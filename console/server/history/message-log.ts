@@ -25,6 +25,10 @@ export class MessageLog {
 
   /** Copies `payload`, which is the event's payload or its beginning. */
   add(event: MessageEvent, serial: number, source: Source, payload: Uint8Array): void {
+    if (this.droppedUntilMs === Infinity) {
+      this.droppedCount += 1;
+      return;
+    }
     let chunk = this.#open;
     if (chunk === undefined || !chunk.fits(payload)) {
       const usualBytes = Math.min(chunkBytesMax, Math.max(chunkBytesMin, this.#share.bytes >>> 3));
@@ -44,6 +48,17 @@ export class MessageLog {
       source.chunks.push(chunk);
     }
     source.lastOffset = chunk.add(event, serial, source.slot, payload);
+  }
+
+  /** Drops all messages, and does not expect more. */
+  abandon(): void {
+    for (const { sources, count, chargedBytes } of this.#chunks.splice(0)) {
+      for (const source of sources) source.chunks.length = 0;
+      this.droppedCount += count;
+      this.#share.charge(-chargedBytes);
+    }
+    this.#open = undefined;
+    this.droppedUntilMs = Infinity;
   }
 
   /** Drops the oldest chunk. Each of its sources keeps its last message as `base`. */

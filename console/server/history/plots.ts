@@ -65,7 +65,16 @@ export class Plots {
     const tracks = this.tracks.get(origin.key) ?? [];
     const isMany = tracks.length > 0 && tracks.length % tracksUnjoinedMax === 0;
     const track = new Track(origin, this.#options.share);
-    this.tracks.set(origin.key, [...(isMany ? this.#joined(tracks) : tracks), track]);
+    const all = [...(isMany ? this.#joined(tracks) : tracks), track];
+    if (all.length > limits.tracksMax) {
+      const oldest = tracks.reduce((one, other) =>
+        other.lastMs < one.lastMs && !other.isReleased ? other : one,
+      );
+      all.splice(all.indexOf(oldest), 1);
+      oldest.release();
+      this.#options.thinning.note("series", this.#options.topic);
+    }
+    this.tracks.set(origin.key, all);
     return track;
   }
 

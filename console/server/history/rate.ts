@@ -69,8 +69,9 @@ export class Rate {
   #advance(tick: number): void {
     this.#flush();
     const skippedCount = Math.min(tick - this.#tick, recentTickCount);
-    for (let back = 0; back < skippedCount; back += 1) {
-      this.#recent[(tick - back) % recentTickCount] = 0;
+    for (let slot = tick % recentTickCount, left = skippedCount; left > 0; left -= 1) {
+      this.#recent[slot] = 0;
+      slot = slot === 0 ? recentTickCount - 1 : slot - 1;
     }
     this.#tick = tick;
     while (tick * tickMs >= this.#widthMs * this.#buckets.length) this.#widen();

@@ -14,9 +14,12 @@ export interface StoreOptions {
   readonly bytesMax?: number | undefined;
   /** The parts of it that messages and plots may take. */
   readonly shares?: { readonly messages: number; readonly series: number } | undefined;
+  /** True if its messages can be read again. A type then keeps all of them or none, which is faster. */
+  readonly isSummary?: boolean | undefined;
 }
 
 export class Store {
+  readonly isSummary: boolean;
   readonly thinning: Thinning = new Thinning();
   readonly schemas: Schemas;
   readonly pools: Readonly<Record<"messages" | "series" | "keys", Pool>>;
@@ -24,10 +27,11 @@ export class Store {
   readonly storedBytesMax: number;
 
   /** @throws {UsageError} if `bytesMax` is too small. */
-  constructor({ bytesMax = bytesMaxDefault, shares }: StoreOptions) {
+  constructor({ bytesMax = bytesMaxDefault, shares, isSummary = false }: StoreOptions) {
     if (!(Number.isFinite(bytesMax) && bytesMax >= bytesMaxMin)) {
       throw new UsageError(`a history of ${bytesMax} bytes, at least ${bytesMaxMin} needed`);
     }
+    this.isSummary = isSummary;
     this.typesMax = Math.min(limits.typesMax, bytesMax / typeBytesMin);
     this.storedBytesMax = Math.min(limits.storedBytesMax, bytesMax / 16);
     this.schemas = new Schemas(0.07 * bytesMax);

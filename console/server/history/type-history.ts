@@ -24,6 +24,7 @@ export interface Resources {
   readonly thinning: Thinning;
   readonly programs: Programs;
   readonly storedBytesMax: number;
+  readonly isSummary: boolean;
   /** Called when a key, sender, field or description appears or goes. */
   readonly onChange: () => void;
 }
@@ -67,6 +68,7 @@ export class TypeHistory {
     this.#resources = resources;
     this.log = new MessageLog(
       pools.messages.join(() => {
+        if (resources.isSummary) return this.log.abandon();
         this.log.dropOldest();
         thinning.note("messages", topic);
       }, resources),
@@ -214,7 +216,11 @@ export class TypeHistory {
     if (ready.size === 0) return;
     const fromMs = [...ready].reduce((min, { firstMs }) => Math.min(min, firstMs), Infinity);
     const bases = [...ready].flatMap(({ base }) => base ?? []);
-    if (bases.some(({ serial, source }) => serial > (source.undecodedSerial ?? serial))) {
+    const isAbandoned = this.log.droppedUntilMs === Infinity;
+    if (
+      isAbandoned ||
+      bases.some(({ serial, source }) => serial > (source.undecodedSerial ?? serial))
+    ) {
       this.#resources.thinning.note("undecoded", this.topic);
     }
     for (const messages of [bases, this.log.between(fromMs, Infinity)]) {
@@ -315,10 +321,12 @@ export class TypeHistory {
 
   #change(source: Source, change: StatusChange): void {
     const { status, timeMs, sinceMs, isImplied } = change;
+    // Its track may have been joined with that of a successor.
+    const track = source.track?.origin.sender === source.sender ? source.track : undefined;
     if (source.isFresh && status !== "fresh") {
-      this.plots.addGap(source.track, Math.max(sinceMs ?? timeMs, source.lastMs));
+      this.plots.addGap(track, Math.max(sinceMs ?? timeMs, source.lastMs));
     } else if (!source.isFresh && status === "fresh" && isImplied !== true) {
-      this.plots.resume(source.track, timeMs);
+      this.plots.resume(track, timeMs);
     }
     if (!source.change(change)) this.#resources.thinning.note("changes", this.topic);
     this.#changed();
