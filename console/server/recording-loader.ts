@@ -209,8 +209,8 @@ export class RecordingLoader {
       const { lastMs, files } = this.#recording.info;
       const span = { fromMs: this.span.toMs + tickMs, toMs: Math.min(lastMs, endMs) };
       if (span.toMs >= span.fromMs) {
-        await this.#read(span, this.seam, undefined);
         this.span.toMs = span.toMs;
+        await this.#read(span, this.seam, undefined);
       } else if (files.every(({ isComplete }) => isComplete)) return;
     }
   }
