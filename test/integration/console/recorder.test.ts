@@ -7,7 +7,11 @@ import { newFolder, readRecording } from "../../support/console/recordings.ts";
 test("a value is recorded if its type is described as kept only after the start", async () => {
   const history = new History();
   const options = { folder: newFolder(), bytesMax: 2 ** 20, onEnd: () => {} };
-  const recorder = new ConsoleRecorder(history, () => Date.now(), options);
+  const recorder = new ConsoleRecorder(
+    () => history,
+    () => Date.now(),
+    options,
+  );
   const from = { topic, sender: "a", timeMs: Date.now() };
   const unknown = { key: undefined, sequence: undefined, sentAtMs: undefined };
   history.add({ kind: "message", ...from, ...unknown, payload: Buffer.from("7"), role: "message" });
