@@ -52,10 +52,18 @@ export class Program {
   /** What was said last, as it is on the wire: it often goes to many, one after the other. */
   #said: { readonly message: KeptMessage; readonly talk: KeptMessage | undefined } | undefined;
 
+  /** Runs while the program is stopped. Programs differ by up to two hours. */
+  readonly #wallClockMs = (): number =>
+    Math.floor(this.#world.nowMs) + (Number.parseInt(this.id.slice(-2), 16) % 3) * 3_600_000;
+
   constructor(world: World, id: string, networks: readonly Network[]) {
     this.#world = world;
     this.id = id;
-    this.#talk = new KeptProtocol({ id, channels: () => this.ports });
+    this.#talk = new KeptProtocol({
+      id,
+      channels: () => this.ports,
+      wallClockMs: this.#wallClockMs,
+    });
     this.ports = networks.map((network) => network.join(this));
     this.#talk.peersChanged(this.#nowMs);
   }
@@ -116,7 +124,8 @@ export class Program {
 
   follow(): void {
     if (this.view !== undefined) return;
-    this.view = new SubscriberView<number>(10_000, () => {});
+    this.view = new SubscriberView<number>(10_000, () => {}, this.#wallClockMs);
+    this.view.nowMs = () => this.#world.nowMs;
     this.#world.followed(this);
     this.#talk.subscribe(topic, this.view, this.#nowMs);
     this.#settle();
