@@ -113,7 +113,7 @@ export interface RecorderStatus {
 }
 
 /** A table has a row for each message, and so never mixes the values of `by`, which is one of its columns. */
-export interface DownloadRequest extends Split {
+export interface DownloadRequest {
   readonly format: "mcap" | "xlsx" | "csv";
   /** The type of a spreadsheet. A recording has all types. */
   readonly topic?: string | undefined;
@@ -254,8 +254,9 @@ export interface Plot {
   /** The text fields that vary within a line, and `by` if it is in effect. */
   readonly splitFields: readonly string[];
   readonly lineCount: number;
-  /** How many values the lines stand for. */
+  /** How many stored values the lines stand for. Where `isThinned`, only extremes are stored. */
   readonly pointCount: number;
+  readonly isThinned: boolean;
 }
 
 export interface PlotLine {

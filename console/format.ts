@@ -21,8 +21,9 @@ export function formatNumber(value: number, spread = Infinity): string {
   return hasExponent ? rounded.toExponential() : exact.format(rounded);
 }
 
-/** `6.0`, `1,284` */
+/** `0.017`, `6.0`, `1,284` */
 export function formatRate(perSecond: number): string {
+  if (perSecond > 0 && perSecond < 0.1) return rough.format(perSecond);
   return perSecond < 99.95 ? perSecond.toFixed(1) : whole.format(perSecond);
 }
 

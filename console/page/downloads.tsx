@@ -32,7 +32,7 @@ export function SaveButton(): VNode {
 
 export function SpreadsheetButtons({ topic }: { readonly topic: string }): VNode {
   const { isBusy, toggle } = useDownload();
-  const save = (format: "xlsx" | "csv") => () => toggle({ format, topic, by: view.by.value });
+  const save = (format: "xlsx" | "csv") => () => toggle({ format, topic });
   return (
     <div class="split push" role="group" aria-label="Download the visible span of this type">
       <button

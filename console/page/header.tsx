@@ -90,7 +90,7 @@ function Totals(): VNode | null {
       </span>
       <span>
         <b>
-          {formatNumber(perSecond < 10 ? Math.round(perSecond * 10) / 10 : Math.round(perSecond))}
+          {formatNumber(perSecond < 10 ? Number(perSecond.toPrecision(2)) : Math.round(perSecond))}
         </b>{" "}
         messages/s
       </span>

@@ -84,7 +84,6 @@ const downloadChecks: Record<keyof DownloadRequest, Check> = {
     holds: (value) => value === "mcap" || value === "xlsx" || value === "csv",
   },
   topic: optional(name),
-  by: optional(name),
   timeZone: optional({ expected: "a time zone such as Europe/Berlin", holds: isTimeZone }),
   toMs: milliseconds,
   spanMs: milliseconds,

@@ -225,7 +225,8 @@ function Thinning({ plot }: { readonly plot: Plot }): VNode | null {
   const notes = [
     plot.lineCount > plot.lines.length &&
       `${plot.lines.length} of ${formatNumber(plot.lineCount)} lines. Select a key in the tree to see another.`,
-    plot.pointCount > 2 * drawnCount && "Lines show each interval's minimum and maximum.",
+    (plot.isThinned || plot.pointCount > 2 * drawnCount) &&
+      "Lines show each interval's minimum and maximum.",
   ].filter(Boolean);
   return notes.length === 0 ? null : <p class="plot-note faint small">{notes.join(" ")}</p>;
 }

@@ -66,8 +66,10 @@ export class Thinning {
     if (topic !== undefined && topics.size <= examplesMax) topics.add(topic);
   }
 
-  get sentences(): readonly string[] {
-    return Array.from(this.#topics, ([cause, topics]) => {
+  /** @param isLog The messages and points of a log are read again on demand, so they are not lost. */
+  sentences(isLog = false): readonly string[] {
+    return [...this.#topics].flatMap(([cause, topics]) => {
+      if (isLog && (cause === "messages" || cause === "points")) return [];
       if (topics.size === 0) return `${sentences[cause]}.`;
       const examples = [...topics].slice(0, examplesMax).join(", ");
       return `${sentences[cause]} (${examples}${topics.size > examplesMax ? " and others" : ""}).`;

@@ -3,6 +3,8 @@
 const tickMs = 250;
 const recentTickCount = 32;
 const windowMs = 5_000;
+/** A longer pause ends a burst. */
+const pauseMs = 1_000;
 
 /** The last seconds are counted finely; the whole span is counted in buckets that double in width. */
 export class Rate {
@@ -15,6 +17,8 @@ export class Rate {
   #count = 0;
   /** Messages of the current tick that the arrays do not hold yet. */
   #pendingCount = 0;
+  /** The start of the last burst, and the moving means of the size and the period of those before it. */
+  readonly #burst = { startMs: 0, startCount: 0, count: 0, periodMs: 0 };
 
   /** @param bucketCount An even number. */
   constructor(bucketCount: number) {
@@ -27,7 +31,8 @@ export class Rate {
 
   /** Counts one message. Times must not decrease. */
   add(timeMs: number): void {
-    if (this.#count === 0) this.#firstMs = timeMs;
+    if (this.#count === 0) this.#firstMs = this.#burst.startMs = timeMs;
+    else if (timeMs - this.#lastMs > pauseMs) this.#beginBurst(timeMs);
     this.#count += 1;
     this.#lastMs = timeMs;
     const tick = Math.floor((timeMs - this.#firstMs) / tickMs);
@@ -35,9 +40,12 @@ export class Rate {
     this.#pendingCount += 1;
   }
 
-  /** The mean rate of the five seconds before `atMs`. */
+  /** The mean rate of the five seconds before `atMs`, or of the last bursts while they keep coming. */
   perSecond(atMs: number): number {
     if (this.#count === 0 || atMs < this.#firstMs) return 0;
+    const { startMs, startCount, count, periodMs } = this.#burst;
+    const isDue = atMs >= startMs && atMs < startMs + 3 * periodMs;
+    if (isDue && this.#count - startCount <= 2 * count) return (1000 * count) / periodMs;
     const spanMs = Math.min(windowMs, atMs - this.#firstMs);
     // In a shorter span, the first message would count as a high rate.
     if (spanMs < 1000) return this.countBetween(this.#firstMs, atMs);
@@ -64,6 +72,16 @@ export class Rate {
       sum += part * (counts[index % counts.length] ?? 0);
     }
     return sum;
+  }
+
+  #beginBurst(timeMs: number): void {
+    const burst = this.#burst;
+    const isShort = this.#lastMs - burst.startMs < windowMs;
+    const weight = burst.count === 0 ? 1 : 0.25;
+    burst.count += isShort ? weight * (this.#count - burst.startCount - burst.count) : -burst.count;
+    burst.periodMs += weight * (timeMs - burst.startMs - burst.periodMs);
+    burst.startMs = timeMs;
+    burst.startCount = this.#count;
   }
 
   #advance(tick: number): void {

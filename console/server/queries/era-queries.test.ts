@@ -100,6 +100,33 @@ test.each([
   expect((await plot()).lines).toMatchObject([{ values, isHeld: true }]);
 });
 
+test("between the log and the network, a kept value is stale", async () => {
+  const path = join(newFolder(), "log.mcap");
+  await write(path, [described(startMs), ...readings(startMs, 0, 3)]);
+  const seamMs = startMs + 60_000;
+  const live = liveWith([described(seamMs), reading(seamMs, 7, 7, "snapshot")]);
+  const { handlers } = await open(path, { live, seamMs });
+  const shownAt = async (atMs) => {
+    const [card] = (await handlers.values({ topic, limit: 1, atMs })).entries;
+    const [row] = await handlers.rows({ atMs, rows: [{ topic, key: "A" }] });
+    return [card.text, card.stale, row.tone];
+  };
+  const stale = { reason: "restored", sinceMs: startMs + 2000 };
+  expect(await shownAt(startMs + 2000)).toEqual(["2", undefined, "value"]);
+  expect(await shownAt(startMs + 30_000)).toEqual(["2", stale, "stale"]);
+  expect(await shownAt(seamMs)).toEqual(["7", undefined, "value"]);
+});
+
+test("a sparkline begins in the log, at the pace of its sensor", async () => {
+  const path = join(newFolder(), "log.mcap");
+  await write(path, [described(startMs), ...readings(startMs, 0, 100, 60_000)]);
+  const seamMs = startMs + 99 * 60_000 + 1000;
+  const live = liveWith([described(seamMs), reading(seamMs + 59_000, 100)]);
+  const { handlers } = await open(path, { live, seamMs });
+  const [{ spark }] = await handlers.rows({ rows: [{ topic, key: "A" }] });
+  expect([spark[0] < 45, spark.includes(null), spark.at(-1)]).toEqual([true, false, 100]);
+});
+
 test.each([1970, 2036])(
   "a run in %i costs only its own readings, live and recorded",
   async (year) => {
@@ -137,10 +164,13 @@ test("a long log keeps its spike, and an old hour has its true readings until it
         yield reading(startMs + 10_000 * index, index, celsiusOf(index));
     })(),
   );
-  const { handlers, lines } = await open(path, { bytesMax: 2 ** 22 });
+  const { handlers, plot, lines } = await open(path, { bytesMax: 2 ** 22 });
+  expect((await handlers.status({})).thinning).toEqual([]);
+  expect((await plot()).isThinned).toBe(true);
   const [month, ...others] = await lines({ bucketCount: 500 });
   expect([month.includes(500), month.includes(null), others]).toEqual([true, false, []]);
   const hour = { toMs: startMs + 10_000 * 1000 + 1, spanMs: 3_600_000 };
+  expect((await plot(hour)).isThinned).toBe(false);
   expect(await lines(hour)).toEqual([Array.from({ length: 361 }, (_, at) => celsiusOf(640 + at))]);
   const { entries } = await handlers.values({ topic, limit: 1, atMs: startMs + 10_000 * 778 + 1 });
   expect(entries).toMatchObject([{ text: "13", content: { kind: "json" } }]);

@@ -8,15 +8,15 @@ import { quickCount, type RecordingLoader } from "../recording-loader.ts";
 import { Context } from "./context.ts";
 import { detail } from "./detail.ts";
 import { graph } from "./graph.ts";
-import { createQueries, type QueriesOptions, type QueryHandlers } from "./index.ts";
+import { type PresentQueries, presentQueries, type QueriesOptions } from "./index.ts";
 import { messages } from "./messages.ts";
 import { piecesOf } from "./pieces.ts";
 import { plotSteps, spanOf } from "./plot.ts";
-import { rows } from "./rows.ts";
+import { rowOf } from "./rows.ts";
 import { timeline } from "./timeline.ts";
 import { values } from "./values.ts";
 
-export interface EraQueriesOptions extends Omit<QueriesOptions, "history"> {
+export interface EraQueriesOptions extends QueriesOptions {
   /** At least one of the two is present. */
   readonly live: Eras | undefined;
   readonly log: RecordingLoader | undefined;
@@ -32,12 +32,14 @@ export class EraQueries {
     status: (query) => {
       const { live, log } = this.#options;
       const all = this.#histories;
-      const stores = [live, log?.recent, log?.older].flatMap((eras) => eras?.store ?? []);
+      const thinning = [live, log?.recent, log?.older].flatMap(
+        (eras) => eras?.store.thinning.sentences(eras !== live) ?? [],
+      );
       return {
         ...this.#present.queries.status(query),
         ...this.span,
         lostCount: all.reduce((sum, { lostCount }) => sum + lostCount, 0),
-        thinning: [...new Set(stores.flatMap(({ thinning }) => thinning.sentences))],
+        thinning: [...new Set(thinning)],
         ...log?.status,
       };
     },
@@ -52,9 +54,11 @@ export class EraQueries {
     plot: (query) => this.#plot(query),
     rows: async ({ atMs, rows: ids }) => {
       const pauses = new Pauses();
+      const all = this.#histories.map((each) => this.#contextFor(each));
       const result = [];
       for (const row of ids) {
-        result.push(...rows(await this.#contextOf(row.topic, atMs), { atMs, rows: [row] }));
+        const context = await this.#contextOf(row.topic, atMs);
+        result.push(rowOf(context, row, atMs, all.includes(context) ? all : [context]));
         if (pauses.isDue) await pauses.pause();
       }
       return result;
@@ -62,7 +66,7 @@ export class EraQueries {
   };
   readonly #options: EraQueriesOptions;
   readonly #contexts = new WeakMap<History, Context>();
-  #cached: { readonly context: Context; readonly queries: QueryHandlers } | undefined;
+  #cached: { readonly context: Context; readonly queries: PresentQueries } | undefined;
 
   constructor(options: EraQueriesOptions) {
     this.#options = options;
@@ -87,13 +91,13 @@ export class EraQueries {
     );
   }
 
-  get #present(): { readonly context: Context; readonly queries: QueryHandlers } {
+  get #present(): { readonly context: Context; readonly queries: PresentQueries } {
     const { live, log, network, ownId, clock } = this.#options;
     // "as": there is a network or a log.
     const history = (live?.current ?? this.#histories[0] ?? log?.recent.current) as History;
     if (this.#cached?.context.history !== history) {
       const context = new Context(history, network, ownId, clock, () => this.#histories);
-      this.#cached = { context, queries: createQueries({ ...this.#options, history }, context) };
+      this.#cached = { context, queries: presentQueries(context, this.#options) };
     }
     return this.#cached;
   }

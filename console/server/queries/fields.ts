@@ -111,11 +111,3 @@ export function statesOf(type: TypeHistory, field: FieldNode): readonly string[]
   if (opposite !== undefined) return [opposite, label];
   return words[0] === "is" && label !== "" ? [`not ${label}`, label] : ["false", "true"];
 }
-
-/** Returns a function from a stored number to a plotted one, which is null in a gap. */
-export function scaleOf(type: TypeHistory, field: FieldNode): (value: number) => number | null {
-  if (field.kind !== "state") return (value) => (Number.isNaN(value) ? null : value);
-  const states = statesOf(type, field) ?? [];
-  const positions = field.states.map((label) => states.indexOf(label));
-  return (value) => positions[value] ?? null;
-}

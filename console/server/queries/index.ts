@@ -1,22 +1,13 @@
-/** Answers the page's queries from a history, and from the network if there is one. */
+/** Answers the queries about the present, from its history and from the network if there is one. */
 import type { Network } from "plexo/network";
-import type { Input, Output, Queries, Status } from "../../api.ts";
-import type { History } from "../history/index.ts";
+import type { Input, Output, Status } from "../../api.ts";
 import { hasGone } from "../history/programs.ts";
 import { code } from "./code.ts";
-import { Context } from "./context.ts";
-import { detail } from "./detail.ts";
-import { graph } from "./graph.ts";
-import { messages } from "./messages.ts";
-import { plot } from "./plot.ts";
-import { rows } from "./rows.ts";
-import { timeline } from "./timeline.ts";
+import type { Context } from "./context.ts";
 import { Trees } from "./tree.ts";
-import { values } from "./values.ts";
 import { Explainer } from "./why.ts";
 
 export interface QueriesOptions {
-  readonly history: History;
   /** Absent for a recording. "Now" is then the time of the last event. */
   readonly network?: Network | undefined;
   /** `Monitor.id`. The console's own plexus is hidden, so no event gives its name. */
@@ -29,31 +20,20 @@ export interface QueriesOptions {
   readonly troubles: () => readonly string[];
 }
 
-/** Only `why` and `code` wait, for libraries. */
-export type QueryHandlers = {
-  readonly [Name in keyof Queries]: (
-    input: Input<Name>,
-  ) => Name extends "why" | "code" ? Promise<Output<Name>> : Output<Name>;
-};
+export interface PresentQueries {
+  readonly status: (query: Input<"status">) => Status;
+  readonly tree: (query: Input<"tree">) => Output<"tree">;
+  readonly why: (query: Input<"why">) => Promise<Output<"why">>;
+  readonly code: (query: Input<"code">) => Promise<Output<"code">>;
+}
 
-export function createQueries(
-  options: QueriesOptions,
-  context: Context = new Context(options.history, options.network, options.ownId, options.clock),
-): QueryHandlers {
-  const { history, network } = options;
+export function presentQueries(context: Context, options: QueriesOptions): PresentQueries {
   const trees = new Trees(context);
-  const explainer = network && new Explainer(network);
+  const explainer = context.network && new Explainer(context.network);
   return {
     status: () => statusOf(context, options, trees.typeCount),
     tree: (query) => trees.query(query),
-    rows: (query) => rows(context, query),
-    type: (query) => detail(context, query),
-    values: (query) => values(context, query),
-    plot: (query) => plot(context, query),
-    messages: (query) => messages(context, query),
-    graph: (query) => graph(context, query),
     why: async ({ topic }) => (await explainer?.explain(topic)) ?? [],
-    timeline: (query) => timeline([history], context, query),
     code: (query) => code(context, query),
   };
 }
@@ -84,7 +64,7 @@ function statusOf(context: Context, options: QueriesOptions, typeCount: number):
     typeCount,
     perSecond: history.rate.perSecond(nowMs),
     lostCount: history.lostCount,
-    thinning: history.thinning.sentences,
+    thinning: history.thinning.sentences(),
     troubles: options.troubles(),
   };
 }

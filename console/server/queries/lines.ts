@@ -3,6 +3,7 @@ import type { StaleReason } from "plexo";
 import type { Line, Reading } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
+import { seamMs } from "./pieces.ts";
 
 const present = new WeakMap<TypeHistory, { version: number; lines: readonly Line[] }>();
 
@@ -55,6 +56,15 @@ function withoutPredecessors(context: Context, type: TypeHistory, atMs: number):
 /** Joins the parts of a label. An empty text stands for messages that lack the field. */
 export function labelOf(...parts: readonly (string | undefined)[]): string {
   return parts.flatMap((part) => (part === "" ? "(none)" : (part ?? []))).join(" · ");
+}
+
+/** After the end of a history, nobody has seen whether its kept values still hold. */
+export function unseenAt(
+  { history: { endMs } }: Context,
+  type: TypeHistory,
+  atMs = -Infinity,
+): ReturnType<typeof stalenessOf> {
+  return type.isKept && atMs > endMs + seamMs ? { reason: "restored", sinceMs: endMs } : undefined;
 }
 
 export function stalenessOf({

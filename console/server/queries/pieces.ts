@@ -27,7 +27,11 @@ export interface Piece {
 export const seamMs = 5_000;
 
 /** Returns the pieces that begin up to `toMs`. */
-export function piecesOf(context: Context, query: PlotQuery, toMs: number): readonly Piece[] {
+export function piecesOf(
+  context: Context,
+  query: Omit<PlotQuery, "bucketCount">,
+  toMs: number,
+): readonly Piece[] {
   const type = context.pastOf(query.topic);
   const field = type && rankedFields(type).plotted.find(({ path }) => path === query.field);
   if (type === undefined || field === undefined) return [];

@@ -16,14 +16,6 @@ export interface PlotSpan {
   readonly widthMs: number;
 }
 
-export function plot(context: Context, query: PlotQuery): Plot {
-  const steps = plotSteps([context], query, spanOf(query, context));
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
 export function spanOf(query: PlotQuery, stored: { firstMs: number; nowMs: number }): PlotSpan {
   const toMs = Math.min(query.toMs ?? Infinity, stored.nowMs);
   const fromMs = query.spanMs === undefined ? Math.min(stored.firstMs, toMs) : toMs - query.spanMs;
@@ -53,16 +45,7 @@ export function* plotSteps(
   const lines: PlotLine[] = [];
   let pointCount = 0;
   for (const [index, last] of lasts.entries()) {
-    const points: Points = { times: [], values: [], count: 0 };
-    const chain = shown[index] ?? [];
-    for (const [at, piece] of chain.entries()) {
-      // Of the values before the span, only the last one is needed.
-      if ((chain[at + 2]?.series.firstMs ?? Infinity) <= fromMs) continue;
-      read(piece, span, states, points);
-      addEnd(piece, chain[at + 1], toMs, points);
-      yield;
-    }
-    const { times, values, count } = points;
+    const { times, values, count } = pointsOf(shown[index] ?? [], span, states);
     const earlyCount = Math.max(
       0,
       times.findLastIndex((timeMs) => timeMs < fromMs),
@@ -76,19 +59,36 @@ export function* plotSteps(
       ...endOf(last, toMs, values.at(-1)),
     });
     pointCount += count;
+    yield;
   }
   const units = (lasts.length > 0 ? lasts : pieces).map(({ unit }) => unit);
   const field = main
     ? { ...describeField(main.type, main.field, units), ...(states.length > 0 && { states }) }
     : { path: query.field };
   const splitFields = splitFieldsOf(shown, query.by);
-  return { fromMs, toMs, field, lines, splitFields, lineCount: all.length, pointCount };
+  const isThinned = shown.flat().some(({ series }) => series.thinnedUntilMs >= fromMs);
+  return { fromMs, toMs, field, lines, splitFields, lineCount: all.length, pointCount, isThinned };
 }
 
 interface Points {
   readonly times: number[];
   readonly values: (number | null)[];
   count: number;
+}
+
+export function pointsOf(
+  chain: readonly Piece[],
+  span: PlotSpan,
+  states: readonly string[],
+): Points {
+  const points: Points = { times: [], values: [], count: 0 };
+  for (const [at, piece] of chain.entries()) {
+    // Of the values before the span, only the last one is needed.
+    if ((chain[at + 2]?.series.firstMs ?? Infinity) <= span.fromMs) continue;
+    read(piece, span, states, points);
+    addEnd(piece, chain[at + 1], span.toMs, points);
+  }
+  return points;
 }
 
 function push({ times, values }: Points, timeMs: number, value: number | null): void {

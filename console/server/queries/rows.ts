@@ -1,27 +1,30 @@
 /** The summaries of the rows in the tree. */
-import type { Input, RowId, RowSummary } from "../../api.ts";
+import type { RowId, RowSummary } from "../../api.ts";
 import { formatCount } from "../../format.ts";
 import { isBetter, type Line, type Reading } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf, isDeviceCommand } from "./devices.ts";
-import { rankedFields, scaleOf } from "./fields.ts";
-import { keyCountOf, linesAt } from "./lines.ts";
+import { rankedFields, statesOf } from "./fields.ts";
+import { keyCountOf, linesAt, unseenAt } from "./lines.ts";
 import { isMisspelt } from "./near-names.ts";
+import { chainsOf, piecesOf } from "./pieces.ts";
+import { pointsOf } from "./plot.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 import { summaryOf } from "./summary.ts";
 
-const rowsMax = 200;
 /** A sparkline covers a minute, or about this many readings of a slower sensor. */
 const sparkReadingCount = 60;
 const sparkPointCount = 30;
 
-export function rows(context: Context, query: Input<"rows">): readonly RowSummary[] {
-  const atMs = context.momentOf(query.atMs);
-  return query.rows.slice(0, rowsMax).map((row) => rowOf(context, row, atMs));
-}
-
-function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummary {
+/** @param all The histories that a sparkline may reach into, with that of `context`. */
+export function rowOf(
+  context: Context,
+  { topic, key }: RowId,
+  wantedMs: number | undefined,
+  all: readonly Context[],
+): RowSummary {
+  const atMs = context.momentOf(wantedMs);
   const type = context.pastOf(topic);
   const lines = type === undefined ? [] : linesAt(context, type, atMs, key);
   if (key === undefined) {
@@ -44,9 +47,9 @@ function rowOf(context: Context, { topic, key }: RowId, atMs: number): RowSummar
     text,
     ...(unit !== undefined && { unit }),
     tone,
-    ...(reading.problem && { tone: "stale" }),
+    ...((reading.problem ?? unseenAt(context, type, wantedMs)) && { tone: "stale" }),
     ...(key !== undefined && entityNameOf(type, line, atMs)),
-    ...sparkOf(type, reading, atMs),
+    ...sparkOf(all, type, reading, atMs),
   };
 }
 
@@ -75,6 +78,7 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
 }
 
 function sparkOf(
+  all: readonly Context[],
   type: TypeHistory,
   { track }: Reading,
   toMs: number,
@@ -84,25 +88,32 @@ function sparkOf(
   const series =
     field === shown && field !== undefined ? track?.seriesAt(field.index, toMs) : undefined;
   if (field === undefined || track === undefined || series === undefined) return {};
+  const query = { topic: type.topic, key: track.origin.key, field: field.path };
+  const pieces = all
+    .flatMap((context) => piecesOf(context, query, toMs))
+    .filter((each) => each.senderId === track.origin.sender.id && each.field.kind === field.kind);
+  const chain = chainsOf(pieces).find((each) => each.some((piece) => piece.series === series));
+  if (chain === undefined) return {};
   // A young type fills the whole width.
-  const ageMs = toMs - series.firstMs;
-  const wanted = Math.round(Math.log2(Math.max(8, (sparkReadingCount * track.usualMs) / 7_500)));
+  const ageMs = toMs - (chain[0]?.series.firstMs ?? toMs);
+  const { usualMs } = chain.findLast((each) => each.track.count >= 5)?.track ?? track;
+  const wanted = Math.round(Math.log2(Math.max(8, (sparkReadingCount * usualMs) / 7_500)));
   const fitting = Math.ceil(Math.log2(Math.max(1, ageMs / 7_500)));
   const widthMs = (7_500 * 2 ** Math.min(wanted, fitting)) / sparkPointCount;
   const fromMs = (Math.floor(toMs / widthMs) + 1 - sparkPointCount) * widthMs;
   const slots = Array.from({ length: sparkPointCount + 1 }, (): number[] => []);
-  let lastMs = -Infinity;
-  series.read({ fromMs, toMs, widthMs }, (timeMs, value) => {
-    slots[Math.max(0, Math.floor((timeMs - fromMs) / widthMs) + 1)]?.push(value);
-    lastMs = timeMs;
-  });
+  const states = [...new Set(chain.flatMap((each) => statesOf(each.type, each.field) ?? []))];
+  const { times, values: read } = pointsOf(chain, { fromMs, toMs, widthMs }, states);
+  for (const [at, timeMs] of times.entries()) {
+    slots[Math.max(0, Math.floor((timeMs - fromMs) / widthMs) + 1)]?.push(read[at] ?? Number.NaN);
+  }
+  const lastMs = times.at(-1) ?? -Infinity;
   const endMs = !type.isKept && track.isOverdue(toMs - lastMs) ? lastMs : Infinity;
-  const scale = scaleOf(type, field);
   let held = slots.shift()?.at(-1) ?? Number.NaN;
   const spark = slots.map((values, index) => {
     const value = index === slots.length - 1 ? (values.at(-1) ?? held) : farthestFrom(held, values);
     held = values.at(-1) ?? held;
-    return fromMs + index * widthMs > endMs ? null : scale(value);
+    return fromMs + index * widthMs > endMs || Number.isNaN(value) ? null : value;
   });
   return { spark, ...(field.kind !== "number" && { isStep: true }) };
 }

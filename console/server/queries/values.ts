@@ -9,7 +9,7 @@ import { contentReader } from "./content.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf } from "./devices.ts";
 import { rankedFields } from "./fields.ts";
-import { labelOf, linesAt, stalenessOf } from "./lines.ts";
+import { labelOf, linesAt, stalenessOf, unseenAt } from "./lines.ts";
 import { summaryOf } from "./summary.ts";
 
 const dropped: Content = {
@@ -37,7 +37,7 @@ export function values(context: Context, query: Input<"values">): Values {
     const { text, unit, exactText } = summaryOf(type, reading, atMs);
     const entity = entityNameOf(type, line, atMs);
     const senderName = context.nameOf(source.sender.id);
-    const stale = stalenessOf(reading);
+    const stale = stalenessOf(reading) ?? unseenAt(context, type, query.atMs);
     const madeMs = message && madeMsOf(message);
     const arrivedMs =
       message?.timeMs ?? track?.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs;

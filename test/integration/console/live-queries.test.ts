@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { cardsOf } from "../../../console/page/panels/why/cards.ts";
 import { History } from "../../../console/server/history/index.ts";
-import { createQueries } from "../../../console/server/queries/index.ts";
+import { createQueries } from "../../support/console/queries.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 
 const cellar = new Namespace("dev.cellar");
@@ -25,7 +25,7 @@ async function openNetwork() {
   const monitor = new Monitor(own, { onEvent: (event) => history.add(event) });
   onTestFinished(() => monitor.close());
   const { network } = monitor;
-  const queries = createQueries({ history, network, places: [], troubles: () => [] });
+  const queries = createQueries(history, network);
   await monitor.ready;
   const rowOf = (row) => queries.rows({ rows: [row] })[0];
   return { hub, panel, queries, rowOf };

@@ -1,7 +1,7 @@
 /** Monitor events for tests of the console's history and queries. Times are relative to `startMs`. */
 import type { MonitorEvent } from "plexo/monitor";
 import { History, type HistoryOptions } from "../../../console/server/history/index.ts";
-import { createQueries } from "../../../console/server/queries/index.ts";
+import { createQueries } from "./queries.ts";
 
 export const startMs = 1_800_000_000_000;
 export const topic = "dev.cellar.Temperature.json";
@@ -14,7 +14,7 @@ export function openHistory(options: HistoryOptions = {}) {
     history.add({ kind, timeMs: startMs + ms, ...fields } as MonitorEvent);
   return {
     history,
-    queries: createQueries({ history, places: [], troubles: () => [] }),
+    queries: createQueries(history),
     /** `value` is written as JSON, unless it is bytes. */
     send: (ms: number, value: unknown, fields = {}) => {
       const payload = value instanceof Uint8Array ? value : Buffer.from(JSON.stringify(value));

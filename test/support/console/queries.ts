@@ -1,0 +1,33 @@
+/** The console's queries on a single history, without the pauses that make them asynchronous. */
+import type { Network } from "plexo/network";
+import type { Input, Plot } from "../../../console/api.ts";
+import type { History } from "../../../console/server/history/index.ts";
+import { Context } from "../../../console/server/queries/context.ts";
+import { detail } from "../../../console/server/queries/detail.ts";
+import { graph } from "../../../console/server/queries/graph.ts";
+import { presentQueries } from "../../../console/server/queries/index.ts";
+import { messages } from "../../../console/server/queries/messages.ts";
+import { plotSteps, spanOf } from "../../../console/server/queries/plot.ts";
+import { rowOf } from "../../../console/server/queries/rows.ts";
+import { timeline } from "../../../console/server/queries/timeline.ts";
+import { values } from "../../../console/server/queries/values.ts";
+
+export function createQueries(history: History, network?: Network) {
+  const context = new Context(history, network, undefined);
+  return {
+    ...presentQueries(context, { places: [], troubles: () => [] }),
+    rows: ({ rows, atMs }: Input<"rows">) =>
+      rows.map((row) => rowOf(context, row, atMs, [context])),
+    type: (query: Input<"type">) => detail(context, query),
+    values: (query: Input<"values">) => values(context, query),
+    messages: (query: Input<"messages">) => messages(context, query),
+    graph: (query: Input<"graph">) => graph(context, query),
+    timeline: (query: Input<"timeline">) => timeline([history], context, query),
+    plot(query: Input<"plot">): Plot {
+      for (const steps = plotSteps([context], query, spanOf(query, context)); ; ) {
+        const step = steps.next();
+        if (step.done === true) return step.value;
+      }
+    },
+  };
+}
