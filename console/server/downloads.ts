@@ -84,7 +84,8 @@ export class Downloads {
       } finally {
         await file.close();
       }
-      return { ...about, notes: reading.notes };
+      const deleted = reading.hasDeleted ? ["The logger has deleted a part of this span."] : [];
+      return { ...about, notes: [...reading.notes, ...deleted] };
     }
     const { warnings } = await exportTables(reading, { path, timeZone, topics, signal });
     const others = warnings.filter((warning) => !warning.includes(droppedReason));
@@ -98,6 +99,7 @@ class Reading {
   readonly #topic: string | undefined;
   readonly #signal: AbortSignal;
   #droppedCount = 0;
+  hasDeleted = false;
 
   constructor(
     open: () => ReturnType<DownloadSource["events"]>,
@@ -131,6 +133,7 @@ class Reading {
       if (event.kind === "loss" && event.reason === droppedReason) {
         this.#droppedCount += event.count;
       }
+      if (event.kind === "loss" && event.reason === "deleted") this.hasDeleted = true;
       yield event;
     }
   }

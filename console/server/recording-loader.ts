@@ -4,6 +4,7 @@ import { setTimeout } from "node:timers/promises";
 import type { MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
 import type { Status } from "../api.ts";
+import { dayMs } from "../format.ts";
 import { Eras } from "./eras.ts";
 import { reasonOf } from "./history/decoding.ts";
 import type { History } from "./history/index.ts";
@@ -38,7 +39,6 @@ export interface Span {
 export const quickCount = 250_000;
 /** The least distance between two times of a recording that are told apart. */
 const tickMs = 0.0005;
-const dayMs = 86_400_000;
 const excerptsMax = 3;
 /** A logger may flush rarely. The waits for it double, and add up to 17 minutes. */
 const seamTriesMax = 10;
@@ -117,12 +117,9 @@ export class RecordingLoader {
     const { firstMs, periods } = recording.info;
     const isStart = fromMs <= firstMs && periods.every((each) => each.firstMs >= fromMs);
     const seam = this.#seam;
-    for await (const batch of recording.batches({
-      fromMs: isStart ? undefined : fromMs,
-      toMs,
-      topics,
-    })) {
-      const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
+    const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
+    const options = { fromMs: isStart ? undefined : fromMs, toMs, topics };
+    for await (const batch of recording.batches(options)) {
       yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
     }
   }
@@ -133,20 +130,14 @@ export class RecordingLoader {
    */
   excerpt(wanted: Span, padMs: number, topic?: string): Promise<readonly History[] | undefined> {
     const read = async (): Promise<readonly History[] | undefined> => {
-      const [fromMs, toMs] = [
-        Math.max(wanted.fromMs, this.span.fromMs),
-        Math.min(wanted.toMs, this.span.toMs),
-      ];
+      const { fromMs, toMs } = this.#within(wanted, 0);
       if (fromMs > toMs) return undefined;
       let found = this.#excerpts.find(
         (each) => each.fromMs <= fromMs && each.toMs >= toMs && each.topic === topic,
       );
       if (found === undefined) {
         const eras = this.#erasWith({ messages: topic === undefined ? 0.03 : 0.005, series: 0.05 });
-        const span = {
-          fromMs: Math.max(fromMs - padMs, this.span.fromMs),
-          toMs: Math.min(toMs + padMs, this.span.toMs),
-        };
+        const span = this.#within(wanted, padMs);
         // The summary in memory has what a logger has deleted since.
         const isWhole = await this.#read(span, eras, topic).catch(() => false);
         found = { ...span, topic, eras: isWhole ? eras : this.#erasWith(undefined) };
@@ -169,6 +160,12 @@ export class RecordingLoader {
     if (this.#recording !== this.#options.recording) await this.#recording.close();
   }
 
+  #within(wanted: Span, padMs: number): Span {
+    const { fromMs, toMs } = this.span;
+    const startMs = Math.max(wanted.fromMs - padMs, fromMs);
+    return { fromMs: startMs, toMs: Math.min(wanted.toMs + padMs, toMs) };
+  }
+
   #erasWith(shares: { messages: number; series: number } | undefined): Eras {
     return new Eras(new Store({ bytesMax: this.bytesMax, shares }));
   }
@@ -185,15 +182,11 @@ export class RecordingLoader {
     for (let toMs = lastMs; toMs >= firstMs; ) {
       const doneMs = lastMs - toMs;
       const fromMs = Math.max(firstMs, toMs - Math.max(recentMs, doneMs));
-      await this.#read(
-        { fromMs, toMs },
-        doneMs === 0 ? this.recent : this.older,
-        undefined,
-        (timeMs) => {
-          const share = (doneMs + timeMs - fromMs) / (lastMs - firstMs || 1);
-          this.#share = Math.min(1, Math.max(this.#share ?? 0, share));
-        },
-      );
+      const eras = doneMs === 0 ? this.recent : this.older;
+      await this.#read({ fromMs, toMs }, eras, undefined, (timeMs) => {
+        const share = (doneMs + timeMs - fromMs) / (lastMs - firstMs || 1);
+        this.#share = Math.min(1, Math.max(this.#share ?? 0, share));
+      });
       toMs = fromMs - tickMs;
     }
   }

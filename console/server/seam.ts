@@ -49,10 +49,8 @@ export async function* joinedEvents(
   const idOf = ({ topic, key, sender }: MessageEvent): string => `${topic} ${sender} ${key}`;
   const late: MonitorEvent[] = [];
   if (log !== undefined && fromMs <= log.span.toMs) {
-    for await (const batch of log.batches(
-      { fromMs, toMs: Math.min(toMs, log.span.toMs) },
-      topics,
-    )) {
+    const logSpan = { fromMs, toMs: Math.min(toMs, log.span.toMs) };
+    for await (const batch of log.batches(logSpan, topics)) {
       for (const event of batch) {
         if (event.kind === "message" && reached[0]?.types.get(event.topic)?.isKept) {
           logged.set(idOf(event), event.sequence);

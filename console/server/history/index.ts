@@ -45,16 +45,7 @@ export class History {
     const onChange = (): void => {
       History.#version += 1;
     };
-    const { pools, schemas, thinning, storedBytesMax, isSummary } = store;
-    this.#resources = {
-      pools,
-      schemas,
-      thinning,
-      storedBytesMax,
-      isSummary,
-      programs: this.programs,
-      onChange,
-    };
+    this.#resources = { store, programs: this.programs, onChange };
   }
 
   /** Up to when it tells what held. Infinity until it is closed. */
@@ -87,7 +78,7 @@ export class History {
 
   /** The memory in use, with estimates for JavaScript objects. */
   get bytes(): number {
-    const { pools, schemas } = this.#resources;
+    const { pools, schemas } = this.#store;
     return pools.messages.bytes + pools.series.bytes + pools.keys.bytes + schemas.bytes;
   }
 
@@ -126,7 +117,7 @@ export class History {
       default:
         event satisfies never;
     }
-    const { pools } = this.#resources;
+    const { pools } = this.#store;
     pools.messages.enforce();
     pools.series.enforce();
     pools.keys.enforce();
@@ -139,7 +130,7 @@ export class History {
   async settled(): Promise<void> {
     // The first round may choose a schema for a hidden sender, and so start to load a decoder.
     for (const type of this.#types.values()) type.catchUp(this.#lastMs);
-    await this.#resources.schemas.settled();
+    await this.schemas.settled();
     for (const type of this.#types.values()) type.catchUp(this.#lastMs);
   }
 

@@ -4,27 +4,23 @@ import type { KeptDescription } from "plexo/network";
 import { type Decoder, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
 import type { StoredMessage } from "./chunk.ts";
 import { isTooLargeUnpacked } from "./decoding.ts";
-import { limits, type Thinning } from "./limits.ts";
+import { limits } from "./limits.ts";
 import type { Line } from "./line.ts";
 import { Lines } from "./lines.ts";
 import { MessageLog } from "./message-log.ts";
 import { Plots } from "./plots.ts";
-import type { Pool } from "./pool.ts";
 import type { Programs } from "./programs.ts";
 import { memberOf } from "./schema-hints.ts";
-import type { KnownSchema, Schemas } from "./schemas.ts";
+import type { KnownSchema } from "./schemas.ts";
 import type { Sender } from "./sender.ts";
 import type { Source, StatusChange } from "./source.ts";
+import type { Store } from "./store.ts";
 import { partsOf } from "./topic-parts.ts";
 
 /** What the types of a history share. */
 export interface Resources {
-  readonly pools: Readonly<Record<"messages" | "series" | "keys", Pool>>;
-  readonly schemas: Schemas;
-  readonly thinning: Thinning;
+  readonly store: Store;
   readonly programs: Programs;
-  readonly storedBytesMax: number;
-  readonly isSummary: boolean;
   /** Called when a key, sender, field or description appears or goes. */
   readonly onChange: () => void;
 }
@@ -61,14 +57,15 @@ export class TypeHistory {
   #lastSource: Source | undefined;
 
   constructor(topic: string, resources: Resources) {
-    const { pools, thinning, programs } = resources;
+    const { store, programs } = resources;
+    const { pools, thinning } = store;
     const onChange = (): void => this.#changed();
     this.topic = topic;
     this.codec = payloadFormatOf(partsOf(topic).codec);
     this.#resources = resources;
     this.log = new MessageLog(
       pools.messages.join(() => {
-        if (resources.isSummary) return this.log.abandon();
+        if (store.isSummary) return this.log.abandon();
         this.log.dropOldest();
         thinning.note("messages", topic);
       }, resources),
@@ -148,8 +145,8 @@ export class TypeHistory {
     if (sender.decoding === undefined) this.#borrowSchema(sender, timeMs);
     const decoder = sender.decoding?.decoder;
     if (decoder !== undefined && source.undecodedSerial !== undefined) this.catchUp(timeMs);
-    const isWhole = payload.length <= this.#resources.storedBytesMax;
-    if (!isWhole) this.#resources.thinning.note("truncated", this.topic);
+    const isWhole = payload.length <= this.#resources.store.storedBytesMax;
+    if (!isWhole) this.#resources.store.thinning.note("truncated", this.topic);
     this.log.add(event, serial, source, isWhole ? payload : payload.subarray(0, limits.startBytes));
 
     // A snapshot may be older than the value of another sender.
@@ -187,7 +184,7 @@ export class TypeHistory {
   }
 
   describe(event: TypeEvent, serial: number): void {
-    const { schemas, thinning } = this.#resources;
+    const { schemas, thinning } = this.#resources.store;
     const sender = this.#senderOf(event, serial);
     const announced = event.schema && schemas.intern(event.schema);
     if (event.schema && !announced) thinning.note("schemas", this.topic);
@@ -221,7 +218,7 @@ export class TypeHistory {
       isAbandoned ||
       bases.some(({ serial, source }) => serial > (source.undecodedSerial ?? serial))
     ) {
-      this.#resources.thinning.note("undecoded", this.topic);
+      this.#resources.store.thinning.note("undecoded", this.topic);
     }
     for (const messages of [bases, this.log.between(fromMs, Infinity)]) {
       for (const message of messages) {
@@ -232,7 +229,7 @@ export class TypeHistory {
       }
     }
     for (const source of ready) this.#finishWaiting(source);
-    this.#resources.pools.series.enforce();
+    this.#resources.store.pools.series.enforce();
   }
 
   /** Adds the gaps that had no series to go into. */
@@ -260,7 +257,7 @@ export class TypeHistory {
       // The list of messages shows the reason.
       isHuge = isTooLargeUnpacked(error);
     }
-    if (isHuge) this.#resources.thinning.note("huge", this.topic);
+    if (isHuge) this.#resources.store.thinning.note("huge", this.topic);
     const { key, sender } = source;
     let { track } = source;
     if (track === undefined || track.isReleased || track.origin.meaning !== sender.meaning) {
@@ -300,21 +297,21 @@ export class TypeHistory {
   #borrowSchema(sender: Sender, nowMs: number): void {
     if (nowMs - sender.firstMs < descriptionWaitMs && sender.description === undefined) return;
     const schema = this.lines.senders.get(undefined)?.description?.schema;
-    sender.decoding = this.#resources.schemas.decodingOf(this.codec, schema);
+    sender.decoding = this.#resources.store.schemas.decodingOf(this.codec, schema);
   }
 
   #senderOf({ sender: id, timeMs }: MessageEvent | TypeEvent, serial: number): Sender {
     let sender = this.lines.senders.get(id);
     if (sender === undefined) {
       sender = this.lines.addSender(id, timeMs, serial);
-      sender.decoding = this.#resources.schemas.decodingOf(this.codec, undefined);
+      sender.decoding = this.#resources.store.schemas.decodingOf(this.codec, undefined);
     }
     return sender;
   }
 
   #keyOf(key: string | undefined): string | undefined {
     if (key === undefined || key.length <= limits.keyLengthMax) return key;
-    this.#resources.thinning.note("keyLength", this.topic);
+    this.#resources.store.thinning.note("keyLength", this.topic);
     // A slice would keep the whole string alive.
     return Buffer.from(key.slice(0, limits.keyLengthMax)).toString();
   }
@@ -328,7 +325,7 @@ export class TypeHistory {
     } else if (!source.isFresh && status === "fresh" && isImplied !== true) {
       this.plots.resume(track, timeMs);
     }
-    if (!source.change(change)) this.#resources.thinning.note("changes", this.topic);
+    if (!source.change(change)) this.#resources.store.thinning.note("changes", this.topic);
     this.#changed();
   }
 

@@ -10,7 +10,7 @@ import { detail } from "./detail.ts";
 import { graph } from "./graph.ts";
 import { type PresentQueries, presentQueries, type QueriesOptions } from "./index.ts";
 import { messages } from "./messages.ts";
-import { piecesOf } from "./pieces.ts";
+import { type Piece, piecesOf } from "./pieces.ts";
 import { plotSteps, spanOf } from "./plot.ts";
 import { rowOf } from "./rows.ts";
 import { timeline } from "./timeline.ts";
@@ -54,7 +54,7 @@ export class EraQueries {
     plot: (query) => this.#plot(query),
     rows: async ({ atMs, rows: ids }) => {
       const pauses = new Pauses();
-      const all = this.#histories.map((each) => this.#contextFor(each));
+      const all = this.#all;
       const result = [];
       for (const row of ids) {
         const context = await this.#contextOf(row.topic, atMs);
@@ -89,6 +89,10 @@ export class EraQueries {
     return [...(live?.all.toReversed() ?? []), ...logged].filter(
       ({ lastMs }) => lastMs !== undefined,
     );
+  }
+
+  get #all(): readonly Context[] {
+    return this.#histories.map((each) => this.#contextFor(each));
   }
 
   get #present(): { readonly context: Context; readonly queries: PresentQueries } {
@@ -149,11 +153,7 @@ export class EraQueries {
   #detail(query: Input<"type">): TypeDetail | null {
     const first = this.#contextAt(query.atMs);
     const { context: present } = this.#present;
-    const contexts = new Set([
-      first,
-      present,
-      ...this.#histories.map((each) => this.#contextFor(each)),
-    ]);
+    const contexts = new Set([first, present, ...this.#all]);
     const [main, ...others] = [...contexts].flatMap((context) => detail(context, query) ?? []);
     if (main === undefined) return null;
     const all = [main, ...others];
@@ -200,24 +200,23 @@ export class EraQueries {
     const { live, log } = this.#options;
     const span = spanOf(query, this.span);
     const { fromMs, toMs, widthMs } = span;
-    let histories = this.#histories;
-    const logged = histories.filter(
-      (each) => !live?.all.includes(each) && (each.firstMs ?? 0) <= toMs && each.endMs >= fromMs,
+    let contexts = this.#all;
+    const logged = contexts.filter(
+      ({ history, firstMs }) =>
+        !live?.all.includes(history) && firstMs <= toMs && history.endMs >= fromMs,
     );
-    const isCoarse = (history: History): boolean =>
-      piecesOf(this.#contextFor(history), query, toMs).some(
-        ({ series }) => series.thinnedMs > widthMs && series.thinnedUntilMs >= fromMs,
-      );
-    const count = logged.reduce((sum, { rate }) => sum + rate.countBetween(fromMs, toMs), 0);
-    if (count <= quickCount && logged.some(isCoarse)) {
+    const isCoarse = ({ series }: Piece): boolean =>
+      series.thinnedMs > widthMs && series.thinnedUntilMs >= fromMs;
+    const count = logged.reduce(
+      (sum, { history }) => sum + history.rate.countBetween(fromMs, toMs),
+      0,
+    );
+    if (count <= quickCount && logged.some((each) => piecesOf(each, query, toMs).some(isCoarse))) {
       const excerpt = await log?.excerpt(span, (toMs - fromMs) / 8, query.topic);
-      if (excerpt !== undefined) histories = [...(live?.all.toReversed() ?? []), ...excerpt];
+      const histories = excerpt && [...(live?.all.toReversed() ?? []), ...excerpt];
+      contexts = histories?.map((each) => this.#contextFor(each)) ?? contexts;
     }
-    const steps = plotSteps(
-      histories.map((each) => this.#contextFor(each)),
-      query,
-      span,
-    );
+    const steps = plotSteps(contexts, query, span);
     for (const pauses = new Pauses(); ; ) {
       const step = steps.next();
       if (step.done === true) return step.value;

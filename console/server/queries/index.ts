@@ -1,6 +1,7 @@
 /** Answers the queries about the present, from its history and from the network if there is one. */
 import type { Network } from "plexo/network";
-import type { Input, Output, Status } from "../../api.ts";
+import type { Queries, Status } from "../../api.ts";
+import type { Handlers } from "../calls.ts";
 import { hasGone } from "../history/programs.ts";
 import { code } from "./code.ts";
 import type { Context } from "./context.ts";
@@ -20,12 +21,7 @@ export interface QueriesOptions {
   readonly troubles: () => readonly string[];
 }
 
-export interface PresentQueries {
-  readonly status: (query: Input<"status">) => Status;
-  readonly tree: (query: Input<"tree">) => Output<"tree">;
-  readonly why: (query: Input<"why">) => Promise<Output<"why">>;
-  readonly code: (query: Input<"code">) => Promise<Output<"code">>;
-}
+export type PresentQueries = Pick<Queries, "status" | "tree"> & Handlers<"why" | "code">;
 
 export function presentQueries(context: Context, options: QueriesOptions): PresentQueries {
   const trees = new Trees(context);

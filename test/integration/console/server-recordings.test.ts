@@ -1,6 +1,6 @@
 /** The built command: its recorder, its downloads, and `plexo console FILE`. */
 import { randomBytes } from "node:crypto";
-import { readdirSync, readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
@@ -151,6 +151,15 @@ test("a recording beyond the history's memory is thinned, but not in downloads o
   const part = await startLoaded([path, "--history-mb", "1", "--from", "9.5s", "--to", "12s"]);
   expect(await part.call("status", {})).toMatchObject({ thinning: [], firstMs: startMs + 9500 });
   expect((await saved(part)).values).toEqual(values);
+});
+
+test("a download says that the logger has deleted a part since the log was opened", async () => {
+  const folder = newFolder();
+  const first = await writeCellar(join(folder, "a.part-000001.mcap"), { count: 3 });
+  await writeCellar(join(folder, "a.part-000002.mcap"), { count: 3, first: 3 });
+  const server = await startLoaded([join(folder, "a.mcap")]);
+  rmSync(first);
+  expect((await saved(server)).notes).toContain("has deleted a part");
 });
 
 test("several parts open as one, also if the last is cut off", async () => {
