@@ -265,7 +265,7 @@ function flushEntrySync(path: string): void {
   }
 }
 
-async function flushEntry(path: string): Promise<void> {
+export async function flushEntry(path: string): Promise<void> {
   const handle = await open(...entryHolder(path));
   try {
     await handle.sync().catch(ignoreUnsupported);

@@ -4,6 +4,7 @@ import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../util/errors.ts";
+import { flushEntry } from "./durable-file.ts";
 import { copyAccess } from "./file-access.ts";
 import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
@@ -19,6 +20,7 @@ export class LargeFile {
   identity = "";
   readonly #handle: FileHandle;
   #byteCount: number;
+  #hasSynced = false;
 
   private constructor(path: string, handle: FileHandle, byteCount: number) {
     this.path = path;
@@ -108,6 +110,8 @@ export class LargeFile {
       // Pipes, devices and some network file systems cannot sync.
       if (!hasErrorCode(cause, "EINVAL", "ENOTSUP")) throw fileError("write", this.path, cause);
     }
+    if (!this.#hasSynced) await syncName(this.path);
+    this.#hasSynced = true;
   }
 
   /** @throws {StoreError} */
@@ -182,6 +186,12 @@ export async function writeAtomically(
     if (!overwrite) await rm(path, { force: true });
     throw error;
   }
+  await syncName(path);
+}
+
+/** On FAT, a power cut loses a file whose entry is not synced. A directory may be unreadable. */
+async function syncName(path: string): Promise<void> {
+  await flushEntry(path).catch(() => {});
 }
 
 export async function fileExists(path: string): Promise<boolean> {

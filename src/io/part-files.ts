@@ -25,7 +25,7 @@ export async function exists(path: string): Promise<boolean> {
 /** The size of a regular file that starts with `magic`, or was cut within it; otherwise undefined. */
 export async function sizeIfStartsWith(
   path: string,
-  magic: readonly number[],
+  magic: ArrayLike<number>,
 ): Promise<number | undefined> {
   const stats = await unlessMissing(lstat(path));
   const file = stats?.isFile() ? await unlessMissing(open(path)) : undefined;

@@ -162,14 +162,14 @@ test("echo decodes a live replay by the recorded schemas", async () => {
 });
 
 test.each([
-  [{ celsius: 11 }, 0, /^plexo: messages sent: 3\n$/],
-  [{ c: 11 }, 1, /a message of .*Heat.json was refused by .*celsius/],
-])("--live checks %j against the subscriber's schema", async (value, exitCode, text) => {
+  [{ celsius: 11 }, /^plexo: messages sent: 3\n$/],
+  [{ c: 11 }, /a message of .*Heat.json was refused by .*celsius/],
+])("--live checks %j against the subscriber's schema", async (value, text) => {
   const url = `pair://127.0.0.1:${await freePort()}`;
   const Heat = new Neuron("Heat", namespace, jsonCodec(z.object({ celsius: z.number() })));
   (await join(`${url}?bind`)).react(Heat, () => {});
   const Recorded = new Neuron("Heat", namespace, jsonCodec());
   const file = await fileOf([0, 1, 2].map((at) => message(at, Recorded, value)));
   const outcome = await new TestShell().run("play", file, "--live", "--via", url);
-  expect(outcome).toMatchObject({ exitCode, stderr: expect.stringMatching(text) });
+  expect(outcome).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(text) });
 });

@@ -80,16 +80,8 @@ export class EventWriter implements RecordingFile {
   #closed: Promise<void> | undefined;
   #isFinished = false;
 
-  constructor({
-    file,
-    zstd,
-    clock,
-    onError,
-    flushMs = chunkMs,
-    packing,
-    isDense,
-    wasCut,
-  }: WriterParts) {
+  constructor(parts: WriterParts) {
+    const { file, zstd, clock, onError, flushMs = chunkMs, packing, isDense, wasCut } = parts;
     this.#wasCut = wasCut || undefined;
     this.#flushMs = flushMs;
     this.#chunkMs = flushMs === Number.POSITIVE_INFINITY ? flushMs : firstChunkMs;

@@ -33,6 +33,8 @@ type Opening = "outlined" | "indexed" | "scanned" | "live";
 
 export class Part {
   readonly file: RecordedFile;
+  /** Undefined unless it has the name of a part. */
+  readonly name: ReturnType<typeof parsePartPath>;
   readonly own: Contents;
   /** With the repeated events. */
   readonly all: Contents = new Contents();
@@ -47,7 +49,6 @@ export class Part {
   readonly #zstd: Zstd;
   /** Kept only if it took a scan. A summary is read again, so that memory holds one at a time. */
   readonly #scanned: FileIndex | undefined;
-
   readonly #identity: string;
 
   private constructor(file: ReadableFile, zstd: Zstd, index: FileIndex, how: Opening) {
@@ -55,6 +56,7 @@ export class Part {
     const isBeingWritten = how === "live" && damageCount === 0;
     const { path, byteCount } = file;
     this.file = { path, byteCount, isComplete, isBeingWritten, damageCount };
+    this.name = parsePartPath(path);
     this.#identity = file.identity;
     this.own = index.own;
     this.all.merge(index.repeated);
@@ -84,12 +86,8 @@ export class Part {
       const summary = await readSummary(reader, zstd);
       if (summary === undefined) {
         const how = (await hasRecorder(path)) ? "live" : "scanned";
-        return new Part(
-          file,
-          zstd,
-          await new Scan(reader, zstd, isNewest ? keptBytes : 0).run(start),
-          how,
-        );
+        const scan = new Scan(reader, zstd, isNewest ? keptBytes : 0);
+        return new Part(file, zstd, await scan.run(start), how);
       }
       const index = verify ? await verified(reader, zstd, summary) : summary;
       return new Part(file, zstd, index, index === summary ? "indexed" : "scanned");
@@ -131,7 +129,7 @@ export class Part {
   ): AsyncGenerator<DecodedChunk> {
     const file = await LargeFile.open(this.file.path).catch(async (error: unknown) => {
       // A running recorder deletes its oldest parts. Any other file must not vanish unnoticed.
-      if (!parsePartPath(this.file.path) || (await fileExists(this.file.path))) throw error;
+      if (!this.name || (await fileExists(this.file.path))) throw error;
     });
     if (file === undefined) {
       this.isDeleted = true;

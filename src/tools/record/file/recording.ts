@@ -101,9 +101,8 @@ async function partPathsOf(path: string): Promise<string[]> {
 }
 
 /** By how much the number of `part` exceeds that of `other`; undefined unless they are siblings. */
-function distance(other: Part | undefined, part: Part): number | undefined {
-  const [before, after] = [parsePartPath(other?.file.path ?? ""), parsePartPath(part.file.path)];
-  return after && before?.stem === after.stem ? after.number - before.number : undefined;
+function distance(other: Part | undefined, { name }: Part): number | undefined {
+  return name && other?.name?.stem === name.stem ? name.number - other.name.number : undefined;
 }
 
 function putInOrder(parts: Part[]): void {

@@ -50,20 +50,29 @@ export async function repairRecording(
     if (typeof each !== "string") throw wrongArgument("the path of a recording", each, "a string");
   }
   checkOptions("repairRecording", options, { overwrite: "a boolean", signal: "an AbortSignal" });
-  const { overwrite = false } = options;
-  if (overwrite) await checkNotRecording(target);
-  await rewrite(path, target, { overwrite, signal: options.signal });
+  if (options.overwrite) await checkNotRecording(target);
+  await rewrite(path, target, options);
   return (await openRecording(target)).info;
 }
 
-/** Writes the events of `path` in large chunks, and reads the copy again before it gets its name. */
-export async function rewrite(path: string, target: string, options: RepairOptions): Promise<void> {
-  const { overwrite = false, signal } = options;
+/**
+ * Writes the events of `path` in large chunks, and reads the copy again before it gets its name.
+ * @param damagedMax Fails if more events are damaged, since the copy lacks their bytes.
+ */
+export async function rewrite(
+  path: string,
+  target: string,
+  { overwrite = false, signal }: RepairOptions,
+  damagedMax: number = Number.POSITIVE_INFINITY,
+): Promise<void> {
   const zstd = await loadZstd();
   await writeAtomically(target, { overwrite, sourcePath: path }, async (temporaryPath) => {
     const part = await Part.open(path, zstd, { signal });
     const types = new Map<string, TypeEvent>();
+    let damagedCount = 0;
     const expected = await digestOf(part, signal, (event) => {
+      if (event.kind === "loss" && event.reason === "damaged") damagedCount += event.count;
+      if (damagedCount > damagedMax) throw new StoreError("it is damaged; see plexo repair");
       if (event.kind !== "type" || event.schema === undefined) return;
       const source = JSON.stringify([event.topic, event.sender]);
       if (!types.has(source) && types.size < typesMax) types.set(source, event);

@@ -11,11 +11,9 @@ import {
 } from "../../../io/part-files.ts";
 import { explainSystemError, hasErrorCode } from "../../../io/system-error.ts";
 import { PlexoError, StoreError, UsageError } from "../../../util/errors.ts";
+import { magic } from "../file/layout.ts";
 import { parsePartPath, partPath } from "../file/part-names.ts";
 import { partBytesMin, type Settings } from "./options.ts";
-
-/** MCAP specification, "Magic". */
-const magic = [0x89, 0x4d, 0x43, 0x41, 0x50, 0x30, 0x0d, 0x0a];
 
 /** With a total limit, a small disk keeps room for three parts of at least this size. */
 const reserveBytes = 64e6;
@@ -28,6 +26,7 @@ export class Destination {
   #lastNumber = 0;
   /** The largest total in this run. */
   #peakBytes = 0;
+  #hasWarned = false;
   /** The sizes of finished parts, so that thousands of them are not read again for each new one. */
   readonly #sizes = new Map<string, number>();
 
@@ -78,7 +77,7 @@ export class Destination {
 
   /** Removes what a crash has left unfinished, and checks the space. @returns The parts, newest first. */
   async recover(): Promise<string[]> {
-    const { path, totalBytesMax, onWarning } = this.#settings;
+    const { path, totalBytesMax } = this.#settings;
     for (const each of await pathsBeside(path)) {
       const copied = /^(.*)\.[\da-f]{8}\.tmp$/s.exec(each)?.[1];
       if (copied !== undefined && numberOf(path, copied) > 0) await removeFile(each);
@@ -92,10 +91,7 @@ export class Destination {
     const sizes = await this.#measure(parts);
     const roomBytes = sum(sizes) + (await freeBytesBeside(path));
     if (totalBytesMax !== Number.POSITIVE_INFINITY && roomBytes < totalBytesMax) {
-      const [room, limit] = [roomBytes, totalBytesMax].map((bytes) => (bytes / 1e6).toFixed(1));
-      onWarning(
-        `the disk has room for ${room} MB of ${path}, less than its limit of ${limit} MB; the oldest parts will be deleted sooner`,
-      );
+      this.#warnOfRoom(roomBytes);
       this.partBytesMax = Math.min(this.partBytesMax, Math.max(roomBytes / 10, 5 * partBytesMin));
     }
     return [...sizes.keys()];
@@ -141,6 +137,7 @@ export class Destination {
       const yields =
         isLogger && totalBytes > diskBytesMax && totalBytes - size >= this.#peakBytes / 2;
       if ((totalBytes + freeBytes <= totalBytesMax && !yields) || sizes.size === 1) return;
+      if (totalBytes + freeBytes <= totalBytesMax) this.#warnOfRoom(Math.max(0, diskBytesMax));
       // Checked again, because months may have passed.
       if ((await sizeIfStartsWith(oldest, magic)) !== undefined) await removeFile(oldest);
       sizes.delete(oldest);
@@ -150,6 +147,16 @@ export class Destination {
 
   release(): void {
     this.#release();
+  }
+
+  #warnOfRoom(roomBytes: number): void {
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
+    const { path, totalBytesMax, onWarning } = this.#settings;
+    const [room, limit] = [roomBytes, totalBytesMax].map((bytes) => (bytes / 1e6).toFixed(1));
+    onWarning(
+      `the disk has room for ${room} MB of ${path}, less than its limit of ${limit} MB; the oldest parts will be deleted sooner`,
+    );
   }
 
   async #measure(parts: readonly { path: string }[]): Promise<Map<string, number>> {

@@ -74,7 +74,8 @@ export class Packer {
     const part = await Part.open(path, await loadZstd(), { signal });
     // At a high rate the chunks are large already.
     if (part.file.isComplete && !isSlow(part)) return true;
-    await rewrite(path, path, { overwrite: true, signal });
+    // The torn end that a power cut leaves counts as one damaged event.
+    await rewrite(path, path, { overwrite: true, signal }, 1);
     this.#destination.forgetSize(path);
     return true;
   }

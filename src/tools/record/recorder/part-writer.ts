@@ -125,13 +125,8 @@ export class PartWriter {
     const count = this.#unrecordedCount;
     if (count > 0) {
       this.#unrecordedCount = 0;
-      await this.#append(part, {
-        kind: "loss",
-        timeMs,
-        topic: undefined,
-        count,
-        reason: "disk-full",
-      });
+      const reason = "disk-full";
+      await this.#append(part, { kind: "loss", timeMs, topic: undefined, count, reason });
     }
     return part;
   }
@@ -166,10 +161,8 @@ export class PartWriter {
     if (this.#retryMs === undefined) return;
     const { path } = this.#settings;
     const lost = `the last ${this.#unrecordedCount} messages are lost`;
-    const details = { path, code: "ENOSPC" };
-    throw new StoreError(`cannot record to ${path}: the disk is full (ENOSPC); ${lost}`, {
-      details,
-    });
+    const message = `cannot record to ${path}: the disk is full (ENOSPC); ${lost}`;
+    throw new StoreError(message, { details: { path, code: "ENOSPC" } });
   }
 
   async #open(): Promise<Part> {

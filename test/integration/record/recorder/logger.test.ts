@@ -11,6 +11,7 @@ import {
   truncateSync,
   writeFileSync,
 } from "node:fs";
+import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -222,4 +223,59 @@ test("a packed part that loses its end is completed too, and readers still warn 
   const warning = expect.stringContaining("nothing was recorded");
   expect(await infoOf(path)).toMatchObject({ isComplete: true, warnings: [warning] });
   expect(await eventsOf(path)).toEqual(before);
+});
+
+test.each([
+  ["complete", 0],
+  ["cut", 3_000],
+])("a %s part with a damaged first chunk is not replaced by its remains", async (_, cutBytes) => {
+  const events = range(100).map((number) => ({ ...reading(20 * number), sequence: number }));
+  const file = await createWriter(partPath(path, 1), true, { packing: "unpacked" });
+  for (const event of events) {
+    await file.write(event);
+    if (event.sequence % 10 === 9) await file.flush();
+  }
+  await file.close();
+  const whole = readFileSync(partPath(path, 1));
+  const bytes = whole.subarray(0, whole.length - cutBytes);
+  bytes[bytes.indexOf("zstd") + 40] ^= 1;
+  writeFileSync(partPath(path, 1), bytes);
+  await recordAll({ partMs: hourMs }, []);
+  expect(readFileSync(partPath(path, 1)).equals(bytes)).toBe(true);
+  expect(warnings).toEqual([expect.stringContaining("stays as it is: it is damaged")]);
+});
+
+test("a part that a power cut has left with zeros at its end is completed", async () => {
+  const cut = await writeSlowly(1, range(30).map(reading), "unpacked");
+  const bytes = readFileSync(cut);
+  writeFileSync(cut, bytes.fill(0, bytes.length >> 1));
+  const before = await messagesOf(path);
+  await recordAll({ partMs: hourMs }, []);
+  expect(await infoOf(cut)).toMatchObject({ isComplete: true });
+  expect(await messagesOf(path)).toEqual(before);
+  expect(warnings).toEqual([]);
+});
+
+test("parts that give way to another program are not deleted silently", async (context) => {
+  mountDisk(context);
+  const options = { totalBytesMax: 500_000, partBytesMax: 50_000 };
+  const recorder = await open(options);
+  writeFileSync(join(folder, "other"), Buffer.alloc(250_000));
+  for (const number of range(300)) await recorder.write(noise(number));
+  await recorder.close();
+  expect(readdirSync(folder)).not.toContain(partPath("log", 1));
+  expect(warnings).toEqual([expect.stringContaining("will be deleted sooner")]);
+});
+
+test("the name of a new part is synced, and so is that of its packed copy", async (context) => {
+  needs("Linux", context);
+  const handle = await openFile(folder);
+  const names = [];
+  vi.spyOn(Object.getPrototypeOf(handle), "sync").mockImplementation(async () => {
+    names.push(readdirSync(folder).filter((name) => name.startsWith("log")).length);
+  });
+  await handle.close();
+  await recordAll({ partMs: hourMs }, [reading(0)]);
+  // The part, the part and its copy, and the renamed copy.
+  expect(names).toEqual([1, 2, 1]);
 });

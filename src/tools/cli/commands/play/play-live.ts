@@ -32,7 +32,7 @@ export async function playLive(
   options: PlayOptions,
   { via: given = [], wait: waitMs, quiet = false }: PlayFlags,
   shell: Shell,
-): Promise<{ result: PlayResult; loss: string | undefined; wasRefused: boolean }> {
+): Promise<{ result: PlayResult; loss: string | undefined }> {
   const via = chooseVia(given, shell.env);
   for (const url of via) checkCanSend(url);
   const signal = shell.interruption;
@@ -41,7 +41,6 @@ export async function playLive(
   // A recording usually has types that nobody wants now.
   const stopReports = reportIncidents(plexus, shell, { quiet, ignoresUnwanted: true });
   let result: PlayResult;
-  let wasRefused: boolean;
   try {
     // Otherwise a publisher would drop messages for a slow subscriber.
     await joinAll(plexus, via, { ...timeouts, queue: { policy: "block" } }, signal);
@@ -51,7 +50,7 @@ export async function playLive(
     const refusals = await watchRefusals(plexus, names, shell, quiet);
     const onEvent: PlayOptions["onEvent"] = (event) => refusals.played(event);
     result = await play(recording, plexus, { ...options, live: true, signal, onEvent });
-    wasRefused = await refusals.end();
+    await refusals.end();
     const isServed =
       result.restoredCount > 0 || names.some((each) => payloadFormatOf(each).needsSchema);
     // What has not left by then is counted when the plexus closes.
@@ -63,7 +62,7 @@ export async function playLive(
   }
   // No topic is named, so that messages without a subscriber do not count.
   const loss = signal.aborted ? undefined : describeLoss([plexus.stats()], "");
-  return { result, loss, wasRefused };
+  return { result, loss };
 }
 
 /** @throws {TransportError} if no topic has a receiver in time. @throws {Interruption} */

@@ -15,7 +15,7 @@ import type { PlayFlags } from "./command.ts";
 import { playLive } from "./play-live.ts";
 
 /**
- * @returns The exit code; not 0 if messages were lost on their way, or every subscriber refused one.
+ * @returns The exit code; not 0 if messages were lost on their way.
  * @throws {UsageError} if an argument is malformed, or no recorded topic matches.
  * @throws {TransportError} if a transport cannot be opened, or there is no receiver in time.
  * @throws {Interruption} unless it loops, which only an interruption ends.
@@ -46,18 +46,14 @@ export async function playFile(
       notify(`${file} is cut, damaged or still being written; playing what can be read`);
     }
     for (const warning of recording.info.warnings) notify(warning);
-    const { result, loss, wasRefused } = flags.live
+    const { result, loss } = flags.live
       ? await playLive(recording, topics, options, flags, shell)
-      : {
-          result: await print(recording, options, shell, notify),
-          loss: undefined,
-          wasRefused: false,
-        };
+      : { result: await print(recording, options, shell, notify), loss: undefined };
     if (flags.live) notify(`messages sent: ${result.sentCount}${restoredText(result)}`);
     for (const line of omissionsOf(result, flags)) notify(line);
     if (loss !== undefined) report(shell, loss);
     if (result.isAborted && loop !== true) shell.interruption.throwIfAborted();
-    return loss === undefined && !wasRefused ? exitCodes.done : exitCodes.failed;
+    return loss === undefined ? exitCodes.done : exitCodes.failed;
   } finally {
     await recording.close();
   }

@@ -11,8 +11,7 @@ import { SubscriberDiscovery } from "../send/subscriber-discovery.ts";
 export interface Refusals {
   /** Call it after each event that was played. */
   played(event: MonitorEvent): Promise<void> | undefined;
-  /** @returns True if every subscriber has refused one of the messages. */
-  end(): Promise<boolean>;
+  end(): Promise<void>;
 }
 
 /** Resolves when the subscribers are known. @throws {Interruption} */
@@ -50,7 +49,6 @@ export async function watchRefusals(
           [...restored].map(async ([topic, payload]) => check(topic, "a kept value", payload)),
         );
       for (const reporter of reporters.values()) reporter.end();
-      return [...reporters.values()].some(({ hasFailed }) => hasFailed);
     },
   };
 }
