@@ -51,20 +51,17 @@ export class LargeFile {
 
   /** @throws {StoreError} */
   static async open(path: string): Promise<LargeFile> {
+    let handle: FileHandle | undefined;
     try {
-      const handle = await open(path, readFlags);
-      try {
-        // Of the handle, because the name may belong to another file by now.
-        const stats = await handle.stat();
-        if (!stats.isFile()) throw new Error("it is not a file");
-        const file = new LargeFile(path, handle, stats.size);
-        file.identity = `${stats.ino} ${stats.birthtimeMs}`;
-        return file;
-      } catch (error) {
-        await handle.close();
-        throw error;
-      }
+      handle = await open(path, readFlags);
+      // Of the handle, because the name may belong to another file by now.
+      const stats = await handle.stat();
+      if (!stats.isFile()) throw new Error("it is not a file");
+      const file = new LargeFile(path, handle, stats.size);
+      file.identity = `${stats.ino} ${stats.birthtimeMs}`;
+      return file;
     } catch (cause) {
+      await handle?.close();
       throw fileError("read", path, cause);
     }
   }

@@ -20,6 +20,7 @@ export interface Channel extends Omit<McapTypes.Channel, "type"> {
 interface Source {
   schema: Schema | undefined;
   channel: Channel | undefined;
+  hasSent: boolean;
 }
 
 interface Topic {
@@ -90,8 +91,10 @@ export class ChannelTable {
 
   /** True for the first message of a sender whose payloads viewers cannot decode yet. */
   lacksSchema(topic: string, sender: string | undefined): boolean {
-    if (this.#topics.get(topic)?.sources.has(sender) || sender === undefined) return false;
-    return this.#sourceOf(topic, sender) !== undefined && messageEncodingOf(topic) === "protobuf";
+    const source = sender === undefined ? undefined : this.#sourceOf(topic, sender);
+    if (source === undefined || source.hasSent) return false;
+    source.hasSent = true;
+    return source.schema === undefined && messageEncodingOf(topic) === "protobuf";
   }
 
   channelOf(topic: string, sender: string | undefined): Channel {
@@ -118,7 +121,7 @@ export class ChannelTable {
     if (topic === undefined) {
       this.#topics.set(name, (topic = { schema: undefined, sources: new Map() }));
     }
-    const source = { schema: undefined, channel: undefined };
+    const source = { schema: undefined, channel: undefined, hasSent: false };
     topic.sources.set(sender, source);
     this.#sourceCount += 1;
     return source;

@@ -165,6 +165,7 @@ export class EventWriter implements RecordingFile {
         return;
       }
       this.#closeChunk();
+      this.#chunkMs = this.#flushMs;
       this.#held = { events: [], byteCount: 0 };
     }
     const copy = isMessage ? { ...event, payload: new Uint8Array(event.payload) } : event;

@@ -85,7 +85,8 @@ export class Part {
       const start = await checkStart(reader);
       const summary = await readSummary(reader, zstd);
       if (summary === undefined) {
-        const how = (await hasRecorder(path)) ? "live" : "scanned";
+        const name = await lockNameOf(path);
+        const how = name !== undefined && (await isFileNameLocked(name)) ? "live" : "scanned";
         const scan = new Scan(reader, zstd, isNewest ? keptBytes : 0);
         return new Part(file, zstd, await scan.run(start), how);
       }
@@ -215,11 +216,11 @@ export class Part {
   }
 }
 
-/** Only the newest part can be open. */
-async function hasRecorder(path: string): Promise<boolean> {
+/** The name that the recorder of a file locks. Undefined for a part that has a successor. */
+export async function lockNameOf(path: string): Promise<string | undefined> {
   const part = parsePartPath(path);
-  if (part !== undefined && (await fileExists(partPath(part.stem, part.number + 1)))) return false;
-  return isFileNameLocked(`${part?.stem ?? path.replace(/\.mcap$/i, "")}.mcap`);
+  if (part && (await fileExists(partPath(part.stem, part.number + 1)))) return undefined;
+  return `${part?.stem ?? path.replace(/\.mcap$/i, "")}.mcap`;
 }
 
 async function readChunk(

@@ -12,8 +12,7 @@ import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
 import { bytesOfJson } from "./bytes.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import { addToCrc, loadZstd } from "./compression.ts";
-import { Part } from "./part.ts";
-import { parsePartPath, partPath } from "./part-names.ts";
+import { lockNameOf, Part } from "./part.ts";
 import { openRecording } from "./recording.ts";
 import type { RecordingInfo } from "./types.ts";
 import { createWriter } from "./writer.ts";
@@ -151,12 +150,9 @@ async function digestOf(
 
 /** A recorder whose file is replaced would go on writing into a file without a name. */
 async function checkNotRecording(path: string): Promise<void> {
-  if (!(await fileExists(path))) return;
-  const part = parsePartPath(path);
-  if (part !== undefined && (await fileExists(partPath(part.stem, part.number + 1)))) return;
-  const lock = await lockFileName(
-    absolutePath(`${part?.stem ?? path.replace(/\.mcap$/i, "")}.mcap`),
-  );
+  const name = await lockNameOf(path);
+  if (name === undefined || !(await fileExists(path))) return;
+  const lock = await lockFileName(absolutePath(name));
   if (typeof lock === "string") {
     throw new StoreError(`cannot replace ${path}: ${lock} is recording there`, {
       details: { path },

@@ -3,7 +3,7 @@ import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { McapStreamReader } from "@mcap/core";
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import {
   eventsOf,
   message,
@@ -236,4 +236,16 @@ test("protobuf messages that precede their type get the schema of their own send
   expect(await eventsOf(path)).toMatchObject([...events, type("late"), sent("late")]);
   await repairRecording(path, `${path}.copy`);
   expect(await schemasOf(`${path}.copy`)).toEqual(["old", "new", "late", "late"]);
+
+  // A type can precede its schema, and the first chunk of a file waits as long as any other.
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  onTestFinished(() => vi.useRealTimers());
+  for (const first of [[], [{ ...type("slow"), schema: undefined }]]) {
+    const file = await createRecordingFile(path, { overwrite: true });
+    for (const event of [...first, sent("slow")]) await file.write(event);
+    vi.advanceTimersByTime(499);
+    await file.write(type("slow"));
+    await file.close();
+    expect(await schemasOf(path)).toEqual(["slow"]);
+  }
 });

@@ -271,7 +271,8 @@ test("the name of a new part is synced, and so is that of its packed copy", asyn
   needs("Linux", context);
   const handle = await openFile(folder);
   const names = [];
-  vi.spyOn(Object.getPrototypeOf(handle), "sync").mockImplementation(async () => {
+  const prototype: typeof handle = Object.getPrototypeOf(handle);
+  vi.spyOn(prototype, "sync").mockImplementation(async () => {
     names.push(readdirSync(folder).filter((name) => name.startsWith("log")).length);
   });
   await handle.close();
