@@ -15,6 +15,7 @@ const delayMs = 4_000;
 const silenceMs = 4_000;
 /** A request may start this long after its end, since the cancellation has to travel. */
 const cancelMs = 1_500;
+const linkDelayMsMax = 2_250;
 /** A logger notices a step of its clock within this time. */
 const stepMs = 1_500;
 /** A relay may stay on this long after its thermostat or its thermometer has failed. */
@@ -136,7 +137,13 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
   "a request does not start after it was cancelled or has timed out"(truth, expect) {
     for (const { asked, starts, outcome, endMs, text } of requestsOf(truth.history)) {
       if (outcome !== "cancelled" && outcome !== "timed-out") continue;
-      const late = starts.find(({ atMs }) => atMs > endMs + cancelMs);
+      const late = starts.find(({ atMs, run }) => {
+        // A responder cannot know of a cancellation that is still on its delayed link.
+        const isDelayed = truth.troublesOf([run.place], endMs, atMs).some((each) => each.isPartial);
+        return (
+          atMs > endMs + cancelMs + (isDelayed && outcome === "cancelled" ? linkDelayMsMax : 0)
+        );
+      });
       // A stall may fall between the responder's decision and the handler's report. A pause is no excuse.
       const troubles = late ? truth.troublesOf(["machine", late.run.place], endMs, late.atMs) : [];
       const isStalled = troubles.length > 0 && troubles.every(({ cause }) => cause === "stall");
