@@ -266,11 +266,17 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
       const messages = all.filter(({ isSnapshot }) => !isSnapshot);
       // After a step of the clock, an interval can have several rows, and one may show a snapshot.
       if (rows.length > 1 && messages.length < all.length) continue;
-      const values = (messages.length > 0 ? messages : all.slice(-1)).map(trueValueOf);
+      const values = all.map(trueValueOf);
+      // A snapshot counts if it has overtaken its message or stands alone, unless it is stale.
+      let choices = [messages.map(trueValueOf)];
+      for (const snapshot of all.filter(({ isSnapshot }) => isSnapshot))
+        choices = choices.flatMap((choice) => [choice, [...choice, trueValueOf(snapshot)]]);
       const total = rows.reduce((sum, { count, mean = 0 }) => sum + count * mean, 0);
-      const isMeanRight =
-        rows.reduce((sum, { count }) => sum + count, 0) === values.length &&
-        Math.abs(values.reduce((sum, value) => sum + value, -total)) < 1e-6;
+      const isMeanRight = choices.some(
+        (choice) =>
+          rows.reduce((sum, { count }) => sum + count, 0) === choice.length &&
+          Math.abs(choice.reduce((sum, value) => sum + value, -total)) < 1e-6,
+      );
       const areStatsRight = rows.every(({ min, max, weighted = min, ...row }) => {
         const own = series.get(seriesOf(row))?.map(trueValueOf) ?? [];
         return own.includes(min) && own.includes(max) && min <= weighted && weighted <= max;

@@ -63,7 +63,7 @@ test("--by and --stats add rows and columns, and need --every", async () => {
     new TestShell().run("export", path, topic, "-o", out, "--force", ...args);
   await run("--every", "1h", "--stats", "max,min", "--stats", "weighted");
   expect(readFileSync(out, "utf8")).toMatch(
-    /"t","t max","t min","t weighted"\r\n.*,80.75,200,0,43.\d+/,
+    /"t","t max","t min","t weighted","t coverage"\r\n.*,80.75,200,0,43.\d+/,
   );
   expect((await run("--every", "1h", "--by", "t")).stdout).toContain("4 rows");
   expect(await run("--by", "t")).toMatchObject({

@@ -17,6 +17,9 @@ interface Program {
   readonly firstAt: number;
   lastAt: number;
   event: ProgramEvent | undefined;
+  /** Whether it started while the recorder ran, and the times of its first and last message. */
+  hasJoined?: boolean;
+  sent?: [firstMs: number, lastMs: number];
 }
 
 /** One sender of one type. */
@@ -26,6 +29,8 @@ interface Entry {
   schema: SchemaText | undefined;
   isKept: boolean;
   keyField?: string | undefined;
+  /** The keys of its first 1,000 snapshot values, by sequence number. */
+  keys?: Map<number | undefined, string>;
 }
 
 export class Catalog {
@@ -40,6 +45,7 @@ export class Catalog {
     if (event.kind === "program") {
       const program = this.#programOf(event.id, event.timeMs);
       if (!(isGone(event) && program.event && isGone(program.event))) program.event = event;
+      program.hasJoined ??= event.status === "joined";
     }
     if (event.kind !== "message" && event.kind !== "type" && event.kind !== "status") return false;
     const known = this.entryOf(event.topic, event.sender);
@@ -55,6 +61,10 @@ export class Catalog {
       entry.isKept ||= event.kept !== undefined && event.sender !== undefined;
     } else if (event.kind === "status" || event.role === "snapshot") entry.isKept = true;
     else entry.program.lastAt = this.#eventCount;
+    if (event.kind !== "message") return !known;
+    (entry.program.sent ??= [event.timeMs, 0])[1] = event.timeMs;
+    if (event.key !== undefined && (entry.keys ??= new Map()).size < 1_000)
+      if (event.role === "snapshot") entry.keys.set(event.sequence, event.key);
     return !known;
   }
 
@@ -64,6 +74,12 @@ export class Catalog {
 
   programOf(id: Id): ProgramEvent | undefined {
     return this.#programs.get(id)?.event;
+  }
+
+  /** Whether a program has run only to send one reading, as from cron. */
+  isOneShot(id: string): boolean {
+    const { hasJoined, sent } = this.#programs.get(id) ?? {};
+    return hasJoined === true && sent !== undefined && Math.abs(sent[1] - sent[0]) < 500;
   }
 
   /** Whether a program had ended when another one started. */
@@ -90,7 +106,7 @@ export class Catalog {
 
 /** What one pass takes from a catalog that may still be incomplete. */
 export class Senders {
-  readonly #catalog: Catalog;
+  readonly catalog: Catalog;
   readonly #joinsRestarts: boolean;
   /** The schemas that the pass has reached, by topic and sender. */
   readonly #schemas = new Map<string, Map<Id, SchemaText>>();
@@ -102,7 +118,7 @@ export class Senders {
   readonly #answers = new Map<string, () => boolean>();
 
   constructor(catalog: Catalog, joinsRestarts: boolean) {
-    this.#catalog = catalog;
+    this.catalog = catalog;
     this.#joinsRestarts = joinsRestarts;
   }
 
@@ -113,7 +129,7 @@ export class Senders {
 
   /** A changed schema applies from its announcement on. */
   announce({ topic, sender, schema }: TypeEvent): void {
-    const distinct = this.#catalog.distinct(schema);
+    const distinct = this.catalog.distinct(schema);
     if (distinct) obtain(this.#schemas, topic, () => new Map()).set(sender, distinct);
   }
 
@@ -124,25 +140,20 @@ export class Senders {
   schemaOf(topic: string, sender: Id): SchemaText | undefined {
     const schema =
       this.#schemas.get(topic)?.get(sender) ??
-      this.#ask(`schema ${sender} ${topic}`, () => this.#catalog.entryOf(topic, sender)?.schema);
+      this.#ask(`schema ${sender} ${topic}`, () => this.catalog.entryOf(topic, sender)?.schema);
     return schema ?? (sender === undefined ? undefined : this.schemaOf(topic, undefined));
   }
 
   isKept(topic: string, sender: Id): boolean {
-    const read = (): boolean => this.#catalog.entryOf(topic, sender)?.isKept === true;
+    const read = (): boolean => this.catalog.entryOf(topic, sender)?.isKept === true;
     return this.#ask(`kept ${sender} ${topic}`, read);
-  }
-
-  /** It repeats no pass: without it, a message that lacks its key only gets a row of its own. */
-  keyFieldOf(topic: string, sender: Id): string | undefined {
-    return this.#catalog.entryOf(topic, sender)?.keyField;
   }
 
   /** Returns the program's name, with a number if another program has it, or else the id. */
   nameOf(id: Id): string | null {
     if (id === undefined) return null;
     return obtain(this.#names, id, () => {
-      const name = this.#ask(`name ${id}`, () => this.#catalog.programOf(id)?.name);
+      const name = this.#ask(`name ${id}`, () => this.catalog.programOf(id)?.name);
       return name ? (this.#inheritedName(id, name) ?? this.#uniqueNames.take(name)) : id;
     });
   }
@@ -150,15 +161,15 @@ export class Senders {
   /** A restarted program continues the series of its predecessor, unless several could be that. */
   #inheritedName(id: string, name: string): string | undefined {
     if (!this.#joinsRestarts) return undefined;
-    const place = JSON.stringify([name, this.#catalog.programOf(id)?.host]);
+    const place = JSON.stringify([name, this.catalog.programOf(id)?.host]);
     const latest = obtain(this.#latest, place, () => new Set());
-    const ended = [...latest].filter((other) => this.#catalog.precedes(other, id));
+    const ended = [...latest].filter((other) => this.catalog.precedes(other, id));
     for (const other of ended) latest.delete(other);
     latest.add(id);
     const [only] = ended;
     if (only === undefined || ended.length > 1) return undefined;
     // A silent program may return.
-    this.#ask(`end ${only}`, () => this.#catalog.precedes(only, id));
+    this.#ask(`end ${only}`, () => this.catalog.precedes(only, id));
     return this.#names.get(only);
   }
 

@@ -18,9 +18,11 @@ export class IntervalRow {
   lostCount = 0;
   /** The last change of freshness. */
   status: string | undefined;
+  /** The sender of the value in effect, unless that is kept. */
+  sender: string | undefined;
   #messageCount = 0;
   /** A snapshot may be hours old, so the mean takes it only if the interval has no message. */
-  #snapshot: Cells | undefined;
+  snapshot: { readonly cells: Cells; readonly timeMs: number } | undefined;
   readonly #numbers: (Numbers | undefined)[] = [];
   /** The last cells that are no numbers, and the columns in which texts differ. */
   readonly #texts: Cell[] = [];
@@ -32,15 +34,11 @@ export class IntervalRow {
 
   get isEmpty(): boolean {
     const count = this.#messageCount + this.lostCount;
-    return count === 0 && !(this.#snapshot ?? this.#previous ?? this.status);
+    return count === 0 && !(this.snapshot ?? this.#previous ?? this.status);
   }
 
   /** @param cells Empty for a message that was not decoded. */
-  add(cells: Cells, isSnapshot: boolean): void {
-    if (isSnapshot) {
-      this.#snapshot = cells;
-      return;
-    }
+  add(cells: Cells): void {
     this.#messageCount += 1;
     this.#addTexts(cells);
     for (let column = 0; column < cells.length; column += 1) {
@@ -78,8 +76,8 @@ export class IntervalRow {
   }
 
   /** @param noteOf Returns the note about the columns whose text varies within the row's means. */
-  finish(noteOf: (varied: readonly number[]) => string | undefined): Tail {
-    if (this.#messageCount === 0 && this.#snapshot) this.add(this.#snapshot, false);
+  finish(lengthMs: number, noteOf: (varied: readonly number[]) => string | undefined): Tail {
+    if (this.#messageCount === 0 && this.snapshot) this.add(this.snapshot.cells);
     const cells = this.#texts;
     const hasNumbers = this.#numbers.length > 0;
     const varied = [...(this.#varied ?? [])].filter((at) => hasNumbers && !this.#numbers[at]);
@@ -91,7 +89,8 @@ export class IntervalRow {
       // The last digits of a mean are rounding errors.
       const rounded = (value: number): number => (min === max ? min : +value.toPrecision(15));
       cells[column] = count > 0 ? rounded(mean) : null;
-      stats[column] = { weighted: weightMs > 0 ? rounded(weighted) : null, min, max };
+      const coverage = Math.min(1, +(weightMs / lengthMs).toPrecision(4));
+      stats[column] = { weighted: weightMs > 0 ? rounded(weighted) : null, coverage, min, max };
     }
     const notes = [
       this.status,

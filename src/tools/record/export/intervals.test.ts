@@ -32,9 +32,15 @@ const from = (sender: string, seconds: number, value: unknown) =>
   message(seconds, value, { sender });
 const shortened = (line: string) => line.replace(/^\S+ (\d\d):00:00.000/, "$1").replaceAll('"', "");
 
-/** The hourly rows, each beginning with its hour, without quotes. */
+function withoutCoverage([heading = "", ...lines]: readonly string[]): string[] {
+  const isShown = heading.split(",").map((name) => !name.includes(" coverage"));
+  const cellsOf = (line: string) => line.split(/,(?! )/).filter((_, column) => isShown[column]);
+  return lines.map((line) => shortened(cellsOf(line).join()));
+}
+
+/** The hourly rows, each beginning with its hour, without quotes and coverage. */
 async function rowsOf(events: readonly MonitorEvent[], options: Partial<ExportOptions> = {}) {
-  return (await csvOf(events, { everyMs, ...options })).lines.slice(1).map(shortened);
+  return withoutCoverage((await csvOf(events, { everyMs, ...options })).lines);
 }
 
 describe("senders", () => {
@@ -239,7 +245,7 @@ describe("stats", () => {
     await using recording = await openRecording(path);
     const common = { path: out, everyMs, timeZone: "UTC", topics: [topic] };
     await exportTables(recording, { ...common, stats: ["weighted"], ...options });
-    return readFileSync(out, "utf8").split("\r\n").slice(1, -1).map(shortened);
+    return withoutCoverage(readFileSync(out, "utf8").split("\r\n").slice(0, -1));
   }
   const other = (seconds: number, more = {}) =>
     message(seconds, 0, { topic: "dev.Other.json", ...more });
@@ -284,6 +290,100 @@ describe("stats", () => {
     const signal = AbortSignal.timeout(1);
     const events = [kept(0, 1), kept(1e6, 2)];
     await expect(csvOf(events, { everyMs: 1, stats, signal })).rejects.toThrow(/timeout/);
+  });
+});
+
+describe("outages", () => {
+  const weighted = { everyMs, stats: ["weighted"] } as const;
+  const covered = async (events: readonly MonitorEvent[], options = {}) =>
+    (await csvOf(events, { ...weighted, ...options })).lines.slice(1).map(shortened);
+
+  /** Each list of events is one run of a logger. */
+  async function logged(runs: readonly MonitorEvent[][], options: Partial<ExportOptions> = {}) {
+    const directory = newDirectory();
+    for (const [index, events] of runs.entries()) {
+      const file = await createRecordingFile(join(directory, `a.part-00000${index + 1}.mcap`));
+      for (const event of events) await file.write(event);
+      await file.close();
+    }
+    await using recording = await openRecording(join(directory, "a.mcap"));
+    const path = join(directory, "out.csv");
+    await exportTables(recording, { path, timeZone: "UTC", ...weighted, ...options });
+    return readFileSync(path, "utf8").split("\r\n").slice(1, -1).map(shortened);
+  }
+
+  test.for(["closed", "silent"] as const)("a value ends when its sender is %s", async (end) => {
+    const first = [program(0, "a", "joined"), from("a", 0, 10), from("a", 270, 30)];
+    const second = [program(1_800, "b", "joined"), from("b", 1_800, 10), from("b", 2_160, 10)];
+    expect(await covered([...first, program(360, "a", end), ...second])).toEqual([
+      "12,probe,4,,15,12.5,0.2",
+    ]);
+  });
+
+  test("that of a one-shot sender lasts until the next", async () => {
+    const run = (id: string, seconds: number, value: number) => [
+      program(seconds, id, "joined"),
+      from(id, seconds, value),
+      program(seconds, id, "closed"),
+    ];
+    const events = [...run("a", 0, 10), ...run("b", 2_700, 50), ...run("c", hour, 0)];
+    expect((await covered(events))[0]).toBe("12,probe,2,,30,20,1");
+  });
+
+  test.for(["s", undefined])("a break ends the value of sender %s", async (sender) => {
+    const sent = (seconds: number, value: number) => message(seconds, value, { sender });
+    const runs = [
+      [sent(0, 10), sent(360, 30)],
+      [sent(1_800, 20), sent(2_160, 20)],
+    ];
+    expect(await logged(runs)).toEqual([`12,${sender ?? ""},4,,20,15,0.2`]);
+    expect(await logged(runs, { toMs: at(900) })).toEqual([`12,${sender ?? ""},2,,20,10,0.1`]);
+  });
+
+  test("a span that begins in a break has no old value", async () => {
+    const runs = [[kept(0, 10)], [kept(1.5 * hour, 20), kept(2 * hour, 20)]];
+    expect((await logged(runs, { fromMs: at(900), stats })).slice(0, 2)).toEqual([
+      "12,K,s,0,stale: connection-lost,,,,,",
+      "13,K,s,1,,20,20,0.5,20,20",
+    ]);
+  });
+
+  test("the coverage of a long day is relative to its 25 hours", async () => {
+    const timeMs = Date.parse("2026-10-24T22:00Z");
+    const events = [kept(0, 1, { timeMs }), kept(0, 1, { timeMs: timeMs + 5 * everyMs })];
+    const options = { everyMs: 24 * everyMs, timeZone: "Europe/Berlin" };
+    expect(await covered(events, options)).toEqual(["00,K,s,2,,1,1,0.2"]);
+  });
+});
+
+describe("snapshots", () => {
+  const sent = (sequence: number, value: number, more = {}) =>
+    kept(sequence, value, { sequence, ...more });
+  const role = "snapshot";
+
+  test("one that has overtaken its message counts once", async () => {
+    const events = [sent(0, 10), sent(2, 40, { role }), sent(1, 10, { timeMs: at(2) })];
+    expect(await rowsOf(events)).toEqual(["12,K,s,3,,20"]);
+    expect(await rowsOf([...events, sent(2, 40)])).toEqual(["12,K,s,3,,20"]);
+    expect(await rowsOf([sent(0, 10), sent(hour, 40, { role }), sent(hour + 1, 20)])).toEqual([
+      "12,K,s,1,,10",
+      "13,K,s,2,,30",
+    ]);
+  });
+
+  test("first messages get their keys from it, and nothing is withdrawn", async () => {
+    const events = [
+      sent(0, 10, { key: undefined }),
+      sent(0, 10, { role }),
+      sent(1, 20),
+      status(2, "withdrawn", { key: undefined }),
+    ];
+    expect((await csvOf(events)).lines.slice(1).map((line) => line.slice(24))).toEqual([
+      '"K","s",,10',
+      '"K","s","snapshot",10',
+      '"K","s",,20',
+    ]);
+    expect(await rowsOf(events)).toEqual(["12,K,s,2,,15"]);
   });
 });
 

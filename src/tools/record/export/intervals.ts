@@ -17,6 +17,8 @@ class Series {
   /** The program that sent the last value, and that value's group of rows. */
   id: string | undefined;
   group = "";
+  /** The sequence number of its snapshot that has counted as a message. */
+  counted: number | undefined;
   /** The kept value, if later intervals need it. */
   kept: Cells | undefined;
   isFresh = false;
@@ -71,15 +73,20 @@ export class Intervals {
   }
 
   addMessage(table: Table, source: Source, event: MessageEvent, cells: Cells): IntervalRow {
-    const { timeMs, sender, role } = event;
-    const key = event.key ?? keyOf(table, source, cells);
+    const { timeMs, sender, role, key, sequence = -1 } = event;
     const isKept = source.isKept || key !== undefined;
     const { by } = this.#settings;
     const series = this.#seriesOf(table, source.name, key);
     const group = by.length > 0 ? groupOf(table, by, cells) : "";
     const row = this.#rowOf(series, group);
     if (row.status !== undefined) row.status = "fresh";
-    row.add(cells, role === "snapshot");
+    // A snapshot that is newer than its sender's messages has overtaken its own, which may not follow.
+    const isNews = role === "snapshot" && sequence > (source.sequence ?? Infinity);
+    if (role === "snapshot" && !isNews) row.snapshot = { cells, timeMs };
+    else if (sequence !== series.counted || sender !== series.id) row.add(cells);
+    if (isNews || sender !== series.id) series.counted = isNews ? sequence : undefined;
+    if (role !== "snapshot") source.sequence = event.sequence;
+    row.sender = isKept ? undefined : (sender ?? "");
     if (this.#weighs) {
       if (isKept && group !== series.group) series.rows.get(series.group)?.hold(undefined, timeMs);
       row.hold(cells, timeMs);
@@ -94,18 +101,24 @@ export class Intervals {
   addStatus(table: Table, name: string | null, event: StatusEvent, note: string): void {
     const { status, timeMs } = event;
     const series = this.#seriesOf(table, name, event.key);
-    // Such a status is about a message that came without its key.
-    const hasKeys = table.sources.get(event.sender)?.keyField !== undefined;
-    if (hasKeys && event.key === undefined && series.id === undefined) return;
     // After a restart, the old program's value becomes stale while the series has the new one's.
     if (series.id !== undefined && series.id !== event.sender) return;
     const row = this.#rowOf(series, series.group);
     row.status = note;
     series.isFresh = status === "fresh";
     if (status === "withdrawn" || status === "closed") series.kept = undefined;
-    if (!this.#weighs) return;
-    if (series.isFresh) row.hold(series.kept, timeMs);
-    else row.hold(undefined, Math.min(event.sinceMs ?? timeMs, timeMs));
+    const sinceMs = series.isFresh ? timeMs : Math.min(event.sinceMs ?? timeMs, timeMs);
+    // A snapshot that was already stale is no value of this interval.
+    if (!series.isFresh && sinceMs <= (row.snapshot?.timeMs ?? 0)) row.snapshot = undefined;
+    if (this.#weighs) row.hold(series.isFresh ? series.kept : undefined, sinceMs);
+  }
+
+  /** Ends the values of one program, or of all. Kept values have status events instead. */
+  release(id?: string): void {
+    for (const [, , , { rows }] of this.#weighs ? this.#all() : [])
+      for (const row of rows.values())
+        if (row.sender !== undefined && row.sender === (id ?? row.sender))
+          row.hold(undefined, this.#nowMs);
   }
 
   addLoss(table: Table, count: number): void {
@@ -136,11 +149,14 @@ export class Intervals {
   #flush(endMs: number, nextMs: number): void {
     this.#rowCount = 0;
     let staleCount = 0;
+    const [{ zone }, everyMs] = [this.#settings, this.#everyMs];
+    const startMs = everyMs > hourMs ? this.#clockMs - this.#offsetMs : Number.NaN;
+    const shiftMs = startMs ? zone.offsetMsAt(startMs) - zone.offsetMsAt(startMs + everyMs) : 0;
     for (const [table, name, key, series] of this.#all()) {
       for (const [group, row] of series.rows) {
         row.hold(undefined, endMs);
         if (row.isEmpty) continue;
-        const [count, note, cells, stats] = row.finish((varied) =>
+        const [count, note, cells, stats] = row.finish(everyMs + shiftMs, (varied) =>
           [table.noteOfVaried(varied), this.#note].filter(Boolean).join(", "),
         );
         // "as": `groupOf` has written it. A row without a message needs these cells too.
@@ -182,13 +198,6 @@ export class Intervals {
     rows.set(group, (row = new IntervalRow()));
     return row;
   }
-}
-
-/** Multicast leaves the key out of a sender's first messages. */
-function keyOf({ fields }: Table, { keyField }: Source, cells: Cells): string | undefined {
-  if (keyField === undefined) return undefined;
-  const cell = cells[fields.columnsOf(keyField)[0] ?? -1];
-  return cell === undefined || cell === null ? undefined : String(cell);
 }
 
 /** Returns the cells of the fields `by`, as the members of a JSON object. */

@@ -45,9 +45,11 @@ export async function runPass(
           events.push({ kind: "tick", timeMs, clockStepMs });
         continue;
       }
+      if (event.kind === "break" && event.timeMs < (settings.fromMs ?? 0)) continue;
       if (event.timeMs <= toMs) events.push(event);
       else if (event.kind !== "type" && event.kind !== "program") continue;
-      if (catalog?.add(event)) hasNewSender = true;
+      if (event.kind !== "break" && event.kind !== "tick" && catalog?.add(event))
+        hasNewSender = true;
       byteCount += eventBytes + (event.kind === "message" ? event.payload.length : 0);
     }
     waiting.push({ events, dueAt: byteCount + (hasNewSender ? aheadBytes : 0) });
@@ -62,12 +64,16 @@ export async function runPass(
 async function* batchesOf(
   source: ExportSource,
   { fromMs, toMs, stats, ...settings }: Settings,
-): AsyncIterable<readonly MonitorEvent[]> {
+): AsyncIterable<readonly (MonitorEvent | Tick)[]> {
   // A value may be in effect for days. Other topics show when the clock has stepped meanwhile.
   const topics =
     stats.length > 0 && source.info?.periods.length !== 1 ? undefined : settings.topics;
   if (source.batches !== undefined) {
-    yield* source.batches({ fromMs, toMs, topics });
+    const breaks: Tick[] = [];
+    const onBreak = (timeMs: number): void => void breaks.push({ kind: "break", timeMs });
+    for await (const batch of source.batches({ fromMs, toMs, topics, onBreak }))
+      yield breaks.length > 0 ? [...breaks.splice(0), ...batch] : batch;
+    yield breaks;
     return;
   }
   let batch: MonitorEvent[] = [];

@@ -18,6 +18,8 @@ export type Row = readonly [
 
 export interface Stats {
   readonly weighted: number | null;
+  /** The share of the interval that `weighted` covers. */
+  readonly coverage: number;
   readonly min: number;
   readonly max: number;
 }

@@ -21,7 +21,8 @@ export interface Source {
   readonly decode: (payload: Uint8Array) => readonly Cell[];
   readonly name: string | null;
   readonly isKept: boolean;
-  readonly keyField: string | undefined;
+  /** That of its last message, until a value of it becomes stale. */
+  sequence?: number | undefined;
 }
 
 export class Table {
@@ -99,6 +100,8 @@ export class Table {
       columns.push([name + suffix, (row) => row[6][column] ?? null]);
       for (const stat of this.#columnsWithStats.has(column) && !by.includes(name) ? stats : []) {
         columns.push([`${name} ${stat}${suffix}`, (row) => row[7]?.[column]?.[stat] ?? null]);
+        if (stat === "weighted")
+          columns.push([`${name} coverage`, (row) => row[7]?.[column]?.coverage ?? null]);
       }
     }
     // In the order of the message, ten columns about the device would precede its value.

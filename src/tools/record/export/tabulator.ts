@@ -7,6 +7,7 @@ import type { LossEvent, MessageEvent, MonitorEvent, StatusEvent } from "../../m
 import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../schemas/payload-format.ts";
 import type { RecordedPeriod } from "../file/types.ts";
+import { isGone } from "../moment.ts";
 import { type Catalog, Senders } from "./catalog.ts";
 import { CellCache } from "./cell-cache.ts";
 import { Intervals } from "./intervals.ts";
@@ -18,8 +19,9 @@ import { Table } from "./table.ts";
 
 const tablesMax = 2_000;
 
-/** The time of an event that is not exported. */
-export type Tick = { readonly kind: "tick" } & Pick<MonitorEvent, "timeMs" | "clockStepMs">;
+/** The time of an event that is not exported, or at which a break of the recording begins. */
+export type Tick = ({ readonly kind: "tick" } | { readonly kind: "break" }) &
+  Pick<MonitorEvent, "timeMs" | "clockStepMs">;
 
 export class Tabulator {
   readonly tables: Map<string, Table> = new Map();
@@ -42,9 +44,15 @@ export class Tabulator {
 
   /** If it returns a promise, it has not taken the event: await that, and call it again. */
   add(event: MonitorEvent | Tick): Promise<void> | undefined {
-    const wait = this.#takeStep(event) ?? this.#advanceTo(event.timeMs);
-    if (wait !== undefined || event.kind === "program" || event.kind === "tick") return wait;
-    if (event.kind === "type") {
+    // The time of a break comes from an index, which rounds it.
+    const leastMs = (event.kind === "break" && this.#intervals?.nowMs) || -Infinity;
+    const wait = this.#takeStep(event) ?? this.#advanceTo(Math.max(event.timeMs, leastMs));
+    if (wait !== undefined || event.kind === "tick") return wait;
+    if (event.kind === "break") this.#intervals?.release();
+    else if (event.kind === "program") {
+      if (isGone(event) && !this.senders.catalog.isOneShot(event.id))
+        this.#intervals?.release(event.id);
+    } else if (event.kind === "type") {
       this.senders.announce(event);
       const sources = this.tables.get(event.topic)?.sources;
       if (event.sender === undefined) sources?.clear();
@@ -116,8 +124,7 @@ export class Tabulator {
       typeof decoder === "string"
         ? []
         : table.fields.flatten(decoder.toExactValue(payload), schema);
-    const [name, keyField] = [this.senders.nameOf(sender), this.senders.keyFieldOf(topic, sender)];
-    table.sources.set(sender, { failure, decode, name, isKept, keyField });
+    table.sources.set(sender, { failure, decode, name: this.senders.nameOf(sender), isKept });
   }
 
   #addMessage(table: Table, event: MessageEvent): Promise<void> | undefined {
@@ -135,6 +142,12 @@ export class Tabulator {
       table.undecodedCount += 1;
       table.failure ??= failure;
     }
+    const entry = event.key ? undefined : this.senders.catalog.entryOf(table.topic, event.sender);
+    if (entry?.keys ?? entry?.keyField) {
+      // Multicast leaves the key out of a sender's first messages. Its snapshot has it.
+      const cell = entry.keyField && cells[table.fields.columnsOf(entry.keyField)[0] ?? -1];
+      event = { ...event, key: entry.keys?.get(event.sequence ?? -1) ?? cell?.toString() };
+    }
     if (this.#intervals === undefined) {
       const role = event.role === "message" ? null : event.role;
       this.#addRow(table, event, failure === undefined ? role : `not decoded: ${failure}`, cells);
@@ -147,6 +160,10 @@ export class Tabulator {
 
   #addStatus(table: Table, event: StatusEvent): void {
     const { status, sender } = event;
+    // Such a status is about a message that came without its key, and ends only that duplicate.
+    const { keyField, keys } = this.senders.catalog.entryOf(table.topic, sender) ?? {};
+    if (event.key === undefined && sender !== undefined && (keys ?? keyField) !== undefined) return;
+    if (status !== "fresh") delete table.sources.get(sender)?.sequence;
     const note = status === "fresh" || status === "withdrawn" ? status : `stale: ${status}`;
     if (this.#intervals === undefined) this.#addRow(table, event, note, []);
     else this.#intervals.addStatus(table, this.senders.nameOf(sender), event, note);

@@ -238,6 +238,7 @@ class PartsRecording implements Recording {
         // After a part that was deleted, the reader lacks the state.
         const skipsRepeated = follows && before?.isDeleted === false;
         if (before !== undefined && !(skipsRepeated && part.repeatsState)) {
+          options.onBreak?.(before.all.endMs);
           const batch = selection.select(await eventsBetween(before, part));
           if (batch.length > 0) yield batch;
         }

@@ -40,7 +40,8 @@ export class Selection {
 
   /** @throws {UsageError} */
   static check(options: RecordingEventsOptions): void {
-    checkOptions("events", options, { fromMs: "a number", toMs: "a number", topics: "an array" });
+    const times = { fromMs: "a number", toMs: "a number" } as const;
+    checkOptions("events", options, { ...times, topics: "an array", onBreak: "a function" });
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY, topics } = options;
     if (!(fromMs <= toMs)) {
       throw new UsageError(`fromMs is ${fromMs} and toMs is ${toMs}; give two times in order`, {

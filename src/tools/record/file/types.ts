@@ -57,6 +57,8 @@ export interface RecordingEventsOptions {
   readonly toMs?: number | undefined;
   /** Default: all. Programs, and losses of an unknown topic, are always included. */
   readonly topics?: readonly TopicPattern[] | undefined;
+  /** Called where the reader passes a break, with the time of the last event before it. */
+  readonly onBreak?: ((timeMs: number) => void) | undefined;
 }
 
 /** One or more MCAP files, as they were when they were opened. */
