@@ -99,7 +99,7 @@ export interface Status {
   readonly recorder?: RecorderStatus;
   /** From 0 to 1, while a recording loads. */
   readonly loadedShare?: number;
-  /** Why the page does not show a whole recording. */
+  /** Why the page does not show a whole recording, or a step of its clock. */
   readonly fileProblem?: string;
 }
 
@@ -257,6 +257,8 @@ export interface Plot {
   /** How many stored values the lines stand for. Where `isThinned`, only extremes are stored. */
   readonly pointCount: number;
   readonly isThinned: boolean;
+  /** Each value holds until the next one. */
+  readonly isKept: boolean;
 }
 
 export interface PlotLine {

@@ -118,3 +118,9 @@ export function shorten(text: string, lengthMax: number): string {
 export function formatLine(text: string): string {
   return clip(text, 120).replaceAll(/\s+/g, " ");
 }
+
+/** The title of `Status.fileProblem`. A step of the clock loses nothing. */
+export function titleOf(problem: string): string {
+  const isStep = problem.startsWith("Note: the clock ");
+  return isStep ? "The clock changed." : "The recording is incomplete.";
+}

@@ -3,7 +3,7 @@ import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
 import { useState } from "preact/hooks";
 import type { RecorderStatus } from "../api.ts";
-import { formatBytes, formatClock, formatCount } from "../format.ts";
+import { formatBytes, formatClock, formatCount, titleOf } from "../format.ts";
 import { connection, queryError } from "./client.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { status } from "./network.ts";
@@ -72,7 +72,7 @@ export function Notices(): VNode {
         </Notice>
       )}
       {isOpen && current?.fileProblem !== undefined && (
-        <Notice title="The recording is incomplete.">{current.fileProblem}</Notice>
+        <Notice title={titleOf(current.fileProblem)}>{current.fileProblem}</Notice>
       )}
       {isOpen && current && current.lostCount > 0 && current.lostCount !== seenLostCount && (
         <Notice

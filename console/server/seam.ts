@@ -44,21 +44,33 @@ export async function* joinedEvents(
   );
   const streams = reached.map((history) => history.events(fromMs, toMs));
   const seamStartMs = (reached[0]?.firstMs ?? Infinity) - seamMs;
-  /** The last logged message of each kept value. The network repeats it as a snapshot. */
-  const logged = new Map<string, number | undefined>();
-  const idOf = ({ topic, key, sender }: MessageEvent): string => `${topic} ${sender} ${key}`;
+  /** The last event of each kept value. The network repeats a message as a snapshot. */
+  const logged = new Map<string, MessageEvent | StatusEvent>();
+  const kept = new Set<string>();
+  const idOf = ({ topic, key, sender }: MessageEvent | StatusEvent): string =>
+    `${topic} ${sender} ${key}`;
   const late: MonitorEvent[] = [];
   if (log !== undefined && fromMs <= log.span.toMs) {
     const logSpan = { fromMs, toMs: Math.min(toMs, log.span.toMs) };
     for await (const batch of log.batches(logSpan, topics)) {
       for (const event of batch) {
-        if (event.kind === "message" && reached[0]?.types.get(event.topic)?.isKept) {
-          logged.set(idOf(event), event.sequence);
-        }
+        if (event.kind === "type" && event.kept !== undefined) kept.add(event.topic);
+        if (event.kind === "message" && event.role === "snapshot") kept.add(event.topic);
+        if (event.kind === "message" && kept.has(event.topic)) logged.set(idOf(event), event);
+        if (event.kind === "status") logged.set(idOf(event), event);
         if (event.timeMs < seamStartMs) yield event;
         else late.push(event);
       }
     }
+    // Nobody has seen whether the kept values held between the log and the network.
+    const timeMs = logSpan.toMs;
+    const isGap = live.length > 0 && timeMs < toMs && (live[0]?.firstMs ?? toMs) > timeMs + seamMs;
+    for (const last of isGap ? logged.values() : []) {
+      if (last.kind === "status" && last.status !== "fresh") continue;
+      const about = { topic: last.topic, key: last.key, sender: last.sender };
+      yield { kind: "status", timeMs, ...about, status: "connection-lost", sinceMs: timeMs };
+    }
+    if (isGap) logged.clear();
   }
   late.reverse();
   for (const stream of streams) {
@@ -68,9 +80,8 @@ export async function* joinedEvents(
         late.pop();
       }
       const isSnapshot = event.kind === "message" && event.role === "snapshot";
-      if (
-        !(isSnapshot && event.sequence !== undefined && logged.get(idOf(event)) === event.sequence)
-      )
+      const last = isSnapshot && event.sequence !== undefined ? logged.get(idOf(event)) : undefined;
+      if (!(isSnapshot && last?.kind === "message" && last.sequence === event.sequence))
         yield event;
     }
   }

@@ -20,3 +20,11 @@ function table({ times, values }: Points): uPlot.AlignedData {
   let previous = -Infinity;
   return [times.map((time) => (previous = Math.max(time, previous + 0.001))), [...values]];
 }
+
+/** A kept value holds until the next one, or until a gap: a slope would show values it never had. */
+export function withHolds<Line extends Points>(line: Line): Line {
+  const times = line.times.flatMap((timeMs) => [timeMs, timeMs]);
+  const values = line.values.flatMap((value, index) => [line.values[index - 1] ?? null, value]);
+  const isNeeded = (_: unknown, at: number): boolean => at % 2 === 1 || values[at] !== null;
+  return { ...line, times: times.filter(isNeeded), values: values.filter(isNeeded) };
+}

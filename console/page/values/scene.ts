@@ -5,6 +5,7 @@ import { formatNumber, shorten } from "../../format.ts";
 import { tintOf } from "../theme.ts";
 import type { Size } from "../use-size.ts";
 import { view } from "../view.ts";
+import { withHolds } from "./aligned-data.ts";
 import { type Tick, valueTicks } from "./ticks.ts";
 import { spanMinMs } from "./use-plots.ts";
 
@@ -68,7 +69,7 @@ const [titlePixels, axisPixels] = [22, 36];
 export function makeScene(
   main: Plot,
   compared: readonly NamedPlot[],
-  { keys, kept }: TypeDetail,
+  { keys }: TypeDetail,
   size: Size,
 ): Scene {
   const { toMs, field } = main;
@@ -76,9 +77,8 @@ export function makeScene(
   let nextTint = Math.max(keys.length, main.lines.length);
   for (const { name, plot } of [{ name: "", plot: main }, ...compared]) {
     const isCompared = plot !== main;
-    const isKept = !isCompared && kept !== undefined;
     for (const [index, given] of plot.lines.entries()) {
-      const line = isKept ? withHolds(given, Math.max(2500, (toMs - plot.fromMs) / 25)) : given;
+      const line = plot.isKept ? withHolds(given) : given;
       const lastIndex = line.values.findLastIndex((value) => value !== null);
       const [timeMs, value] = [line.times[lastIndex], line.values[lastIndex]];
       if (timeMs === undefined || typeof value !== "number") continue;
@@ -100,7 +100,7 @@ export function makeScene(
           values: [...line.values.slice(0, lastIndex + 1), value],
         }),
         label,
-        outages: isKept ? outagesOf(line) : [],
+        outages: plot.isKept && !isCompared ? outagesOf(line) : [],
         field: { ...plot.field, ...(unit !== undefined && { unit }) },
         tint: tintOf(position),
         scale: `y ${plot.field.states?.join() ?? unit ?? `of ${name}`}`,
@@ -202,21 +202,6 @@ export function spread(wanted: readonly number[], { top, bottom }: Scene): numbe
 function shortenInside(text: string, lengthMax: number): string {
   const half = Math.floor(lengthMax / 2);
   return text.length <= lengthMax ? text : `${text.slice(0, half)}…${text.slice(-half)}`;
-}
-
-/** A set-point that changes after a long pause has jumped: a slope would show values it never had. */
-function withHolds(line: PlotLine, pauseMs: number): PlotLine {
-  const points = line.times.flatMap((timeMs, index) => {
-    const [beforeMs = timeMs, before = null] = [line.times[index - 1], line.values[index - 1]];
-    const point = { timeMs, value: line.values[index] ?? null };
-    const isHeld = before !== null && (point.value === null || timeMs - beforeMs > pauseMs);
-    return isHeld ? [{ timeMs, value: before }, point] : [point];
-  });
-  return {
-    ...line,
-    times: points.map(({ timeMs }) => timeMs),
-    values: points.map(({ value }) => value),
-  };
 }
 
 function outagesOf({ times, values }: PlotLine): Trace["outages"] {

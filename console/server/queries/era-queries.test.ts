@@ -6,6 +6,7 @@ import { createRecordingFile, openRecording } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import { keptByTank, topic } from "../../../test/support/console/events.ts";
 import { newFolder } from "../../../test/support/console/recordings.ts";
+import { titleOf } from "../../format.ts";
 import { Eras } from "../eras.ts";
 import { Store } from "../history/store.ts";
 import { RecordingLoader } from "../recording-loader.ts";
@@ -116,6 +117,67 @@ test("between the log and the network, a kept value is stale", async () => {
   expect(await shownAt(startMs + 30_000)).toEqual(["2", stale, "stale"]);
   expect(await shownAt(seamMs)).toEqual(["7", undefined, "value"]);
 });
+
+async function downloaded(log, live) {
+  const notes = [];
+  const span = { fromMs: startMs, toMs: Infinity };
+  for await (const event of joinedEvents(log, live.all, span, undefined)) {
+    if (event.kind === "status" || event.kind === "program") notes.push(event.status);
+    if (event.kind === "message") notes.push(event.sequence);
+  }
+  return notes;
+}
+
+const statusAt = (timeMs, status) => ({ kind: "status", timeMs, ...about, key: "A", status });
+
+test.each([
+  ["a fresh value", [], ["connection-lost"]],
+  ["a stale value", [statusAt(startMs + 2000, "marked")], ["marked"]],
+  ["a withdrawn value", [statusAt(startMs + 2000, "withdrawn")], ["withdrawn"]],
+])("a download invents nothing about %s while nobody listened", async (_, last, notes) => {
+  const seamMs = startMs + 60_000;
+  for (const hasRestarted of [false, true]) {
+    const folder = newFolder();
+    const first = [described(startMs), ...readings(startMs, 0, 3), ...last];
+    await write(join(folder, "log.part-000001.mcap"), first);
+    // A logger that has written none of its snapshots yet.
+    if (hasRestarted)
+      await write(join(folder, "log.part-000002.mcap"), [described(seamMs - 15_000)]);
+    const live = liveWith([described(seamMs), reading(seamMs, 2, 2, "snapshot")]);
+    const { log } = await open(join(folder, "log.mcap"), { live, seamMs });
+    expect(await downloaded(log, live)).toEqual([0, 1, 2, ...notes, 2]);
+  }
+});
+
+test("a kept number is drawn in steps", async () => {
+  const live = liveWith([described(startMs), ...readings(startMs, 0, 3)]);
+  const { handlers, plot } = await open(undefined, { live });
+  expect((await plot()).isKept).toBe(true);
+  expect(await handlers.rows({ rows: [{ topic, key: "A" }] })).toMatchObject([{ isStep: true }]);
+});
+
+test.each([-600_000, -40 * 365 * 86_400_000])(
+  "after a step of %i ms, each reading is plotted once",
+  async (stepMs) => {
+    const events = [
+      described(startMs),
+      ...readings(startMs, 0, 3),
+      ...readings(startMs + stepMs, 3, 2),
+      ...readings(startMs + 5000, 5, 2),
+    ];
+    const path = join(newFolder(), "log.mcap");
+    await write(path, events);
+    const recorded = await open(path);
+    for (const { lines } of [recorded, await open(undefined, { live: liveWith(events) })]) {
+      const all = (await lines({ spanMs: 900_000 })).flat().filter((each) => each !== null);
+      expect(all.toSorted((one, other) => one - other)).toEqual(
+        stepMs < -600_000 ? [0, 1, 2, 5, 6] : [0, 1, 2, 3, 4, 5, 6],
+      );
+    }
+    const { fileProblem } = await recorded.handlers.status({});
+    expect(titleOf(fileProblem)).toBe("The clock changed.");
+  },
+);
 
 test("a sparkline begins in the log, at the pace of its sensor", async () => {
   const path = join(newFolder(), "log.mcap");

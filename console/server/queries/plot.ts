@@ -67,7 +67,8 @@ export function* plotSteps(
     : { path: query.field };
   const splitFields = splitFieldsOf(shown, query.by);
   const isThinned = shown.flat().some(({ series }) => series.thinnedUntilMs >= fromMs);
-  return { fromMs, toMs, field, lines, splitFields, lineCount: all.length, pointCount, isThinned };
+  const flags = { isThinned, isKept: pieces.some(({ type }) => type.isKept) };
+  return { fromMs, toMs, field, lines, splitFields, lineCount: all.length, pointCount, ...flags };
 }
 
 interface Points {
@@ -116,9 +117,13 @@ function read(piece: Piece, span: PlotSpan, states: readonly string[], points: P
       points.values.findLast((each) => each !== null) &&
     (points.values.at(-1) !== null || Number.isNaN(series.at(snapshotMs + 100)?.value));
   if (isRepeated && snapshotMs >= span.fromMs) points.count -= 1;
+  let resumedMs = snapshotMs;
   points.count += series.read(span, (timeMs, value) => {
     if (isRepeated && timeMs === snapshotMs && !Number.isNaN(value)) return;
-    push(points, timeMs, scale(value));
+    if (piece.type.isKept && points.values.at(-1) === null) resumedMs = timeMs;
+    // After a step of the clock, a reading may replace the carried-over value at once.
+    const isReplaced = timeMs === resumedMs && value !== series.valueAt(timeMs);
+    if (!isReplaced || Number.isNaN(value)) push(points, timeMs, scale(value));
   });
 }
 

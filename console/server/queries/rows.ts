@@ -115,7 +115,7 @@ function sparkOf(
     held = values.at(-1) ?? held;
     return fromMs + index * widthMs > endMs || Number.isNaN(value) ? null : value;
   });
-  return { spark, ...(field.kind !== "number" && { isStep: true }) };
+  return { spark, ...((type.isKept || field.kind !== "number") && { isStep: true }) };
 }
 
 /** Of the extremes of an interval, the one that makes a spike visible. */
