@@ -46,9 +46,9 @@ export async function* joinedEvents(
   const seamStartMs = (reached[0]?.firstMs ?? Infinity) - seamMs;
   /** The last event of each kept value. The network repeats a message as a snapshot. */
   const logged = new Map<string, MessageEvent | StatusEvent>();
-  const kept = new Set<string>();
-  const idOf = ({ topic, key, sender }: MessageEvent | StatusEvent): string =>
-    `${topic} ${sender} ${key}`;
+  const kept = new Set([...(reached[0]?.types ?? [])].flatMap(([id, it]) => (it.isKept ? id : [])));
+  const idOf = (it: MessageEvent | StatusEvent): string => `${it.topic} ${it.sender} ${it.key}`;
+  let isGap = false;
   const late: MonitorEvent[] = [];
   if (log !== undefined && fromMs <= log.span.toMs) {
     const logSpan = { fromMs, toMs: Math.min(toMs, log.span.toMs) };
@@ -64,13 +64,12 @@ export async function* joinedEvents(
     }
     // Nobody has seen whether the kept values held between the log and the network.
     const timeMs = logSpan.toMs;
-    const isGap = live.length > 0 && timeMs < toMs && (live[0]?.firstMs ?? toMs) > timeMs + seamMs;
+    isGap = live.length > 0 && timeMs < toMs && (live[0]?.firstMs ?? toMs) > timeMs + seamMs;
     for (const last of isGap ? logged.values() : []) {
       if (last.kind === "status" && last.status !== "fresh") continue;
       const about = { topic: last.topic, key: last.key, sender: last.sender };
       yield { kind: "status", timeMs, ...about, status: "connection-lost", sinceMs: timeMs };
     }
-    if (isGap) logged.clear();
   }
   late.reverse();
   for (const stream of streams) {
@@ -83,6 +82,7 @@ export async function* joinedEvents(
       const last = isSnapshot && event.sequence !== undefined ? logged.get(idOf(event)) : undefined;
       if (!(isSnapshot && last?.kind === "message" && last.sequence === event.sequence))
         yield event;
+      else if (isGap) yield { ...event, kind: "status", status: "fresh", sinceMs: undefined };
     }
   }
   yield* late.reverse();

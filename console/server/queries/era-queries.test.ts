@@ -145,7 +145,8 @@ test.each([
       await write(join(folder, "log.part-000002.mcap"), [described(seamMs - 15_000)]);
     const live = liveWith([described(seamMs), reading(seamMs, 2, 2, "snapshot")]);
     const { log } = await open(join(folder, "log.mcap"), { live, seamMs });
-    expect(await downloaded(log, live)).toEqual([0, 1, 2, ...notes, 2]);
+    const end = hasRestarted || last.length > 0 ? 2 : "fresh";
+    expect(await downloaded(log, live)).toEqual([0, 1, 2, ...notes, end]);
   }
 });
 
