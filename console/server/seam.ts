@@ -49,6 +49,8 @@ export async function* joinedEvents(
   const kept = new Set([...(reached[0]?.types ?? [])].flatMap(([id, it]) => (it.isKept ? id : [])));
   const idOf = (it: MessageEvent | StatusEvent): string => `${it.topic} ${it.sender} ${it.key}`;
   let isGap = false;
+  const statusOf = ({ timeMs, topic, key, sender }: MessageEvent | StatusEvent) =>
+    ({ kind: "status", timeMs, topic, key, sender, status: "fresh", sinceMs: undefined }) as const;
   const late: MonitorEvent[] = [];
   if (log !== undefined && fromMs <= log.span.toMs) {
     const logSpan = { fromMs, toMs: Math.min(toMs, log.span.toMs) };
@@ -67,8 +69,7 @@ export async function* joinedEvents(
     isGap = live.length > 0 && timeMs < toMs && (live[0]?.firstMs ?? toMs) > timeMs + seamMs;
     for (const last of isGap ? logged.values() : []) {
       if (last.kind === "status" && last.status !== "fresh") continue;
-      const about = { topic: last.topic, key: last.key, sender: last.sender };
-      yield { kind: "status", timeMs, ...about, status: "connection-lost", sinceMs: timeMs };
+      yield { ...statusOf(last), timeMs, status: "connection-lost", sinceMs: timeMs };
     }
   }
   late.reverse();
@@ -82,7 +83,7 @@ export async function* joinedEvents(
       const last = isSnapshot && event.sequence !== undefined ? logged.get(idOf(event)) : undefined;
       if (!(isSnapshot && last?.kind === "message" && last.sequence === event.sequence))
         yield event;
-      else if (isGap) yield { ...event, kind: "status", status: "fresh", sinceMs: undefined };
+      else if (isGap) yield statusOf(event);
     }
   }
   yield* late.reverse();
