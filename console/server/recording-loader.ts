@@ -5,7 +5,6 @@ import type { MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
 import type { Status } from "../api.ts";
 import { dayMs } from "../format.ts";
-import { withoutGuesses } from "./breaks.ts";
 import { Eras } from "./eras.ts";
 import { reasonOf } from "./history/decoding.ts";
 import type { History } from "./history/index.ts";
@@ -115,14 +114,13 @@ export class RecordingLoader {
     topics?: readonly string[],
   ): AsyncGenerator<readonly MonitorEvent[]> {
     const recording = this.#recording;
-    const { firstMs, lastMs, periods } = recording.info;
+    const { firstMs, periods } = recording.info;
     const isStart = fromMs <= firstMs && periods.every((each) => each.firstMs >= fromMs);
     const seam = this.#seam;
     const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
     const options = { fromMs: isStart ? undefined : fromMs, toMs, topics };
-    const known = withoutGuesses(lastMs - seamMs);
     for await (const batch of recording.batches(options)) {
-      yield isNear ? known(batch).filter((event) => !seam.isLive(event)) : known(batch);
+      yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
     }
   }
 

@@ -1,6 +1,6 @@
 // @module-tag long
 /** A log and a network in one console, and clocks that step. */
-import { rmSync } from "node:fs";
+import { rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
 import { createRecordingFile, openRecording } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
@@ -141,8 +141,11 @@ test.each([
     const first = [described(startMs), ...readings(startMs, 0, 3), ...last];
     await write(join(folder, "log.part-000001.mcap"), first);
     // A logger that has written none of its snapshots yet.
-    if (hasRestarted)
-      await write(join(folder, "log.part-000002.mcap"), [described(seamMs - 15_000)]);
+    if (hasRestarted) {
+      const path = join(folder, "log.part-000002.mcap");
+      await write(path, [described(seamMs - 15_000)]);
+      truncateSync(path, statSync(path).size - 1);
+    }
     const live = liveWith([described(seamMs), reading(seamMs, 2, 2, "snapshot")]);
     const { log } = await open(join(folder, "log.mcap"), { live, seamMs });
     const end = hasRestarted || last.length > 0 ? 2 : "fresh";

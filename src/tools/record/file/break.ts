@@ -25,7 +25,8 @@ export async function eventsBetween(before: Part, part: Part): Promise<MonitorEv
       change.continueWith(event);
     }
   }
-  return change.events;
+  // A recorder that is still writing, or was killed, may not have written what it has found.
+  return part.file.isComplete || part.repeatsState ? change.events : change.staleEvents;
 }
 
 /** What a break does to the kept values and programs of a moment. */
@@ -53,11 +54,15 @@ export class Change {
     return this.#ended.size === 0;
   }
 
+  get staleEvents(): MonitorEvent[] {
+    return [...this.#stale.values()];
+  }
+
   get events(): MonitorEvent[] {
     // As on a network, a program withdraws its values before it closes.
     const rank = ({ kind }: MonitorEvent): number => (kind === "program" ? 1 : 0);
     const ended = [...this.#ended.values()].sort((one, other) => rank(one) - rank(other));
-    return [...this.#stale.values(), ...ended];
+    return [...this.staleEvents, ...ended];
   }
 
   /** The value or program of this event still exists after the break. */
