@@ -26,7 +26,7 @@ export async function monthOfReadings({ isQuick }: Pick<Settings, "isQuick">): P
   }
 }
 
-export async function measureLog(path: string): Promise<readonly Row[]> {
+async function measureLog(path: string): Promise<readonly Row[]> {
   const server = await RunningConsole.startWith(path);
   try {
     await until(async () => {

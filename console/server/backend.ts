@@ -13,7 +13,7 @@ import { type LogOptions, RecordingLoader, type Seam } from "./recording-loader.
 import { joinedEvents, seamOf } from "./seam.ts";
 import type { Backend } from "./serve.ts";
 
-export interface NetworkOptions {
+interface NetworkOptions {
   /** A hidden, passive plexus with its transports. The caller closes it. */
   readonly plexus: Plexus;
   /** The names of the transports, without credentials. */

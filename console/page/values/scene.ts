@@ -27,7 +27,7 @@ export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "st
 }
 
 /** A horizontal band of the plot, with an axis of its own. */
-export interface Lane {
+interface Lane {
   readonly title: string;
   readonly low: number;
   readonly high: number;

@@ -3,13 +3,13 @@
  * news: ordinary heartbeats and lease renewals. They need no quick repair; see `EpgmSource.send`.
  */
 import { ByteReader } from "../../protocol/byte-reader.ts";
-import { senderFlags } from "../../protocol/kept/control-codec.ts";
+import { beatFlags, senderFlags } from "../../protocol/kept/control-codec.ts";
 import { renewalMs } from "../../protocol/kept/peer-table.ts";
 
 const kinds = { follow: 1, beat: 2 } as const;
 
-/** The flags of a heartbeat that only describe its sender. */
-const senderInfoFlags = senderFlags.name | senderFlags.storeId;
+/** The flags of a heartbeat that only describe its sender and its time. */
+const senderInfoFlags = senderFlags.name | senderFlags.storeId | beatFlags.sentAt;
 
 /**
  * A `follow` this long after the previous one counts as a renewal. If it is in fact a reply to a new

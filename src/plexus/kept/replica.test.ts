@@ -6,7 +6,7 @@ import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { Replica } from "./replica.ts";
 
-const owner = { contested: () => {} };
+const owner = { contested: () => {}, notified: (outcome) => outcome };
 
 test("a value that becomes stale while nothing else happens is told", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: true });

@@ -29,7 +29,7 @@ import type {
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
 const followFlags = { isNew: 1 } as const;
-const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
+export const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
 /** Further flags of both `beat` and `told`. */
