@@ -223,10 +223,14 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
   "an export has each recorded message once"({ history }, expect) {
     const idOf = ({ run, serial }: Where & Item) => run.name + serial;
     const rows = groupBy(history.all("exported"), idOf);
+    const undecoded = groupBy(history.all("undecoded"), ({ run, serial }) => run.name + serial);
     for (const [id, items] of groupBy(history.all("recorded"), idOf)) {
       const count = rows.get(id)?.length ?? 0;
+      // The export may read a message without its sender's schema, by that of a subscriber.
+      const countMax = items.length + (undecoded.get(id)?.length ?? 0);
       const text = `has ${count} rows for ${items.length} of ${describe(items[0])}`;
-      if (items[0].value !== null) expect(count === items.length, items[0], text);
+      if (items[0].value !== null)
+        expect(count >= items.length && count <= countMax, items[0], text);
     }
   },
 
