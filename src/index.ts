@@ -61,6 +61,7 @@ export type { FilterOptions } from "./ganglion/filter.ts";
 export { InprocGanglion } from "./ganglion/inproc.ts";
 export { type OpenOptions, openGanglion } from "./ganglion/open.ts";
 export type {
+  OpenMeshOptions,
   OpenMqttOptions,
   OpenMulticastOptions,
   OpenNatsOptions,

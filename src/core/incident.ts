@@ -141,6 +141,7 @@ export interface OtherIncident extends IncidentBase {
     | "undeclared-member"
     | "commands-doubled"
     | "route-unpublished"
+    | "unprotected"
     | "option-ignored";
   readonly reason?: undefined;
 }

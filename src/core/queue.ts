@@ -87,6 +87,7 @@ export class BoundedQueue<T> {
   /** The same sum over the items of the waiting senders. */
   #waitingBytes = 0;
   #isReferenced = true;
+  #isShedding = false;
   readonly #drainCounter = new DrainCounter();
   #cachedDropCause: Error | undefined;
 
@@ -149,7 +150,7 @@ export class BoundedQueue<T> {
       this.#push(item);
       return undefined;
     }
-    switch (this.policy) {
+    switch (this.#isShedding ? "drop-newest" : this.policy) {
       case "drop-newest":
         this.#dropped(item, "queue-full", this.#dropCause);
         return undefined;
@@ -167,6 +168,21 @@ export class BoundedQueue<T> {
     }
   }
 
+  /** True while senders wait for room. */
+  get isBlocking(): boolean {
+    return this.#waiters.size > 0;
+  }
+
+  /** Drops the messages of waiting senders, and lets no sender wait until a message has left. */
+  shed(): void {
+    this.#isShedding = true;
+    for (const waiter of this.#waiters) {
+      this.#removeWaiter(waiter);
+      this.#dropped(waiter.item, "queue-full", this.#dropCause);
+      waiter.settle();
+    }
+  }
+
   /** The oldest message, which stays in the queue. */
   peek(): T | undefined {
     return this.#depth === 0 ? undefined : this.#items[this.#head];
@@ -180,6 +196,7 @@ export class BoundedQueue<T> {
     this.#items[this.#head] = undefined;
     this.#head = (this.#head + 1) % this.#items.length;
     this.#depth -= 1;
+    this.#isShedding = false;
     this.#bytes -= this.#byteCountOf?.(item) ?? 0;
     this.#admit();
     this.#drainCounter.left(1, this.#depth);

@@ -269,6 +269,7 @@ export class Connection {
       pong: (context) => this.#sink.pong(context),
       talk: (message) => this.#sink.talk?.(message),
       held: (isHeld) => this.#sink.held?.(isHeld),
+      command: (name, data) => this.#sink.command?.(name, data),
     };
   }
 

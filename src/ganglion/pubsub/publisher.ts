@@ -4,7 +4,7 @@ import type { Impulse } from "../../core/impulse.ts";
 import type { CompleteQueueOptions, Patience } from "../../core/queue.ts";
 import { isTopic } from "../../core/topic.ts";
 import type { PeerAddress, StreamAddress } from "../../io/address.ts";
-import type { CloseReason, Connection } from "../../io/connection.ts";
+import type { CloseReason } from "../../io/connection.ts";
 import { type Listener, type ListenerOptions, listen } from "../../io/listener.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
 import { TopicNumbering } from "../../protocol/compact/topic.ts";
@@ -19,7 +19,7 @@ import { withIdleTimeout } from "../wire/idle-timeout.ts";
 import type { WireLink } from "../wire/link.ts";
 import { Outbox } from "../wire/outbox.ts";
 import { SharedMessage } from "./shared-message.ts";
-import { SubscriberLink } from "./subscriber-link.ts";
+import { SubscriberLink, type SubscriberLinkOwner } from "./subscriber-link.ts";
 import type { PubSubSynapse, Subscriber } from "./synapse.ts";
 import { TotalQueueLimit } from "./total-queue-limit.ts";
 
@@ -49,7 +49,6 @@ export interface PublisherOptions {
   /** The limit for the queues of all subscribers together. */
   readonly queueBytesTotalMax: number;
   readonly limits: SubscriptionLimits;
-  readonly listener: ListenerOptions;
 }
 
 export class Publisher {
@@ -83,14 +82,18 @@ export class Publisher {
    * @returns The address, with the port that the operating system chose if none was given.
    * @throws {TransportError} (rejects) if the address cannot be bound.
    */
-  async open(address: StreamAddress): Promise<StreamAddress> {
-    const listener = await listen(address, this.#options.listener, {
-      accept: (connection) => this.#accept(connection),
+  async open(address: StreamAddress, options: ListenerOptions): Promise<StreamAddress> {
+    const listener = await listen(address, options, {
+      accept: (connection) => this.add((owner) => new SubscriberLink(connection, owner)),
       failed: (cause, place) => this.#owner.failed(cause, place),
     });
     this.#listener = listener;
     if (!this.#referenced) listener.unref();
     return listener.address;
+  }
+
+  get subscribers(): Iterable<Subscriber> {
+    return this.#subscribers;
   }
 
   /** The connections to subscribers. */
@@ -220,8 +223,9 @@ export class Publisher {
     return [...this.#subscribers].flatMap(({ link, outbox }) => [link, outbox]);
   }
 
-  #accept(connection: Connection): SubscriberLink {
-    const link: SubscriberLink = new SubscriberLink(connection, {
+  /** Adds the subscriber on a new connection. */
+  add<Link extends SubscriberLink>(makeLink: (owner: SubscriberLinkOwner) => Link): Link {
+    const link: Link = makeLink({
       ready: () => {
         subscriber.outbox.connect(link);
         if (link.isPlexoPeer) this.#owner.nodeConnected();

@@ -13,9 +13,7 @@ import { UsageError } from "../../util/errors.ts";
 import type { WireLink } from "../wire/link.ts";
 import { streamAddressTable } from "../wire/options.ts";
 import { RemotePublisher, type RemotePublisherOwner } from "./remote-publisher.ts";
-import { prefixOf } from "./subscription-prefix.ts";
-
-const utf8 = new TextEncoder();
+import { WantedPrefixes } from "./subscription-prefix.ts";
 
 export class RemotePublishers {
   readonly #options: ConnectorOptions;
@@ -25,11 +23,7 @@ export class RemotePublishers {
   readonly #byAddress = new Map<string, RemotePublisher>();
   /** Removed publishers whose connections have not closed yet. */
   readonly #leaving = new Set<RemotePublisher>();
-  /** The prefixes to subscribe to, each with the number of topics and patterns that need it. */
-  readonly #wanted = new Map<string, number>();
-  /** The prefixes to subscribe to on each new connection. */
-  readonly #prefixes = (): Uint8Array[] =>
-    [...this.#wanted.keys()].map((prefix) => utf8.encode(prefix));
+  readonly #prefixes = new WantedPrefixes();
   #inEffect: Promise<void> | undefined;
   #referenced = true;
 
@@ -80,7 +74,9 @@ export class RemotePublishers {
       addresses.set(key, address);
     }
     for (const [key, address] of addresses) {
-      const publisher = new RemotePublisher(address, this.#options, this.#owner, this.#prefixes);
+      const publisher = new RemotePublisher(address, this.#options, this.#owner, () =>
+        this.#prefixes.all(),
+      );
       if (!this.#referenced) publisher.unref();
       this.#byAddress.set(key, publisher);
     }
@@ -107,23 +103,11 @@ export class RemotePublishers {
     for (const publisher of this.#byAddress.values()) publisher.retryNow();
   }
 
-  /** Subscribes to a topic or pattern. Calls are reference-counted. */
-  want(target: TopicPattern): void {
-    const prefix = prefixOf(target);
-    const count = this.#wanted.get(prefix) ?? 0;
-    this.#wanted.set(prefix, count + 1);
-    if (count > 0) return;
-    for (const publisher of this.#byAddress.values()) publisher.subscribe(utf8.encode(prefix));
-  }
-
-  /** Undoes one `want`. */
-  unwant(target: TopicPattern): void {
-    const prefix = prefixOf(target);
-    const count = this.#wanted.get(prefix) ?? 0;
-    if (count > 1) this.#wanted.set(prefix, count - 1);
-    if (count !== 1) return;
-    this.#wanted.delete(prefix);
-    for (const publisher of this.#byAddress.values()) publisher.cancel(utf8.encode(prefix));
+  /** Subscribes to a topic or pattern, or undoes that. Calls are reference-counted. */
+  setInterest(target: TopicPattern, isWanted: boolean): void {
+    const prefix = this.#prefixes.change(target, isWanted);
+    if (prefix === undefined) return;
+    for (const each of this.#byAddress.values()) each[isWanted ? "subscribe" : "cancel"](prefix);
   }
 
   /** Resolves when all reachable publishers have all subscriptions. */

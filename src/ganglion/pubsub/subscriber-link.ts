@@ -5,6 +5,7 @@ import type { Connection } from "../../io/connection.ts";
 import { byReferenceBytesMin } from "../../io/send-buffer.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { idWithoutMark } from "../../protocol/requests/call-mark.ts";
+import type { Span } from "../../protocol/span.ts";
 import {
   idFrameByteCount,
   topicHeadByteCount,
@@ -107,5 +108,5 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
   }
 
   /** Not called: the session of a PUB discards messages (RFC 29). */
-  protected override receive(): void {}
+  protected override receive(_body: Span, _more: boolean): void {}
 }

@@ -227,6 +227,11 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
     return `${this.#connection.receivedBytes} ${this.#count.received} ${this.#connection.drainCount}`;
   }
 
+  /** Grows while the peer takes what is sent to it. */
+  get progress(): number {
+    return this.#connection.drainCount + this.#count.sent - this.#count.unconfirmed;
+  }
+
   /** True if the peer supports control messages and neither side is closing. */
   get supportsControl(): boolean {
     return this.#isCompact && this.isPeerAccepting && !this.#isEnding;

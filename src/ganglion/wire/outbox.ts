@@ -171,6 +171,16 @@ export class Outbox<S extends WireSynapse> {
     return this.#queue.depth === 0;
   }
 
+  /** True while senders wait for room. */
+  get isBlocking(): boolean {
+    return this.#queue.isBlocking;
+  }
+
+  /** See `BoundedQueue.shed`. */
+  shed(): void {
+    this.#queue.shed();
+  }
+
   /** The number of bytes in the queued payloads. */
   get bytes(): number {
     return this.#queue.bytes;

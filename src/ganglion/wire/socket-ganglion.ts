@@ -41,7 +41,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   /** How long a peer may be idle while a caller waits for it. */
   protected readonly silenceMsMax: number;
   /** The unique id by which plexo peers know this ganglion. */
-  readonly #id: string = new Origin().text;
+  protected readonly instanceId: string = new Origin().text;
   #control: ConnectionControl | undefined;
   #calls: ConnectionCalls | undefined;
   #topics = this.#indexTopics();
@@ -117,7 +117,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   /** What plexo peers learn about this ganglion. */
   get #identity(): PlexoIdentity {
-    const ids = { nodeId: this.junction?.nodeId, ganglionId: this.#id };
+    const ids = { nodeId: this.junction?.nodeId, ganglionId: this.instanceId };
     const { messageBytesMax } = this;
     const { watches } = this.junction ?? {};
     return { version, instanceId: formatInstanceId(ids), messageBytesMax, compactVersion, watches };
@@ -138,7 +138,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   protected override get plexusTalk(): Talk {
     this.#calls ??= new ConnectionCalls(this.carrierHost, this.callsOwner());
     this.#control ??= new ConnectionControl(
-      this.#id,
+      this.instanceId,
       this.talkOwner(),
       this.#calls,
       (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
@@ -154,7 +154,7 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
 
   /** True if the link leads to this ganglion itself. */
   protected isItself(link: WireLink): boolean {
-    return link.peerId === this.#id;
+    return link.peerId === this.instanceId;
   }
 
   // Incidents.

@@ -82,6 +82,8 @@ export interface SessionSink extends HeartbeatSink, SubscriberSink {
   talk?(message: Uint8Array): void;
   /** A plexo peer has sent HOLD (stop sending messages) or RELEASE (continue); see `readAhead`. */
   held?(isHeld: boolean): void;
+  /** Any other command. The bytes are a view. */
+  command?(name: string, data: Uint8Array): void;
 }
 
 const bodyBytesMaxDefault = 64 * 1024 * 1024;
@@ -369,7 +371,8 @@ export class Session implements FrameHandler {
     else if (name === "PING") this.#heartbeat.receivePing(data, !this.#reader.hasMore);
     else if (name === "PONG") this.#heartbeat.receivePong(data);
     else if (name === "HOLD" || name === "RELEASE") this.#sink.held?.(name === "HOLD");
-    else this.#subscriptions?.command(name, data);
+    else if (this.#subscriptions !== undefined) this.#subscriptions.command(name, data);
+    else this.#sink.command?.(name, data);
     // Other commands are ignored, as in libzmq: they may belong to a later revision.
   }
 

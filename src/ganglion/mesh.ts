@@ -1,0 +1,337 @@
+/**
+ * "plexo/mesh": MeshGanglion, which finds its peers by UDP beacons and seeds, and exchanges messages with
+ * each over one TCP connection.
+ */
+
+import process from "node:process";
+import type { Impulse } from "../core/impulse.ts";
+import type { Patience } from "../core/queue.ts";
+import type { TopicPattern } from "../core/topic.ts";
+import { portMax } from "../io/address.ts";
+import { type ClockTimer, systemClock } from "../io/clock.ts";
+import { Connection, type ConnectionOptions } from "../io/connection.ts";
+import { readKeyFile } from "../io/key-file.ts";
+import { MeshNetwork, type MeshSession } from "../io/mesh/network.ts";
+import { isMeshName, nameLengthMax } from "../protocol/mesh/beacon.ts";
+import { peersMax } from "../protocol/mesh/gossip.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkMilliseconds } from "../util/checks/ranges.ts";
+import { PeerError, UsageError } from "../util/errors.ts";
+import { because } from "../util/text/failure-reason.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
+import type { Wait } from "../util/waiting/wait.ts";
+import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
+import type { ConnectionControlOwner } from "./control/connection-control.ts";
+import { closeWithin } from "./linger.ts";
+import { MeshLink } from "./mesh/link.ts";
+import { type MeshOptions, meshOptionTable } from "./mesh/options.ts";
+import { incidentOf } from "./mesh/problems.ts";
+import { PublishingGanglion } from "./pubsub/publishing-ganglion.ts";
+import { WantedPrefixes } from "./pubsub/subscription-prefix.ts";
+import type { PubSubSynapse, Subscriber } from "./pubsub/synapse.ts";
+import type { WireLink } from "./wire/link.ts";
+import { Outbox } from "./wire/outbox.ts";
+import { UndeliveredFrames } from "./wire/undelivered-frames.ts";
+
+export type { Seed } from "../protocol/mesh/membership.ts";
+export type { MeshOptions } from "./mesh/options.ts";
+
+const keyBytesMin = 32;
+const seedsMax = 64;
+const stallMsDefault = 3_000;
+/** A peer has stalled after this many checks without progress. A pause of this process counts as one. */
+const stallChecks = 6;
+const startBytesMax = 16 * 1024 * 1024;
+
+/**
+ * A transport without a broker or addresses, for up to about 30 programs on any IPv4 network. The
+ * constructor starts opening it; see `opened`.
+ */
+export class MeshGanglion extends PublishingGanglion {
+  readonly #connectionOptions: ConnectionOptions;
+  readonly #stallMs: number;
+  /** By the peer's id. */
+  readonly #links = new Map<string, MeshLink>();
+  readonly #prefixes = new WantedPrefixes();
+  readonly #undelivered = new UndeliveredFrames<WireLink>((link, count) =>
+    this.countUntaken(link, count),
+  );
+  readonly #joined = makeLatch();
+  readonly #stalls = new WeakMap<Subscriber, { readonly progress: number; checkCount: number }>();
+  /** Holds the first messages until the peers have been found. */
+  #startQueue: Outbox<PubSubSynapse> | undefined;
+  #network: MeshNetwork | undefined;
+  #stallTimer: ClockTimer | undefined;
+  #lastLink: MeshLink | undefined;
+  #isReferenced = true;
+
+  /** @throws {UsageError} if an option is invalid. */
+  constructor(options: MeshOptions = {}) {
+    checkMeshOptions(options);
+    super(options, `mesh://${options.name ?? ""}`, "block");
+    this.#stallMs = checkMilliseconds("stallMs", options.stallMs ?? stallMsDefault);
+    this.#connectionOptions = this.connectionOptions("PAIR", options);
+    this.#startQueue = new Outbox("queue of a mesh that is starting", options.queue, startBytesMax);
+    this.opening.begin(this.#open(options).catch((cause: Error) => this.#failToOpen(cause)));
+  }
+
+  /** The TCP port on which it listens; undefined until `opened`. */
+  get port(): number | undefined {
+    return this.#network?.port || undefined;
+  }
+
+  /** The number of currently connected peers. */
+  get peerCount(): number {
+    return [...this.#links.values()].filter(({ supportsControl }) => supportsControl).length;
+  }
+
+  /** The address of the peer that sent the last message. */
+  get remote(): string | undefined {
+    return this.#lastLink?.remote;
+  }
+
+  async #open(options: MeshOptions): Promise<void> {
+    const { name = "", peers: seeds = [], discovery: hasBeacons = true, port } = options;
+    const { connectTimeoutMs = 3_000, handshakeTimeoutMs = 10_000 } = options;
+    const path = process.env["PLEXO_KEY"];
+    const secret = options.groupKey ?? (path ? await readKeyFile(path) : undefined);
+    if (secret !== undefined && secret.length < keyBytesMin)
+      throw new UsageError(`the key has ${secret.length} bytes, and needs at least ${keyBytesMin}`);
+    const keys = secret && (await import("../io/mesh/keys.ts")).meshKeysOf(secret, name);
+    const settings = { id: this.instanceId, name, seeds, hasBeacons, port, keys };
+    const network = new MeshNetwork(
+      { ...settings, interface: options.interface, connectTimeoutMs, handshakeTimeoutMs },
+      {
+        began: (session) => this.#begin(session),
+        gossip: (gossip) => {
+          for (const link of this.#links.values()) link.sendGossip(gossip);
+        },
+        problem: (problem) => {
+          const incident = incidentOf(problem, `${this.instanceId} on port ${network.port}`);
+          this.incidents.rateLimiter.report({ ganglion: this.name, ...incident });
+        },
+        rejected: (host, cause) => this.#rejected(host, cause),
+        changed: () => this.#progressed(),
+      },
+    );
+    this.#network = network;
+    network.setReferenced(this.#isReferenced);
+    await network.open();
+    const { isLocal, hasOnlyLoopback } = network.interfaces;
+    if (options.interface !== undefined && !isLocal && hasOnlyLoopback) {
+      const message = `the interface ${options.interface} has no IPv4 address, so the mesh stays on this machine until it has one`;
+      this.report({ kind: "loopback-only", ganglion: this.name, message });
+    } else if (keys === undefined && !hasOnlyLoopback) {
+      const message = `this mesh has no key, so any host on its networks can join; run "npx plexo keygen --shared FILE", and set PLEXO_KEY=FILE on each machine`;
+      this.report({ kind: "unprotected", ganglion: this.name, message });
+    }
+  }
+
+  async #failToOpen(cause: Error): Promise<never> {
+    this.#startQueue?.close(cause);
+    this.#join();
+    await this.#network?.close();
+    throw cause;
+  }
+
+  #begin({ id, socket, remote, gossipReceived, ended }: MeshSession): void {
+    this.#links.get(id)?.destroy();
+    const accept = (connection: Connection): MeshLink =>
+      this.publisher.add((owner) => {
+        const link: MeshLink = new MeshLink(connection, {
+          ...owner,
+          undelivered: this.#undelivered,
+          ready: () => {
+            if (link.peerId !== id || !link.isCompact)
+              throw new PeerError("its identity differs from that in its beacon");
+            for (const prefix of this.#prefixes.all()) link.sendSubscription(prefix, true);
+            const gossip = this.#network?.membership?.gossip;
+            if (gossip !== undefined) link.sendGossip(gossip);
+            owner.ready();
+          },
+          arrived: (from, message) => {
+            this.#lastLink = from;
+            return this.arrivedNumbered(message, from.synapses);
+          },
+          gossipReceived,
+          closed: (reason) => {
+            if (this.#links.get(id) === link) this.#links.delete(id);
+            ended(!link.isPeerAccepting);
+            owner.closed(reason);
+          },
+        });
+        this.#links.set(id, link);
+        return link;
+      });
+    const connection = new Connection(
+      socket,
+      { remote },
+      this.#connectionOptions,
+      { accept },
+      systemClock,
+    );
+    if (this.#isReferenced) connection.ref();
+    connection.start();
+  }
+
+  #rejected(remote: string, cause: Error): void {
+    this.otherCounters.received += 1;
+    this.otherCounters.countDropped("malformed", 1);
+    const message = because(`a datagram or connection from ${remote} was dropped`, cause);
+    const incident = { kind: "dropped", reason: "malformed", message, remote, cause } as const;
+    this.incidents.rateLimiter.report({ ...incident, ganglion: this.name });
+  }
+
+  // The start.
+
+  #progressed(): void {
+    if (this.#network?.membership?.hasJoined === true) this.#join();
+    this.peersChanged();
+    this.readinessChanged();
+  }
+
+  #join(): void {
+    const queue = this.#startQueue;
+    this.#startQueue = undefined;
+    const patience = { timeoutMs: this.sendTimeoutMs };
+    // A queue that refuses a message has counted it.
+    const carry = (synapse: PubSubSynapse, impulse: Impulse): void =>
+      void this.offer(synapse, impulse, patience)?.catch(() => {});
+    queue?.connect({ isWritable: true, carry });
+    this.#joined.open();
+  }
+
+  /** A caller that has waited for its receivers need not wait for the rest of the first second. */
+  protected override isReady(topic: string, receivers?: number): boolean {
+    const isCaughtUp = !this.#startQueue || this.#network?.membership?.isCaughtUp === true;
+    if (!super.isReady(topic, receivers) || !isCaughtUp) return false;
+    this.#join();
+    return true;
+  }
+
+  // Sending.
+
+  protected override offer(
+    synapse: PubSubSynapse,
+    impulse: Impulse,
+    patience: Patience | undefined,
+  ): Wait {
+    if (this.#startQueue !== undefined) return this.#startQueue.offer(synapse, impulse, patience);
+    const wait = super.offer(synapse, impulse, patience);
+    if (wait !== undefined && this.#stallTimer === undefined) this.#checkStalls();
+    return wait;
+  }
+
+  /** Stops waiting for the peers that take nothing, so that a sleeping laptop does not stop the others. */
+  #checkStalls(): void {
+    this.#stallTimer = undefined;
+    const waiting = [...this.publisher.subscribers].filter(({ outbox }) => outbox.isBlocking);
+    for (const subscriber of waiting) {
+      const { progress } = subscriber.link;
+      const before = this.#stalls.get(subscriber);
+      if (before?.progress !== progress) this.#stalls.set(subscriber, { progress, checkCount: 0 });
+      else if (++before.checkCount >= stallChecks) subscriber.outbox.shed();
+    }
+    if (waiting.length === 0) return;
+    this.#stallTimer = systemClock.startTimer(this.#stallMs / stallChecks, () =>
+      this.#checkStalls(),
+    );
+    this.#stallTimer.unref();
+  }
+
+  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+    await this.#startQueue?.passed(signal);
+    await super.flushed(signal);
+  }
+
+  // Subscriptions and control messages.
+
+  protected override interestChanged(target: TopicPattern, wanted: boolean): void {
+    const prefix = this.#prefixes.change(target, wanted);
+    if (prefix === undefined) return;
+    for (const link of this.#links.values()) link.sendSubscription(prefix, wanted);
+  }
+
+  protected override async inEffect(): Promise<void> {
+    await this.#joined.opened;
+    const caughtUp = Promise.all([...this.#links.values()].map((link) => link.caughtUp()));
+    // A peer with a slow reactant may not read for a long time.
+    const { opened, open } = makeLatch();
+    const timer = systemClock.startTimer(this.silenceMsMax, open);
+    timer.unref();
+    await Promise.race([caughtUp, opened]);
+    timer.cancel();
+  }
+
+  protected override links(): Iterable<WireLink> {
+    return this.#links.values();
+  }
+
+  protected override talkOwner(): ConnectionControlOwner {
+    return {
+      sources: () => this.#links.values(),
+      linkTo: (peerId) => this.#links.get(peerId),
+      isOpening: () => this.#network?.membership?.isOpening ?? this.#startQueue !== undefined,
+      hasUnreachable: () => this.#network?.membership?.hasUnreachable ?? true,
+    };
+  }
+
+  protected override callsOwner(): ConnectionCallsOwner {
+    return {
+      linkTo: (peerId) => this.publisher.subscriberOf(peerId),
+      publish: (impulse, peers) => this.publishCopy(impulse, peers),
+    };
+  }
+
+  protected override receiversMax(): number {
+    return peersMax;
+  }
+
+  // Lifecycle.
+
+  protected override async shut(endsMs: number): Promise<void> {
+    await this.opening.settled();
+    await closeWithin(endsMs, async (lingerOver) => {
+      await Promise.race([this.#startQueue?.empty(), lingerOver]);
+      this.#join();
+      const closed = this.#network?.close();
+      for (const synapse of this.synapses.values()) synapse.reportUnclaimed();
+      await this.publisher.close(endsMs, lingerOver);
+      await Promise.all([this.#undelivered.close(lingerOver), closed]);
+    });
+    this.#stallTimer?.cancel();
+  }
+
+  override ref(): void {
+    this.#isReferenced = true;
+    this.#network?.setReferenced(true);
+    for (const each of [this.publisher, this.#startQueue]) each?.ref();
+  }
+
+  override unref(): void {
+    this.#isReferenced = false;
+    this.#network?.setReferenced(false);
+    for (const each of [this.publisher, this.#startQueue]) each?.unref();
+  }
+}
+
+function checkMeshOptions(options: MeshOptions): void {
+  checkOptions("MeshGanglion", options, meshOptionTable);
+  const { name = "", peers = [], port = 0 } = options;
+  if (!isMeshName(name)) {
+    throw new UsageError(
+      `the name of a mesh has at most ${nameLengthMax} letters, digits, ".", "_" and "-", unlike ${JSON.stringify(name)}`,
+    );
+  }
+  const isPort = (each: number): boolean => Number.isInteger(each) && each >= 0 && each <= portMax;
+  if (!isPort(port)) throw new UsageError(`port ${port}: it must be from 0 to ${portMax}`);
+  if (peers.length > seedsMax)
+    throw new UsageError(`a mesh takes at most ${seedsMax} peers as seeds`);
+  for (const seed of peers) {
+    const isHost = typeof seed?.host === "string" && /^[\w.-]+$/.test(seed.host);
+    if (isHost && (seed.port === undefined || (seed.port > 0 && isPort(seed.port)))) continue;
+    throw new UsageError(
+      `the peer ${JSON.stringify(seed)} needs a host, as a name or an IPv4 address, and may have a port from 1 to ${portMax}`,
+    );
+  }
+}

@@ -1,0 +1,74 @@
+/** The one connection between two members of a mesh. Each side publishes and subscribes on it. */
+
+import type { Connection } from "../../io/connection.ts";
+import { CompactReader } from "../../protocol/compact/reader.ts";
+import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/mesh/gossip.ts";
+import type { Span } from "../../protocol/span.ts";
+import { encodeCommand } from "../../protocol/zmtp/command.ts";
+import { PeerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { SubscriberLink, type SubscriberLinkOwner } from "../pubsub/subscriber-link.ts";
+import type { PubSubSynapse } from "../pubsub/synapse.ts";
+import { idleBodyBytesMax } from "../wire/link.ts";
+import { NumberedSynapses } from "../wire/numbered-synapses.ts";
+
+export interface MeshLinkOwner extends SubscriberLinkOwner {
+  /** @throws {PeerError} if the message turns out to be malformed. */
+  arrived(link: MeshLink, message: CompactReader): Wait;
+  gossipReceived(gossip: Gossip): void;
+}
+
+/** How many bytes of subscriptions and gossip a peer may leave unread. */
+const unreadBytesMax = 16 * 1024 * 1024;
+
+export class MeshLink extends SubscriberLink {
+  /** The synapses of the topics that the peer has numbered. */
+  readonly synapses: NumberedSynapses<PubSubSynapse> = new NumberedSynapses();
+  readonly #owner: MeshLinkOwner;
+  readonly #message = new CompactReader();
+  #unreadBytes = 0;
+
+  constructor(connection: Connection, owner: MeshLinkOwner) {
+    super(connection, owner);
+    this.#owner = owner;
+  }
+
+  sendSubscription(prefix: Uint8Array, isWanted: boolean): void {
+    this.#send(encodeCommand(isWanted ? "SUBSCRIBE" : "CANCEL", prefix));
+  }
+
+  sendGossip(gossip: Gossip): void {
+    this.#send(encodeCommand("PEERS", encodeGossip(gossip)));
+  }
+
+  #send(command: Uint8Array): void {
+    if (!this.supportsControl || this.output.closed) return;
+    this.#unreadBytes = this.output.writable ? 0 : this.#unreadBytes + command.length;
+    if (this.#unreadBytes <= unreadBytesMax) this.output.append(command);
+    else
+      this.giveUp(new PeerError(`it does not read: over ${unreadBytesMax} bytes of commands wait`));
+  }
+
+  // Called by the connection.
+
+  command(name: string, data: Uint8Array): void {
+    if (name === "SUBSCRIBE") this.subscribe(data);
+    else if (name === "CANCEL") this.cancel(data);
+    else if (name === "PEERS") this.#owner.gossipReceived(decodeGossip(data));
+  }
+
+  protected override receive(body: Span, more: boolean): void {
+    if (this.dropsMultipart(more)) return;
+    this.countReceived();
+    let wait: Wait;
+    try {
+      this.#message.read(body);
+      wait = this.#owner.arrived(this, this.#message);
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      this.dropMalformed(cause);
+    }
+    if (wait !== undefined) this.pauseUntil(wait);
+    if (body.byteCount > idleBodyBytesMax) this.#message.release();
+  }
+}

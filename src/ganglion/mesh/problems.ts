@@ -1,0 +1,67 @@
+/** The incidents about the membership of a mesh. */
+
+import type { Incident } from "../../core/incident.ts";
+import { formatAddress } from "../../io/address.ts";
+import { isLoopback, meshPorts } from "../../protocol/mesh/addresses.ts";
+import { beaconPort, type KeyMismatch } from "../../protocol/mesh/beacon.ts";
+import { peersMax } from "../../protocol/mesh/gossip.ts";
+import type { MeshProblem } from "../../protocol/mesh/membership.ts";
+import { TransportError } from "../../util/errors.ts";
+
+const mismatches: Readonly<Record<KeyMismatch, string>> = {
+  "has-key": "has a key, and this program has none",
+  "no-key": "has no key, and this program has one",
+  "other-key": "has another key",
+};
+
+const tcpPorts = `TCP ports ${meshPorts.first} to ${meshPorts.last}`;
+
+/** @param own This member, as its peers would name it. */
+export function incidentOf(problem: MeshProblem, own: string): Incident {
+  const failure = (message: string): Incident => {
+    return {
+      kind: "connection-failed",
+      code: "cannot-connect",
+      message,
+      cause: new TransportError(message),
+    };
+  };
+  switch (problem.code) {
+    case "key": {
+      const { host, mismatch } = problem;
+      const where = isLoopback(host) ? "on this machine" : `at ${host}`;
+      const message = `a program of this mesh ${where} ${mismatches[mismatch]}, so they exchange nothing; give both the same key file, by PLEXO_KEY or ?key=FILE`;
+      return { kind: "peer-refused", remote: host, message };
+    }
+    case "unreachable": {
+      const at = problem.at.map(formatAddress).join(" or ");
+      const other = `${problem.id}${at && ` at ${at}`}`;
+      const remedy = `one of them must accept connections from the other on ${tcpPorts}`;
+      const message = `the mesh members ${own} and ${other} cannot reach each other, so they exchange nothing; ${remedy}`;
+      return { ...failure(message), remote: at || problem.id };
+    }
+    case "refused": {
+      const remote = formatAddress(problem.at);
+      return {
+        kind: "peer-refused",
+        remote,
+        message: `${remote} is not contacted: ${problem.why}`,
+      };
+    }
+    case "seed": {
+      const { host, port } = problem.seed;
+      const needs =
+        port === undefined ? `UDP port ${beaconPort} and ${tcpPorts}` : `TCP port ${port}`;
+      const remedy = `check its name, that a program of this mesh runs there, and that its firewall admits ${needs}`;
+      return {
+        ...failure(`the seed ${host} does not answer, and is retried; ${remedy}`),
+        remote: host,
+      };
+    }
+    case "full":
+      return {
+        kind: "peer-refused",
+        message: `a mesh has at most ${peersMax} peers, and more have appeared`,
+      };
+  }
+}

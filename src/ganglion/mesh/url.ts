@@ -1,0 +1,62 @@
+/** Parses and opens `mesh://` URLs. */
+
+import { checkOptions } from "../../util/checks/options.ts";
+import type { MeshGanglion } from "../mesh.ts";
+import { type GanglionUrls, urlError } from "../url.ts";
+import {
+  asFile,
+  asNumber,
+  asText,
+  commonParameters,
+  flagIn,
+  type Reader,
+  readParameters,
+} from "../url-parameters.ts";
+import { type MeshOptions, meshLimitTable } from "./options.ts";
+
+/** Options for `mesh://`. */
+export type OpenMeshOptions = Omit<MeshOptions, "name" | "peers">;
+
+export const meshUrls: GanglionUrls<"mesh", OpenMeshOptions, MeshGanglion> = {
+  schemes: ["mesh"],
+  help: `
+  mesh://                      all programs on the network, over TCP; for Wi-Fi,
+  mesh://NAME                  containers and VPNs. A name separates networks
+    ?peers=HOST,HOST:PORT        seeds on other subnets; one is enough
+    ?interface=127.0.0.1         this machine only; or another name or address
+    ?key=FILE                    encrypts with a shared key; default: $PLEXO_KEY`,
+  async make(url, options) {
+    const [, name, query = ""] = /^[^:]*:\/\/([^/?#:@]*)\/?(?:\?([^#]*))?$/.exec(url) ?? [];
+    if (name === undefined)
+      throw urlError(url, "a mesh URL is mesh://NAME and parameters; hosts go into peers=HOST");
+    const { key, ...ofUrl } = readParameters(url, new URLSearchParams(query), parameters);
+    checkOptions<OpenMeshOptions>("openGanglion", options, meshLimitTable);
+    const { MeshGanglion } = await import("../mesh.ts");
+    const { readKeyFile } = await import("../../io/key-file.ts");
+    const groupKey = key === undefined ? options.groupKey : await readKeyFile(key);
+    return new MeshGanglion({ ...options, ...ofUrl, name, groupKey });
+  },
+};
+
+const asSeeds: Reader<NonNullable<MeshOptions["peers"]>> = (text, _name, refuse) =>
+  text.split(",").map((each) => {
+    const [, host, port] = /^([\w.-]+)(?::(\d+))?$/.exec(each) ?? [];
+    if (host === undefined) return refuse(`its peer "${each}" is not HOST or HOST:PORT, with IPv4`);
+    return port === undefined ? { host } : { host, port: Number(port) };
+  });
+
+const asSwitch: Reader<boolean> = (text, name, refuse) =>
+  text === "on" ||
+  (text !== "off" && (flagIn(text) ?? refuse(`its ${name} is ${text}; write on or off`)));
+
+const parameters = {
+  peers: asSeeds,
+  interface: asText,
+  port: asNumber,
+  key: asFile,
+  discovery: asSwitch,
+  messageBytesMax: asNumber,
+  queueBytesMax: asNumber,
+  stallMs: asNumber,
+  ...commonParameters,
+};

@@ -1,0 +1,140 @@
+/** The base class of pub/sub and mesh: sends each message to the peers that have subscribed to it. */
+
+import type { Impulse } from "../../core/impulse.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { completeQueueOptions, type Patience, type QueuePolicy } from "../../core/queue.ts";
+import type { TopicPattern } from "../../core/topic.ts";
+import { checkCount } from "../../util/checks/ranges.ts";
+import { UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { SocketGanglion } from "../wire/socket-ganglion.ts";
+import type { PubSubOptions } from "./options.ts";
+import { Publisher } from "./publisher.ts";
+import { PubSubSynapse, type Subscriber } from "./synapse.ts";
+
+const queueBytesMaxDefault = 16 * 1024 * 1024;
+const queueBytesTotalMaxDefault = 256 * 1024 * 1024;
+const utf8 = new TextEncoder();
+
+export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
+  /** @internal */
+  protected readonly publisher: Publisher;
+
+  /**
+   * @param policy The default for the queue of each subscriber.
+   * @throws {UsageError} if an option is invalid.
+   */
+  constructor(options: Omit<PubSubOptions, "peers">, name: string, policy: QueuePolicy) {
+    super(options, name);
+    const { subscriptionsMax, prefixBytesMax, queue } = options;
+    const { queueBytesMax = queueBytesMaxDefault, queueBytesTotalMax } = options;
+    if (queueBytesTotalMax !== undefined) checkCount("queueBytesTotalMax", queueBytesTotalMax);
+    this.publisher = new Publisher(
+      {
+        queue: completeQueueOptions({ ...queue, policy: queue?.policy ?? policy }),
+        queueBytesMax,
+        queueBytesTotalMax:
+          queueBytesTotalMax ?? Math.max(queueBytesTotalMaxDefault, 16 * queueBytesMax),
+        limits: { subscriptionsMax, prefixBytesMax },
+      },
+      {
+        subscribersChanged: () => this.readinessChanged(),
+        linksChanged: () => this.peersChanged(),
+        nodeConnected: () => this.nodeConnected(),
+        malformed: (cause, link) => this.malformed(cause, link),
+        failed: (cause, place) => this.listenerFailed(cause, place),
+        controlReceived: (message, link) => this.talked(message, link),
+        lost: (link) => this.countLost(link),
+      },
+    );
+  }
+
+  /** A plexo peer has connected. */
+  protected nodeConnected(): void {}
+
+  // Sending.
+
+  protected override makeWireSynapse(topic: string, neuron: Neuron | undefined): PubSubSynapse {
+    return new PubSubSynapse(topic, neuron, this);
+  }
+
+  protected override offer(
+    synapse: PubSubSynapse,
+    impulse: Impulse,
+    patience: Patience | undefined,
+  ): Wait {
+    const recipients = this.publisher.recipientsOf(synapse);
+    if (recipients.length === 0) {
+      // A kept message is not lost: late subscribers still get it.
+      if (synapse.neuron?.isKept !== true) synapse.countUnclaimed();
+      return undefined;
+    }
+    synapse.reportUnclaimed();
+    // Count one sent message per recipient, because each copy can arrive or be lost.
+    synapse.sent += recipients.length - 1;
+    synapse.bytesSent += (recipients.length - 1) * impulse.bytes.length;
+    return this.publisher.offer(recipients, synapse, impulse, patience);
+  }
+
+  protected override topicsForgotten(): void {
+    super.topicsForgotten();
+    this.publisher.forgetRecipients();
+  }
+
+  protected override checkSize(synapse: PubSubSynapse, byteCount: number): void {
+    if (byteCount <= this.messageBytesMax) return;
+    throw new UsageError(
+      `a message of ${byteCount} bytes of ${synapse.topic}, at most ${this.messageBytesMax} are ` +
+        "sent; raise messageBytesMax at all nodes, or send it in parts",
+      { details: { topic: synapse.topic, byteCount, bytesMax: this.messageBytesMax } },
+    );
+  }
+
+  /**
+   * Resolves when all subscribers have read all messages published so far. It does not wait for
+   * subscribers that disconnect meanwhile.
+   * @throws {TransportError} (rejects) if a non-plexo subscriber has neither answered nor read
+   *   anything for `heartbeat.timeoutMs`.
+   */
+  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
+    return this.publisher.flush(this.silenceMsMax, signal);
+  }
+
+  /** Sends the copy of a request or reply to the subscribers other than `peers`. */
+  protected publishCopy(impulse: Impulse, peers: readonly string[]): void {
+    const synapse =
+      this.synapses.find(impulse.topic) ?? this.obtainPassing(impulse.topic, undefined);
+    const all = this.publisher.recipientsOf(synapse);
+    const recipients = all.filter(({ link }) => !peers.includes(link.peerId ?? ""));
+    if (recipients.length === 0) return;
+    synapse.sent += recipients.length;
+    synapse.bytesSent += recipients.length * impulse.bytes.length;
+    const patience = { timeoutMs: this.sendTimeoutMs };
+    this.publisher.offer(recipients, synapse, impulse, patience)?.catch(() => {});
+  }
+
+  // Readiness.
+
+  protected override wantedByPeers(): Iterable<TopicPattern> {
+    return this.publisher.wantedTopics();
+  }
+
+  protected override receivers(topic: string): number {
+    return this.#recipientsOf(topic).length;
+  }
+
+  protected override watchers(topic: string): number {
+    return this.#recipientsOf(topic).filter(({ link }) => link.isWatcher).length;
+  }
+
+  #recipientsOf(topic: string): readonly Subscriber[] {
+    const known = this.synapses.find(topic);
+    if (known !== undefined) return this.publisher.recipientsOf(known);
+    return this.publisher.recipientsOfBytes(utf8.encode(topic));
+  }
+
+  protected override isReady(topic: string, receivers: number = 1 + this.watchers(topic)): boolean {
+    this.checkSends();
+    return this.receivers(topic) >= receivers;
+  }
+}

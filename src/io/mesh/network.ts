@@ -1,0 +1,364 @@
+/** Runs the membership of a mesh on real sockets, and passes each admitted connection to its owner. */
+import type { AddressInfo, Server, Socket } from "node:net";
+import {
+  loopback,
+  type MeshAddress,
+  meshPorts,
+  refusalOfHost,
+  refusalOfListed,
+} from "../../protocol/mesh/addresses.ts";
+import {
+  beaconPort,
+  decodeBeacon,
+  encodeBeacon,
+  type ReceivedBeacon,
+} from "../../protocol/mesh/beacon.ts";
+import type { Gossip } from "../../protocol/mesh/gossip.ts";
+import {
+  type DialOutcome,
+  type Dial as DialRequest,
+  Membership,
+  type MembershipInput,
+  type MembershipOptions,
+  type MembershipOutput,
+  type MeshProblem,
+} from "../../protocol/mesh/membership.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
+import { formatAddress, listenError } from "../address.ts";
+import { bind } from "../bind.ts";
+import { type ClockTimer, systemClock } from "../clock.ts";
+import { Dial } from "../dial.ts";
+import { systemResolver } from "../host-resolver.ts";
+import { Driver } from "../protocol-driver.ts";
+import { StallAwareClock } from "../stall-aware-clock.ts";
+import { explainSystemError, hasErrorCode } from "../system-error.ts";
+import { BeaconSocket } from "./beacon-socket.ts";
+import { shakeHands } from "./handshake.ts";
+import { MeshInterfaces } from "./interfaces.ts";
+import type { MeshKeys } from "./keys.ts";
+
+export interface MeshNetworkOptions
+  extends Pick<MembershipOptions, "id" | "name" | "seeds" | "hasBeacons"> {
+  readonly interface: string | undefined;
+  /** Default: the first free one of `meshPorts`. */
+  readonly port: number | undefined;
+  readonly keys: MeshKeys | undefined;
+  readonly connectTimeoutMs: number;
+  readonly handshakeTimeoutMs: number;
+}
+
+/** One admitted connection. */
+export interface MeshSession {
+  readonly id: string;
+  readonly socket: Socket;
+  /** Where the peer listens. */
+  readonly remote: string;
+  gossipReceived(gossip: Gossip): void;
+  /** @param hasLeft True if the peer has said that it closes. */
+  ended(hasLeft: boolean): void;
+}
+
+export interface MeshNetworkOwner {
+  /** It replaces any earlier session with that id. */
+  began(session: MeshSession): void;
+  gossip(gossip: Gossip): void;
+  problem(problem: MeshProblem): void;
+  /** A datagram or a connection was no part of a mesh, or not allowed. */
+  rejected(host: string, cause: Error): void;
+  changed(): void;
+}
+
+/** No system reports a changed address to Node. */
+const interfacePollMs = 1_000;
+/** Beyond this many incoming handshakes, the oldest one is ended. */
+const handshakesMax = 128;
+
+export class MeshNetwork {
+  /** Undefined until the sockets are open. */
+  membership: Membership | undefined;
+  interfaces: MeshInterfaces;
+  port = 0;
+  readonly #options: MeshNetworkOptions;
+  readonly #owner: MeshNetworkOwner;
+  readonly #clock = new StallAwareClock(systemClock);
+  readonly #beacons = new BeaconSocket();
+  /** All TCP sockets, with their local addresses. */
+  readonly #sockets = new Map<Socket, string>();
+  readonly #shaking = { incoming: new Set<Socket>(), outgoing: new Set<Socket>() };
+  /** Each function ends an attempt that has not connected yet. */
+  readonly #aborts = new Set<() => void>();
+  #driver: Driver<MembershipInput, MembershipOutput> | undefined;
+  #server: Server | undefined;
+  #poll: ClockTimer | undefined;
+  #isReferenced = true;
+  #isClosed = false;
+
+  /** @throws {TransportError} if the system cannot list its interfaces. */
+  constructor(options: MeshNetworkOptions, owner: MeshNetworkOwner) {
+    this.#options = options;
+    this.#owner = owner;
+    this.interfaces = new MeshInterfaces(options.interface, options.keys !== undefined);
+  }
+
+  /** @throws {TransportError} (rejects) if a port cannot be bound. */
+  async open(): Promise<void> {
+    await this.#beacons.open(this.interfaces.isLocal, (bytes, from) => this.#receive(bytes, from));
+    this.#server = await this.#listen();
+    if (!this.#isReferenced) this.#server.unref();
+    const { hasBeacons, interface: name = "" } = this.#options;
+    const scope = hasBeacons ? name : "no beacons";
+    const refusalOf = (at: MeshAddress): string | undefined => refusalOfListed(at, this.interfaces);
+    const options = { ...this.#options, port: this.port, scope, refusalOf };
+    this.membership = new Membership(options, this.#clock.nowMs());
+    this.#driver = new Driver(this.membership, (output) => this.#perform(output), this.#clock);
+    this.#driver.unref();
+    this.#driver.performOutputs();
+    if (!this.interfaces.isLocal) this.#watchInterfaces();
+  }
+
+  async #listen(): Promise<Server> {
+    const host = this.interfaces.isLocal ? loopback : "0.0.0.0";
+    const { port: fixed } = this.#options;
+    const hooks = {
+      accepted: (socket: Socket) => this.#accept(socket),
+      failed: (cause: Error) => this.#owner.rejected(host, cause),
+    };
+    for (let port = fixed ?? meshPorts.first; ; port++) {
+      try {
+        const server = await bind({ host, port }, hooks);
+        // "as": a server that listens on a port has such an address.
+        this.port = (server.address() as AddressInfo).port;
+        return server;
+      } catch (cause) {
+        const isTaken = fixed === undefined && hasErrorCode(cause, "EADDRINUSE");
+        if (isTaken && port < meshPorts.last) continue;
+        const why = isTaken
+          ? `all ports from ${meshPorts.first} are in use; choose another with port=`
+          : explainSystemError("listen", cause).text;
+        throw listenError({ host, port }, why, cause);
+      }
+    }
+  }
+
+  /** Calls the membership, and then performs its outputs. */
+  #act(action: (membership: Membership, nowMs: number) => void): void {
+    if (this.#isClosed || this.membership === undefined) return;
+    action(this.membership, this.#clock.nowMs());
+    this.#driver?.performOutputs();
+  }
+
+  #receive(bytes: Uint8Array, { host, port }: MeshAddress): void {
+    const from = { host: this.interfaces.normalize(host), port };
+    if (refusalOfHost(from.host, this.interfaces) !== undefined) return;
+    let beacon: ReceivedBeacon;
+    try {
+      beacon = decodeBeacon(bytes, this.#options.keys?.sign);
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      this.#owner.rejected(host, cause);
+      return;
+    }
+    // Seeds are on other subnets.
+    if (beacon.tag > 0 || this.interfaces.covers(host)) this.#driver?.receive({ beacon, from });
+  }
+
+  #perform(output: MembershipOutput): void {
+    const sign = this.#options.keys?.sign;
+    switch (output.kind) {
+      case "broadcast":
+        for (const host of this.interfaces.broadcastAddresses)
+          this.#beacons.send(encodeBeacon(output.beacon, sign), host);
+        break;
+      case "query":
+        void this.#resolve({ host: output.host, port: beaconPort }).then((hosts) => {
+          for (const host of hosts) this.#beacons.send(encodeBeacon(output.beacon, sign), host);
+        });
+        break;
+      case "reply":
+        this.#beacons.reply(encodeBeacon(output.beacon, sign), output.to);
+        break;
+      case "dial":
+        void this.#dial(output.dial);
+        break;
+      case "gossip":
+        this.#owner.gossip(output.gossip);
+        break;
+      case "problem":
+        this.#owner.problem(output.problem);
+        break;
+      case "changed":
+        this.#owner.changed();
+        break;
+      default:
+        output satisfies never;
+    }
+  }
+
+  /** The permitted IPv4 addresses of a host. A failure shows as a seed that does not answer. */
+  async #resolve({ host, port }: MeshAddress): Promise<string[]> {
+    const found = /^[\d.]+$/.test(host)
+      ? [host]
+      : await systemResolver.addressesOf(host).catch(() => []);
+    const hosts = found
+      .filter((each) => !each.includes(":"))
+      .map((each) => this.interfaces.normalize(each));
+    return hosts.filter((each) => {
+      const why = refusalOfHost(each, this.interfaces);
+      if (why !== undefined)
+        this.#act((membership) => membership.refused({ host: each, port }, why));
+      return why === undefined;
+    });
+  }
+
+  async #dial(request: DialRequest): Promise<void> {
+    const hosts = await this.#resolve(request.address);
+    const result =
+      hosts.length === 0 || this.#isClosed
+        ? "failed"
+        : await this.#connect(hosts, request.address.port);
+    const outcome = typeof result === "string" ? result : await this.#shake(result, false);
+    this.#act((membership, nowMs) => membership.dialEnded(request, outcome, nowMs));
+  }
+
+  #connect(hosts: readonly string[], port: number): Promise<Socket | "absent" | "failed"> {
+    return new Promise((resolve) => {
+      const end = (result: Socket | "absent" | "failed" = "failed"): void => {
+        this.#aborts.delete(end);
+        timer.cancel();
+        dial.abort();
+        resolve(result);
+      };
+      const dial = new Dial(
+        { host: "mesh", port },
+        {
+          clock: systemClock,
+          addressesOf: () => Promise.resolve(hosts),
+          connected: (socket) => end(socket.on("error", () => {})),
+          failed: (cause) => end(hasErrorCode(cause, "ECONNREFUSED") ? "absent" : "failed"),
+        },
+      );
+      const timer = systemClock.startTimer(this.#options.connectTimeoutMs, end);
+      for (const each of [dial, timer]) each.unref();
+      this.#aborts.add(end);
+    });
+  }
+
+  #accept(socket: Socket): void {
+    socket.on("error", () => {});
+    const { remoteAddress: host = "", localAddress = "" } = socket;
+    const why = this.interfaces.covers(localAddress)
+      ? refusalOfHost(this.interfaces.normalize(host), this.interfaces)
+      : `it came by another interface than ${this.#options.interface}`;
+    if (why !== undefined) {
+      socket.destroy();
+      this.#owner.rejected(host, new TransportError(why));
+      return;
+    }
+    const { incoming } = this.#shaking;
+    const [oldest] = incoming;
+    if (oldest !== undefined && incoming.size >= handshakesMax) {
+      incoming.delete(oldest.destroy());
+      this.#owner.rejected(
+        host,
+        new TransportError(`over ${handshakesMax} handshakes are unfinished`),
+      );
+    }
+    void this.#shake(socket, true);
+  }
+
+  async #shake(socket: Socket, isIncoming: boolean): Promise<DialOutcome> {
+    const { membership } = this;
+    const { keys, name, handshakeTimeoutMs } = this.#options;
+    const { remoteAddress, localAddress } = socket;
+    if (membership === undefined || this.#isClosed || !remoteAddress || !localAddress) {
+      socket.destroy();
+      return "failed";
+    }
+    const host = this.interfaces.normalize(remoteAddress);
+    const shaking = this.#shaking[isIncoming ? "incoming" : "outgoing"].add(socket);
+    this.#sockets.set(
+      socket.once("close", () => this.#sockets.delete(socket)),
+      localAddress,
+    );
+    const timer = systemClock.startTimer(handshakeTimeoutMs, () => socket.destroy());
+    for (const each of [socket, timer]) each.unref();
+    // Behind a published port, the port that was dialled is not the one in the beacon.
+    const begin = (stream: Socket, peer: ReceivedBeacon, session: number): boolean =>
+      this.#begin(stream, peer.id, session, {
+        host,
+        port: (!isIncoming && socket.remotePort) || peer.port,
+      });
+    try {
+      const { id, mismatch, ...peer } = await shakeHands(socket, {
+        membership,
+        keys,
+        isIncoming,
+        begin,
+      });
+      if (peer.name !== name) return "absent";
+      if (mismatch === undefined) return { id };
+      this.#act(() => membership.keyDiffers(host, mismatch));
+      return "failed";
+    } catch (cause) {
+      socket.destroy();
+      if (cause instanceof PeerError) this.#owner.rejected(host, cause);
+      else if (!(cause instanceof TransportError)) throw cause;
+      return "failed";
+    } finally {
+      timer.cancel();
+      shaking.delete(socket);
+    }
+  }
+
+  #begin(socket: Socket, id: string, session: number, at: MeshAddress): boolean {
+    if (this.#isClosed || at.port === 0) return false;
+    if (this.membership?.connected(id, session, at, this.#clock.nowMs()) !== true) return false;
+    this.#owner.began({
+      id,
+      socket,
+      remote: formatAddress(at),
+      gossipReceived: (gossip) =>
+        this.#act((each, nowMs) => each.gossipReceived(id, gossip, nowMs)),
+      ended: (hasLeft) =>
+        this.#act((each, nowMs) => each.disconnected(id, session, hasLeft, nowMs)),
+    });
+    this.#driver?.performOutputs();
+    return true;
+  }
+
+  #watchInterfaces(): void {
+    this.#poll = systemClock.startTimer(interfacePollMs, () => {
+      this.#watchInterfaces();
+      const before = this.interfaces;
+      try {
+        this.interfaces = new MeshInterfaces(this.#options.interface, before.hasKey);
+      } catch (cause) {
+        if (!(cause instanceof TransportError)) throw cause;
+      }
+      if (this.interfaces.fingerprint === before.fingerprint) return;
+      // Such a connection would stay silent until its heartbeats time out.
+      for (const [socket, address] of this.#sockets)
+        if (!this.interfaces.isOwn(address)) socket.destroy();
+      for (const abort of this.#aborts) abort();
+      this.#act((membership, nowMs) => membership.interfacesChanged(nowMs));
+    });
+    this.#poll.unref();
+  }
+
+  /** The listening socket keeps the process alive. */
+  setReferenced(isReferenced: boolean): void {
+    this.#isReferenced = isReferenced;
+    this.#server?.[isReferenced ? "ref" : "unref"]();
+  }
+
+  /** Stops finding and accepting peers. The sessions belong to the owner. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#driver?.stop();
+    this.#poll?.cancel();
+    this.#server?.close();
+    for (const abort of this.#aborts) abort();
+    for (const socket of [...this.#shaking.incoming, ...this.#shaking.outgoing]) socket.destroy();
+    await this.#beacons.close();
+  }
+}

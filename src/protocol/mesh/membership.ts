@@ -1,0 +1,467 @@
+/**
+ * Decides whom a member of a mesh dials, from beacons, seeds and the lists of its peers. Peers are
+ * known by instance id, and only a connection shows that one is alive.
+ */
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import type { Machine } from "../state-machine.ts";
+import { TokenBucket } from "../token-bucket.ts";
+import { isLoopback, type MeshAddress } from "./addresses.ts";
+import type { Beacon, KeyMismatch, ReceivedBeacon } from "./beacon.ts";
+import { type Gossip, peersMax } from "./gossip.ts";
+
+/** A host to ask for its programs, or with `port`, one program to dial. */
+export interface Seed {
+  readonly host: string;
+  readonly port?: number | undefined;
+}
+
+export interface MembershipOptions extends Pick<Beacon, "id" | "name" | "port"> {
+  readonly seeds: readonly Seed[];
+  readonly hasBeacons: boolean;
+  /** See `Gossip.scope`. */
+  readonly scope: string;
+  /** Why an address from a peer's list may not be dialled; undefined if it may. */
+  readonly refusalOf: (address: MeshAddress) => string | undefined;
+}
+
+/** A datagram. One from this machine has a loopback address. */
+export interface MembershipInput {
+  readonly beacon: ReceivedBeacon;
+  readonly from: MeshAddress;
+}
+
+/** One connection attempt, to a known peer or for a seed. */
+export interface Dial {
+  readonly address: MeshAddress;
+  readonly target: object;
+}
+
+/** The id that has answered; `absent` if no member listens there; `failed` if that is unknown. */
+export type DialOutcome = { readonly id: string } | "absent" | "failed";
+
+export type MeshProblem =
+  | { readonly code: "key"; readonly host: string; readonly mismatch: KeyMismatch }
+  | { readonly code: "unreachable"; readonly id: string; readonly at: readonly MeshAddress[] }
+  | { readonly code: "refused"; readonly at: MeshAddress; readonly why: string }
+  | { readonly code: "seed"; readonly seed: Seed }
+  | { readonly code: "full" };
+
+export type MembershipOutput =
+  | { readonly kind: "broadcast"; readonly beacon: Beacon }
+  /** The host of a seed may be a name. */
+  | { readonly kind: "query"; readonly beacon: Beacon; readonly host: string }
+  | { readonly kind: "reply"; readonly beacon: Beacon; readonly to: MeshAddress }
+  | { readonly kind: "dial"; readonly dial: Dial }
+  | { readonly kind: "gossip"; readonly gossip: Gossip }
+  | { readonly kind: "problem"; readonly problem: MeshProblem }
+  /** `isOpening`, `hasJoined` or `isCaughtUp` has changed. */
+  | { readonly kind: "changed" };
+
+/** The pauses after the first beacons, which ask for replies. */
+const queryPausesMs = [100, 200, 700, 1_500];
+const beaconMs = 5_000;
+/** Silence proves nothing for this long. */
+const searchMs = 1_000;
+const openingMsMax = 2_500;
+/** The higher id gives the lower one this long to dial, so that most pairs dial once. */
+const courtesyMs = 100;
+const retryMsMin = 250;
+const gossipDelayMs = 100;
+const unreachableMs = 5_000;
+const rememberedMs = 30_000;
+const addressesMax = 4;
+const dialsMax = 64;
+const repliesPerSecondMax = 200;
+/** The limit of the other tables. */
+const entriesMax = 256;
+const never = Number.POSITIVE_INFINITY;
+
+class Peer {
+  /** Where it may listen, newest first. */
+  addresses: MeshAddress[] = [];
+  connection: { readonly session: number; readonly at: MeshAddress; gossip?: Gossip } | undefined;
+  endedSession = 0;
+  hasLeft = false;
+  isReported = false;
+  /** Since when a connection has been missing. */
+  missingSinceMs: number;
+  forgetAtMs: number;
+  beaconAtMs: number = Number.NEGATIVE_INFINITY;
+  dialAtMs: number = never;
+  dialCount = 0;
+
+  constructor(nowMs: number) {
+    this.missingSinceMs = nowMs;
+    this.forgetAtMs = nowMs + rememberedMs;
+  }
+}
+
+class SeedState {
+  readonly seed: Seed;
+  /** The program last found there. While it is connected, the seed is not asked. */
+  foundId: string | undefined;
+  hasAnswered = false;
+  unansweredCount = 0;
+
+  constructor(seed: Seed) {
+    this.seed = seed;
+  }
+}
+
+export class Membership implements Machine<MembershipInput, MembershipOutput> {
+  /** True until the peers that existed at the start are connected, or have had their time. */
+  isOpening = true;
+  /** True once a message would reach all peers, as far as a settled member knows them. */
+  hasJoined = false;
+  /** True while the seeds have answered, and all known peers have sent their subscriptions. */
+  isCaughtUp = false;
+  deadlineMs: number | undefined;
+  readonly #options: MembershipOptions;
+  readonly #peers = new Map<string, Peer>();
+  readonly #seeds: readonly SeedState[];
+  readonly #dials = new Set<Dial>();
+  /** By TCP port, the programs of this machine. A seed query reaches only one, whatever its mesh. */
+  readonly #neighbours = new Map<number, { readonly name: string; readonly atMs: number }>();
+  readonly #reported = new Set<string>();
+  readonly #replies = new TokenBucket(repliesPerSecondMax);
+  readonly #startedMs: number;
+  /** The ids in the lists of the connected peers. */
+  #listed: ReadonlySet<string> = new Set();
+  #outputs: MembershipOutput[] = [];
+  #announceAtMs: number;
+  #announcedCount = 0;
+  #gossipAtMs = never;
+  #sessionCount = 0;
+
+  constructor(options: MembershipOptions, nowMs: number) {
+    this.#options = options;
+    this.#seeds = options.seeds.map((seed) => new SeedState(seed));
+    this.#startedMs = nowMs;
+    this.#announceAtMs = nowMs;
+    this.wake(nowMs);
+  }
+
+  /** True if there may be members that are not connected. */
+  get hasUnreachable(): boolean {
+    const isAlone = this.#connected.length === 0;
+    const isSilent = (each: SeedState): boolean =>
+      !each.hasAnswered || (isAlone && each.unansweredCount > 1);
+    return this.#seeds.some(isSilent) || [...this.#peers].some((each) => this.#isMissing(...each));
+  }
+
+  get gossip(): Gossip {
+    const peers = [...this.#peers].flatMap(([id, { connection }]) =>
+      connection ? [[id, connection.at] as const] : [],
+    );
+    return { isSettled: !this.isOpening, scope: this.#options.scope, peers: new Map(peers) };
+  }
+
+  /** This member's own beacon. */
+  beaconOf(kind: Beacon["kind"], tag = 0, ports: readonly number[] = []): Beacon {
+    const { id, name, port } = this.#options;
+    return { kind, id, name, port, tag, ports };
+  }
+
+  drain(): MembershipOutput[] {
+    return this.#outputs.splice(0);
+  }
+
+  receive({ beacon, from }: MembershipInput, nowMs: number): void {
+    const { kind, id, name, port, tag, mismatch } = beacon;
+    if (isLoopback(from.host) && kind !== "probe") {
+      this.#neighbours.delete(port);
+      evictOldest(this.#neighbours.set(port, { name, atMs: nowMs }), entriesMax);
+    }
+    if (kind === "seed") this.#reply(from, nowMs, tag, this.#portsOf(name, nowMs));
+    else if (kind === "reply" && tag > 0) this.#seedReplied(beacon, from.host, nowMs);
+    else if (!this.#options.hasBeacons || id === this.#options.id) return;
+    else if (kind === "probe") this.#reply(from, nowMs);
+    else if (name === this.#options.name && this.#peers.get(id)?.connection === undefined) {
+      if (kind === "query") this.#reply(from, nowMs);
+      if (mismatch !== undefined) this.keyDiffers(from.host, mismatch);
+      else if (port > 0) this.#heard(id, { host: from.host, port }, nowMs);
+    }
+  }
+
+  /** Reports it once for each host. */
+  keyDiffers(host: string, mismatch: KeyMismatch): void {
+    this.#reportOnce({ code: "key", host, mismatch });
+  }
+
+  /** Reports once that an address is not dialled. */
+  refused(at: MeshAddress, why: string): void {
+    this.#reportOnce({ code: "refused", at, why });
+  }
+
+  /** A local address has appeared or gone. */
+  interfacesChanged(nowMs: number): void {
+    [this.#announceAtMs, this.#announcedCount] = [nowMs, 0];
+    for (const peer of this.#peers.values()) [peer.dialAtMs, peer.dialCount] = [nowMs, 0];
+    this.wake(nowMs);
+  }
+
+  // Connections. Of each pair, the member with the lower id admits one, and gives it a session number.
+
+  /** What the higher id sends, so that the lower one can tell a replacement from a duplicate. */
+  endedSessionOf(id: string): number {
+    return this.#peers.get(id)?.endedSession ?? 0;
+  }
+
+  /** For the lower id: the number of a new session; undefined if the present one continues. */
+  admit(id: string, endedSession: number): number | undefined {
+    const session = this.#peers.get(id)?.connection?.session;
+    return session === undefined || session === endedSession ? ++this.#sessionCount : undefined;
+  }
+
+  /**
+   * A session has begun, and replaces any earlier one with this peer.
+   * @returns False if it must be closed.
+   */
+  connected(id: string, session: number, at: MeshAddress, nowMs: number): boolean {
+    const peer = this.#obtain(id, nowMs);
+    if (peer === undefined || session <= (peer.connection?.session ?? peer.endedSession))
+      return false;
+    this.#addAddress(peer, at);
+    peer.connection = { session, at };
+    [peer.hasLeft, peer.isReported] = [false, false];
+    this.#connectionsChanged(nowMs);
+    return true;
+  }
+
+  gossipReceived(id: string, gossip: Gossip, nowMs: number): void {
+    const connection = this.#peers.get(id)?.connection;
+    if (connection === undefined) return;
+    connection.gossip = gossip;
+    for (const [other, { host, port }] of gossip.peers) {
+      if (other === this.#options.id || this.#peers.get(other)?.connection !== undefined) continue;
+      const at = { host: isLoopback(host) ? connection.at.host : host, port };
+      const why = this.#options.refusalOf(at);
+      if (why !== undefined) this.refused(at, why);
+      // It may still dial this member.
+      this.#want(other, why === undefined ? at : undefined, nowMs);
+    }
+    this.#updateListed();
+    this.wake(nowMs);
+  }
+
+  /** @param hasLeft True if the peer has said that it closes. */
+  disconnected(id: string, session: number, hasLeft: boolean, nowMs: number): void {
+    const peer = this.#peers.get(id);
+    if (peer?.connection?.session !== session) return;
+    // A peer that accepts and then fails is not dialled at the fastest rate forever.
+    if (peer.connection.gossip !== undefined) [peer.dialAtMs, peer.dialCount] = [nowMs, 0];
+    else peer.dialAtMs = nowMs + retryMsOf(peer.dialCount++);
+    peer.connection = undefined;
+    [peer.endedSession, peer.hasLeft] = [session, hasLeft];
+    [peer.missingSinceMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
+    this.#connectionsChanged(nowMs);
+  }
+
+  dialEnded(dial: Dial, outcome: DialOutcome, nowMs: number): void {
+    this.#dials.delete(dial);
+    const { target, address } = dial;
+    const id = typeof outcome === "string" ? undefined : outcome.id;
+    if (target instanceof SeedState && outcome !== "failed") {
+      [target.hasAnswered, target.unansweredCount] = [true, 0];
+      target.foundId = id ?? target.foundId;
+    } else if (
+      target instanceof Peer &&
+      outcome !== "failed" &&
+      this.#peers.get(id ?? "") !== target
+    ) {
+      // New programs reuse the ports of dead ones.
+      target.addresses = target.addresses.filter((each) => !isSame(each, address));
+    }
+    this.wake(nowMs);
+  }
+
+  wake(nowMs: number): void {
+    if (nowMs >= this.#announceAtMs) this.#announce(nowMs);
+    let nextMs = this.#announceAtMs;
+    for (const [id, peer] of this.#peers)
+      if (peer.connection === undefined) nextMs = Math.min(nextMs, this.#pursue(id, peer, nowMs));
+    this.#updateProgress(nowMs);
+    if (nowMs >= this.#gossipAtMs) {
+      this.#gossipAtMs = never;
+      this.#outputs.push({ kind: "gossip", gossip: this.gossip });
+    }
+    const limitsMs = this.isOpening ? [searchMs, openingMsMax] : [];
+    const openingMs = limitsMs.map((each) => this.#startedMs + each).find((each) => each > nowMs);
+    this.deadlineMs = Math.min(nextMs, this.#gossipAtMs, openingMs ?? never);
+  }
+
+  #announce(nowMs: number): void {
+    const count = this.#announcedCount++;
+    const isEarly = count <= queryPausesMs.length;
+    this.#announceAtMs = nowMs + (queryPausesMs[count] ?? beaconMs);
+    if (this.#options.hasBeacons)
+      this.#outputs.push({
+        kind: "broadcast",
+        beacon: this.beaconOf(isEarly ? "query" : "beacon"),
+      });
+    for (const [index, state] of this.#seeds.entries()) {
+      const { host, port } = state.seed;
+      if (this.#peers.get(state.foundId ?? "")?.connection !== undefined) continue;
+      if (!isEarly && !state.hasAnswered) this.#reportOnce({ code: "seed", seed: state.seed });
+      state.unansweredCount += 1;
+      if (port !== undefined) this.#dial({ host, port }, state);
+      else this.#outputs.push({ kind: "query", beacon: this.beaconOf("seed", index + 1), host });
+    }
+  }
+
+  #reply(to: MeshAddress, nowMs: number, tag = 0, ports: readonly number[] = []): void {
+    if (this.#replies.take(nowMs))
+      this.#outputs.push({ kind: "reply", beacon: this.beaconOf("reply", tag, ports), to });
+  }
+
+  /** The ports of this machine's programs in a mesh. */
+  #portsOf(name: string, nowMs: number): number[] {
+    const heard = [...this.#neighbours].flatMap(([port, each]) =>
+      each.name === name && nowMs < each.atMs + 2 * beaconMs ? port : [],
+    );
+    const own = name === this.#options.name ? [this.#options.port] : [];
+    return [...new Set([...own, ...heard.reverse()])];
+  }
+
+  /** Any program of the host may have replied, so the reply is only a hint. */
+  #seedReplied({ tag, ports }: Beacon, host: string, nowMs: number): void {
+    const state = this.#seeds[tag - 1];
+    if (state === undefined || state.unansweredCount === 0) return;
+    if (!isLoopback(host)) state.unansweredCount = 0;
+    state.hasAnswered = true;
+    for (const port of ports) {
+      const known = [...this.gossip.peers].find(([, at]) => isSame(at, { host, port }));
+      if (known !== undefined) state.foundId = known[0];
+      else if (!isLoopback(host) || port !== this.#options.port) this.#dial({ host, port }, state);
+    }
+    this.wake(nowMs);
+  }
+
+  #heard(id: string, at: MeshAddress, nowMs: number): void {
+    const peer = this.#want(id, at, nowMs);
+    if (peer === undefined) return;
+    [peer.beaconAtMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
+    this.isCaughtUp = false;
+    // Not `wake`, which visits all peers: beacons may come in floods.
+    this.deadlineMs = Math.min(this.deadlineMs ?? never, Math.max(nowMs + 1, peer.dialAtMs));
+  }
+
+  #want(id: string, at: MeshAddress | undefined, nowMs: number): Peer | undefined {
+    const peer = this.#obtain(id, nowMs);
+    if (peer === undefined || at === undefined || !this.#addAddress(peer, at)) return peer;
+    peer.dialAtMs = Math.min(peer.dialAtMs, nowMs + (this.#options.id < id ? 0 : courtesyMs));
+    return peer;
+  }
+
+  /** @returns True if the address is new. */
+  #addAddress(peer: Peer, at: MeshAddress): boolean {
+    if (peer.addresses.some((each) => isSame(each, at))) return false;
+    peer.addresses = [at, ...peer.addresses].slice(0, addressesMax);
+    return true;
+  }
+
+  /** In a full table, a new peer replaces the oldest one that is not connected. */
+  #obtain(id: string, nowMs: number): Peer | undefined {
+    let peer = this.#peers.get(id);
+    if (peer !== undefined) return peer;
+    if (this.#peers.size >= peersMax) {
+      const oldest = [...this.#peers].find(([, { connection }]) => connection === undefined);
+      if (oldest?.[1].hasLeft !== true) this.#reportOnce({ code: "full" });
+      if (oldest === undefined) return undefined;
+      this.#peers.delete(oldest[0]);
+    }
+    this.#peers.set(id, (peer = new Peer(nowMs)));
+    return peer;
+  }
+
+  /** Dials, reports or forgets a peer without a connection. @returns When to call again. */
+  #pursue(id: string, peer: Peer, nowMs: number): number {
+    const isListed = this.#listed.has(id);
+    if (!isListed && nowMs >= peer.forgetAtMs) {
+      this.#peers.delete(id);
+      return never;
+    }
+    if (peer.hasLeft) return never;
+    if (nowMs >= peer.dialAtMs) {
+      for (const address of peer.addresses) this.#dial(address, peer);
+      peer.dialAtMs = peer.addresses.length > 0 ? nowMs + retryMsOf(peer.dialCount++) : never;
+    }
+    const reportAtMs = peer.missingSinceMs + unreachableMs;
+    if (nowMs < reportAtMs) return Math.min(peer.dialAtMs, reportAtMs);
+    // A program that has died has neither beacons nor connections to others.
+    if (!peer.isReported && (isListed || peer.beaconAtMs >= reportAtMs)) {
+      peer.isReported = true;
+      this.#outputs.push({
+        kind: "problem",
+        problem: { code: "unreachable", id, at: peer.addresses },
+      });
+    }
+    return peer.dialAtMs;
+  }
+
+  #dial(address: MeshAddress, target: Peer | SeedState): void {
+    if (this.#dials.size >= dialsMax) return;
+    for (const each of this.#dials)
+      if (each.target === target && isSame(each.address, address)) return;
+    const dial = { address, target };
+    this.#dials.add(dial);
+    this.#outputs.push({ kind: "dial", dial });
+  }
+
+  #connectionsChanged(nowMs: number): void {
+    this.#gossipAtMs = Math.min(this.#gossipAtMs, nowMs + gossipDelayMs);
+    this.#updateListed();
+    this.wake(nowMs);
+  }
+
+  #updateListed(): void {
+    this.#listed = new Set(
+      this.#connected.flatMap(({ gossip }) => [...(gossip?.peers.keys() ?? [])]),
+    );
+  }
+
+  get #connected(): NonNullable<Peer["connection"]>[] {
+    return [...this.#peers.values()].flatMap(({ connection }) => connection ?? []);
+  }
+
+  /** A peer's first list follows its subscriptions. */
+  #isMissing(id: string, { connection, hasLeft, addresses }: Peer): boolean {
+    if (connection !== undefined) return connection.gossip === undefined;
+    return !hasLeft && (addresses.length > 0 || this.#listed.has(id));
+  }
+
+  #updateProgress(nowMs: number): void {
+    if (!this.isOpening) return;
+    const { scope, hasBeacons } = this.#options;
+    const before = `${this.hasJoined} ${this.isCaughtUp}`;
+    const settled = this.#connected.filter(({ gossip }) => gossip?.isSettled);
+    // A member on another host may lack a subnet that this one has.
+    const hasSearched =
+      nowMs >= this.#startedMs + searchMs ||
+      settled.some(
+        ({ at, gossip }) => !hasBeacons || (isLoopback(at.host) && gossip?.scope === scope),
+      );
+    const dialsSeed = [...this.#dials].some(({ target }) => target instanceof SeedState);
+    this.isCaughtUp = !this.hasUnreachable && !dialsSeed;
+    this.isOpening = !(hasSearched && this.isCaughtUp) && nowMs < this.#startedMs + openingMsMax;
+    this.hasJoined ||= !this.isOpening || (this.isCaughtUp && settled.length > 0);
+    if (!this.isOpening) this.#gossipAtMs = Math.min(this.#gossipAtMs, nowMs + gossipDelayMs);
+    if (!this.isOpening || before !== `${this.hasJoined} ${this.isCaughtUp}`)
+      this.#outputs.push({ kind: "changed" });
+  }
+
+  #reportOnce(problem: MeshProblem): void {
+    const key = JSON.stringify(problem);
+    if (this.#reported.has(key)) return;
+    evictOldest(this.#reported.add(key), entriesMax);
+    this.#outputs.push({ kind: "problem", problem });
+  }
+}
+
+function retryMsOf(count: number): number {
+  return Math.min(beaconMs, retryMsMin * 2 ** count);
+}
+
+function isSame(one: MeshAddress, other: MeshAddress): boolean {
+  return one.host === other.host && one.port === other.port;
+}
