@@ -53,9 +53,9 @@ export interface MeshSession {
   readonly socket: Socket;
   /** Where the peer listens. */
   readonly remote: string;
-  gossipReceived(gossip: Gossip): void;
+  readonly gossipReceived: (gossip: Gossip) => void;
   /** @param hasLeft True if the peer has said that it closes. */
-  ended(hasLeft: boolean): void;
+  readonly ended: (hasLeft: boolean) => void;
 }
 
 export interface MeshNetworkOwner {
@@ -72,6 +72,7 @@ export interface MeshNetworkOwner {
 const interfacePollMs = 1_000;
 /** Beyond this many incoming handshakes, the oldest one is ended. */
 const handshakesMax = 128;
+const flood = new PeerError("too many beacons arrive");
 
 export class MeshNetwork {
   /** Undefined until the sockets are open. */
@@ -186,6 +187,9 @@ export class MeshNetwork {
       case "problem":
         this.#owner.problem(output.problem);
         break;
+      case "flooded":
+        this.#owner.rejected(output.host, flood);
+        break;
       case "changed":
         this.#owner.changed();
         break;
@@ -280,7 +284,11 @@ export class MeshNetwork {
       socket.once("close", () => this.#sockets.delete(socket)),
       localAddress,
     );
-    const timer = systemClock.startTimer(handshakeTimeoutMs, () => socket.destroy());
+    const timer = systemClock.startTimer(handshakeTimeoutMs, () => {
+      socket.destroy();
+      const why = `its handshake took over ${handshakeTimeoutMs} ms`;
+      if (isIncoming) this.#owner.rejected(host, new TransportError(why));
+    });
     for (const each of [socket, timer]) each.unref();
     // Behind a published port, the port that was dialled is not the one in the beacon.
     const begin = (stream: Socket, peer: ReceivedBeacon, session: number): boolean =>
@@ -298,7 +306,7 @@ export class MeshNetwork {
       if (peer.name !== name) return "absent";
       if (mismatch === undefined) return { id };
       this.#act(() => membership.keyDiffers(host, mismatch));
-      return "failed";
+      return "absent";
     } catch (cause) {
       socket.destroy();
       if (cause instanceof PeerError) this.#owner.rejected(host, cause);

@@ -9,7 +9,7 @@ export const beaconPort = 5599;
 export const beaconByteCount = 82;
 export const nameLengthMax = 32;
 /** How many programs a reply to a seed query lists. */
-export const listedPortsMax = 8;
+const listedPortsMax = 8;
 
 const magic = [0x50, 0x4c, 0x58, 0x4d];
 const version = 1;

@@ -54,6 +54,8 @@ export type MembershipOutput =
   | { readonly kind: "dial"; readonly dial: Dial }
   | { readonly kind: "gossip"; readonly gossip: Gossip }
   | { readonly kind: "problem"; readonly problem: MeshProblem }
+  /** A datagram has met a limit: it got no reply, or the table of peers was full. */
+  | { readonly kind: "flooded"; readonly host: string }
   /** `isOpening`, `hasJoined` or `isCaughtUp` has changed. */
   | { readonly kind: "changed" };
 
@@ -76,10 +78,17 @@ const repliesPerSecondMax = 200;
 const entriesMax = 256;
 const never = Number.POSITIVE_INFINITY;
 
+interface Connection {
+  readonly session: number;
+  readonly at: MeshAddress;
+  gossip?: Gossip;
+}
+
 class Peer {
+  readonly id: string;
   /** Where it may listen, newest first. */
   addresses: MeshAddress[] = [];
-  connection: { readonly session: number; readonly at: MeshAddress; gossip?: Gossip } | undefined;
+  connection: Connection | undefined;
   endedSession = 0;
   hasLeft = false;
   isReported = false;
@@ -90,7 +99,8 @@ class Peer {
   dialAtMs: number = never;
   dialCount = 0;
 
-  constructor(nowMs: number) {
+  constructor(id: string, nowMs: number) {
+    this.id = id;
     this.missingSinceMs = nowMs;
     this.forgetAtMs = nowMs + rememberedMs;
   }
@@ -176,8 +186,10 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     else if (kind === "reply" && tag > 0) this.#seedReplied(beacon, from.host, nowMs);
     else if (!this.#options.hasBeacons || id === this.#options.id) return;
     else if (kind === "probe") this.#reply(from, nowMs);
-    else if (name === this.#options.name && this.#peers.get(id)?.connection === undefined) {
-      if (kind === "query") this.#reply(from, nowMs);
+    else if (name === this.#options.name && this.#isStranger(id)) {
+      if (this.#peers.size >= peersMax && !this.#peers.has(id))
+        this.#outputs.push({ kind: "flooded", host: from.host });
+      else if (kind === "query") this.#reply(from, nowMs);
       if (mismatch !== undefined) this.keyDiffers(from.host, mismatch);
       else if (port > 0) this.#heard(id, { host: from.host, port }, nowMs);
     }
@@ -232,14 +244,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     const connection = this.#peers.get(id)?.connection;
     if (connection === undefined) return;
     connection.gossip = gossip;
-    for (const [other, { host, port }] of gossip.peers) {
-      if (other === this.#options.id || this.#peers.get(other)?.connection !== undefined) continue;
-      const at = { host: isLoopback(host) ? connection.at.host : host, port };
-      const why = this.#options.refusalOf(at);
-      if (why !== undefined) this.refused(at, why);
-      // It may still dial this member.
-      this.#want(other, why === undefined ? at : undefined, nowMs);
-    }
+    for (const other of gossip.peers.keys()) this.#wantListed(other, connection, nowMs);
     this.#updateListed();
     this.wake(nowMs);
   }
@@ -254,6 +259,8 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     peer.connection = undefined;
     [peer.endedSession, peer.hasLeft] = [session, hasLeft];
     [peer.missingSinceMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
+    // The others may have listed its new address while the dead connection lasted.
+    for (const each of this.#connected) this.#wantListed(id, each, nowMs);
     this.#connectionsChanged(nowMs);
   }
 
@@ -264,13 +271,12 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     if (target instanceof SeedState && outcome !== "failed") {
       [target.hasAnswered, target.unansweredCount] = [true, 0];
       target.foundId = id ?? target.foundId;
-    } else if (
-      target instanceof Peer &&
-      outcome !== "failed" &&
-      this.#peers.get(id ?? "") !== target
-    ) {
-      // New programs reuse the ports of dead ones.
-      target.addresses = target.addresses.filter((each) => !isSame(each, address));
+      // It may have refused this connection for another one, which has not begun here.
+      if (id !== undefined && this.#isStranger(id)) this.#want(id, address, nowMs);
+    } else if (target instanceof Peer && outcome !== "failed" && id !== target.id) {
+      // New programs reuse the ports of dead ones. A listed peer lives, so a firewall has refused.
+      if (!this.#listed.has(target.id))
+        target.addresses = target.addresses.filter((each) => !isSame(each, address));
     }
     this.wake(nowMs);
   }
@@ -312,6 +318,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
   #reply(to: MeshAddress, nowMs: number, tag = 0, ports: readonly number[] = []): void {
     if (this.#replies.take(nowMs))
       this.#outputs.push({ kind: "reply", beacon: this.beaconOf("reply", tag, ports), to });
+    else this.#outputs.push({ kind: "flooded", host: to.host });
   }
 
   /** The ports of this machine's programs in a mesh. */
@@ -328,12 +335,13 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     const state = this.#seeds[tag - 1];
     if (state === undefined || state.unansweredCount === 0) return;
     if (!isLoopback(host)) state.unansweredCount = 0;
-    state.hasAnswered = true;
     for (const port of ports) {
       const known = [...this.gossip.peers].find(([, at]) => isSame(at, { host, port }));
       if (known !== undefined) state.foundId = known[0];
       else if (!isLoopback(host) || port !== this.#options.port) this.#dial({ host, port }, state);
     }
+    // The programs that it lists must answer too.
+    state.hasAnswered ||= ![...this.#dials].some(({ target }) => target === state);
     this.wake(nowMs);
   }
 
@@ -344,6 +352,21 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     this.isCaughtUp = false;
     // Not `wake`, which visits all peers: beacons may come in floods.
     this.deadlineMs = Math.min(this.deadlineMs ?? never, Math.max(nowMs + 1, peer.dialAtMs));
+  }
+
+  /** True for another member without a connection. */
+  #isStranger(id: string): boolean {
+    return id !== this.#options.id && this.#peers.get(id)?.connection === undefined;
+  }
+
+  #wantListed(id: string, by: Connection, nowMs: number): void {
+    const listed = by.gossip?.peers.get(id);
+    if (listed === undefined || !this.#isStranger(id)) return;
+    const at = isLoopback(listed.host) ? { ...listed, host: by.at.host } : listed;
+    const why = this.#options.refusalOf(at);
+    if (why !== undefined) this.refused(at, why);
+    // It may still dial this member.
+    this.#want(id, why === undefined ? at : undefined, nowMs);
   }
 
   #want(id: string, at: MeshAddress | undefined, nowMs: number): Peer | undefined {
@@ -370,7 +393,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
       if (oldest === undefined) return undefined;
       this.#peers.delete(oldest[0]);
     }
-    this.#peers.set(id, (peer = new Peer(nowMs)));
+    this.#peers.set(id, (peer = new Peer(id, nowMs)));
     return peer;
   }
 
@@ -420,7 +443,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     );
   }
 
-  get #connected(): NonNullable<Peer["connection"]>[] {
+  get #connected(): Connection[] {
     return [...this.#peers.values()].flatMap(({ connection }) => connection ?? []);
   }
 

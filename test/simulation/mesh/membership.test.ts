@@ -1,0 +1,180 @@
+/** The membership of a mesh, in simulated networks. `MESH_SEEDS=1000` tries more of them. */
+import process from "node:process";
+import { expect, test } from "vitest";
+import type { ReceivedBeacon } from "../../../src/protocol/mesh/beacon.ts";
+import { peersMax } from "../../../src/protocol/mesh/gossip.ts";
+import { Membership, type Seed } from "../../../src/protocol/mesh/membership.ts";
+import { Random } from "../../../src/testing/random.ts";
+import { type Host, type Member, World } from "./world.ts";
+
+const seeds = Array.from({ length: Number(process.env["MESH_SEEDS"] ?? 10) }, (_, index) => index);
+
+function canConnect({ host: one }: Member, { host: other }: Member): boolean {
+  return one === other || one.firewall === undefined || other.firewall === undefined;
+}
+
+function idsOf(members: Iterable<Member>): string[] {
+  return [...members].map(({ id }) => id).sort();
+}
+
+/** Each reachable pair has one connection, on which both ends agree. The others are reported. */
+function expectComplete({ members }: World): void {
+  for (const member of members) {
+    const { membership, ends, problems } = member;
+    const others = [...members].filter((each) => each !== member);
+    const reachable = idsOf(others.filter((each) => canConnect(each, member)));
+    expect([...ends.keys()].sort()).toEqual(reachable);
+    expect([...membership.gossip.peers.keys()].sort()).toEqual(reachable);
+    for (const end of ends.values()) {
+      expect(end.other?.member.ends.get(member.id) === end.other).toBe(true);
+      expect(end.other?.session).toBe(end.session);
+    }
+    for (const { id } of others.filter((each) => !canConnect(each, member))) {
+      expect(problems).toContainEqual(expect.objectContaining({ code: "unreachable", id }));
+      expect(membership.hasUnreachable).toBe(true);
+    }
+  }
+}
+
+/** Starts a member, which must not claim to be complete while it lacks one of the present ones. */
+function expectHonestStart(world: World, host: Host, peers: readonly Seed[]): void {
+  const present = idsOf(world.members);
+  const late = world.start(host, peers);
+  const claims = new Set<string>();
+  world.observe = (member) => {
+    const { isOpening, hasJoined, hasUnreachable } = member.membership;
+    if (member === late && (!isOpening || hasJoined) && !hasUnreachable)
+      claims.add([...late.ends.keys()].sort().join());
+  };
+  world.run(20_000);
+  world.observe = () => {};
+  const isReachable = [...world.members].every((each) => canConnect(each, late));
+  expect([...claims]).toEqual(isReachable ? [present.join()] : []);
+}
+
+test.each(seeds)("members find each other whatever happens, with the seed %i", (seed) => {
+  const random = new Random(seed);
+  const world = new World(random);
+  world.loss = random.pick([0, 0.2]);
+  world.delayMsMax = random.pick([1, 30, 300]);
+  let hostCount = 0;
+  const newAddress = () => `10.0.${random.below(3)}.${++hostCount}`;
+  const newHost = (): Host => ({
+    address: newAddress(),
+    firewall: random.pick([undefined, undefined, undefined, "drops", "rejects"]),
+  });
+  const hub: Host = { address: newAddress() };
+  const peers = [{ host: hub.address, port: random.pick([undefined, 5600]) }];
+  const first = world.start(hub, peers);
+  const hosts: [Host, ...Host[]] = [newHost(), newHost(), newHost(), newHost()];
+  for (let count = 0; count < 6; count++) world.start(random.pick([hub, ...hosts]), peers);
+  for (let count = 0; count < 6; count++) {
+    world.run(random.pick([0, 50, 400, 6_000]));
+    const victim = [...world.members][1 + random.below(world.members.size - 1)] ?? first;
+    const action = random.pick(["start", "replace", "move"]);
+    if (action === "replace") world.kill(victim);
+    if (action === "move") world.move(random.pick(hosts), newAddress());
+    else world.start(action === "start" ? random.pick(hosts) : victim.host, peers);
+  }
+  world.run(60_000);
+  expectComplete(world);
+
+  expectHonestStart(world, newHost(), peers);
+  expectComplete(world);
+
+  // The mesh outlives its seed, and a program that returns there is found.
+  const sessionsOf = (members: Member[]) =>
+    members.flatMap(({ ends }) => members.map(({ id }) => ends.get(id)?.session));
+  const survivors = [...world.members].filter(({ host }) => host !== hub);
+  const before = sessionsOf(survivors);
+  for (const member of world.members) if (member.host === hub) world.kill(member);
+  world.run(40_000);
+  world.start(hub);
+  world.run(40_000);
+  expectComplete(world);
+  expect(sessionsOf(survivors)).toEqual(before);
+});
+
+test("30 members that start together connect each pair once, within their first second", () => {
+  const world = new World(new Random(1));
+  for (let count = 1; count <= 30; count++) world.start({ address: `10.0.0.${count}` });
+  world.run(999);
+  expectComplete(world);
+  expect([...world.members].filter(({ membership }) => membership.hasJoined)).toEqual([]);
+  world.run(1);
+  for (const { membership, ends, problems } of world.members) {
+    expect([membership.isOpening, membership.hasUnreachable, problems]).toEqual([false, false, []]);
+    expect([...ends.keys()].filter((id) => membership.endedSessionOf(id) > 0)).toEqual([]);
+  }
+});
+
+test("members connect after a firewall has stopped rejecting them", () => {
+  const world = new World(new Random(1));
+  const hosts: Host[] = [1, 2].map((net) => ({ address: `10.0.${net}.1`, firewall: "rejects" }));
+  world.start({ address: "10.0.0.1" });
+  for (const host of hosts) world.start(host, [{ host: "10.0.0.1" }]);
+  world.run(60_000);
+  expectComplete(world);
+  for (const host of hosts) host.firewall = undefined;
+  world.run(6_000);
+  expectComplete(world);
+});
+
+const ownId = "8000000000000000";
+const from = { host: "10.0.0.2", port: 40_000 };
+
+function alone(peers: readonly Seed[]): Membership {
+  const options = { id: ownId, name: "", port: 5600, hasBeacons: true, scope: "" };
+  return new Membership({ ...options, seeds: peers, refusalOf: () => undefined }, 0);
+}
+
+function beaconOf(fields: Partial<ReceivedBeacon>): ReceivedBeacon {
+  const id = "1000000000000000";
+  return {
+    kind: "query",
+    id,
+    name: "",
+    port: 5600,
+    tag: 0,
+    ports: [],
+    mismatch: undefined,
+    ...fields,
+  };
+}
+
+test.each([
+  ["cannot be dialled", "failed"],
+  ["has not admitted the connection", { id: "1000000000000000" }],
+] as const)("a member is incomplete while a seed's program %s", (_, outcome) => {
+  const membership = alone([{ host: from.host }]);
+  membership.receive({ beacon: beaconOf({ kind: "reply", tag: 1, ports: [5600] }), from }, 1);
+  const dials = membership.drain().flatMap((each) => (each.kind === "dial" ? each.dial : []));
+  expect(dials).toHaveLength(1);
+  for (const dial of dials) membership.dialEnded(dial, outcome, 2);
+  expect([membership.isCaughtUp, membership.hasUnreachable]).toEqual([false, true]);
+});
+
+test("a flood of beacons costs few dials and replies, is counted, and evicts no connected peer", () => {
+  const membership = alone([]);
+  const friend = "f000000000000000";
+  membership.connected(friend, 1, from, 0);
+  membership.disconnected(friend, 1, false, 0);
+  membership.connected(friend, 2, from, 0);
+  membership.drain();
+  const idAt = (count: number) => count.toString(16).padStart(16, "0");
+  for (let count = 0; count < 2_000; count++) {
+    // Each leaves an ended session behind, which shows whether it is still in the table.
+    if (count < 300) membership.connected(idAt(count), 1, from, 0);
+    membership.disconnected(idAt(count), 1, false, 0);
+    membership.receive({ beacon: beaconOf({ id: idAt(count), port: 1 + count }), from }, 0);
+  }
+  membership.wake(1_000);
+  const kinds = membership.drain().map(({ kind }) => kind);
+  const countOf = (kind: string) => kinds.filter((each) => each === kind).length;
+  expect([countOf("dial"), countOf("reply"), countOf("problem")]).toEqual([64, 200, 1]);
+  expect(countOf("flooded")).toBe(2_000 - 200);
+  expect([idAt(0), idAt(peersMax), friend].map((id) => membership.endedSessionOf(id))).toEqual([
+    0, 0, 1,
+  ]);
+  expect([...membership.gossip.peers.keys()]).toEqual([friend]);
+});
