@@ -50,6 +50,7 @@ interface Waiter<T> {
   readonly item: T;
   /** The sender's timeout; undefined if it has none. */
   timer: ClockTimer | undefined;
+  restartTimer?(): void;
   settle(): void;
   fail(error: unknown): void;
 }
@@ -171,6 +172,11 @@ export class BoundedQueue<T> {
   /** True while senders wait for room. */
   get isBlocking(): boolean {
     return this.#waiters.size > 0;
+  }
+
+  /** Restarts the timeouts of the waiting senders. */
+  prolong(): void {
+    for (const waiter of this.#waiters) waiter.restartTimer?.();
   }
 
   /** Drops the messages of waiting senders, and lets no sender wait until a message has left. */
@@ -324,10 +330,14 @@ export class BoundedQueue<T> {
         this.#admit();
       };
       if (timeoutMs !== undefined && timeoutMs !== Number.POSITIVE_INFINITY) {
-        waiter.timer = systemClock.startTimer(timeoutMs, () =>
-          giveUp("timed-out", this.#fullError(`no room became free within ${timeoutMs} ms`)),
-        );
-        if (!this.#isReferenced) waiter.timer.unref();
+        waiter.restartTimer = () => {
+          waiter.timer?.cancel();
+          waiter.timer = systemClock.startTimer(timeoutMs, () =>
+            giveUp("timed-out", this.#fullError(`no room became free within ${timeoutMs} ms`)),
+          );
+          if (!this.#isReferenced) waiter.timer.unref();
+        };
+        waiter.restartTimer();
       }
       if (signal !== undefined) {
         removeAbortListener = onAbort(signal, () => giveUp("aborted", signal.reason));

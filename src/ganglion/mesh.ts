@@ -68,7 +68,7 @@ export class MeshGanglion extends PublishingGanglion {
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: MeshOptions = {}) {
     checkMeshOptions(options);
-    super(options, `mesh://${options.name ?? ""}`, "block");
+    super({ ...options, name: undefined }, `mesh://${options.name ?? ""}`, "block");
     this.#stallMs = checkMilliseconds("stallMs", options.stallMs ?? stallMsDefault);
     this.#connectionOptions = this.connectionOptions("PAIR", options);
     this.#startQueue = new Outbox("queue of a mesh that is starting", options.queue, startBytesMax);
@@ -229,8 +229,11 @@ export class MeshGanglion extends PublishingGanglion {
     for (const subscriber of waiting) {
       const { progress } = subscriber.link;
       const before = this.#stalls.get(subscriber);
-      if (before?.progress !== progress) this.#stalls.set(subscriber, { progress, checkCount: 0 });
-      else if (++before.checkCount >= stallChecks) subscriber.outbox.shed();
+      if (before?.progress !== progress) {
+        this.#stalls.set(subscriber, { progress, checkCount: 0 });
+        // Room comes only when megabytes have been read, which may take longer than `sendTimeoutMs`.
+        if (before !== undefined) subscriber.outbox.prolong();
+      } else if (++before.checkCount >= stallChecks) subscriber.outbox.shed();
     }
     if (waiting.length === 0) return;
     this.#stallTimer = systemClock.startTimer(this.#stallMs / stallChecks, () =>
@@ -254,10 +257,10 @@ export class MeshGanglion extends PublishingGanglion {
 
   protected override async inEffect(): Promise<void> {
     await this.#joined.opened;
-    const caughtUp = Promise.all([...this.#links.values()].map((link) => link.caughtUp()));
-    // A peer with a slow reactant may not read for a long time.
+    const caughtUp = Promise.all([...this.#links.values()].map((link) => link.subscribed()));
+    // A stalled peer gets them when it reads again.
     const { opened, open } = makeLatch();
-    const timer = systemClock.startTimer(this.silenceMsMax, open);
+    const timer = systemClock.startTimer(this.#stallMs, open);
     timer.unref();
     await Promise.race([caughtUp, opened]);
     timer.cancel();
@@ -291,9 +294,11 @@ export class MeshGanglion extends PublishingGanglion {
 
   protected override async shut(endsMs: number): Promise<void> {
     await this.opening.settled();
+    // A silent seed must leave time to send to the peers that were found.
+    const joinMs = (3 * endsMs + systemClock.nowMs()) / 4;
+    await closeWithin(joinMs, (over) => Promise.race([this.#startQueue?.empty(), over]));
+    this.#join();
     await closeWithin(endsMs, async (lingerOver) => {
-      await Promise.race([this.#startQueue?.empty(), lingerOver]);
-      this.#join();
       const closed = this.#network?.close();
       for (const synapse of this.synapses.values()) synapse.reportUnclaimed();
       await this.publisher.close(endsMs, lingerOver);

@@ -20,17 +20,19 @@ export interface GanglionSubject {
   readonly needs?: Feature;
   /** Matches the cases whose rule is different for this subject. Its test file proves what holds instead. */
   readonly differsIn?: RegExp;
+  /** Matches the only cases to run, for a variant whose whole suite would take too long. */
+  readonly only?: RegExp;
   readonly makeWorld: (capabilities: Capabilities) => GanglionWorld | Promise<GanglionWorld>;
 }
 
 /** Defines the suite as tests, with the options of vitest for all of them. */
 export function testGanglia(subjects: readonly GanglionSubject[], options: TestOptions = {}): void {
   describe.each(subjects)("$name", options, (subject) => {
-    const { capabilities, isVariant, needs, differsIn, makeWorld } = subject;
+    const { capabilities, isVariant, needs, differsIn, only, makeWorld } = subject;
     if (needs !== undefined) allNeed(needs);
     const casesFor = isVariant === true ? ganglionCasesAlone : ganglionCasesFor;
     const cases = casesFor(capabilities)
-      .filter(({ name }) => differsIn?.test(name) !== true)
+      .filter(({ name }) => differsIn?.test(name) !== true && only?.test(name) !== false)
       .map((each) => [each.name, each.run] as const);
     test.each(cases)("%s", async (_, run) => {
       const world = await makeWorld(capabilities);

@@ -9,6 +9,7 @@ import { PeerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { SubscriberLink, type SubscriberLinkOwner } from "../pubsub/subscriber-link.ts";
 import type { PubSubSynapse } from "../pubsub/synapse.ts";
+import { FlushWaiters } from "../wire/flush-waiters.ts";
 import { idleBodyBytesMax } from "../wire/link.ts";
 import { NumberedSynapses } from "../wire/numbered-synapses.ts";
 
@@ -26,15 +27,25 @@ export class MeshLink extends SubscriberLink {
   readonly synapses: NumberedSynapses<PubSubSynapse> = new NumberedSynapses();
   readonly #owner: MeshLinkOwner;
   readonly #message = new CompactReader();
+  readonly #syncs: FlushWaiters = new FlushWaiters(() => {
+    this.#syncs.sent();
+    this.#send(encodeCommand("SYNC", new Uint8Array(0)));
+  });
   #unreadBytes = 0;
 
   constructor(connection: Connection, owner: MeshLinkOwner) {
     super(connection, owner);
     this.#owner = owner;
+    void this.gone.then(() => this.#syncs.end());
   }
 
   sendSubscription(prefix: Uint8Array, isWanted: boolean): void {
     this.#send(encodeCommand(isWanted ? "SUBSCRIBE" : "CANCEL", prefix));
+  }
+
+  /** Resolves when the peer has the subscriptions. Unlike a PING, this does not wait for its reactants. */
+  subscribed(): Promise<void> {
+    return this.supportsControl ? this.#syncs.wait() : Promise.resolve();
   }
 
   sendGossip(gossip: Gossip): void {
@@ -49,11 +60,19 @@ export class MeshLink extends SubscriberLink {
       this.giveUp(new PeerError(`it does not read: over ${unreadBytesMax} bytes of commands wait`));
   }
 
+  /** A slow reactant must not hold back the peer's subscriptions. */
+  protected override pauseUntil(wait: Promise<void>): void {
+    super.pauseUntil(wait);
+    this.readAhead();
+  }
+
   // Called by the connection.
 
   command(name: string, data: Uint8Array): void {
     if (name === "SUBSCRIBE") this.subscribe(data);
     else if (name === "CANCEL") this.cancel(data);
+    else if (name === "SYNC") this.#send(encodeCommand("SYNCED", new Uint8Array(0)));
+    else if (name === "SYNCED") this.#syncs.answered();
     else if (name === "PEERS") this.#owner.gossipReceived(decodeGossip(data));
   }
 

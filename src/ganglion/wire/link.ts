@@ -227,9 +227,13 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
     return `${this.#connection.receivedBytes} ${this.#count.received} ${this.#connection.drainCount}`;
   }
 
-  /** Grows while the peer takes what is sent to it. */
+  /**
+   * Changes while the peer takes what is sent to it, or while its confirmations wait behind messages
+   * that a slow local reactant is still taking.
+   */
   get progress(): number {
-    return this.#connection.drainCount + this.#count.sent - this.#count.unconfirmed;
+    const { sent, unconfirmed, received } = this.#count;
+    return this.#connection.drainCount + sent - unconfirmed + (this.isPaused ? received : 0);
   }
 
   /** True if the peer supports control messages and neither side is closing. */
@@ -256,7 +260,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
   /** Requires `supportsControl`. @returns A promise while the send buffer is full. */
   sendControl(message: Uint8Array): Wait {
-    if (this.supportsCalls && !this.#readsAhead && mayOvertake(message)) this.#readAhead();
+    if (this.supportsCalls && !this.#readsAhead && mayOvertake(message)) this.readAhead();
     return writeControlFrame(this.output, message);
   }
 
@@ -267,12 +271,13 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
   /** Sends a call frame. Requires `carriesCalls`. @returns Like `sendControl`. */
   sendCall(head: Uint8Array, payload: Uint8Array | undefined): Wait {
-    if (!this.#readsAhead) this.#readAhead();
+    this.readAhead();
     return writeControlFrame(this.output, head, payload);
   }
 
-  /** Only connections that carry requests read ahead. */
-  #readAhead(): void {
+  /** Only connections that carry requests, or subscriptions among messages, read ahead. */
+  protected readAhead(): void {
+    if (this.#readsAhead) return;
     this.#readsAhead = true;
     // Defer while paused: buffered frames would be delivered while the caller is still sending.
     if (this.isPaused) queueMicrotask(() => this.#connection.readAhead());

@@ -176,6 +176,11 @@ export class Outbox<S extends WireSynapse> {
     return this.#queue.isBlocking;
   }
 
+  /** See `BoundedQueue.prolong`. */
+  prolong(): void {
+    this.#queue.prolong();
+  }
+
   /** See `BoundedQueue.shed`. */
   shed(): void {
     this.#queue.shed();

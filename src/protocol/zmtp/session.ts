@@ -473,12 +473,15 @@ export class Session implements FrameHandler {
   }
 }
 
+/** All but the first two belong to a mesh, where they control the opposite direction. */
+const overtakingCommands = ["HOLD", "RELEASE", "SUBSCRIBE", "CANCEL", "PEERS", "SYNC", "SYNCED"];
+
 function overtakes(body: Span, flags: number): boolean {
   if ((flags & frameFlags.command) === 0) return false;
   const control = parseTalkCommand(body);
   if (control !== undefined) return mayOvertake(control);
   const { name } = parseCommand(body.bytes);
-  return name === "HOLD" || name === "RELEASE";
+  return overtakingCommands.includes(name);
 }
 
 function isCompactPeer(peer: Peer | undefined): boolean {

@@ -12,6 +12,7 @@ import { BroadcastWorld } from "../../broadcast-world.ts";
 import { freePort } from "../../free-port.ts";
 import type { GanglionSubject } from "../../ganglion-suite.ts";
 import { MemoryWorld } from "../../memory-world.ts";
+import { MeshWorld } from "../../mesh-world.ts";
 import { MulticastWorld } from "../../multicast-world.ts";
 import { oneCurve } from "../../one-curve.ts";
 import { PairWorld } from "../../pair-world.ts";
@@ -169,6 +170,21 @@ export const pubsubGanglia: readonly GanglionSubject[] = [
   },
 ];
 
+export const meshGanglia: readonly GanglionSubject[] = [
+  {
+    name: "MeshGanglion",
+    capabilities: { ...pubsubCapabilities, backPressure: true },
+    makeWorld: (capabilities) => new MeshWorld(capabilities),
+  },
+  {
+    name: "MeshGanglion with a key",
+    capabilities: { ...pubsubCapabilities, backPressure: true },
+    isVariant: true,
+    only: /close|closing|block|bytes|order|flush|vanish/,
+    makeWorld: (capabilities) => new MeshWorld(capabilities, new Uint8Array(32).fill(7)),
+  },
+];
+
 export const customGanglia: readonly GanglionSubject[] = [
   {
     name: "CustomGanglion over a BroadcastChannel",
@@ -210,6 +226,7 @@ export const allGanglia: readonly GanglionSubject[] = [
   ...memoryGanglia,
   ...pairGanglia,
   ...pubsubGanglia,
+  ...meshGanglia,
   ...customGanglia,
   ...multicastGanglia,
   ...webSocketGanglia,

@@ -1,0 +1,244 @@
+/** The promises of a mesh about bursts, stalls, starts, names, keys and bad input, on loopback. */
+// @module-tag long
+import { type ChildProcess, spawn } from "node:child_process";
+import { randomBytes } from "node:crypto";
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import process from "node:process";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+import { stringCodec } from "../../../src/codec/string.ts";
+import type { Incident } from "../../../src/core/incident.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { MeshGanglion, type MeshOptions } from "../../../src/ganglion/mesh.ts";
+import { BeaconSocket } from "../../../src/io/mesh/beacon-socket.ts";
+import { encodeBeacon } from "../../../src/protocol/mesh/beacon.ts";
+import { turn, until } from "../../../src/testing/until.ts";
+import { BuiltPackage } from "../../support/built-package.ts";
+import { endWithUs } from "../../support/end-with-us.ts";
+import { openPlexus } from "../../support/joined.ts";
+import { ownMesh } from "../../support/mesh-world.ts";
+import { namespace } from "../../support/neurons.ts";
+
+const host = "127.0.0.1";
+const Text = new Neuron("Text", namespace, stringCodec);
+const Mode = new Neuron("Mode", namespace, stringCodec, { keep: true });
+
+let built: BuiltPackage;
+beforeAll(() => {
+  built = new BuiltPackage();
+});
+afterAll(() => built.remove());
+
+async function open(options: MeshOptions) {
+  const mesh = new MeshGanglion(options);
+  onTestFinished(() => mesh.close({ lingerMs: 0 }));
+  const incidents: Incident[] = [];
+  mesh.on("incident", (each) => void incidents.push(each));
+  await mesh.opened;
+  return { mesh, incidents, seed: { host, port: mesh.port } };
+}
+
+/** A member that notes the texts that it receives. */
+async function reader(options: MeshOptions, work?: () => Promise<void> | undefined) {
+  const member = await open(options);
+  const got: string[] = [];
+  member.mesh.react(Text, (text) => {
+    got.push(text.trimEnd());
+    return work?.();
+  });
+  return { ...member, got };
+}
+
+function program(name: string, act: string, more = ""): ChildProcess {
+  const file = fileURLToPath(new URL("mesh-member.js", import.meta.url));
+  const url = `mesh://${name}?interface=${host}&port=0${more}`;
+  const child = spawn(process.execPath, [file, built.file("index.js"), url, act], {
+    stdio: "inherit",
+  });
+  endWithUs(child);
+  onTestFinished(() => void child.kill("SIGKILL"));
+  return child;
+}
+
+const numbers = (count: number) => Array.from({ length: count }, (_, index) => String(index));
+
+async function burst(mesh: MeshGanglion, count: number, byteCount: number): Promise<void> {
+  for (const each of numbers(count)) await mesh.transmit(Text, each.padEnd(byteCount));
+}
+
+test("awaited bursts lose nothing, while both reactants are slow for longer than any timeout", async () => {
+  const options = { ...ownMesh(), stallMs: 1_500, sendTimeoutMs: 2_000 };
+  let fastFromMs = Number.POSITIVE_INFINITY;
+  const work = () => (performance.now() < fastFromMs ? sleep(20) : undefined);
+  const both = await Promise.all([reader(options, work), reader(options, work)]);
+  await Promise.all(both.map(({ mesh }) => mesh.ready(Text)));
+  fastFromMs = performance.now() + 3_000;
+  await Promise.all(both.map(({ mesh }) => burst(mesh, 20_000, 1_000)));
+  await Promise.all(both.map(({ mesh }) => mesh.flush()));
+  for (const { got, incidents } of both) {
+    expect(incidents).toEqual([]);
+    await until("all have arrived", () => got.length === 20_000);
+    expect(got).toEqual(numbers(20_000));
+  }
+});
+
+test.skipIf(process.platform === "win32")(
+  "a stopped peer delays the others once, and its drops are counted",
+  async () => {
+    const options = ownMesh();
+    const child = program(options.name, "stay");
+    const { got } = await reader(options);
+    const { mesh, incidents } = await open({ ...options, stallMs: 1_000 });
+    await mesh.ready(Text, { receivers: 2 });
+    child.kill("SIGSTOP");
+    const waitsMs: number[] = [];
+    for (const each of numbers(3_000)) {
+      const startMs = performance.now();
+      await mesh.transmit(Text, each.padEnd(10_000));
+      waitsMs.push(performance.now() - startMs);
+    }
+    // Far from the default, and from the 10 s of the heartbeat and of `sendTimeoutMs`.
+    expect(Math.max(...waitsMs)).toSatisfy((ms: number) => ms > 900 && ms < 2_900);
+    await until("the other has all", () => got.length === 3_000);
+    expect(got).toEqual(numbers(3_000));
+    expect(mesh.stats().dropped["queue-full"]).toBeGreaterThan(0);
+    expect(incidents[0]).toMatchObject({ kind: "dropped", reason: "queue-full" });
+  },
+);
+
+test("a killed program's state is stale within 0.5 s", async () => {
+  const options = ownMesh();
+  const child = program(options.name, "stay");
+  const state = openPlexus({ ganglia: [new MeshGanglion(options)] }).state(Mode);
+  await until("the value is fresh", () => state.entry()?.isStale === false);
+  child.kill("SIGKILL");
+  await once(child, "exit");
+  const killedMs = performance.now();
+  await until("it is stale", () => state.entry()?.isStale === true);
+  expect(performance.now() - killedMs).toBeLessThan(500);
+});
+
+test("a program that transmits and closes reaches all members, and exits like an unreferenced one", async () => {
+  const options = ownMesh();
+  const members = await Promise.all([1, 2, 3].map(() => reader(options)));
+  const exits = ["send", "unref"].map((act) => once(program(options.name, act), "exit"));
+  expect((await Promise.all(exits)).map(([code]) => code)).toEqual([0, 0]);
+  expect(members.map(({ got }) => got)).toEqual([["hello"], ["hello"], ["hello"]]);
+});
+
+test("a silent seed does not use up the time to close", async () => {
+  const options = ownMesh();
+  const silent = createServer((socket) => socket.on("error", () => {}).resume()).listen(0, host);
+  onTestFinished(() => void silent.close());
+  await once(silent, "listening");
+  const { port } = silent.address() as { port: number };
+  const { got } = await reader(options);
+  const { mesh, incidents } = await open({ ...options, peers: [{ host, port }] });
+  await mesh.transmit(Text, "hello");
+  await mesh.close();
+  expect([got, incidents]).toEqual([["hello"], []]);
+});
+
+test("other names and keys exchange nothing, and a key gives one incident", async () => {
+  const options = { ...ownMesh(), groupKey: randomBytes(32) };
+  const home = await reader(options);
+  const strangerWith = (other: MeshOptions) => reader({ ...options, peers: [home.seed], ...other });
+  const named = await strangerWith({ name: ownMesh().name });
+  const keyed = await strangerWith({ groupKey: randomBytes(32) });
+  const plain = await strangerWith({ groupKey: undefined });
+  const friend = await strangerWith({});
+  for (const { mesh } of [named, keyed, plain]) await mesh.transmit(Text, "stranger");
+  await Promise.all([named, keyed, plain].map(({ mesh }) => mesh.flush()));
+  for (const { mesh } of [home, friend]) await mesh.transmit(Text, "friend");
+  await Promise.all([home, friend].map(({ mesh }) => mesh.flush()));
+  const all = [home, friend, named, keyed, plain];
+  expect(all.map(({ got }) => got)).toEqual([["friend"], ["friend"], [], [], []]);
+  const refusalsOf = ({ incidents }: typeof home) =>
+    incidents.filter(({ kind }) => kind !== "dropped").map(({ message }) => message);
+  expect(home.mesh.name).toBe(`mesh://${options.name}`);
+  expect(refusalsOf(named)).toEqual([]);
+  expect(refusalsOf(plain)).toEqual([
+    expect.stringContaining("has a key, and this program has none"),
+  ]);
+  expect(refusalsOf(keyed).sort()).toEqual([
+    expect.stringContaining("has another key"),
+    expect.stringContaining("has no key"),
+  ]);
+});
+
+test("PLEXO_KEY names the key, and a missing file is an error", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "plexo-mesh-"));
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    rmSync(folder, { recursive: true });
+  });
+  const [options, groupKey, path] = [ownMesh(), randomBytes(32), join(folder, "key")];
+  vi.stubEnv("PLEXO_KEY", path);
+  await expect(open(options)).rejects.toThrow(path);
+  writeFileSync(path, groupKey.toString("hex"), { mode: 0o600 });
+  const { got } = await reader({ ...options, groupKey });
+  const { mesh } = await open(options);
+  await mesh.ready(Text);
+  await mesh.transmit(Text, "hello");
+  await mesh.flush();
+  expect(got).toEqual(["hello"]);
+});
+
+test("a port that is in use gives a clear error", async () => {
+  const { port } = (await open(ownMesh())).mesh;
+  await expect(open({ ...ownMesh(), port })).rejects.toThrow(
+    new RegExp(`${port}.*(in use|listens)`),
+  );
+});
+
+test("malformed and unfinished handshakes are bounded and counted, and keep no member out", async () => {
+  const options = ownMesh();
+  const { mesh, got, incidents, seed } = await reader({ ...options, handshakeTimeoutMs: 1_000 });
+  const closed = numbers(200).map((each) => {
+    const socket = connect({ host, port: seed.port ?? 0 }).on("error", () => {});
+    socket.resume().write(randomBytes(Number(each) < 20 ? 100 : 10));
+    return new Promise((resolve) => socket.on("close", resolve));
+  });
+  const friend = await open({ ...options, peers: [seed] });
+  await friend.mesh.ready(Text);
+  await friend.mesh.transmit(Text, "hello");
+  await Promise.all([...closed, friend.mesh.flush()]);
+  expect(got).toEqual(["hello"]);
+  expect(mesh.stats().dropped.malformed).toBe(200);
+  expect(incidents.length).toBeLessThanOrEqual(20);
+});
+
+test("malformed and flooding beacons are bounded and counted", async () => {
+  const options = ownMesh();
+  // The flood goes to the member's own port, because other tests share the beacon port.
+  let ownPort = 0;
+  const listener = new BeaconSocket();
+  const sender = createSocket("udp4");
+  onTestFinished(() => listener.close().then(() => void sender.close()));
+  await listener.open(true, (bytes, from) => {
+    if (Buffer.from(bytes).includes(options.name)) ownPort = from.port;
+  });
+  const { mesh, incidents } = await open(options);
+  await until("it has sent a beacon", () => ownPort > 0);
+  let replyCount = 0;
+  await once(sender.on("message", () => replyCount++).bind(0, host), "listening");
+  const send = async (bytes: Uint8Array, count: number) => {
+    sender.send(bytes, ownPort, host);
+    if (count % 10 === 0) await turn();
+  };
+  const malformed = () => mesh.stats().dropped.malformed ?? 0;
+  for (let count = 1; count <= 100; count++) await send(randomBytes(count), count);
+  await until("all are counted", () => malformed() === 100);
+  const query = { kind: "query", name: options.name, port: 0, tag: 0, ports: [] } as const;
+  for (let count = 1; count <= 2_000; count++)
+    await send(encodeBeacon({ ...query, id: randomBytes(8).toString("hex") }, undefined), count);
+  await until("each is answered or counted", () => replyCount + malformed() === 2_100);
+  expect(replyCount).toBeLessThan(2_000);
+  expect(incidents.length).toBeLessThanOrEqual(20);
+});
