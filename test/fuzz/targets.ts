@@ -20,6 +20,8 @@ const loaders: Readonly<Record<string, () => Promise<FuzzTarget>>> = {
   cbor: async () => (await import("./targets/binary-codec.ts")).cbor,
   "epgm-packet": async () => (await import("./targets/epgm-packet.ts")).packet,
   "epgm-stream": async () => (await import("./targets/epgm-stream.ts")).stream,
+  "mesh-beacon": async () => (await import("./targets/mesh.ts")).beacon,
+  "mesh-gossip": async () => (await import("./targets/mesh.ts")).gossip,
   "nats-id": async () => (await import("./targets/nats-id.ts")).natsId,
   "websocket-session": async () => (await import("./targets/websocket.ts")).session,
   "websocket-json": async () => (await import("./targets/websocket.ts")).json,
