@@ -3,14 +3,13 @@
  * each over one TCP connection.
  */
 
-import process from "node:process";
 import type { Impulse } from "../core/impulse.ts";
 import type { Patience } from "../core/queue.ts";
 import type { TopicPattern } from "../core/topic.ts";
 import { portMax } from "../io/address.ts";
 import { type ClockTimer, systemClock } from "../io/clock.ts";
 import { Connection, type ConnectionOptions } from "../io/connection.ts";
-import { readKeyFile } from "../io/key-file.ts";
+import { readEnvironmentKey } from "../io/key-file.ts";
 import { MeshNetwork, type MeshSession } from "../io/mesh/network.ts";
 import { isMeshName, nameLengthMax } from "../protocol/mesh/beacon.ts";
 import { peersMax } from "../protocol/mesh/gossip.ts";
@@ -93,8 +92,7 @@ export class MeshGanglion extends PublishingGanglion {
   async #open(options: MeshOptions): Promise<void> {
     const { name = "", peers: seeds = [], discovery: hasBeacons = true, port } = options;
     const { connectTimeoutMs = 3_000, handshakeTimeoutMs = 10_000 } = options;
-    const path = process.env["PLEXO_KEY"];
-    const secret = options.groupKey ?? (path ? await readKeyFile(path) : undefined);
+    const secret = options.groupKey ?? (await readEnvironmentKey());
     if (secret !== undefined && secret.length < keyBytesMin)
       throw new UsageError(`the key has ${secret.length} bytes, and needs at least ${keyBytesMin}`);
     const keys = secret && (await import("../io/mesh/keys.ts")).meshKeysOf(secret, name);

@@ -118,7 +118,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       },
       stoppedReceiving: () => this.#sockets.stoppedReceiving(),
     });
-    this.opening.begin(this.#open());
+    this.opening.begin(this.#open(options.groupKey !== undefined));
   }
 
   /** @internal The sockets, for tests; undefined until the ganglion has opened. */
@@ -172,7 +172,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     return () => this.#peerListeners.delete(listener);
   }
 
-  async #open(): Promise<void> {
+  async #open(hasKey: boolean): Promise<void> {
     const node = await this.#sockets.open();
     try {
       // Messages transmitted before `close` are still sent.
@@ -187,6 +187,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#isOpen = true;
     this.#nameInterface(node);
     this.#sockets.checkReach();
+    if (!hasKey && process.env["PLEXO_KEY"]) this.#reporter.keyIgnored();
     this.#loopbackCheck.begin();
     for (const pattern of this.#patterns) this.#controlPlane.subscribeToPattern(pattern, true);
     for (const synapse of this.synapses.values()) this.#update(synapse);

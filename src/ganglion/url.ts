@@ -19,6 +19,8 @@ export interface UrlTraits {
   readonly tcpPeersOf?: (url: string) => readonly string[];
   /** The multicast interface that this URL names; undefined if it names none. */
   readonly multicastOf?: (url: string) => UrlMulticast | undefined;
+  /** True if `PLEXO_KEY` applies to a URL without `key`. */
+  readonly takesSharedKey?: boolean;
   /** Why no message can arrive over this URL, and which URL to use instead; undefined if one can. */
   readonly whyCannotReceive?: (url: string) => string | undefined;
   /** Why no message can be sent over this URL, and which URL to use instead; undefined if one can. */

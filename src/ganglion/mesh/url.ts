@@ -25,6 +25,7 @@ export const meshUrls: GanglionUrls<"mesh", OpenMeshOptions, MeshGanglion> = {
     ?peers=HOST,HOST:PORT        seeds on other subnets; one is enough
     ?interface=127.0.0.1         this machine only; or another name or address
     ?key=FILE                    encrypts with a shared key; default: $PLEXO_KEY`,
+  takesSharedKey: true,
   async make(url, options) {
     const [, name, query = ""] = /^[^:]*:\/\/([^/?#:@]*)\/?(?:\?([^#]*))?$/.exec(url) ?? [];
     if (name === undefined)

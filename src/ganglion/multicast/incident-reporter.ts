@@ -13,7 +13,7 @@ import type { MulticastSynapse } from "./synapse.ts";
 
 /** Error messages for datagrams whose encryption does not match this node's. */
 const refusals: Readonly<Partial<Record<RefusedReason, string>>> = {
-  sealed: "a datagram is encrypted with a group key, and this node has none; give it as groupKey",
+  sealed: "a datagram is encrypted with a group key, and this node has none; give it by PLEXO_KEY, ?key=FILE or groupKey",
   unsealed: "a datagram is not encrypted, though this node has a group key; give it to all nodes",
   forged: "a datagram was not encrypted with this node's group key; give all nodes the same",
 };
@@ -128,6 +128,12 @@ export class IncidentReporter {
         `add ?interface=${others[0]?.family === "IPv6" ? "::1" : "127.0.0.1"}`,
       ganglion: this.#ganglion.name,
     });
+  }
+
+  /** The constructor cannot wait for a file, so only `openGanglion` reads the key. */
+  keyIgnored(): void {
+    const message = `this node is not encrypted, because its constructor ignores PLEXO_KEY; give it groupKey, or use openGanglion("multicast://")`;
+    this.#rateLimiter.report({ kind: "unprotected", message, ganglion: this.#ganglion.name });
   }
 
   /** No packet sent to the groups has come back to this host, so multicast does not work. */

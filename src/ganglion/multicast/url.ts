@@ -22,24 +22,22 @@ export const multicastUrls: GanglionUrls<"multicast", OpenMulticastOptions, Mult
   multicast://                 all programs on the network, without any address;
                                the default
     ?interface=127.0.0.1         this machine only; or another name or address
-    ?key=FILE                    encrypts with a group key (hex, mode 600)
+    ?key=FILE                    encrypts with a shared key; default: $PLEXO_KEY
     ?bitsPerSecond=5000000       limits the rate of each type, as Wi-Fi needs`,
   async make(url, options) {
     const { keyFile, options: ofUrl } = readMulticastUrl(url);
     checkOptions<OpenMulticastOptions>("openGanglion", options, multicastLimitTable);
     const { MulticastGanglion } = await import("../multicast.ts");
-    const key = keyFile === undefined ? {} : { groupKey: await groupKeyOf(keyFile) };
-    return new MulticastGanglion({ ...options, ...ofUrl, ...key });
+    const { readEnvironmentKey, readKeyFile } = await import("../../io/key-file.ts");
+    const given = keyFile === undefined ? options.groupKey : await readKeyFile(keyFile);
+    const groupKey = given ?? (await readEnvironmentKey());
+    return new MulticastGanglion({ ...options, ...ofUrl, groupKey });
   },
   multicastOf,
+  takesSharedKey: true,
   // Learning that a receiver does not describe itself would take more than a second.
   discoveryMs: 400,
 };
-
-async function groupKeyOf(path: string): Promise<Uint8Array> {
-  const { readKeyFile } = await import("../../io/key-file.ts");
-  return await readKeyFile(path);
-}
 
 const form = "multicast://239.255.0.0/16:PORT and parameters; [ff15::]/112 for IPv6";
 

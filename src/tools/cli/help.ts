@@ -160,13 +160,16 @@ Example:
   npx plexo types "dev.brewery.>" > types.ts`;
 
 export const keygenHelp: string = `
-Each program has its own key file. Add one line for each peer, with the public
-key that keygen printed for that peer:
+With --shared, copy the file to each machine, and set PLEXO_KEY to its path.
+
+Otherwise each program has its own key file. Add one line for each peer, with
+the public key that keygen printed for that peer:
   client KEY NAME              may connect to this program; client * admits all
   server KEY HOST:PORT         the key of the server at that address; without an
                                address, of all other servers
 
 Examples:
+  npx plexo keygen --shared brewery.key
   npx plexo keygen hub.keys
   npx plexo keygen sensor.keys
   npx plexo echo "dev.>" --via "pair://*:5580?bind&curve=hub.keys"

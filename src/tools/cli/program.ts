@@ -10,7 +10,7 @@ import { addConsole } from "./commands/console/command.ts";
 import { addDoctor } from "./commands/doctor/command.ts";
 import { addExport } from "./commands/export/command.ts";
 import { addInfo } from "./commands/info/command.ts";
-import { keygen } from "./commands/keygen.ts";
+import { keygen, keygenShared } from "./commands/keygen.ts";
 import { addListCommands } from "./commands/ls/command.ts";
 import { addPlay } from "./commands/play/command.ts";
 import { addRecord } from "./commands/record/command.ts";
@@ -200,8 +200,12 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     .addArgument(
       new PathArgument("<file>", "created with mode 600; an existing file is never overwritten"),
     )
+    .option("--shared", "create one key for a whole mesh or multicast network instead")
     .addHelpText("after", keygenHelp)
-    .action(async (file: string) => print(`${await keygen(file)}\n`));
+    .action(async (file: string, { shared }: { readonly shared?: true }) => {
+      if (shared) await keygenShared(file);
+      else print(`${await keygen(file)}\n`);
+    });
   program
     .command("completion")
     .summary("print a tab-completion script")

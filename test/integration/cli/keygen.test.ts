@@ -1,7 +1,9 @@
 import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { openGanglion } from "plexo";
+import { MulticastGanglion } from "plexo/multicast";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
 import { BuiltCommand } from "../../support/cli/command.ts";
 import { type Outcome, TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -46,6 +48,45 @@ describe("plexo keygen", () => {
       /^plexo: cannot make the key file .*a\.keys: there is one already.* \(EEXIST\)/,
     );
     expect(readFileSync(file, "utf8")).toBe(before);
+  });
+});
+
+describe("plexo keygen --shared", () => {
+  afterEach(() => void vi.unstubAllEnvs());
+
+  test("makes a key for PLEXO_KEY and ?key=, and never overwrites it", async () => {
+    const file = join(folder, "a.key");
+    const make = (): Promise<Outcome> => new TestShell().run("keygen", "--shared", file);
+    expect(await make()).toEqual({ exitCode: 0, stdout: "", stderr: "" });
+    const key = readFileSync(file, "utf8");
+    expect(key).toMatch(/^[0-9a-f]{64}\n$/);
+    if (process.platform !== "win32") expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect((await make()).exitCode).toBe(1);
+    expect(readFileSync(file, "utf8")).toBe(key);
+
+    vi.stubEnv("PLEXO_KEY", file);
+    const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
+    const echoing = new TestShell().run("echo", "a.>", "--count", "1", "--via", url);
+    expect((await sent("secret", `${url}&key=${file}`)).exitCode).toBe(0);
+    expect((await echoing).stdout).toContain('"value":"secret"');
+  });
+
+  test.each(["multicast", "mesh"])("a bad PLEXO_KEY keeps %s closed", async (scheme) => {
+    const url = `${scheme}://?interface=127.0.0.1`;
+    vi.stubEnv("PLEXO_KEY", join(folder, "none"));
+    await expect(openGanglion(url)).rejects.toThrow(/cannot read the key file/);
+    vi.stubEnv("PLEXO_KEY", "ab".repeat(32));
+    await expect(openGanglion(url)).rejects.toThrow(/^PLEXO_KEY holds a key; [a-z ]+$/);
+  });
+
+  test("a multicast node that ignores PLEXO_KEY reports it", async () => {
+    vi.stubEnv("PLEXO_KEY", "a.key");
+    const node = new MulticastGanglion({ interface: "127.0.0.1", port: await freePort() });
+    const kinds: string[] = [];
+    node.on("incident", ({ kind }) => kinds.push(kind));
+    await node.opened;
+    await node.close();
+    expect(kinds).toEqual(["unprotected"]);
   });
 });
 

@@ -1,4 +1,5 @@
-/** `plexo keygen`: creates a file with a new CURVE key pair. */
+/** `plexo keygen`: creates a file with a new CURVE key pair, or a shared key. */
+import { createSecretFile } from "../../../io/secret-file.ts";
 
 /**
  * Creates the key file.
@@ -10,4 +11,10 @@ export async function keygen(file: string): Promise<string> {
   const { createCurveFile } = await import("plexo/curve");
   const { publicKey } = await createCurveFile(file);
   return publicKey;
+}
+
+/** @throws {TransportError} if the file exists, or cannot be created. */
+export async function keygenShared(file: string): Promise<void> {
+  const key = Buffer.from(crypto.getRandomValues(new Uint8Array(32)));
+  await createSecretFile(file, `${key.toString("hex")}\n`);
 }

@@ -52,7 +52,7 @@ export async function bridge(
   let status: BridgeStatus | undefined;
   try {
     for (const topic of topics) await plexus.adapt(topic);
-    const exposure = topics.includes(">") ? exposureWarning(urls) : undefined;
+    const exposure = topics.includes(">") ? exposureWarning(urls, shell.env) : undefined;
     if (exposure !== undefined) report(shown, exposure);
     const ganglia: Ganglion[] = [];
     for (const url of urls) {

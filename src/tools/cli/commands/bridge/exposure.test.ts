@@ -23,3 +23,11 @@ test.each([
 ])("accepts %s and %s", (...urls) => {
   expect(exposureWarning(urls)).toBeUndefined();
 });
+
+test.each(["mesh://a", "multicast://"])("PLEXO_KEY protects %s", (url) => {
+  const env = { PLEXO_KEY: "a.key" };
+  expect(exposureWarning([url, "mqtt://b"], env)).toMatch(/reach mqtt:.* without its key/);
+  expect(exposureWarning([url, "mqtt://b"], { PLEXO_KEY: "" })).toBeUndefined();
+  expect(exposureWarning([url, "pair://a?curve=a.keys"], env)).toBeUndefined();
+  expect(exposureWarning([url, "mesh://b?key=b.key"])).toMatch(/all topics of mesh:\/\/b,/);
+});

@@ -1,4 +1,6 @@
 /** Finds a bridge that opens a protected network to one with less protection. */
+import { traitsOf } from "../../../../ganglion/openable.ts";
+import type { Shell } from "../../shell.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 
 const key = /[?&](?:key|curve)=/;
@@ -7,12 +9,14 @@ const login = /[?&](?:user|credentials|nkey|tokenFile)=/;
 const isLocal = (url: string): boolean => /^\s*\w+\+ipc:/i.test(url);
 const isServer = (url: string): boolean => /^\s*wss:.*[?&]bind(?:=true|=?)(?:&|$)/i.test(url);
 /** The key of a WebSocket server belongs to its certificate, and keeps nobody out. */
-const hasKey = (url: string): boolean => key.test(url) && !isServer(url);
+const namesKey = (url: string): boolean => key.test(url) && !isServer(url);
 const hasTls = (url: string): boolean =>
   /^\s*(?:mqtts|wss):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
 
 /** The warning for a bridge that forwards all topics between these URLs, if it needs one. */
-export function exposureWarning(urls: readonly string[]): string | undefined {
+export function exposureWarning(urls: readonly string[], env: Shell["env"] = {}): string | undefined {
+  const hasKey = (url: string): boolean =>
+    namesKey(url) || (Boolean(env["PLEXO_KEY"]) && traitsOf(url.trim()).takesSharedKey === true);
   const others = urls.filter((url) => !hasKey(url) && !isLocal(url));
   const keyed = urls.find(hasKey);
   const guarded = keyed ?? urls.find((url) => login.test(url));
