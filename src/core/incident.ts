@@ -86,6 +86,10 @@ export type IncidentCode =
   | "cannot-connect"
   /** Another program is using the port or the socket path. */
   | "address-in-use"
+  /** A multicast peer has stopped sending heartbeats, without a close notice. */
+  | "peer-silent"
+  /** The same, and no peer on another host is left: the network may have failed. */
+  | "peers-silent"
   /** A pair refused a connection because it already has a peer. */
   | "pair-taken"
   /** A client connected and disconnected without sending anything, as a health check does. */
@@ -148,7 +152,7 @@ export interface OtherIncident extends IncidentBase {
 
 /**
  * Explanations of the reasons whose names are not self-explanatory, for incidents without a cause.
- * Each text must suit one message or many, and senders as well as receivers.
+ * Each text must suit one message or many.
  */
 const explanations: Readonly<Partial<Record<DropReason, string>>> = {
   "timed-out": "a full queue had no room in time, or too many senders waited",
@@ -164,14 +168,21 @@ const explanations: Readonly<Partial<Record<DropReason, string>>> = {
   late: "not forwarded, because its id is too old to rule out a duplicate",
 };
 
+/** Explains `unclaimed` at a publisher. */
+export const noSubscriberText = "no subscriber is connected for this topic";
+
 /** An incident about dropped messages. */
-export function dropIncident(reason: DropReason, count: number, cause: unknown): DropIncident {
+export function dropIncident(
+  reason: DropReason,
+  count: number,
+  cause: unknown,
+  why: string | undefined = explanations[reason],
+): DropIncident {
   const what = count === 1 ? "a message was dropped" : `${count} messages were dropped`;
   if (cause !== undefined) {
     const message = because(`${what} as ${reason}`, cause);
     return { kind: "dropped", reason, count, message, cause, ...codeOf(cause) };
   }
-  const why = explanations[reason];
   const message = why === undefined ? `${what}: ${reason}` : `${what} as ${reason}: ${why}`;
   return { kind: "dropped", reason, count, message };
 }

@@ -175,8 +175,8 @@ export class Synapse extends ReceptorSet {
   }
 
   /** Reports dropped messages that have already been counted. */
-  protected reportDropped(reason: DropReason, count: number, cause?: unknown): void {
-    this.#report(dropIncident(reason, count, cause));
+  protected reportDropped(reason: DropReason, count: number, cause?: unknown, why?: string): void {
+    this.#report(dropIncident(reason, count, cause, why));
   }
 
   override reactantFailed(cause: unknown): void {

@@ -115,11 +115,16 @@ export class MeshGanglion extends PublishingGanglion {
     this.#network = network;
     network.setReferenced(this.#isReferenced);
     await network.open();
+    // Deferred, so that the caller of `openGanglion` can add a listener first.
+    systemClock.startTimer(0, () => this.#warn(network, options, keys !== undefined)).unref();
+  }
+
+  #warn(network: MeshNetwork, options: MeshOptions, hasKey: boolean): void {
     const { isLocal, hasOnlyLoopback } = network.interfaces;
     if (options.interface !== undefined && !isLocal && hasOnlyLoopback) {
       const message = `the interface ${options.interface} has no IPv4 address, so the mesh stays on this machine until it has one`;
       this.report({ kind: "loopback-only", ganglion: this.name, message });
-    } else if (keys === undefined && !hasOnlyLoopback) {
+    } else if (!hasKey && !hasOnlyLoopback) {
       const message = `this mesh has no key, so any host on its networks can join; run "npx plexo keygen --shared FILE", and set PLEXO_KEY=FILE on each machine`;
       this.report({ kind: "unprotected", ganglion: this.name, message });
     }

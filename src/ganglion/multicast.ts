@@ -15,6 +15,7 @@ import type { Counts, Stats } from "../core/stats.ts";
 import type { Talk } from "../core/talk.ts";
 import { isPattern, type TopicPattern } from "../core/topic.ts";
 import { systemClock, timerMsMax } from "../io/clock.ts";
+import { environmentKeyPath } from "../io/key-file.ts";
 import type { MulticastInterface } from "../io/multicast-interface.ts";
 import { AddressSpace } from "../protocol/consensus/address-space.ts";
 import type { RouteOutput } from "../protocol/consensus/output.ts";
@@ -116,6 +117,10 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       neverReceived: () => {
         if (this.interface !== undefined) this.#reporter.noLoopback(this.interface, port, network);
       },
+      checked: () => {
+        const silence = this.#controlPlane.silentPeers.take(this.interface?.address);
+        if (silence !== undefined) this.#reporter.fellSilent(silence);
+      },
       stoppedReceiving: () => this.#sockets.stoppedReceiving(),
     });
     this.opening.begin(this.#open(options.groupKey !== undefined));
@@ -187,7 +192,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#isOpen = true;
     this.#nameInterface(node);
     this.#sockets.checkReach();
-    if (!hasKey && process.env["PLEXO_KEY"]) this.#reporter.keyIgnored();
+    if (!hasKey && environmentKeyPath() !== undefined) this.#reporter.keyIgnored();
     this.#loopbackCheck.begin();
     for (const pattern of this.#patterns) this.#controlPlane.subscribeToPattern(pattern, true);
     for (const synapse of this.synapses.values()) this.#update(synapse);

@@ -39,7 +39,9 @@ describe("readKeyFile", () => {
 
   test.each(["", "abc", "no digits", `${digits} ${digits}`])("refuses %j", async (text) => {
     const reading = readKeyFile(keyFile(text));
-    await expect(reading).rejects.toThrow(/holds no key of hexadecimal digits; make one: npx plexo keygen --shared FILE/);
+    await expect(reading).rejects.toThrow(
+      /holds no key of hexadecimal digits; make one: npx plexo keygen --shared FILE/,
+    );
     if (text !== "") await expect(reading).rejects.not.toThrow(text);
   });
 

@@ -3,7 +3,7 @@ import { UsageError } from "../util/errors.ts";
 import { readSecretFile } from "./secret-file.ts";
 
 // Re-exported, so that bundlers for browsers have one file to leave out.
-export { readPemFile, readSecretFile } from "./secret-file.ts";
+export { createSecretFile, readPemFile, readSecretFile } from "./secret-file.ts";
 
 /**
  * Reads a hexadecimal key, as written by `plexo keygen --shared`. Errors never show the key.
@@ -24,10 +24,20 @@ export async function readKeyFile(path: string): Promise<Uint8Array> {
  * @throws as `readKeyFile`.
  */
 export async function readEnvironmentKey(): Promise<Uint8Array | undefined> {
-  const path = process.env["PLEXO_KEY"];
-  if (!path) return undefined;
+  const path = environmentKeyPath();
+  if (path === undefined) return undefined;
   // An error would show the key as a path.
   if (/^[0-9a-f]{64,}$/i.test(path.trim()))
     throw new UsageError("PLEXO_KEY holds a key; set it to the path of the key file instead");
   return await readKeyFile(path);
+}
+
+/** In Deno, reading the variable without permission would prompt or throw. */
+export function environmentKeyPath(): string | undefined {
+  // "as": only Deno has this global.
+  const { Deno } = globalThis as {
+    Deno?: { permissions: { querySync(what: object): { state: string } } };
+  };
+  const state = Deno?.permissions.querySync({ name: "env", variable: "PLEXO_KEY" }).state;
+  return ((state ?? "granted") === "granted" && process.env["PLEXO_KEY"]) || undefined;
 }

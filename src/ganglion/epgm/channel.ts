@@ -46,6 +46,8 @@ export interface ChannelContext extends SourceContext {
 
 /** A group that this node has joined, to send to and to receive from. */
 export class EpgmChannel {
+  /** @internal The address from which the latest datagram came. */
+  lastSender: Uint8Array | undefined;
   /** The group's address. */
   readonly group: string;
   readonly #context: ChannelContext;
@@ -272,6 +274,7 @@ export class EpgmChannel {
     this.#readCount += 1;
     const datagram = this.#unseal(given);
     if (datagram === undefined) return;
+    this.lastSender = datagram.from;
     const type = datagram.bytes[4];
     // The receiver gets these too, so that it does not repeat another receiver's request.
     if (type === packetTypes.nak || type === packetTypes.spmr) this.#source.receive(datagram);

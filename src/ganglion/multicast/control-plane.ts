@@ -26,6 +26,7 @@ import type {
   SendOutput,
 } from "../../protocol/consensus/output.ts";
 import type { Use } from "../../protocol/consensus/routes.ts";
+import { formatIp } from "../../protocol/ip.ts";
 import { encodeUtf8 } from "../../protocol/utf8.ts";
 import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
 import type { EpgmChannel } from "../epgm/channel.ts";
@@ -33,6 +34,7 @@ import type { EpgmListener, RefusedReason } from "../epgm/listener.ts";
 import type { EpgmNode } from "../epgm/node.ts";
 import type { OwnTraffic } from "./loopback-check.ts";
 import { isSameBytes } from "./same-bytes.ts";
+import { SilentPeers } from "./silent-peers.ts";
 
 /**
  * How long a close notice can be repaired. Short, because without the notice peers merely wait for
@@ -93,6 +95,7 @@ export interface Assignment {
 
 export class ControlPlane {
   readonly instanceId: bigint = randomInstanceId();
+  readonly silentPeers: SilentPeers = new SilentPeers((id) => this.#agreement.isInView(id));
   readonly #owner: ControlPlaneOwner;
   readonly #space: AddressSpace;
   readonly #codec: ControlMessageCodec;
@@ -373,6 +376,9 @@ export class ControlPlane {
       return;
     }
     this.#driver.receive(message);
+    const host = this.#channels.get(channel)?.lastSender;
+    if (message.kind === "heartbeat" && host !== undefined)
+      this.silentPeers.heard(message, formatIp(host));
     const hasOthers = this.#adaptToLegacy();
     // A heartbeat may show its sender's addresses and subscriptions.
     if (message.kind === "heartbeat" || hasOthers) this.#owner.changed();

@@ -9,11 +9,13 @@ import { because } from "../../util/text/failure-reason.ts";
 import { canBindToGroup } from "../epgm/channel.ts";
 import type { EpgmGap, RefusedReason } from "../epgm/listener.ts";
 import type { IncidentRateLimiter } from "../incident-rate-limiter.ts";
+import type { Silence } from "./silent-peers.ts";
 import type { MulticastSynapse } from "./synapse.ts";
 
 /** Error messages for datagrams whose encryption does not match this node's. */
 const refusals: Readonly<Partial<Record<RefusedReason, string>>> = {
-  sealed: "a datagram is encrypted with a group key, and this node has none; give it by PLEXO_KEY, ?key=FILE or groupKey",
+  sealed:
+    "a datagram is encrypted with a group key, and this node has none; give it by PLEXO_KEY, ?key=FILE or groupKey",
   unsealed: "a datagram is not encrypted, though this node has a group key; give it to all nodes",
   forged: "a datagram was not encrypted with this node's group key; give all nodes the same",
 };
@@ -112,6 +114,21 @@ export class IncidentReporter {
       message: because("the network has changed", cause),
       ganglion: this.#ganglion.name,
       cause,
+    });
+  }
+
+  fellSilent({ hosts, count, isCutOff }: Silence): void {
+    const where = `${hosts.slice(0, 4).join(", ")}${hosts.length > 4 ? " and others" : ""}`;
+    const who = count === 1 ? `a program at ${where} has` : `${count} programs at ${where} have`;
+    const why = isCutOff
+      ? "no other machine is left, so the network may have stopped forwarding multicast, as a switch with IGMP snooping and no querier does; mesh:// does not need multicast"
+      : "the cause is a crash, a pause or a lost link";
+    this.#rateLimiter.report({
+      kind: "connection-lost",
+      code: isCutOff ? "peers-silent" : "peer-silent",
+      message: `${who} fallen silent without closing; ${why}`,
+      ganglion: this.#ganglion.name,
+      count,
     });
   }
 

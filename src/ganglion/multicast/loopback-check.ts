@@ -24,6 +24,8 @@ export interface LoopbackCheckOptions {
   readonly neverReceived: () => void;
   /** Called once if packets stop coming back. */
   readonly stoppedReceiving: () => void;
+  /** Called at each later check, so that other checks need no timer. */
+  readonly checked?: () => void;
 }
 
 export class LoopbackCheck {
@@ -58,6 +60,7 @@ export class LoopbackCheck {
       const isSilent = traffic.received === before.received && traffic.sent > before.sent;
       if (isSilent && wasSilent) this.#options.stoppedReceiving();
       else this.#scheduleCheck(traffic, isSilent);
+      this.#options.checked?.();
     });
   }
 

@@ -1,4 +1,5 @@
 /** The per-topic state of a pub/sub node, including the topic's subscribers. */
+import { noSubscriberText } from "../../core/incident.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
 import { WireSynapse } from "../transport.ts";
 import type { Outbox } from "../wire/outbox.ts";
@@ -42,7 +43,8 @@ export class PubSubSynapse extends WireSynapse {
   }
 
   #report(): void {
-    this.reportDropped("unclaimed", this.#unclaimedCount - this.#reportedCount);
+    const count = this.#unclaimedCount - this.#reportedCount;
+    this.reportDropped("unclaimed", count, undefined, noSubscriberText);
     this.#reportedCount = this.#unclaimedCount;
   }
 }

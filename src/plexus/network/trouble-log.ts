@@ -3,7 +3,12 @@
  * arrives.
  */
 
-import { type DropReason, dropIncident, type Incident } from "../../core/incident.ts";
+import {
+  type DropReason,
+  dropIncident,
+  type Incident,
+  noSubscriberText,
+} from "../../core/incident.ts";
 import type { Counts } from "../../core/stats.ts";
 import { isTopic } from "../../core/topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
@@ -122,7 +127,8 @@ export class TroubleLog {
   #textOf({ kind, reason, message, topic }: Incident): string {
     // These messages name other topics, which filters may hide from an observer of this one.
     if (kind === "nobody-listens") return "nobody reacts to it so far";
-    if (reason === "unclaimed") return dropIncident(reason, 1, undefined).message;
+    const why = message.includes(noSubscriberText) ? noSubscriberText : undefined;
+    if (reason === "unclaimed") return dropIncident(reason, 1, undefined, why).message;
     // A reactant may throw anything, and the names of members may be private.
     if (kind === "reactant-failed" || kind === "undeclared-member") return "";
     const isHidden =

@@ -164,6 +164,10 @@ export class AddressAgreement implements Machine<ControlMessage, AgreementOutput
     return this.#membership.nodes;
   }
 
+  isInView(instanceId: bigint): boolean {
+    return this.#membership.get(instanceId) !== undefined;
+  }
+
   /** True while there may be nodes that this one has not received a heartbeat from yet. */
   get isDiscovering(): boolean {
     return !this.#discovery.isOver;

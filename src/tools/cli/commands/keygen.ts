@@ -1,5 +1,5 @@
 /** `plexo keygen`: creates a file with a new CURVE key pair, or a shared key. */
-import { createSecretFile } from "../../../io/secret-file.ts";
+import { createSecretFile } from "../../../io/key-file.ts";
 
 /**
  * Creates the key file.

@@ -7,6 +7,7 @@ import { reportIncidents } from "../output/incidents.ts";
 import { report, type Shell } from "../shell.ts";
 import { awaitLateReplies } from "./late-replies.ts";
 import { closeListener, describeTransports } from "./listen.ts";
+import { meshHint } from "./mesh-probe.ts";
 import { joinAsObserver } from "./observe.ts";
 import { asPassive, chooseVia } from "./via.ts";
 
@@ -31,7 +32,8 @@ export async function withNetworkView<T>(
   const plexus = new Plexus({ watches: "network", visibility: "hidden" });
   const stopReports = reportIncidents(plexus, shell, { quiet });
   try {
-    const places = describeTransports(await joinAsObserver(plexus, urls, shell.interruption), urls);
+    const ganglia = await joinAsObserver(plexus, urls, shell.interruption);
+    const places = describeTransports(ganglia, urls);
     const network = new Network(plexus);
     const { missingCount } = await network.discovered();
     await awaitLateReplies(network);
@@ -41,6 +43,8 @@ export async function withNetworkView<T>(
         `no reply from ${missingCount} of the programs on the network; they are not listed`,
       );
     }
+    const hint = network.nodes.length === 0 && !quiet ? await meshHint(ganglia) : undefined;
+    if (hint !== undefined) report(shell, hint);
     return await action(network, places);
   } finally {
     stopReports();

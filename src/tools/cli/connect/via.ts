@@ -6,7 +6,7 @@ import { unlessAborted } from "../../../util/waiting/abort.ts";
 import { report, type Shell } from "../shell.ts";
 
 /** The default. It needs no address, so commands without options reach each other. */
-const viaDefault = "multicast://239.255.0.0/16:5560";
+export const viaDefault = "multicast://239.255.0.0/16:5560";
 
 /** Returns the URLs from the options, or else from `PLEXO_VIA`, or else the default multicast network. */
 export function chooseVia(

@@ -4,6 +4,7 @@ import type { Finding, Side } from "./finding.ts";
 import { isOnDemand } from "./on-demand.ts";
 import { isAllKnown, transportsBetween } from "./paths.ts";
 import { nearPatterns } from "./pattern-findings.ts";
+import { multicastRemedy, reachFindings } from "./reach-findings.ts";
 import { connectionFindings, senderFinding } from "./sender-findings.ts";
 import {
   partialNameFindings,
@@ -50,9 +51,13 @@ export function missingSideFindings(
     ...arrivals,
     ...snapshot.from.flatMap((each) => senderFinding(each, undefined, snapshot) ?? []),
     ...connectionFindings(snapshot, end),
+    ...reachFindings(end, snapshot),
   ];
   const bridges = end === "sender" ? mqttBridgeFindings(snapshot) : [];
   if (bridges.some(({ state }) => state === "wrong")) return bridges;
+  const usesMulticast = [...snapshot.nodes.values()].some(({ transports }) =>
+    transports.some((each) => /^multicast:.*interface=(?!lo0?$|Loopback)/.test(each)),
+  );
   return [
     ...(end === "sender" ? receiveOnlyFindings(snapshot) : unknownReceiverFindings(snapshot)),
     ...troubles,
@@ -66,7 +71,7 @@ export function missingSideFindings(
       cause: "elsewhere",
       state: "unseen",
       text: `If the ${end} runs, it has another URL, port or key, is behind a firewall, or is stopped`,
-      remedy: `compare the URL of the ${end} with the one used here; npx plexo doctor there shows the rest`,
+      remedy: `compare the URL of the ${end} with the one used here; npx plexo doctor there shows the rest${usesMulticast ? `; ${multicastRemedy}` : ""}`,
     },
     ...(hasHiddenUsers(snapshot) ? [hiddenClientFinding(end, snapshot.topic)] : []),
   ];

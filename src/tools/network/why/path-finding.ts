@@ -4,6 +4,7 @@
 import { type NetworkNode, placesOf } from "../network.ts";
 import type { Finding } from "./finding.ts";
 import { isAllKnown, type Path, pathBetween } from "./paths.ts";
+import { meshRemedy, shareMesh } from "./reach-findings.ts";
 import { remedyOf } from "./sender-findings.ts";
 import { listed, type TopicSnapshot } from "./topic-snapshot.ts";
 
@@ -21,6 +22,11 @@ export function pathFinding(
     withheldFrom: (node) => snapshot.traffic(node).latest.withheldFrom,
   });
   const text = `${to.name} receives nothing from ${from.name}`;
+  if ((path.state === "none" || path.state === "other-bridge") && shareMesh(from, to)) {
+    const evidence = `${from.name} runs on ${from.host}, ${to.name} on ${to.host}`;
+    const apart = `${text}: they cannot reach each other`;
+    return { cause: "connection", state: "wrong", text: apart, evidence, remedy: meshRemedy };
+  }
   switch (path.state) {
     case "open":
       return undefined;

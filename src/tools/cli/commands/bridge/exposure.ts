@@ -1,7 +1,7 @@
 /** Finds a bridge that opens a protected network to one with less protection. */
 import { traitsOf } from "../../../../ganglion/openable.ts";
-import type { Shell } from "../../shell.ts";
 import { withLoginHidden } from "../../connect/via.ts";
+import type { Shell } from "../../shell.ts";
 
 const key = /[?&](?:key|curve)=/;
 const login = /[?&](?:user|credentials|nkey|tokenFile)=/;
@@ -14,7 +14,10 @@ const hasTls = (url: string): boolean =>
   /^\s*(?:mqtts|wss):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
 
 /** The warning for a bridge that forwards all topics between these URLs, if it needs one. */
-export function exposureWarning(urls: readonly string[], env: Shell["env"] = {}): string | undefined {
+export function exposureWarning(
+  urls: readonly string[],
+  env: Shell["env"] = {},
+): string | undefined {
   const hasKey = (url: string): boolean =>
     namesKey(url) || (Boolean(env["PLEXO_KEY"]) && traitsOf(url.trim()).takesSharedKey === true);
   const others = urls.filter((url) => !hasKey(url) && !isLocal(url));

@@ -1,8 +1,10 @@
 /** `plexo console`: joins the network, and serves the console until the user interrupts it. */
 import { stat } from "node:fs/promises";
-import { Plexus, UsageError } from "plexo";
+import { ClosedError, type Ganglion, Plexus, UsageError } from "plexo";
+import { Network } from "plexo/network";
 import { traitsOf } from "../../../../ganglion/openable.ts";
 import { closeListener, describeTransports } from "../../connect/listen.ts";
+import { meshHint } from "../../connect/mesh-probe.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
 import { asPassive, chooseVia, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
@@ -35,6 +37,12 @@ export async function runConsole(
     const ganglia = await Promise.race([joinAsObserver(plexus, urls, shell.interruption), stopped]);
     if (ganglia === undefined) return exitCodes.done;
     troubles.watch(ganglia);
+    const seen = new Network(plexus);
+    let hints: readonly string[] = [];
+    void hintsAt(seen, ganglia).then((found) => {
+      hints = found;
+      if (!quiet) for (const hint of hints) report(shell, hint);
+    });
     const network: NetworkOptions = {
       plexus,
       places: describeTransports(ganglia, urls).split(", "),
@@ -49,7 +57,7 @@ export async function runConsole(
           report(shell, error === undefined ? `recorded ${path}` : `${path} has stopped: ${error}`),
       },
       readSchema,
-      troubles: () => troubles.current,
+      troubles: () => [...troubles.current, ...(seen.nodes.length === 0 ? hints : [])],
     };
     const running = await startConsole({ ...serverOptionsOf(flags), network, log });
     await serveUntilInterrupted(running, flags, shell);
@@ -58,6 +66,18 @@ export async function runConsole(
     stopReports();
     await closeListener(plexus);
   }
+}
+
+/** Names the meshes that reply, if discovery finds no program. */
+async function hintsAt(network: Network, ganglia: readonly Ganglion[]): Promise<readonly string[]> {
+  try {
+    await network.discovered();
+  } catch (error) {
+    if (error instanceof ClosedError) return [];
+    throw error;
+  }
+  const hint = network.nodes.length === 0 ? await meshHint(ganglia) : undefined;
+  return hint === undefined ? [] : [hint];
 }
 
 async function checkFolder(path: string): Promise<void> {

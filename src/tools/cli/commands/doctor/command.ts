@@ -59,10 +59,10 @@ Each finding has a state:
   ok       the check passed
 doctor exits with 1 if something is wrong, else with 0.
 
-It checks Node, the clock, network interfaces, multicast, ports, the firewall
-(Linux, as root), the limit of open files and receive buffers. To test multicast
-it sends a message to a test group: on the loopback interface, or on the one
-given by --interface.
+It checks Node, the clock, network interfaces, multicast, ports (also those
+of a mesh), the firewall (Linux, as root), PLEXO_KEY, the limit of open files
+and receive buffers. To test multicast it sends a message to a test group: on
+the loopback interface, or on the one given by --interface.
 
 On a terminal it prints text. With --json, or in a pipe, each finding is a line
 of JSON with check, state, text and, where there are any, evidence, remedy, the

@@ -7,6 +7,7 @@ import { exitCodes, type Shell } from "../../shell.ts";
 import type { DoctorOptions } from "./command.ts";
 import type { Finding } from "./finding.ts";
 import { examineFirewall } from "./firewall/check.ts";
+import { examineKey, examineMeshFirewall, examineMeshPorts } from "./mesh-checks.ts";
 import {
   examineInterface,
   examineLoopback,
@@ -77,7 +78,12 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
     ...tcp.map(examinePort),
     examineBuffer(),
   ]);
-  return [...known, ...found.flat()];
+  // One after the other, to stay within `checkFilesMax`.
+  const mesh = networkInterface && [
+    await examineMeshPorts(),
+    ...(await examineMeshFirewall(networkInterface)),
+  ];
+  return [...known, ...found.flat(), ...(mesh ?? []), await examineKey()];
 }
 
 function skippedFinding(why: string): Finding {

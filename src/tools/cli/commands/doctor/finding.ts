@@ -5,6 +5,8 @@ export interface Finding {
     | "clock"
     | "interface"
     | "multicast"
+    | "mesh"
+    | "key"
     | "network"
     | "port"
     | "firewall"

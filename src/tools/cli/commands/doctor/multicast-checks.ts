@@ -60,7 +60,12 @@ export function examineInterface(
   if (isNamed || !networkInterface.internal) {
     const besides = others.length === 0 ? "" : `, not ${listed(others.map(nameOf))}`;
     const text = `Multicast uses ${nameOf(networkInterface)}${besides}`;
-    return [{ check, state: "ok", text, details }];
+    if (isNamed || others.length === 0) return [{ check, state: "ok", text, details }];
+    const urls = new Set(others.map((each) => `multicast://?interface=${argumentOf(each)}`));
+    const evidence =
+      "multicast uses one interface: that of the default route, which a VPN may take";
+    const remedy = `for programs on another network, use ${[...urls].join(" or ")}; or mesh:// in all programs, which uses every interface`;
+    return [{ check, state: "note", text, evidence, remedy, details }];
   }
   const [first] = others;
   const [unnumbered] = externalInterfaces("IPv6").filter(
@@ -138,7 +143,7 @@ export async function examineLoopback({
       state: "wrong",
       text: `Nothing that is sent to groups on ${via} comes back`,
       evidence: `a message to ${place} did not arrive within ${timeoutMs} ms`,
-      remedy: `usually a firewall blocks it: allow UDP to ${groups}, port ${port}`,
+      remedy: `usually a firewall blocks it: allow UDP to ${groups}, port ${port}; or use mesh://`,
       details,
     };
   } catch (error) {
@@ -181,7 +186,8 @@ export function untestedFinding(networkInterface: MulticastInterface, isNamed: b
     check,
     state,
     text: "Whether the network carries multicast to other machines",
-    remedy: "npx plexo echo dev.Try.json there, and here: npx plexo send dev.Try.json 1",
+    remedy:
+      "npx plexo echo dev.Try.json there, and here: npx plexo send dev.Try.json 1; if nothing arrives, use mesh://",
   };
 }
 

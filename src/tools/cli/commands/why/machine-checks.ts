@@ -1,22 +1,27 @@
 /**
  * Runs the checks of `plexo doctor` that can explain why other programs do not reach this machine.
  */
+
 import { type Ganglion, UsageError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "plexo/network";
+import { beaconPort } from "../../../../ganglion/mesh/inspect.ts";
 import { traitsOf } from "../../../../ganglion/openable.ts";
 import { listenerOf } from "../../connect/observe.ts";
 import type { Finding as MachineFinding } from "../doctor/finding.ts";
 import { examineFirewall } from "../doctor/firewall/check.ts";
+import { examineMeshFirewall } from "../doctor/mesh-checks.ts";
 import { examineInterface, examineLoopback, findInterface } from "../doctor/multicast-checks.ts";
 
 /**
  * Checks the interfaces that the command uses.
  * @param urls The URLs of the ganglia, which may name an interface.
+ * @param isAlone True if no program was found.
  */
 export async function examineMachine(
   ganglia: readonly Ganglion[],
   urls: readonly string[],
+  isAlone: boolean,
 ): Promise<readonly Finding[]> {
   const isNamed = urls.some((url) => traitsOf(url).multicastOf?.(url) !== undefined);
   const places = ganglia.flatMap(({ name }) => {
@@ -33,10 +38,22 @@ export async function examineMachine(
       const tcp: readonly [] = [];
       const firewall = examineFirewall({ networkInterface, port: place.port, network, tcp });
       const own = examineInterface(networkInterface, isNamed);
-      return [...own, await examineLoopback(place), ...(await firewall)];
+      const text = `No program was found on ${networkInterface.name}: none runs, or its network does not carry multicast`;
+      const remedy =
+        "VLANs, VPNs, Docker and switches with IGMP snooping but no querier stop multicast; mesh:// in all programs works there";
+      const silence = { check: "network", state: "unseen", text, remedy } as const;
+      const carrier = isAlone && !networkInterface.internal ? [silence] : [];
+      return [...own, await examineLoopback(place), ...(await firewall), ...carrier];
     }),
   );
-  return [...found.flat(), ...(await examineListeners(urls))].flatMap(findingOf);
+  const meshes = await Promise.all(urls.filter((url) => /^\s*mesh:/i.test(url)).map(examineMesh));
+  return [...found.flat(), ...meshes.flat(), ...(await examineListeners(urls))].flatMap(findingOf);
+}
+
+async function examineMesh(url: string): Promise<readonly MachineFinding[]> {
+  const given = new URLSearchParams(url.split("?")[1]).get("interface") ?? undefined;
+  const via = await findLocalInterface(given, beaconPort);
+  return via === undefined || via.internal ? [] : await examineMeshFirewall(via);
 }
 
 /** Checks whether the firewall admits connections to the ports that the URLs listen on. */
@@ -87,8 +104,10 @@ function findingOf(finding: MachineFinding): Finding | [] {
   const { check, state, text, evidence, remedy, details } = finding;
   // This machine cannot see whether the switch needs IGMP.
   const isIgmp = details?.["protocol"] === "igmp";
-  if (state !== "wrong" && !isIgmp) return [];
+  // Nor whether the missing program is behind an unused interface, or can dial this one.
+  const isPossible = state === "note" && (check === "interface" || check === "mesh");
+  if (state !== "wrong" && !isIgmp && !isPossible && check !== "network") return [];
   // Without a network, the programs on this machine still reach each other.
-  const isCertain = check !== "interface" && !isIgmp;
+  const isCertain = state === "wrong" && check !== "interface" && !isIgmp;
   return { cause: "machine", state: isCertain ? "wrong" : "unseen", text, evidence, remedy };
 }

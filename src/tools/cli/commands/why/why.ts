@@ -5,9 +5,9 @@ import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import type { ExplainOptions } from "plexo/network";
 import { diagnose, type Finding, Network } from "plexo/network";
 import { loadSchema } from "plexo/schemas";
-import { traitsOf } from "../../../../ganglion/openable.ts";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
+import { meshHint } from "../../connect/mesh-probe.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
 import { asPassive, chooseVia } from "../../connect/via.ts";
 import { formatFindings } from "../../output/findings.ts";
@@ -62,9 +62,9 @@ async function find(
     const joined = await join(plexus, urls, interruption);
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
-    const isMulticast = urls.every((url) => traitsOf(url).multicastOf !== undefined);
-    // Multicast lists only programs that are running, and its discovery ends by itself.
-    const missingCount = isMulticast
+    const discovers = urls.every((url) => /^\s*(?:multicast|mesh):/i.test(url));
+    // These list only programs that are running, and their discovery ends by itself.
+    const missingCount = discovers
       ? (await network.discovered()).missingCount
       : await awaitReplies(network, replyMs);
     if (missingCount !== undefined) await awaitLateReplies(network);
@@ -84,9 +84,14 @@ async function find(
     const peers = await checkPeers(places, missingCount, network.nodes.length);
     // The command's own errors explain the rest: it sees only programs that it can reach.
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
-    const machine = isMissing || isCutOff ? await examineMachine(joined, urls) : [];
+    const machine =
+      isMissing || isCutOff ? await examineMachine(joined, urls, network.nodes.length === 0) : [];
     const localProblems = [...own, ...peers, ...machine];
-    if (network.nodes.length === 0 && localProblems.length > 0) return localProblems;
+    if (network.nodes.length === 0) {
+      const text = await meshHint(joined);
+      const mesh: Finding[] = text ? [{ cause: "elsewhere", state: "unseen", text }] : [];
+      return [...mesh, ...(localProblems.length > 0 ? localProblems : known)];
+    }
     // A program that seems to be missing may only be cut off by a local problem.
     const hasLocalProblem = localProblems.length > 0;
     return [...localProblems, ...known.map((each) => (hasLocalProblem ? asUncertain(each) : each))];
@@ -134,9 +139,11 @@ function findingOf({ kind, reason, code, message, ganglion }: Incident): Finding
   const isOwn = kind === "dropped" && reason !== "malformed";
   // examineMachine reports the interface.
   if (kind === "nobody-listens" || kind === "loopback-only" || isOwn) return [];
+  // An open mesh works, and one program that has crashed does not concern the others.
+  if (kind === "unprotected" || code === "peer-silent") return [];
   return {
     cause: "connection",
-    state: code === "pair-taken" ? "unseen" : "wrong",
+    state: code === "pair-taken" || code === "peers-silent" ? "unseen" : "wrong",
     text: `Every program that connects with this URL gets this error: ${message}`,
     evidence: `this command got it at ${ganglion ?? "its transport"}`,
   };

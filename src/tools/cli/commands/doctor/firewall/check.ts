@@ -48,13 +48,14 @@ export async function examineFirewall(
       ),
     ]),
   );
-  return judge(obstacles, [...gaps, ...link.gaps], networkInterface.name);
+  return judge(obstacles, [...gaps, ...link.gaps], networkInterface.name, needs.isMesh);
 }
 
 function judge(
   obstacles: ReadonlyMap<Flow, readonly Obstacle[]>,
   gaps: readonly Gap[],
   via: string,
+  isMesh = false,
 ): readonly Finding[] {
   const findings: Finding[] = [];
   const dropped = new Set<Flow | undefined>();
@@ -76,7 +77,8 @@ function judge(
     findings.push({ check, state: "unseen", text: uncheckedText, evidence, remedy });
   } else if (passing.length > 0) {
     const all = `${namesOf(passing)} on ${via}`;
-    const what = passing.length === obstacles.size ? `plexo on ${via}` : all;
+    const what =
+      passing.length === obstacles.size ? `${isMesh ? "a mesh" : "plexo"} on ${via}` : all;
     const evidence = `by the rules of nftables and iptables for IPv4: ${all}`;
     findings.push({ check, state: "ok", text: `The firewall allows ${what}`, evidence });
   }

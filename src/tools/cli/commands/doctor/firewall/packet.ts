@@ -13,8 +13,11 @@ export interface Packet {
   readonly protocol: "tcp" | "udp" | "igmp";
   /** The port of the side that listens. */
   readonly port?: number;
-  /** The destination group, or a network of groups; undefined for unicast. */
+  /** The end of a range that begins at `port`. */
+  readonly portLast?: number;
+  /** The destination group, a network of groups, or a broadcast address; undefined for unicast. */
   readonly group?: string;
+  readonly isBroadcast?: boolean;
   /** For TCP after the first packet: the listener's reply, or the client's later packets. */
   readonly stage?: "reply" | "established";
 }
@@ -86,7 +89,7 @@ export function valuesOf(expression: unknown, { packet, tracking, isBelow }: Pac
   const flags = [fib?.flags].flat().join();
   const isOfTarget = flags === "daddr" || (flags === "daddr,iif" && packet.way === "in");
   if (fib?.result !== "type" || !isOfTarget || isBelow) return undefined;
-  if (packet.group !== undefined) return ["multicast"];
+  if (packet.group !== undefined) return [packet.isBroadcast ? "broadcast" : "multicast"];
   return [packet.way === "in" || isLoopback(packet) ? "local" : "unicast"];
 }
 
@@ -112,7 +115,8 @@ function fieldOf(header: string, field: string | undefined, packet: Packet): Val
   const { port, stage } = packet;
   if (port === undefined) return undefined;
   if (field === "dport" || field === "sport") {
-    return [(field === "sport") === (stage === "reply") ? exactly(port) : ephemeralPorts];
+    const own = { first: port, last: packet.portLast ?? port };
+    return [(field === "sport") === (stage === "reply") ? own : ephemeralPorts];
   }
   if (header !== "tcp" || field !== "flags") return undefined;
   const { syn, ack } = tcpFlags;
@@ -143,7 +147,7 @@ function metaOf(key: string, packet: Packet, isBelow: boolean): Values {
       return isBelow ? undefined : ["ip"];
     case "pkttype":
       if (way === "out" || isLoopback(packet)) return undefined;
-      return [group === undefined ? "host" : "multicast"];
+      return [group === undefined ? "host" : packet.isBroadcast ? "broadcast" : "multicast"];
     case "iif":
     case "iifname":
       return way === "in" && !isBelow ? [name] : undefined;

@@ -36,7 +36,11 @@ export function isUfw({ table }: BlockingChain): boolean {
 }
 
 /** General advice for systems whose rules `doctor` does not read. */
-export function remedyOn(platform: string, udpPort: number, tcpPorts: readonly number[]): Remedy {
+export function remedyOn(
+  platform: string,
+  udpPort: number,
+  tcpPorts: readonly (number | string)[],
+): Remedy {
   if (platform === "darwin") {
     return {
       remedy:
@@ -60,13 +64,16 @@ export function remedyOn(platform: string, udpPort: number, tcpPorts: readonly n
 
 /** Undefined if the packet is dropped before ufw's user rules apply. */
 function forUfw(
-  { way, protocol, port, stage }: Packet,
+  { way, protocol, port, portLast, stage }: Packet,
   { droppers }: BlockingChain,
 ): Remedy | undefined {
   const names = [...droppers];
   const isLate = (name: string): boolean => /^ufw-(?:user|after|reject|skip)-/.test(name);
   if (stage !== undefined || !names.every(isLate)) return undefined;
-  const what = port === undefined ? "proto igmp to 224.0.0.0/4" : `${port}/${protocol}`;
+  const what =
+    port === undefined
+      ? "proto igmp to 224.0.0.0/4"
+      : `${spanText(port, ":", portLast)}/${protocol}`;
   const allow = `allow ${way} ${what}`;
   if (!names.some((name) => name.startsWith("ufw-user-"))) return asRoot(`ufw ${allow}`);
   // The first command overrides a wider deny rule. It skips an equal rule, which the second command
@@ -74,7 +81,10 @@ function forUfw(
   return asRoot(`ufw prepend ${allow} && ufw ${allow}`);
 }
 
-function forFirewalld({ way, protocol, port }: Packet, { droppers, path }: BlockingChain): Remedy {
+function forFirewalld(
+  { way, protocol, port, portLast }: Packet,
+  { droppers, path }: BlockingChain,
+): Remedy {
   if (way === "out") {
     return {
       remedy: "allow it in the policy that blocks it: see firewall-cmd --list-all-policies",
@@ -92,16 +102,22 @@ function forFirewalld({ way, protocol, port }: Packet, { droppers, path }: Block
       "remove the one that drops it with --remove-rich-rule, then run firewall-cmd --reload",
     );
   }
-  const what = port === undefined ? "--add-protocol=igmp" : `--add-port=${port}/${protocol}`;
+  const what =
+    port === undefined
+      ? "--add-protocol=igmp"
+      : `--add-port=${spanText(port, "-", portLast)}/${protocol}`;
   return asRoot(`${command} ${what} && firewall-cmd --reload`);
 }
 
 /** Saving the whole rule set would replace the user's file, and include the tables of other programs. */
-function forNft({ protocol, port, stage }: Packet, { table, chain }: BlockingChain): Remedy {
+function forNft(
+  { protocol, port, portLast, stage }: Packet,
+  { table, chain }: BlockingChain,
+): Remedy {
   const end = stage === "reply" ? "sport" : "dport";
   // Exclude new connections, because any host can choose this source port.
   const only = stage === "reply" ? " tcp flags & (syn|ack) != syn" : "";
-  const rule = `${port === undefined ? "ip protocol igmp" : `${protocol} ${end} ${port}`}${only} accept`;
+  const rule = `${port === undefined ? "ip protocol igmp" : `${protocol} ${end} ${spanText(port, "-", portLast)}`}${only} accept`;
   const file = nftFiles.find((path) => existsSync(path)) ?? "the file that defines it";
   return asRoot(
     `nft insert rule ${table.family} ${table.name} ${chain} ${only === "" ? rule : `"${rule}"`}`,
@@ -109,9 +125,10 @@ function forNft({ protocol, port, stage }: Packet, { table, chain }: BlockingCha
   );
 }
 
-function forIptables({ protocol, port, stage }: Packet, barrier: BlockingChain): Remedy {
+function forIptables({ protocol, port, portLast, stage }: Packet, barrier: BlockingChain): Remedy {
   const { table, chain } = barrier;
-  const end = stage === "reply" ? ` --sport ${port} ! --syn` : ` --dport ${port}`;
+  const ports = spanText(port, ":", portLast);
+  const end = stage === "reply" ? ` --sport ${ports} ! --syn` : ` --dport ${ports}`;
   const rule = `-p ${protocol}${port === undefined ? "" : end} -j ACCEPT`;
   const command = `${table.tool} -t ${table.name} -I ${chain} ${rule}`;
   if (isUfw(barrier)) {
@@ -128,4 +145,8 @@ function forIptables({ protocol, port, stage }: Packet, barrier: BlockingChain):
   }
   const save = `${table.tool}-save -f ${file}`;
   return { ...asRoot(command, `${permanently}: ${save}`), commands: [command, save] };
+}
+
+function spanText(first: number | undefined, separator: string, last: number | undefined): string {
+  return last === undefined ? `${first}` : `${first}${separator}${last}`;
 }

@@ -1,5 +1,7 @@
 /** The kinds of traffic that a firewall must allow for plexo. */
+
 import type { MulticastInterface } from "plexo/epgm";
+import { broadcastAddressesOf, meshPorts } from "../../../../../ganglion/mesh/inspect.ts";
 import type { Port } from "../port-check.ts";
 import { type Packet, spanOf } from "./packet.ts";
 
@@ -10,6 +12,8 @@ export interface TrafficNeeds {
   /** The multicast groups. Default: 239.255.0.0/16. */
   readonly network?: string;
   readonly tcp: readonly Port[];
+  /** True for the traffic of a mesh, with its beacons on `port`. */
+  readonly isMesh?: boolean;
 }
 
 export interface Flow {
@@ -33,6 +37,7 @@ export function flowsOf({
   port,
   network = "239.255.0.0/16",
   tcp,
+  isMesh,
 }: TrafficNeeds): readonly Flow[] {
   // An address with a label is listed as eth0:1.
   const at = {
@@ -43,6 +48,7 @@ export function flowsOf({
   return (["in", "out"] as const).flatMap((way) => {
     const direction = way === "in" ? "incoming" : "outgoing";
     const udp = { ...at, way, protocol: "udp", port } as const;
+    if (isMesh) return meshFlowsOf(udp, direction);
     const multicast: Flow = {
       name: `${direction} UDP to port ${port}`,
       isNeeded: true,
@@ -62,20 +68,41 @@ export function flowsOf({
       packets: [igmpGroups[way], network].map((group) => ({ ...at, way, protocol: "igmp", group })),
     };
     const connections = tcp.map(({ number, isWanted }): Flow => {
-      const first = { ...at, way, protocol: "tcp", port: number } as const;
-      const back = way === "in" ? "out" : "in";
       return {
         name: `${direction} TCP to port ${number}`,
         isNeeded: isWanted && way === "in",
-        packets: [
-          first,
-          { ...first, way: back, stage: "reply" },
-          { ...first, stage: "established" },
-        ],
+        packets: connectionOf({ ...at, way, protocol: "tcp", port: number }),
       };
     });
     return [multicast, repairs, ...(networkInterface.internal ? [] : [igmp]), ...connections];
   });
+}
+
+function meshFlowsOf(udp: Packet, direction: string): readonly Flow[] {
+  const { first, last } = meshPorts;
+  const broadcasts = broadcastAddressesOf(udp.address).map((group) => ({
+    ...udp,
+    group,
+    isBroadcast: true,
+  }));
+  const tcp = connectionOf({ ...udp, protocol: "tcp", port: first, portLast: last });
+  return [
+    {
+      name: `a mesh's ${direction} UDP to port ${udp.port}`,
+      isNeeded: false,
+      packets: [udp, ...broadcasts],
+    },
+    {
+      name: `a mesh's ${direction} TCP to ports ${first} to ${last}`,
+      isNeeded: false,
+      packets: tcp,
+    },
+  ];
+}
+
+function connectionOf(first: Packet): readonly Packet[] {
+  const back = first.way === "in" ? "out" : "in";
+  return [first, { ...first, way: back, stage: "reply" }, { ...first, stage: "established" }];
 }
 
 /** The group where nodes find each other: the second address of the network. */

@@ -1,0 +1,61 @@
+/** What the `plexo` command can find out about meshes without joining one. */
+import { Origin } from "../../core/impulse-id.ts";
+import { systemClock } from "../../io/clock.ts";
+import { BeaconSocket } from "../../io/mesh/beacon-socket.ts";
+import { MeshInterfaces } from "../../io/mesh/interfaces.ts";
+import { isLoopback } from "../../protocol/mesh/addresses.ts";
+import { decodeBeacon, encodeBeacon } from "../../protocol/mesh/beacon.ts";
+import { PeerError, TransportError } from "../../util/errors.ts";
+
+export { meshPorts } from "../../protocol/mesh/addresses.ts";
+export { beaconPort } from "../../protocol/mesh/beacon.ts";
+
+/** The wait after each probe. Wi-Fi may lose a broadcast, or delay it by 300 ms. */
+const pausesMs = [100, 350];
+const meshesMax = 64;
+
+/** @returns For the name of each mesh, whether it has a key. */
+export async function probeMeshes(via: string): Promise<ReadonlyMap<string, boolean>> {
+  const meshes = new Map<string, boolean>();
+  const socket = new BeaconSocket();
+  try {
+    // As with a key: a mesh that has one may use public addresses.
+    const interfaces = new MeshInterfaces(via, true);
+    await socket.open(interfaces.isLocal, (bytes, { host }) => {
+      try {
+        const { kind, name, mismatch } = decodeBeacon(bytes, undefined);
+        if (kind === "reply" && interfaces.covers(host) && meshes.size < meshesMax)
+          meshes.set(name, mismatch !== undefined);
+      } catch (error) {
+        if (!(error instanceof PeerError)) throw error;
+      }
+    });
+    const beacon = { kind: "probe", id: new Origin().text, name: "", port: 0, tag: 0 } as const;
+    const bytes = encodeBeacon({ ...beacon, ports: [] }, undefined);
+    for (const pauseMs of pausesMs) {
+      for (const host of interfaces.broadcastAddresses) socket.send(bytes, host);
+      await new Promise<void>((resolve) => systemClock.startTimer(pauseMs, resolve));
+    }
+  } catch (error) {
+    // The probe is only a hint. `doctor` reports a port that is taken.
+    if (!(error instanceof TransportError)) throw error;
+  } finally {
+    await socket.close();
+  }
+  return meshes;
+}
+
+/** @throws {TransportError} (rejects) if a mesh could not open its UDP port. */
+export async function checkBeaconPort(): Promise<void> {
+  const socket = new BeaconSocket();
+  try {
+    await socket.open(true, () => {});
+  } finally {
+    await socket.close();
+  }
+}
+
+/** Where the beacons of the interface with this address go. */
+export function broadcastAddressesOf(address: string): readonly string[] {
+  return new MeshInterfaces(address, true).broadcastAddresses.filter((each) => !isLoopback(each));
+}

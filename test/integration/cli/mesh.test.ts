@@ -1,0 +1,48 @@
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Ganglion, Neuron, openGanglion, Plexus, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect, onTestFinished, test } from "vitest";
+import { meshHint } from "../../../src/tools/cli/connect/mesh-probe.ts";
+import { linesOf, TestShell } from "../../support/cli/shell.ts";
+import { namespace } from "../../support/neurons.ts";
+
+const neuronOf = (name: string) => new Neuron(name, namespace, jsonCodec());
+const [Tick, Order] = [neuronOf("Tick"), neuronOf("Order")];
+const Stock = new Question(neuronOf("Stock"), neuronOf("Level"));
+
+test("the commands work over a mesh, and the probe finds it", async () => {
+  const name = randomUUID().slice(0, 8);
+  const url = `mesh://${name}?interface=127.0.0.1&port=0`;
+  const folder = mkdtempSync(join(tmpdir(), "plexo-mesh-"));
+  const cellar = new Plexus({ name: "cellar", ganglia: [await openGanglion(url)] });
+  const timer = setInterval(() => void cellar.transmit(Tick, 7), 50);
+  onTestFinished(async () => {
+    clearInterval(timer);
+    await cellar.close();
+    rmSync(folder, { recursive: true });
+  });
+  const orders: unknown[] = [];
+  cellar.on("incident", () => {});
+  cellar.react(Order, (value) => void orders.push(value));
+  await cellar.answer(Stock, () => 42).ready;
+  const run = async (...args: readonly string[]) => {
+    const { exitCode, stdout, stderr } = await new TestShell().run(...args, "--via", url);
+    expect({ exitCode, stderr }).toMatchObject({ exitCode: 0 });
+    return stdout;
+  };
+  const file = join(folder, "a.mcap");
+  const multicast = { name: "multicast://239.255.0.0/16:5560?interface=127.0.0.1" } as Ganglion;
+
+  expect(await run("echo", Tick.name, "--count", "1")).toContain('"value":7');
+  await run("send", Order.name, "3");
+  await expect.poll(() => orders).toEqual([3]);
+  expect(await run("ask", Stock.asked.name, "1")).toContain("42");
+  expect(linesOf(await run("ls", Tick.name))).toMatchObject([{ senders: ["cellar"] }]);
+  expect(linesOf(await run("nodes"))).toMatchObject([{ transports: [`mesh://${name}`] }]);
+  await run("record", Tick.name, "--count", "2", "-o", file);
+  expect((await new TestShell().run("play", file)).stdout).toContain('"value":7');
+  await expect.poll(() => meshHint([multicast])).toContain(`--via mesh://${name}`);
+});
