@@ -1,4 +1,5 @@
 /** Site: the brewery's two networks, its servers, and the programs that run now. */
+import { randomUUID } from "node:crypto";
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -62,6 +63,10 @@ export const transports: Record<string, (network: string) => Promise<Wiring>> = 
       `pubsub://${at.get(place)}?peers=${peersOf(place).join()}&${limit}`;
     return { needs: [], urlOf };
   },
+  async mesh() {
+    const url = `mesh://${randomUUID().slice(0, 23)}?interface=127.0.0.1&port=0&${limit}`;
+    return { needs: [], urlOf: () => url };
+  },
   async nats(network) {
     const configuration = `max_payload: ${bytesMax}`;
     const server = await NatsServer.start((await setUpNatsServer()).file, { configuration });
@@ -105,7 +110,8 @@ export async function start(place: string, random: Random, version?: string, del
     devices: `${deviceBroker.url}?discover&staleAfter=3s&waitForServer`,
   };
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
-  // The URLs of plexo 0.3 have no size limit.
+  // plexo 0.3 has no mesh, and its URLs have no size limit.
+  if (version === "released" && urls[network].startsWith("mesh:")) version = "plain";
   if (version === "released") urls[network] = urls[network].replace(`&${limit}`, "");
   const run = {
     ...{ name, place, version, valueMax: valueMaxOf[version], seed: random.uint32() },
