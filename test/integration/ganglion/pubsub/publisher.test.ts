@@ -327,10 +327,9 @@ describe("recipientsOf", () => {
       queueBytesMax: 1,
       queueBytesTotalMax: 1,
       limits: {},
-      listener: { socketType: "PUB" },
     } as const;
     const publisher = new Publisher(options, owner);
-    const address = await publisher.open(anyPort);
+    const address = await publisher.open(anyPort, { socketType: "PUB" });
     nodes.keep({ close: () => publisher.close(0, Promise.resolve()) });
     const [idle, used] = [
       new PubSubSynapse("dev.idle", undefined, owner),
