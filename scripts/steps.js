@@ -176,6 +176,7 @@ export const releaseStages = [
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
+    mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
   }).map(([name, proves]) => ({
     name,
     proves,

@@ -12,6 +12,7 @@ import { run } from "../../../support/set-up/process.ts";
 
 export interface Host {
   readonly name: string;
+  readonly namespace: string;
   /** The address of its interface `eth0`. */
   readonly address: string;
   readonly address6: string;
@@ -60,6 +61,11 @@ export class Lan implements AsyncDisposable {
   /** All hosts except the relay. */
   get hosts(): readonly Host[] {
     return [...this.#hosts.values()].filter(({ name }) => name !== "relay");
+  }
+
+  /** The namespace of the bridges. It has no address. */
+  get switch(): Pick<Host, "command" | "nft"> {
+    return hostOf("switch", `${this.#name}-switch`, 0, 0);
   }
 
   host(name: string): Host {
@@ -205,6 +211,7 @@ async function routeByRelay(namespace: string, side: number): Promise<void> {
 function hostOf(name: string, namespace: string, side: number, number: number): Host {
   return {
     name,
+    namespace,
     address: addressOf(side, number),
     address6: address6Of(side, number),
     command: (command) => ["ip", "netns", "exec", namespace, ...command],
