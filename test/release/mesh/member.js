@@ -61,8 +61,9 @@ const commands = {
 };
 
 // Before discovery has ended.
-const first = commands.state().catch(() => {});
-commands.firstState = () => first;
+const [firstState, firstReplies] = [commands.state(), commands.askAll()];
+commands.firstState = () => firstState;
+commands.firstReplies = () => firstReplies;
 await commands.keep({ round: 0 });
 
 for await (const line of createInterface(process.stdin)) {

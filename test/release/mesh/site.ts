@@ -139,11 +139,11 @@ export class Site {
   /** Resolves when the new member's discovery has ended. */
   async start(hostName: string, url?: string, name?: string): Promise<Member> {
     const member = this.launch(hostName, url, name);
-    await member.call("firstState");
+    for (const command of ["firstState", "firstReplies"]) await member.call(command);
     return member;
   }
 
-  /** Resolves when a new message of each member has reached all others, and prints how long that took. */
+  /** Resolves when a new message of each member has reached all others, and all reply. Prints the times. */
   async meet(members: readonly Member[], what: string): Promise<void> {
     const [round, startedMs] = [++this.#roundCount, Date.now()];
     const heardBy = async (member: Member): Promise<string[]> => {
@@ -153,7 +153,10 @@ export class Site {
     await expect
       .poll(() => Promise.all(members.map(heardBy)), { timeout: 45_000 })
       .toEqual(members.map((member) => othersOf(member, members).sort()));
-    this.print(`${what} after ${Date.now() - startedMs} ms`);
+    const messagesMs = Date.now() - startedMs;
+    const names = members.map(({ name }) => name).sort();
+    for (const member of members) await expect.poll(() => member.call("askAll")).toEqual(names);
+    this.print(`${what}: messages after ${messagesMs} ms, all replies after ${Date.now() - startedMs} ms`);
   }
 
   /** Messages arrive once and in order, state is complete, and all reply: from each member to each. */
@@ -179,13 +182,14 @@ export class Site {
     expect(await all("arrived"), "no late duplicates").toEqual(messages);
   }
 
-  /** Like `expectWorking`. Also, the last member had all values at its start, and nothing went wrong. */
+  /** Like `expectWorking`. Also, the last member had all values and replies at its start, and nothing went wrong. */
   async expectJoined(members: readonly Member[]): Promise<void> {
     const first = await members.at(-1)?.call<Snapshot>("firstState");
     expect({ ...first, rounds: Object.keys(first?.rounds ?? {}).sort() }).toEqual({
       isComplete: true,
       rounds: members.map(({ name }) => name).sort(),
     });
+    expect(await members.at(-1)?.call("firstReplies")).toEqual(members.map(({ name }) => name).sort());
     await this.expectWorking(members);
     expect(problemsOf(members)).toEqual([]);
   }
