@@ -57,8 +57,12 @@ test("only a mesh with a key uses public addresses", async (context) => {
 test("a seed host with programs of two meshes", async (context) => {
   const site = await Site.open(context, { near: ["a"], far: ["b"] });
   const urls = ["red", "blue"].map((name) => `mesh://${name}?peers=10.77.0.1`);
-  const seeds = [];
-  for (const [index, url] of urls.entries()) seeds.push(await site.start("a", url, `seed${index}`));
+  const seeds = [await site.start("a", urls[0], "red")];
+  // As in the five seconds between two beacons of red. Byte 18 of a datagram begins the name.
+  const rule = "ip saddr != 10.77.1.1 udp dport 5599 @th,208,8 0x72 drop";
+  const chain = `chain c { type filter hook input priority 0; ${rule}; }`;
+  await site.lan.host("a").nft(`table inet pause { ${chain}; }`);
+  seeds.push(await site.start("a", urls[1], "blue"));
   for (const [index, seed] of seeds.entries())
     await site.expectJoined([seed, await site.start("b", urls[index], `far${index}`)]);
 });

@@ -117,6 +117,19 @@ test("a laptop whose VPN has the default route, without a seed", async (context)
   await site.expectJoined([await site.start("a"), await site.start("laptop")]);
 });
 
+test("Wi-Fi that loses the ARP request for a unicast reply", async (context) => {
+  const site = await Site.open(context, twoHosts);
+  await site.dropGroupFrames("ether type arp");
+  // Byte 5 of a datagram is its kind. The queries of a, which has just started, would show it to b.
+  await site.dropGroupFrames("ip saddr 10.77.0.1 udp dport 5599 @th,104,8 1");
+  const a = await site.start("a");
+  const b = await site.start("b");
+  expect(await b.call("firstState")).toEqual({ isComplete: false, rounds: { b: 0 } });
+  await site.lan.switch.nft("delete table bridge air");
+  await site.meet([a, b], "connected");
+  await site.expectWorking([a, b]);
+});
+
 test("Wi-Fi that delays broadcasts by 300 ms and loses 20 %, without a seed", async (context) => {
   const site = await Site.open(context, { near: ["a", "laptop"] });
   await site.makeWireless(300, 0.2);
