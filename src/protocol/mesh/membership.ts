@@ -178,6 +178,8 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
 
   receive({ beacon, from }: MembershipInput, nowMs: number): void {
     const { kind, id, name, port, tag, mismatch } = beacon;
+    // A new program of another mesh gets this machine's seed queries, so it must know this one.
+    const isNeighbour = isLoopback(from.host) && name !== this.#options.name;
     if (isLoopback(from.host) && kind !== "probe") {
       this.#neighbours.delete(port);
       evictOldest(this.#neighbours.set(port, { name, atMs: nowMs }), entriesMax);
@@ -185,7 +187,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     if (kind === "seed") this.#reply(from, nowMs, tag, this.#portsOf(name, nowMs));
     else if (kind === "reply" && tag > 0) this.#seedReplied(beacon, from.host, nowMs);
     else if (!this.#options.hasBeacons || id === this.#options.id) return;
-    else if (kind === "probe") this.#reply(from, nowMs);
+    else if (kind === "probe" || (kind === "query" && isNeighbour)) this.#reply(from, nowMs);
     else if (name === this.#options.name && this.#isStranger(id)) {
       if (this.#peers.size >= peersMax && !this.#peers.has(id))
         this.#outputs.push({ kind: "flooded", host: from.host });
