@@ -60,7 +60,7 @@ export type MembershipOutput =
   | { readonly kind: "changed" };
 
 /** The pauses after the first beacons, which ask for replies. */
-const queryPausesMs = [100, 200, 700, 1_500];
+const queryPausesMs = [100, 100, 100, 150, 150, 400, 1_500];
 const beaconMs = 5_000;
 /** Silence proves nothing for this long. */
 const searchMs = 1_000;
@@ -69,6 +69,7 @@ const openingMsMax = 2_500;
 const courtesyMs = 100;
 const retryMsMin = 250;
 const gossipDelayMs = 100;
+const repeatMs = 100;
 const unreachableMs = 5_000;
 const rememberedMs = 30_000;
 const addressesMax = 4;
@@ -141,6 +142,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
   #announceAtMs: number;
   #announcedCount = 0;
   #gossipAtMs = never;
+  #repeatAtMs = never;
   #sessionCount = 0;
 
   constructor(options: MembershipOptions, nowMs: number) {
@@ -285,7 +287,8 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
 
   wake(nowMs: number): void {
     if (nowMs >= this.#announceAtMs) this.#announce(nowMs);
-    let nextMs = this.#announceAtMs;
+    if (nowMs >= this.#repeatAtMs) this.#repeatBeacon(nowMs);
+    let nextMs = Math.min(this.#announceAtMs, this.#repeatAtMs);
     for (const [id, peer] of this.#peers)
       if (peer.connection === undefined) nextMs = Math.min(nextMs, this.#pursue(id, peer, nowMs));
     this.#updateProgress(nowMs);
@@ -315,6 +318,15 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
       if (port !== undefined) this.#dial({ host, port }, state);
       else this.#outputs.push({ kind: "query", beacon: this.beaconOf("seed", index + 1), host });
     }
+  }
+
+  /** A new peer that is not connected may lack the reply: Wi-Fi loses ARP requests for a second. */
+  #repeatBeacon(nowMs: number): void {
+    const isDue = [...this.#peers.values()].some(
+      (each) => !each.connection && !each.hasLeft && nowMs < each.missingSinceMs + searchMs,
+    );
+    this.#repeatAtMs = isDue ? nowMs + repeatMs : never;
+    if (isDue) this.#outputs.push({ kind: "broadcast", beacon: this.beaconOf("beacon") });
   }
 
   #reply(to: MeshAddress, nowMs: number, tag = 0, ports: readonly number[] = []): void {
@@ -352,8 +364,10 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     if (peer === undefined) return;
     [peer.beaconAtMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
     this.isCaughtUp = false;
+    if (!isLoopback(at.host)) this.#repeatAtMs = Math.min(this.#repeatAtMs, nowMs + repeatMs);
     // Not `wake`, which visits all peers: beacons may come in floods.
-    this.deadlineMs = Math.min(this.deadlineMs ?? never, Math.max(nowMs + 1, peer.dialAtMs));
+    const dialAtMs = Math.max(nowMs + 1, peer.dialAtMs);
+    this.deadlineMs = Math.min(this.deadlineMs ?? never, dialAtMs, this.#repeatAtMs);
   }
 
   /** True for another member without a connection. */
