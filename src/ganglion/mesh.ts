@@ -4,6 +4,7 @@
  */
 
 import type { Impulse } from "../core/impulse.ts";
+import type { Incident } from "../core/incident.ts";
 import type { Patience } from "../core/queue.ts";
 import type { TopicPattern } from "../core/topic.ts";
 import { portMax } from "../io/address.ts";
@@ -67,6 +68,7 @@ export class MeshGanglion extends PublishingGanglion {
   /** @throws {UsageError} if an option is invalid. */
   constructor(options: MeshOptions = {}) {
     checkMeshOptions(options);
+    // The option `name` is that of the network, not of the ganglion.
     super({ ...options, name: undefined }, `mesh://${options.name ?? ""}`, "block");
     this.#stallMs = checkMilliseconds("stallMs", options.stallMs ?? stallMsDefault);
     this.#connectionOptions = this.connectionOptions("PAIR", options);
@@ -104,10 +106,8 @@ export class MeshGanglion extends PublishingGanglion {
         gossip: (gossip) => {
           for (const link of this.#links.values()) link.sendGossip(gossip);
         },
-        problem: (problem) => {
-          const incident = incidentOf(problem, `${this.instanceId} on port ${network.port}`);
-          this.incidents.rateLimiter.report({ ganglion: this.name, ...incident });
-        },
+        problem: (problem) =>
+          this.#reportSoon(incidentOf(problem, `${this.instanceId} on port ${network.port}`)),
         rejected: (host, cause) => this.#rejected(host, cause),
         changed: () => this.#progressed(),
       },
@@ -115,19 +115,23 @@ export class MeshGanglion extends PublishingGanglion {
     this.#network = network;
     network.setReferenced(this.#isReferenced);
     await network.open();
-    // Deferred, so that the caller of `openGanglion` can add a listener first.
-    systemClock.startTimer(0, () => this.#warn(network, options, keys !== undefined)).unref();
-  }
-
-  #warn(network: MeshNetwork, options: MeshOptions, hasKey: boolean): void {
     const { isLocal, hasOnlyLoopback } = network.interfaces;
     if (options.interface !== undefined && !isLocal && hasOnlyLoopback) {
       const message = `the interface ${options.interface} has no IPv4 address, so the mesh stays on this machine until it has one`;
-      this.report({ kind: "loopback-only", ganglion: this.name, message });
-    } else if (!hasKey && !hasOnlyLoopback) {
-      const message = `this mesh has no key, so any host on its networks can join; run "npx plexo keygen --shared FILE", and set PLEXO_KEY=FILE on each machine`;
-      this.report({ kind: "unprotected", ganglion: this.name, message });
+      this.#reportSoon({ kind: "loopback-only", message });
     }
+    // Also without a network, which may come up later.
+    if (keys === undefined && !isLocal) {
+      const message = `this mesh has no key, so any host on its networks can join; run "npx plexo keygen --shared FILE", and set PLEXO_KEY=FILE on each machine`;
+      this.#reportSoon({ kind: "unprotected", message });
+    }
+  }
+
+  /** Deferred, so that the caller of `openGanglion` can add a listener first. */
+  #reportSoon(incident: Incident): void {
+    const report = (): void =>
+      this.incidents.rateLimiter.report({ ganglion: this.name, ...incident });
+    systemClock.startTimer(0, report).unref();
   }
 
   async #failToOpen(cause: Error): Promise<never> {
