@@ -10,16 +10,19 @@ test("two members that cannot reach each other are both named", async (context) 
   await site.lan.host("relay").nft(`table inet apart { ${chain}; }`);
   const url = "mesh://?peers=10.77.0.1";
   const [a, b, c] = [await site.start("a", url), await site.start("b"), await site.start("c", url)];
-  const ids = await Promise.all([b, c].map((each) => each.call<{ id: string }>("identity")));
+  const ids = [];
   for (const [member, other] of [
     [b, "10.77.1.1:5600"],
     [c, "10.77.0.2:5600"],
   ] as const) {
     const incident = await member.reports(/cannot reach each other/);
-    for (const part of [other, ...ids.map(({ id }) => id)]) expect(incident).toContain(part);
+    expect(incident).toContain(other);
+    ids.push(incident?.match(/\b[0-9a-f]{16}\b/g));
     expect(await member.call("state")).toMatchObject({ isComplete: false });
     expect(await member.call("askAll")).toEqual(["a", member.name]);
   }
+  expect(new Set(ids[0]).size).toBe(2);
+  expect(ids[1]?.toReversed()).toEqual(ids[0]);
   await site.lan.host("relay").nft("delete table inet apart");
   await site.meet([a, b, c], "connected");
   await site.expectWorking([a, b, c]);
@@ -56,13 +59,14 @@ test("only a mesh with a key uses public addresses", async (context) => {
 // A datagram to the host reaches only one of its programs: on Linux, the last to start.
 test("a seed host with programs of two meshes", async (context) => {
   const site = await Site.open(context, { near: ["a"], far: ["b"] });
-  const urls = ["red", "blue"].map((name) => `mesh://${name}?peers=10.77.0.1`);
-  const seeds = [await site.start("a", urls[0], "red")];
+  const seeds = [await site.start("a", "mesh://red", "red")];
   // As in the five seconds between two beacons of red. Byte 18 of a datagram begins the name.
   const rule = "ip saddr != 10.77.1.1 udp dport 5599 @th,208,8 0x72 drop";
   const chain = `chain c { type filter hook input priority 0; ${rule}; }`;
   await site.lan.host("a").nft(`table inet pause { ${chain}; }`);
-  seeds.push(await site.start("a", urls[1], "blue"));
-  for (const [index, seed] of seeds.entries())
-    await site.expectJoined([seed, await site.start("b", urls[index], `far${index}`)]);
+  seeds.push(await site.start("a", "mesh://blue", "blue"));
+  for (const seed of seeds) {
+    const url = `mesh://${seed.name}?peers=10.77.0.1`;
+    await site.expectJoined([seed, await site.start("b", url, `far-${seed.name}`)]);
+  }
 });

@@ -50,7 +50,7 @@ test("a sleeping laptop stops no other member, and rejoins", async (context) => 
   process.kill(Number(laptop.processId), "SIGSTOP");
 
   // More than the queue and the socket of the laptop hold.
-  const [burst, startedMs] = [{ round: "burst", count: 5_000, bytes: 4_000 }, Date.now()];
+  const [burst, startedMs] = [{ round: -1, count: 5_000, bytes: 4_000 }, Date.now()];
   await a.call("send", { ...burst, receivers: 2 });
   site.print(`20 MB were sent in ${Date.now() - startedMs} ms`);
   expect(await a.call("peerCount"), "the burst does not wait for the heartbeat timeout").toBe(2);

@@ -6,17 +6,17 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { expect, type TestContext } from "vitest";
 import { type Host, Lan, type LanOptions } from "../../services/interop/epgm/lan.ts";
 import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
 import { LineProgram } from "../../services/interop/line-program.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
 import { run } from "../../support/set-up/process.ts";
+import type { Command } from "./member.ts";
 
 type Line =
   | { readonly event: "incident"; readonly kind: string; readonly message: string }
-  | { readonly event: "result"; readonly number: number; value?: unknown; error?: string };
+  | { readonly event: "result"; readonly value?: unknown };
 
 export interface Snapshot {
   readonly isComplete: boolean;
@@ -24,29 +24,25 @@ export interface Snapshot {
   readonly rounds: Readonly<Record<string, number | "stale">>;
 }
 
-const beside = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
-
 export class Member extends LineProgram<Line> {
   readonly name: string;
   /** Each as "kind: message". */
   readonly incidents: string[] = [];
-  readonly #results = new Map<number, { value?: unknown; error?: string }>();
+  readonly #results: unknown[] = [];
   #callCount = 0;
 
   constructor(name: string, host: Host, url: string) {
-    const node = [process.execPath, beside("member.js"), name, url];
+    const node = [process.execPath, "build/test/release/mesh/member.js", name, url];
     super(name, host.command(["env", "-u", "PLEXO_KEY", ...node]));
     this.name = name;
   }
 
-  /** Runs a command of member.js. */
-  async call<Result>(command: string, options: object = {}): Promise<Result> {
+  /** Commands run one after the other. One that fails ends the process. */
+  async call<Result>(command: Command, options: object = {}): Promise<Result> {
     const number = this.#callCount++;
-    this.tell({ number, command, ...options });
-    await this.until(`to finish ${command}`, () => this.#results.has(number));
-    const { value, error } = this.#results.get(number) ?? {};
-    if (error !== undefined) throw new Error(`${command} failed in ${this.name}: ${error}`);
-    return value as Result;
+    this.tell({ command, ...options });
+    await this.until(`to finish ${command}`, () => this.#results.length > number);
+    return this.#results[number] as Result;
   }
 
   /** Resolves with the first incident that matches. */
@@ -57,7 +53,7 @@ export class Member extends LineProgram<Line> {
   }
 
   protected override take(line: Line): void {
-    if (line.event === "result") this.#results.set(line.number, line);
+    if (line.event === "result") this.#results.push(line.value);
     else this.incidents.push(`${line.kind}: ${line.message}`);
   }
 
@@ -120,7 +116,7 @@ export class Site {
   async makeWireless(delayMs: number, loss: number): Promise<void> {
     await this.dropGroupFrames();
     const ports = this.lan.hosts.map((_, index) => `port0.${index + 1}`);
-    const program = [beside("access-point.py"), `${delayMs}`, `${loss}`, ...ports];
+    const program = ["test/release/mesh/access-point.py", `${delayMs}`, `${loss}`, ...ports];
     const [file, ...args] = this.lan.switch.command(["python3", ...program]);
     const child = spawn(file, args, { stdio: ["pipe", "pipe", "inherit"] });
     const closed = once(child, "close");
@@ -139,7 +135,7 @@ export class Site {
   /** Resolves when the new member's discovery has ended. */
   async start(hostName: string, url?: string, name?: string): Promise<Member> {
     const member = this.launch(hostName, url, name);
-    for (const command of ["firstState", "firstReplies"]) await member.call(command);
+    for (const command of ["firstState", "firstReplies"] as const) await member.call(command);
     return member;
   }
 
@@ -156,13 +152,15 @@ export class Site {
     const messagesMs = Date.now() - startedMs;
     const names = members.map(({ name }) => name).sort();
     for (const member of members) await expect.poll(() => member.call("askAll")).toEqual(names);
-    this.print(`${what}: messages after ${messagesMs} ms, all replies after ${Date.now() - startedMs} ms`);
+    this.print(
+      `${what}: messages after ${messagesMs} ms, all replies after ${Date.now() - startedMs} ms`,
+    );
   }
 
   /** Messages arrive once and in order, state is complete, and all reply: from each member to each. */
   async expectWorking(members: readonly Member[], count = 200): Promise<void> {
     const round = ++this.#roundCount;
-    const all = <Result>(command: string, options = {}): Promise<Result[]> =>
+    const all = <Result>(command: Command, options = {}): Promise<Result[]> =>
       Promise.all(members.map((member) => member.call<Result>(command, { round, ...options })));
     await all("send", { count, receivers: members.length - 1 });
     await all("keep");
@@ -189,7 +187,9 @@ export class Site {
       isComplete: true,
       rounds: members.map(({ name }) => name).sort(),
     });
-    expect(await members.at(-1)?.call("firstReplies")).toEqual(members.map(({ name }) => name).sort());
+    expect(await members.at(-1)?.call("firstReplies")).toEqual(
+      members.map(({ name }) => name).sort(),
+    );
     await this.expectWorking(members);
     expect(problemsOf(members)).toEqual([]);
   }
