@@ -1,6 +1,7 @@
 // @module-tag long
 /** Whom a member of a mesh does not reach, and what it reports. Needs Linux and root. */
 import { expect, test } from "vitest";
+import { expectJoined, expectWorking, meet } from "./checks.ts";
 import { Site } from "./site.ts";
 
 test("two members that cannot reach each other are both named", async (context) => {
@@ -24,8 +25,8 @@ test("two members that cannot reach each other are both named", async (context) 
   expect(new Set(ids[0]).size).toBe(2);
   expect(ids[1]?.toReversed()).toEqual(ids[0]);
   await site.lan.host("relay").nft("delete table inet apart");
-  await site.meet([a, b, c], "connected");
-  await site.expectWorking([a, b, c]);
+  site.print(`connected: ${await meet([a, b, c])}`);
+  await expectWorking([a, b, c]);
 });
 
 test("only a mesh with a key uses public addresses", async (context) => {
@@ -52,7 +53,7 @@ test("only a mesh with a key uses public addresses", async (context) => {
     await site.start("a", `mesh://?${key}`),
     await site.start("b", `mesh://?${key}`),
   ];
-  await site.expectJoined(members);
+  await expectJoined(members);
   expect(members.flatMap(({ incidents }) => incidents)).toEqual([]);
 });
 
@@ -67,6 +68,6 @@ test("a seed host with programs of two meshes", async (context) => {
   seeds.push(await site.start("a", "mesh://blue", "blue"));
   for (const seed of seeds) {
     const url = `mesh://${seed.name}?peers=10.77.0.1`;
-    await site.expectJoined([seed, await site.start("b", url, `far-${seed.name}`)]);
+    await expectJoined([seed, await site.start("b", url, `far-${seed.name}`)]);
   }
 });

@@ -2,7 +2,8 @@
 /** `mesh://` while addresses change and programs come and go. Needs Linux and root. */
 import process from "node:process";
 import { expect, test } from "vitest";
-import { problemsOf, Site } from "./site.ts";
+import { expectJoined, expectWorking, meet, problemsOf } from "./checks.ts";
+import { Site } from "./site.ts";
 
 const seedA = "mesh://?peers=10.77.0.1";
 
@@ -12,15 +13,15 @@ test.for([
 ] as const)("a changed address %s", async ([, hosts, url, subnet], context) => {
   const site = await Site.open(context, hosts);
   const members = [await site.start("a", url), await site.start("laptop", url)];
-  await site.expectJoined(members);
+  await expectJoined(members);
   for (const number of [101, 102, 103]) {
     await site.sh(
       "laptop",
       `ip -4 address flush dev eth0; ip address add ${subnet}.${number}/24 dev eth0
       ip route replace default via ${subnet}.254`,
     );
-    await site.meet(members, "reconnected");
-    await site.expectWorking(members);
+    site.print(`reconnected: ${await meet(members)}`);
+    await expectWorking(members);
   }
 });
 
@@ -28,24 +29,24 @@ test("a seed that dies, and returns", async (context) => {
   const site = await Site.open(context, { near: ["a", "b"], far: ["c", "d"] });
   const seed = await site.start("a", seedA);
   const members = [await site.start("b", seedA), await site.start("c", seedA)];
-  await site.expectJoined([seed, ...members]);
+  await expectJoined([seed, ...members]);
   await seed.kill();
-  await site.meet(members, "going on");
-  await site.expectWorking(members);
+  site.print(`going on: ${await meet(members)}`);
+  await expectWorking(members);
   // It finds c by a beacon, and b in the list of c.
   members.push(await site.start("d"));
-  await site.expectWorking(members);
+  await expectWorking(members);
   // Only the others' retries can find it.
   await site.dropGroupFrames("ether type ip");
   members.push(await site.start("a", seedA, "successor"));
-  await site.meet(members, "the successor has joined");
-  await site.expectWorking(members);
+  site.print(`the successor has joined: ${await meet(members)}`);
+  await expectWorking(members);
 });
 
 test("a sleeping laptop stops no other member, and rejoins", async (context) => {
   const site = await Site.open(context, { near: ["a", "b", "laptop"] });
   const [a, b, laptop] = [await site.start("a"), await site.start("b"), await site.start("laptop")];
-  await site.expectJoined([a, b, laptop]);
+  await expectJoined([a, b, laptop]);
   await site.lan.part(["laptop"]);
   process.kill(Number(laptop.processId), "SIGSTOP");
 
@@ -59,12 +60,12 @@ test("a sleeping laptop stops no other member, and rejoins", async (context) => 
   await a.reports(/^dropped/);
   for (const member of [a, b]) await expect.poll(() => member.call("peerCount")).toBe(1);
   site.print(`state during the sleep: ${JSON.stringify(await a.call("state"))}`);
-  await site.expectWorking([a, b]);
+  await expectWorking([a, b]);
 
   await site.lan.heal(["laptop"]);
   process.kill(Number(laptop.processId), "SIGCONT");
-  await site.meet([a, b, laptop], "rejoined");
-  await site.expectWorking([a, b, laptop]);
+  site.print(`rejoined: ${await meet([a, b, laptop])}`);
+  await expectWorking([a, b, laptop]);
 });
 
 test("30 programs that start together on 5 hosts", async (context) => {
@@ -74,7 +75,7 @@ test("30 programs that start together on 5 hosts", async (context) => {
   const members = near.flatMap((host) =>
     Array.from({ length: 6 }, (_, index) => site.launch(host, "mesh://", `${host}${index}`)),
   );
-  await site.expectWorking(members, 20);
+  await expectWorking(members, 20);
   site.print(`started and checked in ${Date.now() - startedMs} ms`);
   expect(problemsOf(members)).toEqual([]);
 });

@@ -1,6 +1,7 @@
 // @module-tag long
 /** `mesh://` in the networks where multicast fails, with at most one seed. Needs Linux and root. */
 import { expect, test } from "vitest";
+import { expectJoined, expectWorking, meet } from "./checks.ts";
 import { Site, type Snapshot } from "./site.ts";
 
 const twoHosts = { near: ["a", "b"] };
@@ -49,32 +50,32 @@ function addTunnel(site: Site, hostName: string, own: string, remote: string): P
 test("a switch that drops multicast, without a seed", async (context) => {
   const site = await Site.open(context, twoHosts);
   await site.dropGroupFrames("ip daddr 224.0.0.0/4");
-  await site.expectJoined([await site.start("a"), await site.start("b")]);
+  await expectJoined([await site.start("a"), await site.start("b")]);
 });
 
 test("a switch that drops broadcasts too, with a seed", async (context) => {
   const site = await Site.open(context, twoHosts);
   await site.dropGroupFrames("ether type ip");
-  await site.expectJoined([await site.start("a", seedA), await site.start("b", seedA)]);
+  await expectJoined([await site.start("a", seedA), await site.start("b", seedA)]);
 });
 
 test("a host firewall, with a seed", async (context) => {
   const site = await Site.open(context, twoHosts);
   await addFirewall(site, "b");
-  await site.expectJoined([await site.start("a", seedA), await site.start("b", seedA)]);
+  await expectJoined([await site.start("a", seedA), await site.start("b", seedA)]);
 });
 
 test("a host firewall that admits the mesh's ports, without a seed", async (context) => {
   const site = await Site.open(context, twoHosts);
   for (const name of twoHosts.near)
     await addFirewall(site, name, "udp dport 5599 accept; tcp dport 5600-5663 accept;");
-  await site.expectJoined([await site.start("a"), await site.start("b")]);
+  await expectJoined([await site.start("a"), await site.start("b")]);
 });
 
 test("a container and its host, without a seed", async (context) => {
   const site = await Site.open(context, { near: ["a", "b", "container"] });
   await addContainer(site);
-  await site.expectJoined([await site.start("b"), await site.start("container")]);
+  await expectJoined([await site.start("b"), await site.start("container")]);
 });
 
 test("a container behind NAT, its host and another host, with a seed and a key", async (context) => {
@@ -82,22 +83,22 @@ test("a container behind NAT, its host and another host, with a seed and a key",
   await addContainer(site);
   const url = `${seedA}&key=${site.makeKey()}`;
   const members = [await site.start("a", url), await site.start("container", url)];
-  await site.expectJoined(members);
-  await site.expectJoined([...members, await site.start("b", url)]);
+  await expectJoined(members);
+  await expectJoined([...members, await site.start("b", url)]);
 });
 
 test("a container's published port as the seed", async (context) => {
   const site = await Site.open(context, { near: ["a", "b", "container"] });
   await addContainer(site, 7000);
   const container = await site.start("container");
-  await site.expectJoined([container, await site.start("a", "mesh://?peers=10.77.0.2:7000")]);
+  await expectJoined([container, await site.start("a", "mesh://?peers=10.77.0.2:7000")]);
 });
 
 test("across VLANs, with a seed", async (context) => {
   const site = await Site.open(context, { near: ["a", "b"], far: ["c", "d"] });
   const members = [];
   for (const name of ["a", "c", "b", "d"]) members.push(await site.start(name, seedA));
-  await site.expectJoined(members);
+  await expectJoined(members);
 });
 
 test("through a VPN, with a seed and a key", async (context) => {
@@ -107,14 +108,14 @@ test("through a VPN, with a seed and a key", async (context) => {
   await addTunnel(site, "a", "100.64.0.1", "10.77.1.1");
   await addTunnel(site, "b", "100.64.0.2", "10.77.0.1");
   const url = `mesh://?peers=100.64.0.1&key=${site.makeKey()}`;
-  await site.expectJoined([await site.start("a", url), await site.start("b", url)]);
+  await expectJoined([await site.start("a", url), await site.start("b", url)]);
 });
 
 test("a laptop whose VPN has the default route, without a seed", async (context) => {
   const site = await Site.open(context, { near: ["a", "laptop", "gateway"] });
   await addTunnel(site, "laptop", "100.64.0.2", "10.77.0.3");
   await site.sh("laptop", "ip route add 0.0.0.0/1 dev vpn0; ip route add 128.0.0.0/1 dev vpn0");
-  await site.expectJoined([await site.start("a"), await site.start("laptop")]);
+  await expectJoined([await site.start("a"), await site.start("laptop")]);
 });
 
 test("Wi-Fi that loses the ARP request for a unicast reply", async (context) => {
@@ -126,8 +127,8 @@ test("Wi-Fi that loses the ARP request for a unicast reply", async (context) => 
   const b = await site.start("b");
   expect(await b.call("firstState")).toEqual({ isComplete: false, rounds: { b: 0 } });
   await site.lan.switch.nft("delete table bridge air");
-  await site.meet([a, b], "connected");
-  await site.expectWorking([a, b]);
+  site.print(`connected: ${await meet([a, b])}`);
+  await expectWorking([a, b]);
 });
 
 test("Wi-Fi that delays broadcasts by 300 ms and loses 20 %, without a seed", async (context) => {
@@ -146,7 +147,7 @@ test("Wi-Fi that delays broadcasts by 300 ms and loses 20 %, without a seed", as
   site.print(results.join(", "));
   expect(results).not.toContain("complete and empty");
   const laptop = await site.start("laptop");
-  await site.expectWorking([a, laptop]);
+  await expectWorking([a, laptop]);
   const timesMs = [];
   for (let count = 0; count < 50; count++) timesMs.push(await laptop.call<number>("askAllMs"));
   site.print(`the slowest of 50 requests took ${Math.max(...timesMs).toFixed(1)} ms`);

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { expect, type TestContext } from "vitest";
+import type { TestContext } from "vitest";
 import { type Host, Lan, type LanOptions } from "../../services/interop/epgm/lan.ts";
 import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
 import { LineProgram } from "../../services/interop/line-program.ts";
@@ -66,7 +66,6 @@ export class Site {
   readonly lan: Lan;
   readonly #title: string;
   readonly #stops: (() => unknown)[] = [];
-  #roundCount = 0;
 
   static async open(context: TestContext, options: LanOptions): Promise<Site> {
     await setUpNamespaces().catch((error: unknown) => {
@@ -122,7 +121,7 @@ export class Site {
     const closed = once(child, "close");
     this.#stops.push(() => child.kill() && closed);
     await Promise.race([once(child.stdout, "data"), closed]);
-    expect(child.exitCode, "the exit code of the access point, which needs python3").toBeNull();
+    if (child.exitCode !== null) throw new Error("the access point has ended; it needs python3");
   }
 
   /** Starts a member without waiting for it. */
@@ -138,70 +137,4 @@ export class Site {
     for (const command of ["firstState", "firstReplies"] as const) await member.call(command);
     return member;
   }
-
-  /** Resolves when a new message of each member has reached all others, and all reply. Prints the times. */
-  async meet(members: readonly Member[], what: string): Promise<void> {
-    const [round, startedMs] = [++this.#roundCount, Date.now()];
-    const heardBy = async (member: Member): Promise<string[]> => {
-      await member.call("hello", { round });
-      return Object.keys(await member.call("arrived", { round })).sort();
-    };
-    await expect
-      .poll(() => Promise.all(members.map(heardBy)), { timeout: 45_000 })
-      .toEqual(members.map((member) => othersOf(member, members).sort()));
-    const messagesMs = Date.now() - startedMs;
-    const names = members.map(({ name }) => name).sort();
-    for (const member of members) await expect.poll(() => member.call("askAll")).toEqual(names);
-    this.print(
-      `${what}: messages after ${messagesMs} ms, all replies after ${Date.now() - startedMs} ms`,
-    );
-  }
-
-  /** Messages arrive once and in order, state is complete, and all reply: from each member to each. */
-  async expectWorking(members: readonly Member[], count = 200): Promise<void> {
-    const round = ++this.#roundCount;
-    const all = <Result>(command: Command, options = {}): Promise<Result[]> =>
-      Promise.all(members.map((member) => member.call<Result>(command, { round, ...options })));
-    await all("send", { count, receivers: members.length - 1 });
-    await all("keep");
-    const indexes = Array.from({ length: count }, (_, index) => index);
-    const messages = members.map((member) =>
-      Object.fromEntries(othersOf(member, members).map((name) => [name, indexes])),
-    );
-    await expect.poll(() => all("arrived"), { timeout: 30_000 }).toEqual(messages);
-    const names = members.map(({ name }) => name).sort();
-    const rounds = Object.fromEntries(names.map((name) => [name, round]));
-    for (const member of members) {
-      await expect
-        .poll(() => member.call("state"), { timeout: 45_000, message: `state in ${member.name}` })
-        .toMatchObject({ isComplete: true, rounds });
-      expect(await member.call("askAll"), `replies to ${member.name}`).toEqual(names);
-    }
-    expect(await all("arrived"), "no late duplicates").toEqual(messages);
-  }
-
-  /** Like `expectWorking`. Also, the last member had all values and replies at its start, and nothing went wrong. */
-  async expectJoined(members: readonly Member[]): Promise<void> {
-    const first = await members.at(-1)?.call<Snapshot>("firstState");
-    expect({ ...first, rounds: Object.keys(first?.rounds ?? {}).sort() }).toEqual({
-      isComplete: true,
-      rounds: members.map(({ name }) => name).sort(),
-    });
-    expect(await members.at(-1)?.call("firstReplies")).toEqual(
-      members.map(({ name }) => name).sort(),
-    );
-    await this.expectWorking(members);
-    expect(problemsOf(members)).toEqual([]);
-  }
-}
-
-/** All incidents except the warning about a missing key. */
-export function problemsOf(members: readonly Member[]): string[] {
-  return members.flatMap(({ incidents }) =>
-    incidents.filter((each) => !each.startsWith("unprotected")),
-  );
-}
-
-function othersOf(member: Member, members: readonly Member[]): string[] {
-  return members.filter((each) => each !== member).map(({ name }) => name);
 }
