@@ -233,7 +233,8 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
    */
   get progress(): number {
     const { sent, unconfirmed, received } = this.#count;
-    return this.#connection.drainCount + sent - unconfirmed + (this.isPaused ? received : 0);
+    const confirmed = sent - unconfirmed;
+    return this.#connection.drainCount + sent + confirmed + (this.isPaused ? received : 0);
   }
 
   /** True if the peer supports control messages and neither side is closing. */
