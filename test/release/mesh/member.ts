@@ -59,8 +59,8 @@ async function askAll(): Promise<string[]> {
   return replies.sort();
 }
 
-// Before discovery has ended.
-const [firstState, firstReplies] = [readState(), askAll()];
+// Before discovery has ended. While 30 programs start on two cores, the request may time out.
+const [firstState, firstReplies] = [readState(), askAll().catch(String)];
 await plexus.transmit(Status, { name, round: 0 });
 
 const commands = {
