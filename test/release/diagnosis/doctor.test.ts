@@ -65,7 +65,9 @@ async function examine(args: readonly string[] = [], wrapper: readonly string[] 
     .split("\n")
     .map((line) => JSON.parse(line) as Finding);
   const findings = all
-    .filter(({ state, check }) => state !== "ok" && check !== "network" && check !== "buffer")
+    .filter(
+      ({ state, check }) => state !== "ok" && !["network", "buffer", "mesh", "key"].includes(check),
+    )
     .map(({ state, text: what }) => `${state}: ${what}`);
   return { exitCode, findings, all } satisfies Outcome;
 }
@@ -101,6 +103,25 @@ describe("plexo doctor", () => {
     await host.nft("add rule inet f input udp dport { 53, 5000-6000 } accept");
     await host.nft("add rule inet f input tcp dport { 5570, 5580 } counter accept");
     expect(await examine(["--interface", "eth0"])).toMatchObject(healthy);
+  });
+
+  test("prints the commands that open the ports of a mesh, and judges its key", async () => {
+    await host.nft("add table inet f");
+    await host.nft("add chain inet f input { type filter hook input priority 0; policy drop; }");
+    await host.nft("add rule inet f input ct state established accept");
+    const notes = async (wanted: string, wrapper?: readonly string[]) =>
+      (await examine([], wrapper)).all.filter(
+        ({ check, state }) => check === wanted && state !== "ok",
+      );
+    const commands = (await notes("mesh")).flatMap((each) => each.commands ?? []);
+    expect(commands).toEqual([
+      "nft insert rule inet f input udp dport 5599 accept",
+      "nft insert rule inet f input tcp dport 5600-5663 accept",
+    ]);
+    for (const each of commands) await host.nft(each.slice("nft ".length));
+    expect(await notes("mesh")).toEqual([]);
+    expect((await notes("key"))[0]?.text).toMatch(/^Without a key, a mesh .* is open/);
+    expect(await notes("key", ["env", "PLEXO_KEY=/no/such"])).toMatchObject([{ state: "wrong" }]);
   });
 
   test("finds that no route leads to the groups", async () => {
