@@ -20,6 +20,7 @@ const runs = [
   "record",
   "history",
   "multicast throughput ready quiet",
+  "mesh",
   "epgm --fast",
   "kept newcomer stale durable",
 ];

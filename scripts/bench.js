@@ -40,6 +40,7 @@ const others = {
   history: { about: "exports of a log of 3 and of 30 days, beside DuckDB on Parquet (Linux)" },
   epgm: { about: "reliable multicast beside libzmq's, between network namespaces (Linux, root)" },
   multicast: { about: "multicast beside TCP pub/sub, idle traffic and time until ready (Linux)" },
+  mesh: { about: "the CPU time of the mesh beside pub/sub, multicast, Zenoh and bare sockets" },
   kept: { about: "kept values beside MQTT's retained messages and a NATS bucket (Linux)" },
   questions: { about: "request/reply beside nats.js, gRPC and Moleculer", needsRivals: true },
   network: { about: "how fast network discovery is, and what it costs the programs (Linux)" },
@@ -64,7 +65,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       websocket, console, record, history: replace their tables in bench/RESULTS.md
+  --publish       websocket, console, record, history, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

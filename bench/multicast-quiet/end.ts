@@ -15,7 +15,7 @@ process.stdin.on("data", () => {
 });
 
 /** Publishes one key of a kept type, and subscribes to the keys of all programs. */
-async function shareState({ port, index }: QuietJob): Promise<void> {
+async function shareState({ port, index, url = urlOf(port) }: QuietJob): Promise<void> {
   // Imported here, so that the bare program does not load plexo.
   const { Namespace, Neuron, openGanglion, Plexus } = await import("plexo");
   const { jsonCodec } = await import("plexo/json");
@@ -24,7 +24,7 @@ async function shareState({ port, index }: QuietJob): Promise<void> {
     keep: ({ name }) => name,
   });
   const name = `sensor ${index}`;
-  const plexus = new Plexus({ name, ganglia: [await openGanglion(urlOf(port))] });
+  const plexus = new Plexus({ name, ganglia: [await openGanglion(url)] });
   const state = plexus.state(Sensor);
   await plexus.transmit(Sensor, { name, celsius: 11.4 });
   await state.ready;

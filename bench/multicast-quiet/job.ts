@@ -4,6 +4,8 @@ export interface QuietJob {
   /** The port of the network, which no other program uses. */
   readonly port: number;
   readonly index: number;
+  /** For plexo. Default: multicast on `port`. */
+  readonly url?: string;
 }
 
 export function urlOf(port: number): string {

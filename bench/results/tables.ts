@@ -3,6 +3,7 @@
 import { consoleTables } from "../console/table.ts";
 import { historyTitle } from "../history/table.ts";
 import { machine } from "../machine.ts";
+import { meshTables } from "../mesh/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
@@ -93,6 +94,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "1 kB, 1 receiver": "Multicast, 1 receiver, 1024 B",
       "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
     }),
+    mesh: meshTables(read),
     ready: read.matrix("types", { ms: "Multicast, until types are ready" }),
     quiet: read.matrix("program", {
       "packets/s": "Multicast, idle programs with a state, packets",
