@@ -9,9 +9,9 @@ import { PeerError, TransportError } from "../util/errors.ts";
 import type { PeerAddress, StreamAddress } from "./address.ts";
 import type { Clock } from "./clock.ts";
 import { DeferredAlarm } from "./deferred-alarm.ts";
-import { SendBuffer, type SendTarget } from "./send-buffer.ts";
+import { allocate, SendBuffer, type SendTarget } from "./send-buffer.ts";
 
-export interface ConnectionOptions extends Omit<SessionOptions, "mechanism"> {
+export interface ConnectionOptions extends Omit<SessionOptions, "mechanism" | "allocate"> {
   /**
    * Returns the factory for the security mechanism of a connection. `address` is the address of an
    * outgoing connection, and undefined for an incoming one. Default: NULL for all connections.
@@ -106,7 +106,7 @@ export class Connection {
       highWater: options.sendHighWaterBytes ?? sendHighWaterDefault,
     });
     const mechanism = options.mechanismAt?.(address);
-    this.#session = new Session({ ...options, mechanism }, this.#sessionSink());
+    this.#session = new Session({ ...options, mechanism, allocate }, this.#sessionSink());
     this.#hooks = hooks;
     this.#sink = hooks.accept(this);
   }

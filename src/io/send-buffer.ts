@@ -52,6 +52,11 @@ const chunkDefault = 64 * 1024;
 const writeMaxDefault = 256 * 1024;
 const turnMaxDefault = 1024 * 1024;
 
+/** Uncleared memory. Not a Buffer, whose inherited properties the engine would look up at each use. */
+export function allocate(byteCount: number): Uint8Array {
+  return new Uint8Array(Buffer.allocUnsafeSlow(byteCount).buffer);
+}
+
 export class SendBuffer {
   readonly #target: SendTarget;
   readonly #highWater: number;
@@ -201,10 +206,8 @@ export class SendBuffer {
     this.#enqueueChunk();
     this.#write();
     if (this.#end + byteCount <= this.#chunk.bytes.length) return;
-    // Allocate a new chunk, because the old one is needed until its last write completes. Not a
-    // Buffer, because the engine would look up its inherited properties at each use.
-    const { buffer } = Buffer.allocUnsafeSlow(Math.max(this.#chunkBytes, byteCount));
-    this.#chunk = new Chunk(new Uint8Array(buffer));
+    // Allocate a new chunk, because the old one is needed until its last write completes.
+    this.#chunk = new Chunk(allocate(Math.max(this.#chunkBytes, byteCount)));
     this.#start = 0;
     this.#end = 0;
   }

@@ -8,7 +8,7 @@ import {
   readBodyByteCount,
   shortHeadByteCount,
 } from "./frame.ts";
-import { PartialFrame } from "./partial-frame.ts";
+import { type Allocate, PartialFrame } from "./partial-frame.ts";
 
 export interface FrameHandler {
   /**
@@ -28,12 +28,13 @@ export interface FrameHandler {
 
 /**
  * Source: RFC 37 (ZMTP 3.1), "Framing". The RFC allows bodies of 2^63-1 bytes; `FrameRules` has the
- * limits. A frame within one chunk is not copied. One that spans chunks is copied into a buffer that
- * grows with the received bytes, not with the claimed size.
+ * limits. A frame within one chunk is not copied. One that spans chunks is joined when it is complete;
+ * its memory grows with the received bytes, not with the claimed size.
  */
 export class FrameReader {
   readonly #handler: FrameHandler;
   readonly #rules: FrameRules;
+  readonly #allocate: Allocate | undefined;
   #chunk: Chunk | undefined;
   #at = 0;
   /** Chunks that arrived while the reader was paused or busy. */
@@ -47,9 +48,10 @@ export class FrameReader {
   /** A stopped reader is also paused, so that the loop checks only one flag. */
   #stopped = false;
 
-  constructor(handler: FrameHandler, rules: FrameRules) {
+  constructor(handler: FrameHandler, rules: FrameRules, allocate?: Allocate) {
     this.#handler = handler;
     this.#rules = rules;
+    this.#allocate = allocate;
   }
 
   /**
@@ -63,6 +65,11 @@ export class FrameReader {
     if (this.#stopped) return;
     this.#queuedChunks.push(chunk);
     this.#read();
+  }
+
+  /** Copies what has arrived of an incomplete frame, for a caller that does reuse its chunks. */
+  copyUnfinished(): void {
+    this.#partial?.copyPieces();
   }
 
   /** Holds back all frames until `resume`, even those that have already arrived. */
@@ -123,7 +130,7 @@ export class FrameReader {
   #readChunk(chunk: Chunk): void {
     const { bytes } = chunk;
     const { length } = bytes;
-    if (this.#partial !== undefined) this.#continueFrame(this.#partial, bytes);
+    if (this.#partial !== undefined) this.#continueFrame(bytes);
     while (this.#at < length && !this.#paused) {
       const at = this.#at;
       const bodyAt = at + shortHeadByteCount;
@@ -179,12 +186,12 @@ export class FrameReader {
     const at = this.#at;
     const flags = this.#rules.readFlags(bytes, at, length);
     const bodyAt = at + frameHeadByteCountByFlags(flags);
-    if (bodyAt > length) return this.#continueFrame(new PartialFrame(this.#rules), bytes);
+    if (bodyAt > length) return this.#continueFrame(bytes);
     const bodyByteCount = readBodyByteCount(bytes, at, flags);
     this.#rules.check(flags, bodyByteCount);
     const end = bodyAt + bodyByteCount;
     if (end > length || !this.#rules.keepsBody(flags, bodyByteCount)) {
-      return this.#continueFrame(new PartialFrame(this.#rules), bytes);
+      return this.#continueFrame(bytes);
     }
     this.#deliver(chunk, bodyAt, end, flags);
   }
@@ -195,7 +202,8 @@ export class FrameReader {
     this.#handler.frame(this.#body, flags);
   }
 
-  #continueFrame(partial: PartialFrame, chunk: Uint8Array): void {
+  #continueFrame(chunk: Uint8Array): void {
+    const partial = this.#partial ?? new PartialFrame(this.#rules, this.#allocate);
     this.#at = partial.take(chunk, this.#at);
     if (!partial.complete) {
       this.#partial = partial;

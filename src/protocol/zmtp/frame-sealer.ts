@@ -30,6 +30,7 @@ export class FrameSealer implements FrameHandler {
    */
   seal(part: Uint8Array): readonly Uint8Array[] {
     this.#reader.push(part);
+    this.#reader.copyUnfinished();
     this.#collect();
     const sealed = this.#sealed;
     this.#sealed = [];

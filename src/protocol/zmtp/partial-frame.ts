@@ -7,10 +7,20 @@ const initialBytes = 9;
 // received bytes.
 const trustedBytes = 64 * 1024;
 const growthFactor = 4;
+// The objects of a view and of its buffer.
+const pieceOverheadBytes = 512;
+
+/** Returns new memory of exactly this size. It need not be cleared. */
+export type Allocate = (byteCount: number) => Uint8Array;
 
 export class PartialFrame {
   readonly #rules: FrameRules;
-  #bytes = new Uint8Array(initialBytes);
+  readonly #allocate: Allocate;
+  #bytes: Uint8Array = new Uint8Array(initialBytes);
+  #copiedCount = 0;
+  /** Views of the received bytes that are not in `#bytes` yet, and the memory that they hold. */
+  #pieces: Uint8Array[] = [];
+  #heldBytes = 0;
   #count = 0;
   #flags = 0;
   #headByteCount = 0;
@@ -19,13 +29,14 @@ export class PartialFrame {
   #isHeadComplete = false;
   #isSkipped = false;
 
-  constructor(rules: FrameRules) {
+  constructor(rules: FrameRules, allocate: Allocate = (byteCount) => new Uint8Array(byteCount)) {
     this.#rules = rules;
+    this.#allocate = allocate;
   }
 
   /**
-   * Copies missing bytes of the frame from `chunk`, from `at` on.
-   * @returns The position after the copied bytes.
+   * Takes missing bytes of the frame from `chunk`, from `at` on.
+   * @returns The position after the taken bytes.
    * @throws {PeerError} as soon as the header is complete and invalid.
    */
   take(chunk: Uint8Array, at: number): number {
@@ -74,15 +85,29 @@ export class PartialFrame {
     this.#isSkipped = !this.#rules.keepsBody(this.#flags, bodyByteCount);
   }
 
+  /** Keeps a view, so that a frame is usually copied once, when its size is proven. */
   #append(piece: Uint8Array): void {
-    const needed = this.#count + piece.length;
-    if (needed > this.#bytes.length) {
-      const capacity = Math.min(this.#neededBytes, Math.max(trustedBytes, needed * growthFactor));
-      const grown = new Uint8Array(capacity);
-      grown.set(this.#bytes.subarray(0, this.#count));
+    this.#pieces.push(piece);
+    this.#count += piece.length;
+    this.#heldBytes += piece.buffer.byteLength + pieceOverheadBytes;
+    const isWasteful = this.#heldBytes > trustedBytes + 2 * this.#count;
+    if (isWasteful || this.#count === this.#neededBytes) this.copyPieces();
+  }
+
+  /** Afterwards the frame refers to no chunk. */
+  copyPieces(): void {
+    if (this.#pieces.length === 0) return;
+    if (this.#count > this.#bytes.length) {
+      const capacity = Math.max(trustedBytes, this.#count * growthFactor);
+      const grown = this.#allocate(Math.min(this.#neededBytes, capacity));
+      grown.set(this.#bytes.subarray(0, this.#copiedCount));
       this.#bytes = grown;
     }
-    this.#bytes.set(piece, this.#count);
-    this.#count = needed;
+    for (const piece of this.#pieces) {
+      this.#bytes.set(piece, this.#copiedCount);
+      this.#copiedCount += piece.length;
+    }
+    this.#pieces = [];
+    this.#heldBytes = 0;
   }
 }

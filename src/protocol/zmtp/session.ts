@@ -30,6 +30,7 @@ import type {
 } from "./mechanism.ts";
 import type { Metadata } from "./metadata.ts";
 import { checkPlexoIdentity, type PlexoIdentity, parseMetadata } from "./metadata.ts";
+import type { Allocate } from "./partial-frame.ts";
 import { ReadAhead } from "./read-ahead.ts";
 import { nextState, type SessionEvent, type SessionState } from "./session-state.ts";
 import type { SocketType } from "./socket-type.ts";
@@ -57,6 +58,8 @@ export interface SessionOptions {
   readonly heartbeatWith?: "all" | "ours" | undefined;
   /** Default: NULL. */
   readonly mechanism?: MechanismFactory | undefined;
+  /** For frames that arrive in pieces. Default: `new Uint8Array`, which clears the memory first. */
+  readonly allocate?: Allocate | undefined;
 }
 
 /**
@@ -102,7 +105,7 @@ export class Session implements FrameHandler {
   readonly #handshake: Handshake;
   readonly #heartbeat: Heartbeat;
   readonly #rules = new FrameRules(commandBytesMax);
-  readonly #reader = new FrameReader(this, this.#rules);
+  readonly #reader: FrameReader;
   /** Receives message frames. Undefined before `ready`. */
   #messages: MessageSink | undefined;
   /** Only for PUB: the same object as `#messages`. It also handles subscription commands. */
@@ -126,6 +129,7 @@ export class Session implements FrameHandler {
     const timeoutMs = options.handshakeTimeoutMs ?? handshakeTimeoutMsDefault;
     this.#options = options;
     this.#sink = sink;
+    this.#reader = new FrameReader(this, this.#rules, options.allocate);
     const mechanism = options.mechanism ?? ((local) => new NullMechanism(local));
     const handshakeOptions = { socketType, plexo, timeoutMs, admission, mechanism };
     this.#handshake = new Handshake(handshakeOptions, (bytes) => sink.send(bytes));
