@@ -29,10 +29,12 @@ import { pythonEntrant } from "./wire/entrant.ts";
 type Urls = (port: number) => readonly [string, string];
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const made = `Made by \`npm run bench -- mesh\` on ${machine}.`;
 const [mesh, keyed] = ["mesh", "mesh with a key"];
 const [net, tls] = ["bare node:net", "bare node:tls"];
+/** Enough for a busy machine. */
+const patienceMs = 600_000;
 const running = new Set<EndProcess>();
 
 delete process.env["PLEXO_KEY"];
@@ -88,12 +90,11 @@ async function messageSections(): Promise<Section[]> {
   ];
   const sections: Section[] = [];
   for (const [title, payloadBytes, batch, boundUs] of [
-    [meshTitles.short, 64, 200_000, 2.7],
-    [meshTitles.long, 100_000, 1_500, 560],
-    [meshTitles.huge, 5_000_000, 30, 20_000],
+    [meshTitles.short, 64, 150_000, 2.7],
+    [meshTitles.long, 100_000, 1_200, 560],
+    [meshTitles.huge, 5_000_000, 24, 20_000],
   ] as const) {
-    const rivals = [];
-    for (const { name, command, urls } of entrants) {
+    const starting = entrants.map(async ({ name, command, urls }) => {
       // Multicast has a rate limit.
       const messages = Math.ceil(batch / (name === "multicast" ? 30 : 1) / (isQuick ? 5 : 1));
       const port = await freePort();
@@ -104,8 +105,9 @@ async function messageSections(): Promise<Section[]> {
         return end;
       };
       const ends = [await open("publisher", first), await open("subscriber", second)] as const;
-      rivals.push({ name, run: async () => (await batchNs(...ends)) / 1_000 / messages });
-    }
+      return { name, run: async () => (await batchNs(...ends)) / 1_000 / messages };
+    });
+    const rivals = await Promise.all(starting);
     const how = `The CPU time of a publisher and a subscriber together, each in its own process, in ${rounds} alternating batches after a warm-up. Nothing is lost.`;
     const figures = [...(await sideBySide(rivals, rounds)).values()];
     await killAll();
@@ -136,7 +138,7 @@ async function idleSections(): Promise<Section[]> {
     await Promise.all(ends.map((end) => end.next("subscribed")));
     await sleep(settleMs);
     const shares: number[] = [];
-    for (let round = 0; round < Math.min(rounds, 3); round++) {
+    for (let round = 0; round < rounds; round++) {
       const [beforeNs, beforeMs] = [await cpuNs(ends), performance.now()];
       await sleep(countMs);
       const usedNs = (await cpuNs(ends)) - beforeNs;
@@ -153,7 +155,7 @@ async function newcomerSections(): Promise<Section[]> {
   const times = Object.entries(transports)
     .filter(([name]) => name !== "pair")
     .map(([name, urls]) => ({ name, urls, firstMs: [] as number[], staleMs: [] as number[] }));
-  for (let round = 0; round < Math.min(rounds, 3); round++) {
+  for (let round = 0; round < rounds; round++) {
     for (const { name, urls, firstMs, staleMs } of times) {
       const [first, second] = urls(await freePort());
       const keeper = start(name, programAt("./mesh/member.js"), { role: "keeper", url: first });
@@ -218,7 +220,7 @@ function programAt(path: string): Command {
 }
 
 function start(name: string, command: Command, job: StreamJob | MemberJob | QuietJob): EndProcess {
-  const end = new EndProcess(`${name} ${job.role}`, command, job);
+  const end = new EndProcess(`${name} ${job.role}`, command, job, patienceMs);
   running.add(end);
   return end;
 }

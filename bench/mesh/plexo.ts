@@ -21,7 +21,7 @@ export const plexoStream: StreamRival = {
 };
 
 async function open(url: string): Promise<Plexus> {
-  // Only pub/sub drops messages for a slow subscriber by default.
-  const options = url.startsWith("pubsub") ? ({ queue: { policy: "block" } } as const) : {};
+  // Only a pub/sub publisher drops messages for a slow subscriber by default.
+  const options = url.startsWith("pubsub://127") ? ({ queue: { policy: "block" } } as const) : {};
   return new Plexus({ ganglia: [await openGanglion(url, options)] });
 }
