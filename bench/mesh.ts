@@ -35,6 +35,7 @@ const [mesh, keyed] = ["mesh", "mesh with a key"];
 const [net, tls] = ["bare node:net", "bare node:tls"];
 /** Enough for a busy machine. */
 const patienceMs = 600_000;
+const batchMsMax = 20_000;
 const running = new Set<EndProcess>();
 
 delete process.env["PLEXO_KEY"];
@@ -94,6 +95,7 @@ async function messageSections(): Promise<Section[]> {
     [meshTitles.long, 100_000, 1_200, 560],
     [meshTitles.huge, 5_000_000, 24, 20_000],
   ] as const) {
+    const stuck = new Set<string>();
     const starting = entrants.map(async ({ name, command, urls }) => {
       // Multicast has a rate limit.
       const messages = Math.ceil(batch / (name === "multicast" ? 30 : 1) / (isQuick ? 5 : 1));
@@ -105,11 +107,22 @@ async function messageSections(): Promise<Section[]> {
         return end;
       };
       const ends = [await open("publisher", first), await open("subscriber", second)] as const;
-      return { name, run: async () => (await batchNs(...ends)) / 1_000 / messages };
+      const run = async (): Promise<number> => {
+        if (stuck.has(name)) return Number.NaN;
+        const late = sleep(batchMsMax, Number.NaN, { ref: false });
+        const usedNs = await Promise.race([batchNs(...ends), late]);
+        if (Number.isNaN(usedNs)) {
+          console.log(`Left out of "${title}": ${name}: a batch took over ${batchMsMax} ms.`);
+          stuck.add(name);
+        }
+        return usedNs / 1_000 / messages;
+      };
+      return { name, run };
     });
     const rivals = await Promise.all(starting);
     const how = `The CPU time of a publisher and a subscriber together, each in its own process, in ${rounds} alternating batches after a warm-up. Nothing is lost.`;
-    const figures = [...(await sideBySide(rivals, rounds)).values()];
+    const all = [...(await sideBySide(rivals, rounds)).values()];
+    const figures = all.filter(({ name }) => !stuck.has(name));
     await killAll();
     sections.push(
       section(title, how, "µs a message", figures, boundUs, payloadBytes > 64 ? nearBare : []),
