@@ -97,8 +97,9 @@ async function messageSections(): Promise<Section[]> {
   ] as const) {
     const stuck = new Set<string>();
     const starting = entrants.map(async ({ name, command, urls }) => {
-      // Multicast has a rate limit.
-      const messages = Math.ceil(batch / (name === "multicast" ? 30 : 1) / (isQuick ? 5 : 1));
+      // Multicast has a rate limit, and Python is slow with short messages.
+      const isSlow = name === "multicast" || (name.startsWith("Zenoh") && payloadBytes === 64);
+      const messages = Math.ceil(batch / (isSlow ? 30 : 1) / (isQuick ? 5 : 1));
       const port = await freePort();
       const [first = "", second = ""] = urls?.(port) ?? [];
       const open = async (role: StreamJob["role"], url: string): Promise<EndProcess> => {
