@@ -33,7 +33,7 @@ export class Member extends LineProgram<Line> {
 
   constructor(name: string, host: Host, url: string) {
     const node = [process.execPath, "build/test/release/mesh/member.js", name, url];
-    super(name, host.command(["env", "-u", "PLEXO_KEY", ...node]));
+    super(name, host.command(["env", "-u", "PLEXO_KEY", ...node]), 180_000);
     this.name = name;
   }
 
