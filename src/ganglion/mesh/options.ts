@@ -36,7 +36,14 @@ export interface MeshOptions extends Omit<PubSubOptions, Omitted | "bind" | "pee
   readonly stallMs?: number | undefined;
 }
 
-const { curve, socketMode, retryMinMs, retryMaxMs, subscribersMax, ...limits } = pubSubLimitTable;
+const {
+  curve: _curve,
+  socketMode: _socketMode,
+  retryMinMs: _retryMinMs,
+  retryMaxMs: _retryMaxMs,
+  subscribersMax: _subscribersMax,
+  ...limits
+} = pubSubLimitTable;
 
 /** All options that are not part of the address. */
 export const meshLimitTable: OptionTable<Omit<MeshOptions, "name" | "peers">> = {

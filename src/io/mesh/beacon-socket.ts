@@ -1,7 +1,6 @@
 /** The UDP sockets of a mesh. All programs of a host share the beacon port, so replies come to a second one. */
 import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
-import process from "node:process";
 import { isLoopback, loopback, type MeshAddress } from "../../protocol/mesh/addresses.ts";
 import { beaconPort } from "../../protocol/mesh/beacon.ts";
 import { TransportError } from "../../util/errors.ts";

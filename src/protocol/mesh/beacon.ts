@@ -4,6 +4,7 @@
  */
 import { PeerError } from "../../util/errors.ts";
 import { bytesOfId, idOf } from "../kept/control-codec.ts";
+import { asciiBytes } from "../zmtp/ascii.ts";
 
 export const beaconPort = 5599;
 export const beaconByteCount = 82;
@@ -64,7 +65,7 @@ export function encodeBeacon(beacon: Beacon, sign: Signer | undefined): Uint8Arr
   bytes.set([...magic, version, kinds.indexOf(beacon.kind), beacon.tag, sign ? 1 : 0]);
   bytes.set(bytesOfId(beacon.id), at.id);
   view.setUint16(at.port, beacon.port);
-  bytes.set(new TextEncoder().encode(beacon.name), at.name);
+  bytes.set(asciiBytes(beacon.name), at.name);
   for (const [index, port] of beacon.ports.slice(0, listedPortsMax).entries())
     view.setUint16(at.ports + 2 * index, port);
   if (sign)
