@@ -21,6 +21,8 @@ const reserveBytes = 64e6;
 export class Destination {
   /** As in the settings, or a tenth of a disk that is too small for the total limit. */
   partBytesMax: number;
+  /** Resolves when nothing will replace this part any more, which would undo its deletion. */
+  beforeDeletion: ((path: string) => Promise<void>) | undefined;
   readonly #settings: Settings;
   readonly #release: () => void;
   #lastNumber = 0;
@@ -138,6 +140,7 @@ export class Destination {
         isLogger && totalBytes > diskBytesMax && totalBytes - size >= this.#peakBytes / 2;
       if ((totalBytes + freeBytes <= totalBytesMax && !yields) || sizes.size === 1) return;
       if (totalBytes + freeBytes <= totalBytesMax) this.#warnOfRoom(Math.max(0, diskBytesMax));
+      await this.beforeDeletion?.(oldest);
       // Checked again, because months may have passed.
       if ((await sizeIfStartsWith(oldest, magic)) !== undefined) await removeFile(oldest);
       sizes.delete(oldest);

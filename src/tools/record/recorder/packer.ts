@@ -22,12 +22,19 @@ export class Packer {
   readonly #destination: Destination;
   /** By path: whether this run wrote the part. */
   readonly #waiting = new Map<string, boolean>();
-  readonly #stop = new AbortController();
+  #isStopped = false;
   #packing: Promise<void> | undefined;
+  #current: { path: string; stop: AbortController; ended: Promise<unknown> } | undefined;
 
   constructor(settings: Settings, destination: Destination) {
     this.#settings = settings;
     this.#destination = destination;
+    destination.beforeDeletion = async (path) => {
+      this.#waiting.delete(path);
+      if (this.#current?.path !== path) return;
+      this.#current.stop.abort();
+      await this.#current.ended;
+    };
   }
 
   /** Also tries again the parts for which there was no space. */
@@ -37,7 +44,10 @@ export class Packer {
   }
 
   async close(): Promise<void> {
-    const timer = systemClock.startTimer(closeMs, () => this.#stop.abort());
+    const timer = systemClock.startTimer(closeMs, () => {
+      this.#isStopped = true;
+      this.#current?.stop.abort();
+    });
     await this.#packing;
     timer.cancel();
   }
@@ -46,27 +56,34 @@ export class Packer {
     // `add` has to store this promise before it is cleared.
     await Promise.resolve();
     for (const [path, isOwn] of this.#waiting) {
-      try {
-        const byteCount = await sizeOf(path);
-        if (byteCount > 0 && !(await this.#pack(path, byteCount))) continue;
-        const savedBytes = byteCount - (await sizeOf(path));
-        if (isOwn && savedBytes < byteCount) this.savedBytes += savedBytes;
-      } catch (cause) {
-        if (this.#stop.signal.aborted) break;
-        if (isDiskFull(cause)) continue;
-        // The limit may have deleted it.
-        if ((await sizeOf(path).catch(() => 1)) > 0) {
-          this.#settings.onWarning(`${path} stays as it is: ${(cause as Error).message}`);
-        }
-      }
-      this.#waiting.delete(path);
+      if (this.#isStopped) break;
+      const stop = new AbortController();
+      const ended = this.#attempt(path, isOwn, stop.signal);
+      this.#current = { path, stop, ended };
+      if (await ended) this.#waiting.delete(path);
     }
     this.#packing = undefined;
   }
 
+  /** @returns False if the part should be tried again. */
+  async #attempt(path: string, isOwn: boolean, signal: AbortSignal): Promise<boolean> {
+    try {
+      const byteCount = await sizeOf(path);
+      if (byteCount > 0 && !(await this.#pack(path, byteCount, signal))) return false;
+      const savedBytes = byteCount - (await sizeOf(path));
+      if (isOwn && savedBytes < byteCount) this.savedBytes += savedBytes;
+    } catch (cause) {
+      if (signal.aborted || isDiskFull(cause)) return false;
+      // Somebody else may have deleted it.
+      if ((await sizeOf(path).catch(() => 1)) > 0) {
+        this.#settings.onWarning(`${path} stays as it is: ${(cause as Error).message}`);
+      }
+    }
+    return true;
+  }
+
   /** @returns False if space is short. */
-  async #pack(path: string, byteCount: number): Promise<boolean> {
-    const { signal } = this.#stop;
+  async #pack(path: string, byteCount: number, signal: AbortSignal): Promise<boolean> {
     signal.throwIfAborted();
     if (!(await needsRewrite(path))) return true;
     // The copy can be as large as the part, and the recorder must not run out of space for it.
