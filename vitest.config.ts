@@ -34,6 +34,7 @@ const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
     maxWorkers: availableParallelism(),
     // On a busy machine, a computation of one second can take ten.
     testTimeout: 60_000,
+    hookTimeout: 60_000,
     expect: { poll: { timeout: 30_000 } },
   },
   { name: "smoke", include: ["test/integration/smoke/*.test.ts"], ...withIo },
