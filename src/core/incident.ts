@@ -144,7 +144,8 @@ export interface OtherIncident extends IncidentBase {
     | "name-shortened"
     | "undeclared-member"
     | "commands-doubled"
-    | "route-unpublished"
+    | "readings-doubled"
+    | "readings-withheld"
     | "unprotected"
     | "option-ignored";
   readonly reason?: undefined;

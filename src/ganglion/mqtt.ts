@@ -124,7 +124,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
     const heard = (message: Uint8Array, peer: string, topic: string): unknown => {
-      this.#adapters.heard(message, topic);
+      this.#adapters.receiveControl(message, topic);
       return this.junction?.heard?.(message, this, peer, topic);
     };
     this.#control = new BrokeredControl(medium, {

@@ -100,14 +100,14 @@ export class DeviceAdapters {
     if (!this.#routedOut.has(topic)) return true;
     const message = `this program gets no ${topic} from the routes of other programs, because its routeOut could send it back to them without end; give commands a type of their own`;
     if (!this.#skipped.has(topic))
-      this.#host?.report({ kind: "route-unpublished", topic, message });
+      this.#host?.report({ kind: "readings-withheld", topic, message });
     this.#skipped.add(topic);
     return false;
   }
 
   /** Takes a control message. */
-  heard(control: Uint8Array, topic: string): void {
-    this.#silent?.heard(control, topic);
+  receiveControl(control: Uint8Array, topic: string): void {
+    this.#silent?.receive(control, topic);
   }
 
   async load(): Promise<void> {

@@ -39,7 +39,7 @@ export class SilentAdapters {
   }
 
   /** @throws {PeerError} if the control message is malformed. */
-  heard(control: Uint8Array, topic: string): void {
+  receive(control: Uint8Array, topic: string): void {
     if (this.#isFound || isFollow(control)) return;
     if (!this.#neurons.some(({ name }) => name === topic)) return;
     const said = decodeKeptMessage(control);
@@ -47,6 +47,6 @@ export class SilentAdapters {
     if (said.hops > 0 || said.from === this.#host.sender.id || this.#peers.has(said.from)) return;
     this.#isFound = true;
     const message = `plexus ${said.from} also publishes ${topic}, probably as an adapter of plexo 0.3; until this adapter restarts, plexo 0.3 gets none of its readings, so that none arrives twice`;
-    this.#host.report({ kind: "route-unpublished", topic, message });
+    this.#host.report({ kind: "readings-withheld", topic, message });
   }
 }

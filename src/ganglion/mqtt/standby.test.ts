@@ -39,7 +39,7 @@ function startPair() {
       publishes: () => true,
       publish: (payload) => pass((other) => other.standby.peers.receive(payload)),
       ping: () => end.stall,
-      report: () => {},
+      report: ({ kind }) => void (kind === "readings-doubled" && log.push(`${id} reports it`)),
     });
     end.read = (value) => end.standby.sender.transmit(Reading, { entity: "tank", value });
     end.standby.peers.join();
@@ -60,7 +60,7 @@ test.each([false, true])("the other takes over from a dead leader; stale: %s", a
   expect(log).toEqual(["a sends 1", `b keeps 1 ${isStale}`, "b sends 2"]);
 });
 
-test("a leader with a slow link steps down after one doubled reading", async () => {
+test("a leader with a slow link steps down after one doubled reading, and reports it", async () => {
   const { log, a, b } = startPair();
   await sleep(10);
   a.delayMs = 700;
@@ -68,7 +68,19 @@ test("a leader with a slow link steps down after one doubled reading", async () 
     for (const each of [a, b]) each.read(value);
     await sleep(2_000);
   }
-  expect(log).toEqual(["a sends 1", "b sends 1", "b sends 2", "b sends 3"]);
+  expect(log).toEqual(["a sends 1", "b sends 1", "a reports it", "b sends 2", "b sends 3"]);
+});
+
+test("a leader reports each reading that a long stall of its link has doubled", async () => {
+  const { log, a, b } = startPair();
+  await sleep(10);
+  const stall = (a.stall = sleep(20_000));
+  for (const value of [1, 2]) for (const each of [a, b]) each.read(value);
+  await stall;
+  a.stall = undefined;
+  await sleep(2_000);
+  expect(log.filter((each) => each.includes("sends"))).toHaveLength(4);
+  expect(log.filter((each) => each === "a reports it")).toHaveLength(2);
 });
 
 test.each([

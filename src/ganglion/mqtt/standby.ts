@@ -46,6 +46,8 @@ interface Shadow {
 const readingsMax = 10_000;
 /** How long a reading is remembered for its copy. */
 const memoryMs = 5_000;
+/** Longer, because a stalled link also holds up the copy that shows a reading to be doubled. */
+const sentMemoryMs = 60_000;
 const lateMs = 50;
 
 export class Standby {
@@ -120,7 +122,7 @@ export class Standby {
     const reading = { neuron, value, slot, atMs: systemClock.nowMs(), holdMs };
     if (holdMs === 0 && this.#waiting.size === 0) {
       this.#shadows.delete(slot);
-      remember(this.#sent, reading);
+      remember(this.#sent, reading, sentMemoryMs);
       return sender.transmit(neuron, value, true);
     }
     const replay = { isStale: false, heardMs: reading.atMs };
@@ -134,11 +136,14 @@ export class Standby {
   #copyReceived(neuron: Neuron, value: unknown): void {
     const copy = { neuron, value, slot: undefined, atMs: systemClock.nowMs() };
     const own = find(this.#waiting, copy);
-    if (own !== undefined) this.#covered(own);
-    else if (this.peers.led.has(neuron.name) || !take(this.#sent, copy))
-      remember(this.#early, copy);
+    if (own !== undefined) return this.#covered(own);
+    const isDoubled = take(this.#sent, copy, sentMemoryMs);
     // Another adapter has had to step in, so this one is too slow to lead.
-    else this.peers.join();
+    if (isDoubled && !this.peers.led.has(neuron.name)) this.peers.join();
+    else remember(this.#early, copy);
+    if (!isDoubled) return;
+    const message = `this adapter or its link was too slow, so another adapter for this broker has sent a reading of ${neuron.name} too; handlers may have got it twice, and after newer ones`;
+    this.#owner.report({ kind: "readings-doubled", topic: neuron.name, message });
   }
 
   #covered(reading: Reading): void {
@@ -217,19 +222,19 @@ function find(readings: Set<Reading>, { neuron, value }: Reading): Reading | und
   return undefined;
 }
 
-function take(readings: Set<Reading>, wanted: Reading): boolean {
-  forgetOld(readings, wanted.atMs);
+function take(readings: Set<Reading>, wanted: Reading, ageMsMax = memoryMs): boolean {
+  forgetOld(readings, wanted.atMs - ageMsMax);
   const found = find(readings, wanted);
   return found !== undefined && readings.delete(found);
 }
 
-function remember(readings: Set<Reading>, reading: Reading): void {
-  forgetOld(readings.add(reading), reading.atMs);
+function remember(readings: Set<Reading>, reading: Reading, ageMsMax = memoryMs): void {
+  forgetOld(readings.add(reading), reading.atMs - ageMsMax);
 }
 
-function forgetOld(readings: Set<Reading>, nowMs: number): void {
+function forgetOld(readings: Set<Reading>, untilMs: number): void {
   for (const each of readings) {
-    if (readings.size <= readingsMax && each.atMs > nowMs - memoryMs) return;
+    if (readings.size <= readingsMax && each.atMs > untilMs) return;
     readings.delete(each);
   }
 }

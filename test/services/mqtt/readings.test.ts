@@ -141,7 +141,7 @@ test("routes of several programs neither loop nor repeat a reading", async () =>
     await expectSoon(() => each.got.levels).toEqual([10, 20]);
     await each.plexus.flush();
   }
-  await expectSoon(() => writer.incidents).toContain("route-unpublished");
+  await expectSoon(() => writer.incidents).toContain("readings-withheld");
   await writer.plexus.flush();
   await send("tank/a", 30);
   await expectSoon(() => onDevice).toEqual(["tank/a 10", "tank/a 20", "tank/a 30"]);
@@ -178,7 +178,7 @@ test.each(["before", "after"])("plexo 0.3, started %s, gets each reading once", 
   }
   const other = early ?? (await joinOld(options));
   const logger = await join(broker.url);
-  await expectSoon(() => adapter.incidents).toEqual(["route-unpublished"]);
+  await expectSoon(() => adapter.incidents).toEqual(["readings-withheld"]);
   for (const value of [10, 20]) await send("tank", value);
   await expectSoon(() => logger.got).toEqual(both([10, 20]));
   for (const { plexus } of [other, writer]) await plexus.flush();
