@@ -74,7 +74,7 @@ const abbreviations = new Map(
 
 /** The names of topics and templates are abbreviated word by word. */
 const shortWords = new Map(
-  "action:act availability:avty brightness:bri command:cmd current:curr high:hi latest:l low:lo position:pos state:stat temperature:temp template:tpl topic:t value:val version:ver"
+  "action:act availability:avty brightness:bri color:clr command:cmd current:curr high:hi latest:l low:lo position:pos red:r state:stat temperature:temp template:tpl topic:t value:val version:ver white:whit"
     .split(" ")
     .map((pair) => [pair.split(":")[0], pair.split(":")[1]]),
 );

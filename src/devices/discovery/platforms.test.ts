@@ -72,6 +72,8 @@ const thermostat = {
 const both = { modes: ["heat", "heat_cool"], temp_stat_t: "t", temp_lo_stat_t: "lo" };
 const dimmer = { bri_cmd_t: "b", bri_stat_t: "bs", bri_scl: 100 };
 const bulb = { schema: "JSON", sup_clrm: ["xy"], bri_scl: 254 };
+const colours = { schema: "json", sup_clrm: ["xy", "color_temp"] };
+const lit = (more) => `s ${JSON.stringify({ state: "ON", brightness: 7, ...more })}`;
 const templated = {
   schema: "template",
   cmd_on_tpl: "{{ state }}{% if brightness is defined %},{{ brightness }}{% endif %}{{ red }}",
@@ -149,6 +151,15 @@ test.each([
     ['s {"state":"OFF","brightness":254}', 's {"state":"ON"}'],
     { "": true, ":brightness": 255 },
   ],
+  ["light", colours, [lit(), lit({ color_mode: "xy", color: { x: 1 } })], { ":brightness": null }],
+  ["light", colours, [lit({ color_mode: "white" })], { "": true, ":brightness": null }],
+  ["light", colours, [lit({ color_mode: "xy", color: { x: 1, y: 0 } })], { ":brightness": 7 }],
+  [
+    "light",
+    colours,
+    [lit({ color_mode: "color_temp", color_temp: 300 }), lit()],
+    { ":brightness": 7 },
+  ],
   ["light", templated, ["s on,7"], { "": true, ":brightness": 7 }],
   ["light", { stat_on: "1" }, ["s OFF", "s 1"], { "": false }],
   ["fan", { stat_on: "1" }, ["s ON"], { "": true }],
@@ -217,6 +228,12 @@ test.each([
 test.each([
   ["lock", { cod_form: "\\d+" }, ""],
   ["light", { rgb_cmd_t: "rgb" }, ":brightness"],
+  ["lock", { stat_t: null, pl_open: "OPEN" }, ""],
+  ["lock", { opt: true }, ""],
+  ["cover", { ...inverted, opt: true }, ""],
+  ["light", { ...colours, stat_t: null }, ":brightness"],
+  ["light", { ...dimmer, hs_cmd_t: "h", clr_temp_cmd_t: "k" }, ":brightness"],
+  ["light", { ...templated, clr_temp_tpl: "1", r_tpl: "1", g_tpl: "1", b_tpl: "1" }, ":brightness"],
   ["sensor", { e: "utf-16" }, ""],
   ["cover", { ...blind, pos_tpl: "{{ now() }}" }, ""],
   ["switch", { cmd_tpl: "{{ position }}" }, ""],
@@ -225,6 +242,16 @@ test.each([
   ["vacuum", {}, ""],
 ])("%s %j: %j has a problem", (platform, config, key) => {
   expect(device(platform, config).get(key).description.problem).toBeTypeOf("string");
+});
+
+test.each([
+  ["lock", { pl_open: "OPEN" }, ""],
+  ["cover", inverted, ""],
+  ["cover", { ...blind, opt: true, pos_open: 255 }, ""],
+  ["light", colours, ":brightness"],
+  ["light", { ...dimmer, hs_cmd_t: "h" }, ":brightness"],
+])("%s %j: %j has no problem", (platform, config, key) => {
+  expect(device(platform, config).get(key).description.problem).toBeUndefined();
 });
 
 test("a light that is switched on by its brightness returns to the last one", () => {

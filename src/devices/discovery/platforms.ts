@@ -200,13 +200,18 @@ function lock(config: Options): Behaviour {
     open: config.text("payload_open"),
   });
   const needsCode = config.has("code_format");
+  // Its optimistic `lock` and `unlock` do not clear a state such as `open` or `jammed`.
+  const sticks = config.has("state_topic")
+    ? config.isSet("optimistic")
+    : config.has("payload_open");
+  const doubt = sticks ? "Home Assistant may keep an earlier state after a command" : undefined;
   const command = { ...commandChannel, variables: { code: null }, neuron: SetText, write };
   return {
     neuron: Text,
     details: { options: lockStates },
     state: stateRule((text) => (text === "None" && reset !== text ? undefined : read(text))),
     command: needsCode ? undefined : command,
-    problem: needsCode ? "its commands need a code" : undefined,
+    problem: needsCode ? "its commands need a code" : doubt,
   };
 }
 

@@ -34,7 +34,7 @@ const templateOf = (expression: string, field: string): string =>
   `{{ ${expression.replaceAll("X", field)} }}`;
 const ofEachPlatform = ["X", "X.b", "X | float(0)", "X | is_defined", "'ON' if X > 1 else 'OFF'"];
 
-/** Home Assistant assumes or keeps a value, for which plexo must have a problem. */
+/** Home Assistant assumes, keeps or hides a value. plexo must do the same, or have a problem. */
 // biome-ignore format: a table.
 const differing: readonly Row[] = [
   ["lock", { stat_t: undefined }],
@@ -45,6 +45,23 @@ const differing: readonly Row[] = [
   ["sensor", { dev_cla: "timestamp" }, ["20260102T030405Z", "2026-01-02T03:04:05+01", "2026-01-02T03:04:05+0100"]],
   ["update", { l_ver_t: "~/l" }, ["1.4.4", "l 1.5.0-beta1", "l 1.5.0", '{"installed_version":"1.5.0","state":"idle"}']],
   ["sensor", { val_tpl: "{{ value | float(0) }}", unit_of_meas: "L" }, ["1", "٣"]],
+  ["lock", { stat_t: undefined, pl_open: "OPEN" }],
+  ["lock", { opt: true, pl_open: "OPEN" }, ["OPEN"]],
+  ["lock", { opt: true, pl_open: "OPEN" }, ["JAMMED"]],
+  ["lock", { opt: true }, ["UNLOCKING"]],
+  ...[{ pos_clsd: 100, pos_open: 0 }, { pos_clsd: 33 }, { pos_clsd: -10 }, { pos_open: 255 }].flatMap((ends): Row[] => [
+    ["cover", { ...ends, opt: true, pos_t: "~/p", set_pos_t: "~/sp" }],
+    ["valve", { ...ends, opt: true, pos: true }],
+  ]),
+  ["light", { schema: "json", sup_clrm: ["xy", "color_temp"] }, ['{"state":"ON","brightness":7}', '{"state":"ON","color_mode":"xy"}',
+    '{"state":"ON","color_mode":"color_temp","color_temp":300}']],
+  ...["hs", "rgb", "rgbww", "white", "xy"].map((color_mode): Row => ["light", { schema: "json", sup_clrm: ["hs", "rgb", "rgbww", "white"] },
+    [{ h: 1, r: 1 }, { h: 1, s: "2", r: 1, g: 2, b: 3, w: 4, x: 0.3, y: 0.3 }, { r: 1, g: 2, b: 3, c: 4, w: 5 }]
+      .map((color) => JSON.stringify({ state: "ON", brightness: 7, color_mode, color }))]),
+  ["light", { schema: "json", sup_clrm: ["xy", "color_temp"], stat_t: undefined }],
+  ["light", { bri_cmd_t: "~/bc", bri_stat_t: "~/b", hs_cmd_t: "~/hc", clr_temp_cmd_t: "~/kc", clr_temp_stat_t: "~/k" }, ["ON", "b 7", "k 300"]],
+  ["light", { schema: "template", cmd_on_tpl: "on", cmd_off_tpl: "off", stat_tpl: "on", bri_tpl: "{{ value }}", clr_temp_tpl: "{{ '' }}",
+    r_tpl: "{{ '' }}", g_tpl: "{{ '' }}", b_tpl: "{{ '' }}" }, ["7"]],
 ];
 
 export const edgeCases: readonly Case[] = casesOf("e", [

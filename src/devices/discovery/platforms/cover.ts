@@ -127,11 +127,15 @@ export function cover(config: Options): readonly Behaviour[] {
     read: (text) => (position.read(text, null) === undefined ? undefined : travel.restingState),
   };
   const to = { topicOption: "command_topic" };
+  // Home Assistant compares the percentage of a command with `position_closed`, a raw position.
+  const differs =
+    isOptimistic && config.has("set_position_topic") && config.number("position_closed");
   const main: Behaviour = {
     ...stateEntity,
     state: config.has("state_topic") ? reported : derived,
     inputs: [position],
     command: { ...to, neuron: SetText, write: writeEnd(config), assume },
+    problem: differs ? "Home Assistant may assume another state for a position" : undefined,
   };
   const command: CommandRule = {
     ...channel("set_position_topic", "set_position_template", {

@@ -1,4 +1,5 @@
 /** `light` in its three schemas: on or off, with the brightness (1 to 255) as a further entity. */
+import { isObject } from "../../../util/checks/is-object.ts";
 import type { Options } from "../config.ts";
 import {
   among,
@@ -8,13 +9,14 @@ import {
   channel,
   finite,
   inRange,
+  objectOf,
   readFlag,
   rounded,
   type StateRule,
   type Value,
   type Write,
 } from "../rules.ts";
-import { mismatch, quoted } from "../template/values.ts";
+import { mismatch, numberOf, quoted } from "../template/values.ts";
 import { Flag, Reading, SetFlag, SetNumber } from "../types.ts";
 
 interface Schema {
@@ -118,6 +120,24 @@ function template(config: Options): Schema {
   };
 }
 
+function modesOf(config: Options, schema: string): readonly string[] {
+  if (schema === "json") return [...new Set(config.texts("supported_color_modes"))];
+  if (schema === "template")
+    return ["color_temp", "red"].filter((m) => config.has(`${m}_template`));
+  const modes = ["color_temp", "hs", "rgb", "rgbw", "rgbww", "white", "xy"];
+  return modes.filter((mode) => config.has(`${mode}_command_topic`));
+}
+
+/** Whether a JSON state has one of the modes, with a complete colour. */
+function hasMode(text: string, modes: readonly string[]): boolean {
+  const { state, color_mode: mode, color, color_temp } = objectOf(text) ?? {};
+  if (state === undefined || typeof mode !== "string" || !modes.includes(mode)) return false;
+  if (mode === "white" || mode === "color_temp")
+    return mode === "white" || typeof color_temp === "number";
+  const keys = Array.from(mode.replace("ww", "cw"));
+  return isObject(color) && keys.every((key) => numberOf(color[key]) !== undefined);
+}
+
 export function light(config: Options): readonly Behaviour[] {
   const name = among(config.text("schema")?.toLowerCase() ?? "basic", [
     "basic",
@@ -136,7 +156,12 @@ export function light(config: Options): readonly Behaviour[] {
   // The light remembers its brightness while it is off, and shows none.
   let isOn: Value = null;
   let last: number | null = null;
-  const shown = (): Value => (isOn === true ? last : null);
+  // Home Assistant shows no brightness until it knows which of several colour modes is in use.
+  const modes = modesOf(config, name);
+  let needsMode = modes.length > 1 && name === "json" && config.has("state_topic");
+  const doubt = modes.length > 1 && !needsMode ? "plexo does not read its colour mode" : undefined;
+  const readMode = (text: string): boolean => (needsMode &&= !hasMode(text, modes));
+  const shown = (): Value => (isOn === true && !needsMode ? last : null);
   const readSwitch: StateRule["read"] = (text) => {
     const value = state.read(text, null);
     if (value !== undefined) isOn = value;
@@ -174,12 +199,12 @@ export function light(config: Options): readonly Behaviour[] {
     part: "brightness",
     neuron: Reading,
     details: { min: 0, max: 255, step: 1 },
-    inputs: [switchRule, levelRule],
+    inputs: [switchRule, levelRule, { topicOption: "state_topic", read: readMode }],
     // The inputs have read the message. Either of its two templates may fail without the other.
     state: name === "template" ? { topicOption: level.topicOption, read: shown } : levelRule,
     otherStates: [switchRule],
     command: { ...command, ...channels.at(-1), neuron: SetNumber, write },
-    problem,
+    problem: problem ?? doubt,
   };
   return [{ neuron: Flag, state, command }, brightness];
 }
