@@ -209,6 +209,15 @@ export function withSimilarTopic(incident: Incident, wanted: () => Iterable<stri
   };
 }
 
+/** Names the topic among `wanted` that was probably meant, and how it differs. */
+export function lookAlikeOf(topic: string, wanted: Iterable<TopicPattern>): string | undefined {
+  // `wanted` includes the topic itself if it has subscribers, but fewer than the sender waits for.
+  const topics = [...wanted].filter((each) => !isPattern(each) && each !== topic);
+  const similar = similarTopic(topic, topics);
+  if (similar === undefined) return nearestTopic(topic, topics)?.topic;
+  return `${similar.topic}, ${hints[similar.difference]}`;
+}
+
 /**
  * An incident about a topic that is being sent, or is about to be, but has no subscriber.
  * @param wanted The topics and patterns that peers subscribe to.
@@ -219,12 +228,8 @@ export function nobodyListensIncident(
   wanted: Iterable<TopicPattern>,
   watcherCount: number,
 ): OtherIncident {
-  // `wanted` includes the topic itself if it has subscribers, but fewer than the sender waits for.
-  const topics = [...wanted].filter((each) => !isPattern(each) && each !== topic);
-  const similar = similarTopic(topic, topics);
-  const other = similar?.topic ?? nearestTopic(topic, topics)?.topic;
-  const hint = similar === undefined ? "" : `, ${hints[similar.difference]}`;
-  const but = other === undefined ? "" : `, but a subscriber reacts to ${other}${hint}`;
+  const other = lookAlikeOf(topic, wanted);
+  const but = other === undefined ? "" : `, but a subscriber reacts to ${other}`;
   const others =
     watcherCount === 0 ? "" : "; programs that only watch, such as plexo echo, do not count";
   const message = `nobody reacts to ${topic} so far${but}${others}; npx plexo why looks for the reason`;

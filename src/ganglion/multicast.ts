@@ -9,6 +9,7 @@
 
 import type { AdaptOptions } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
+import { lookAlikeOf } from "../core/incident.ts";
 import { type Neuron, topicOf } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import type { Counts, Stats } from "../core/stats.ts";
@@ -57,7 +58,9 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     (topic) =>
       // Legacy peers do not announce their subscriptions.
       this.#controlPlane.hasLegacyPeers ||
-      (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0),
+      (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0) ||
+      // A sensor whose only subscriber is a logger is healthy, unless its type seems misspelt.
+      (this.watchers(topic) > 0 && lookAlikeOf(topic, this.wantedByPeers()) === undefined),
     (topic) => this.tellNobodyListens(topic),
   );
   readonly #dataPlane: MulticastDataPlane;

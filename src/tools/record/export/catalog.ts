@@ -27,6 +27,8 @@ interface Entry {
   readonly program: Program;
   /** Its first schema, which also applies to earlier messages. */
   schema: SchemaText | undefined;
+  /** Whether its description of the type was recorded, with or without a schema. */
+  isDescribed?: boolean;
   isKept: boolean;
   keyField?: string | undefined;
   /** The keys of its first 1,000 snapshot values, by sequence number. */
@@ -56,6 +58,7 @@ export class Catalog {
     };
     if (!known) obtain(this.#entries, event.topic, () => new Map()).set(event.sender, entry);
     if (event.kind === "type") {
+      entry.isDescribed = true;
       entry.schema ??= this.distinct(event.schema);
       entry.keyField ??= event.kept?.keyField;
       entry.isKept ||= event.kept !== undefined && event.sender !== undefined;
@@ -133,15 +136,17 @@ export class Senders {
     if (distinct) obtain(this.#schemas, topic, () => new Map()).set(sender, distinct);
   }
 
-  /**
-   * Returns the sender's schema, or else that of the subscribers. Another sender's version could
-   * yield wrong values without an error.
-   */
+  /** Returns the sender's own schema. Without a sender, it is that of the subscribers. */
   schemaOf(topic: string, sender: Id): SchemaText | undefined {
-    const schema =
+    return (
       this.#schemas.get(topic)?.get(sender) ??
-      this.#ask(`schema ${sender} ${topic}`, () => this.catalog.entryOf(topic, sender)?.schema);
-    return schema ?? (sender === undefined ? undefined : this.schemaOf(topic, undefined));
+      this.#ask(`schema ${sender} ${topic}`, () => this.catalog.entryOf(topic, sender)?.schema)
+    );
+  }
+
+  isDescribed(topic: string, sender: Id): boolean {
+    const read = (): boolean => this.catalog.entryOf(topic, sender)?.isDescribed === true;
+    return this.#ask(`described ${sender} ${topic}`, read);
   }
 
   isKept(topic: string, sender: Id): boolean {

@@ -82,6 +82,20 @@ describe("columns", () => {
     ]);
   });
 
+  test("a sender whose description was not recorded does not get the subscribers' unit", async () => {
+    const { lines } = await csvOf([
+      described(0, unitSchema("°C"), { sender: undefined }),
+      message(1, { t: 68 }, { sender: "killed" }),
+      message(2, { t: 20 }, { sender: "plain" }),
+      described(3, undefined, { sender: "plain" }),
+    ]);
+    expect(withoutTimes(lines)).toEqual([
+      '"sender","note","t","t (°C)"',
+      '"killed",,68,',
+      '"plain",,,20',
+    ]);
+  });
+
   test("fields beyond the limit share one column", async () => {
     const wide = Object.fromEntries(Array.from({ length: 252 }, (_, index) => [`f${index}`, 1]));
     const { lines, warnings } = await csvOf([message(0, wide)]);

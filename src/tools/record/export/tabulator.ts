@@ -115,15 +115,17 @@ export class Tabulator {
 
   async #addSource(table: Table, sender: string | undefined): Promise<void> {
     const { topic, decoders } = table;
-    const schema = this.senders.schemaOf(topic, sender);
+    const own = this.senders.schemaOf(topic, sender);
+    // Another sender's version could yield wrong values without an error.
+    const schema = own ?? this.senders.schemaOf(topic, undefined);
+    // A sender whose description is missing may have other units than the subscribers.
+    const units = own ?? (this.senders.isDescribed(topic, sender) ? schema : undefined);
     const decoder = decoders.get(schema) ?? (await decoderOrReason(topic, schema));
     decoders.set(schema, decoder);
     const isKept = this.#settings.stats.length > 0 && this.senders.isKept(topic, sender);
     const failure = typeof decoder === "string" ? decoder : undefined;
     const decode = (payload: Uint8Array): Cell[] =>
-      typeof decoder === "string"
-        ? []
-        : table.fields.flatten(decoder.toExactValue(payload), schema);
+      typeof decoder === "string" ? [] : table.fields.flatten(decoder.toExactValue(payload), units);
     table.sources.set(sender, { failure, decode, name: this.senders.nameOf(sender), isKept });
   }
 
