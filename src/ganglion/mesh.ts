@@ -156,7 +156,7 @@ export class MeshGanglion extends PublishingGanglion {
             if (gossip !== undefined) link.sendGossip(gossip);
             owner.ready();
           },
-          arrived: (from, message) => {
+          arrivedCompact: (from, message) => {
             this.#lastLink = from;
             return this.arrivedNumbered(message, from.synapses);
           },

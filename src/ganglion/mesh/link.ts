@@ -6,16 +6,13 @@ import { decodeGossip, encodeGossip, type Gossip } from "../../protocol/mesh/gos
 import type { Span } from "../../protocol/span.ts";
 import { encodeCommand } from "../../protocol/zmtp/command.ts";
 import { PeerError } from "../../util/errors.ts";
-import type { Wait } from "../../util/waiting/wait.ts";
 import { SubscriberLink, type SubscriberLinkOwner } from "../pubsub/subscriber-link.ts";
 import type { PubSubSynapse } from "../pubsub/synapse.ts";
 import { FlushWaiters } from "../wire/flush-waiters.ts";
-import { idleBodyBytesMax } from "../wire/link.ts";
+import type { CompactReceiver } from "../wire/link.ts";
 import { NumberedSynapses } from "../wire/numbered-synapses.ts";
 
-export interface MeshLinkOwner extends SubscriberLinkOwner {
-  /** @throws {PeerError} if the message turns out to be malformed. */
-  arrived(link: MeshLink, message: CompactReader): Wait;
+export interface MeshLinkOwner extends SubscriberLinkOwner, CompactReceiver<MeshLink> {
   gossipReceived(gossip: Gossip): void;
 }
 
@@ -77,17 +74,6 @@ export class MeshLink extends SubscriberLink {
   }
 
   protected override receive(body: Span, more: boolean): void {
-    if (this.dropsMultipart(more)) return;
-    this.countReceived();
-    let wait: Wait;
-    try {
-      this.#message.read(body);
-      wait = this.#owner.arrived(this, this.#message);
-    } catch (cause) {
-      if (!(cause instanceof PeerError)) throw cause;
-      this.dropMalformed(cause);
-    }
-    if (wait !== undefined) this.pauseUntil(wait);
-    if (body.byteCount > idleBodyBytesMax) this.#message.release();
+    this.receiveCompact(body, more, this.#message, this.#owner);
   }
 }

@@ -378,7 +378,7 @@ export class ControlPlane {
     this.#driver.receive(message);
     const host = this.#channels.get(channel)?.lastSender;
     if (message.kind === "heartbeat" && host !== undefined)
-      this.silentPeers.heard(message, formatIp(host));
+      this.silentPeers.handleHeartbeat(message, formatIp(host));
     const hasOthers = this.#adaptToLegacy();
     // A heartbeat may show its sender's addresses and subscriptions.
     if (message.kind === "heartbeat" || hasOthers) this.#owner.changed();

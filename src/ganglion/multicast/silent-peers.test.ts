@@ -9,7 +9,7 @@ test("each silent node is reported once, and the network only with the last othe
   const view = new Set([1n, 2n, 3n, 4n]);
   const peers = new SilentPeers((id) => view.has(id));
   for (const [index, host] of ["own", "own", "b", "c"].entries())
-    peers.heard(beat(BigInt(index + 1)), host);
+    peers.handleHeartbeat(beat(BigInt(index + 1)), host);
   expect(peers.take("own")).toBeUndefined();
   for (const [id, host, isCutOff] of [
     [3n, "b", false],
@@ -24,11 +24,11 @@ test("each silent node is reported once, and the network only with the last othe
 test("a node that has closed, and a pyplexo node, are not silent", () => {
   const view = new Set([1n, 2n]);
   const peers = new SilentPeers((id) => view.has(id));
-  peers.heard(beat(1n), "b");
-  peers.heard(beat(2n, { intervalMs: 0 }), "b");
+  peers.handleHeartbeat(beat(1n), "b");
+  peers.handleHeartbeat(beat(2n, { intervalMs: 0 }), "b");
   view.clear();
-  peers.heard(beat(1n, { leaving: true }), "b");
+  peers.handleHeartbeat(beat(1n, { leaving: true }), "b");
   // A heartbeat that the close notice has overtaken.
-  peers.heard(beat(1n), "b");
+  peers.handleHeartbeat(beat(1n), "b");
   expect(peers.take("own")).toBeUndefined();
 });

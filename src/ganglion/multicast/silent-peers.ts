@@ -16,7 +16,7 @@ export class SilentPeers {
     this.#isInView = isInView;
   }
 
-  heard({ instanceId, leaving, intervalMs }: Heartbeat, host: string): void {
+  handleHeartbeat({ instanceId, leaving, intervalMs }: Heartbeat, host: string): void {
     if (leaving) this.#hosts.delete(instanceId);
     // pyplexo announces no interval, and never sends a close notice.
     else if (intervalMs > 0 && this.#isInView(instanceId)) this.#hosts.set(instanceId, host);

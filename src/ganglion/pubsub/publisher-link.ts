@@ -14,18 +14,16 @@ import {
 } from "../../protocol/zmtp/topic-message-reader.ts";
 import { PeerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { idleBodyBytesMax, WireLink, type WireLinkOwner } from "../wire/link.ts";
+import { type CompactReceiver, WireLink, type WireLinkOwner } from "../wire/link.ts";
 import { NumberedSynapses } from "../wire/numbered-synapses.ts";
 import type { PubSubSynapse } from "./synapse.ts";
 
-export interface PublisherLinkOwner extends WireLinkOwner {
+export interface PublisherLinkOwner extends WireLinkOwner, CompactReceiver<PublisherLink> {
   /**
    * Delivers a message from `link`. The next call overwrites the objects `topic` and `id`.
    * @throws {PeerError} if the message turns out to be malformed.
    */
   arrived(link: WireLink, topic: Span, payload: Uint8Array, id: Label | undefined): Wait;
-  /** Like `arrived`, for a message in the compact form. */
-  arrivedCompact(link: PublisherLink, message: CompactReader): Wait;
 }
 
 /** Maximum bytes of unsent subscriptions, not counting the initial ones. */
@@ -73,23 +71,8 @@ export class PublisherLink extends WireLink implements TopicMessageSink {
   }
 
   protected override receive(body: Span, more: boolean): void {
-    if (this.isCompact) this.#receiveCompact(body, more);
+    if (this.isCompact) this.receiveCompact(body, more, this.#message, this.#owner);
     else this.#reader?.frame(body, more);
-  }
-
-  #receiveCompact(body: Span, more: boolean): void {
-    if (this.dropsMultipart(more)) return;
-    this.countReceived();
-    let wait: Wait;
-    try {
-      this.#message.read(body);
-      wait = this.#owner.arrivedCompact(this, this.#message);
-    } catch (cause) {
-      if (!(cause instanceof PeerError)) throw cause;
-      this.dropMalformed(cause);
-    }
-    if (wait !== undefined) this.pauseUntil(wait);
-    if (body.byteCount > idleBodyBytesMax) this.#message.release();
   }
 
   /**

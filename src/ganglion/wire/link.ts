@@ -5,6 +5,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { CloseReason, Connection, ConnectionSink } from "../../io/connection.ts";
 import type { SendBuffer } from "../../io/send-buffer.ts";
 import { callsVersion, compactHeadBytesMax } from "../../protocol/compact/form.ts";
+import type { CompactReader } from "../../protocol/compact/reader.ts";
 import { isCallFrame } from "../../protocol/requests/call-kinds.ts";
 import { mayOvertake } from "../../protocol/requests/control-priority.ts";
 import { Span } from "../../protocol/span.ts";
@@ -32,6 +33,11 @@ import type { ClosedLink, UndeliveredFrames } from "./undelivered-frames.ts";
 import { UnsentCount } from "./unsent-count.ts";
 
 export type WireLinkOwner = LinkOwner<WireLink>;
+
+export interface CompactReceiver<Link> {
+  /** @throws {PeerError} if the message turns out to be malformed. */
+  arrivedCompact(link: Link, message: CompactReader): Wait;
+}
 
 /** By how many a peer's malformed messages may outnumber its valid ones. Each costs an error. */
 const malformedSurplusMax = 100;
@@ -384,6 +390,27 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
   /** Counts an incoming message, whether or not it is valid. */
   protected countReceived(): void {
     this.#count.received += 1;
+  }
+
+  /** Reads a message in the compact form into `message`, and passes it to `receiver`. */
+  protected receiveCompact(
+    body: Span,
+    more: boolean,
+    message: CompactReader,
+    receiver: CompactReceiver<this>,
+  ): void {
+    if (this.dropsMultipart(more)) return;
+    this.countReceived();
+    let wait: Wait;
+    try {
+      message.read(body);
+      wait = receiver.arrivedCompact(this, message);
+    } catch (cause) {
+      if (!(cause instanceof PeerError)) throw cause;
+      this.dropMalformed(cause);
+    }
+    if (wait !== undefined) this.pauseUntil(wait);
+    if (body.byteCount > idleBodyBytesMax) message.release();
   }
 
   /**

@@ -195,7 +195,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
         this.#outputs.push({ kind: "flooded", host: from.host });
       else if (kind === "query") this.#reply(from, nowMs);
       if (mismatch !== undefined) this.keyDiffers(from.host, mismatch);
-      else if (port > 0) this.#heard(id, { host: from.host, port }, nowMs);
+      else if (port > 0) this.#beaconReceived(id, { host: from.host, port }, nowMs);
     }
   }
 
@@ -337,11 +337,11 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
 
   /** The ports of this machine's programs in a mesh. */
   #portsOf(name: string, nowMs: number): number[] {
-    const heard = [...this.#neighbours].flatMap(([port, each]) =>
+    const others = [...this.#neighbours].flatMap(([port, each]) =>
       each.name === name && nowMs < each.atMs + 2 * beaconMs ? port : [],
     );
     const own = name === this.#options.name ? [this.#options.port] : [];
-    return [...new Set([...own, ...heard.reverse()])];
+    return [...new Set([...own, ...others.reverse()])];
   }
 
   /** Any program of the host may have replied, so the reply is only a hint. */
@@ -359,7 +359,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     this.wake(nowMs);
   }
 
-  #heard(id: string, at: MeshAddress, nowMs: number): void {
+  #beaconReceived(id: string, at: MeshAddress, nowMs: number): void {
     const peer = this.#want(id, at, nowMs);
     if (peer === undefined) return;
     [peer.beaconAtMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
