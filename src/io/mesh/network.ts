@@ -109,7 +109,8 @@ export class MeshNetwork {
     const { hasBeacons, interface: name = "" } = this.#options;
     const scope = hasBeacons ? name : "no beacons";
     const refusalOf = (at: MeshAddress): string | undefined => refusalOfListed(at, this.interfaces);
-    const options = { ...this.#options, port: this.port, scope, refusalOf };
+    const { hasOnlyLoopback } = this.interfaces;
+    const options = { ...this.#options, port: this.port, scope, refusalOf, hasOnlyLoopback };
     this.membership = new Membership(options, this.#clock.nowMs());
     this.#driver = new Driver(this.membership, (output) => this.#perform(output), this.#clock);
     this.#driver.unref();

@@ -18,6 +18,8 @@ export interface Seed {
 export interface MembershipOptions extends Pick<Beacon, "id" | "name" | "port"> {
   readonly seeds: readonly Seed[];
   readonly hasBeacons: boolean;
+  /** True if the host has no network, or the mesh does not use it, so that no beacon is lost. */
+  readonly hasOnlyLoopback?: boolean;
   /** See `Gossip.scope`. */
   readonly scope: string;
   /** Why an address from a peer's list may not be dialled; undefined if it may. */
@@ -60,10 +62,12 @@ export type MembershipOutput =
   | { readonly kind: "changed" };
 
 /** The pauses after the first beacons, which ask for replies. */
-const queryPausesMs = [100, 100, 100, 150, 150, 400, 1_500];
+const queryPausesMs = [100, 100, 100, 150, 150, 200, 200, 200, 200, 1_100];
 const beaconMs = 5_000;
 /** Silence proves nothing for this long. */
 const searchMs = 1_000;
+/** The same for a member that has found no peer: Wi-Fi repeats a lost ARP request after a second. */
+const loneSearchMs = 1_800;
 const openingMsMax = 2_500;
 /** The higher id gives the lower one this long to dial, so that most pairs dial once. */
 const courtesyMs = 100;
@@ -278,8 +282,10 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
       // It may have refused this connection for another one, which has not begun here.
       if (id !== undefined && this.#isStranger(id)) this.#want(id, address, nowMs);
     } else if (target instanceof Peer && outcome !== "failed" && id !== target.id) {
-      // New programs reuse the ports of dead ones. A listed peer lives, so a firewall has refused.
-      if (!this.#listed.has(target.id))
+      // New programs reuse the ports of dead ones. If the peer lives, a firewall has refused.
+      const sinceMs = Math.max(target.missingSinceMs, nowMs - beaconMs - searchMs);
+      const sendsBeacons = !isLoopback(address.host) && target.beaconAtMs >= sinceMs;
+      if (!sendsBeacons && !this.#listed.has(target.id))
         target.addresses = target.addresses.filter((each) => !isSame(each, address));
     }
     this.wake(nowMs);
@@ -296,7 +302,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
       this.#gossipAtMs = never;
       this.#outputs.push({ kind: "gossip", gossip: this.gossip });
     }
-    const limitsMs = this.isOpening ? [searchMs, openingMsMax] : [];
+    const limitsMs = this.isOpening ? [searchMs, loneSearchMs, openingMsMax] : [];
     const openingMs = limitsMs.map((each) => this.#startedMs + each).find((each) => each > nowMs);
     this.deadlineMs = Math.min(nextMs, this.#gossipAtMs, openingMs ?? never);
   }
@@ -471,12 +477,13 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
 
   #updateProgress(nowMs: number): void {
     if (!this.isOpening) return;
-    const { scope, hasBeacons } = this.#options;
+    const { scope, hasBeacons, hasOnlyLoopback } = this.#options;
     const before = `${this.hasJoined} ${this.isCaughtUp}`;
     const settled = this.#connected.filter(({ gossip }) => gossip?.isSettled);
+    const mayHaveMissed = hasBeacons && !hasOnlyLoopback && this.#connected.length === 0;
     // A member on another host may lack a subnet that this one has.
     const hasSearched =
-      nowMs >= this.#startedMs + searchMs ||
+      nowMs >= this.#startedMs + (mayHaveMissed ? loneSearchMs : searchMs) ||
       settled.some(
         ({ at, gossip }) => !hasBeacons || (isLoopback(at.host) && gossip?.scope === scope),
       );

@@ -120,6 +120,15 @@ test("members connect after a firewall has stopped rejecting them", () => {
   expectComplete(world);
 });
 
+test("a member that loses all datagrams of its first second does not claim to be alone", () => {
+  const world = new World(new Random(1));
+  const host = { address: "10.0.0.1" };
+  world.start(host);
+  world.run(10_000);
+  world.outageEndsMs = world.nowMs + 1_300;
+  expectHonestStart(world, { address: "10.0.0.2" }, []);
+});
+
 const ownId = "8000000000000000";
 const from = { host: "10.0.0.2", port: 40_000 };
 
@@ -152,6 +161,21 @@ test.each([
   expect(dials).toHaveLength(1);
   for (const dial of dials) membership.dialEnded(dial, outcome, 2);
   expect([membership.isCaughtUp, membership.hasUnreachable]).toEqual([false, true]);
+});
+
+test("a peer that refuses connections is missing for as long as it sends beacons", () => {
+  const membership = alone([]);
+  const missingAtMs: number[] = [];
+  for (let nowMs = 0; nowMs <= 40_000; nowMs += 50) {
+    if (nowMs % 5_000 === 0 && nowMs <= 20_000)
+      membership.receive({ beacon: beaconOf({ kind: "beacon" }), from }, nowMs);
+    membership.wake(nowMs);
+    for (const each of membership.drain())
+      if (each.kind === "dial") membership.dialEnded(each.dial, "absent", nowMs);
+    if (membership.hasUnreachable) missingAtMs.push(nowMs);
+  }
+  expect(missingAtMs[25_000 / 50]).toBe(25_000);
+  expect(membership.hasUnreachable).toBe(false);
 });
 
 test("a flood of beacons costs few dials and replies, is counted, and evicts no connected peer", () => {

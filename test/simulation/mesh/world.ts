@@ -47,6 +47,8 @@ export class World {
   /** The share of the datagrams that are lost between hosts. */
   loss = 0;
   delayMsMax = 20;
+  /** Until then, all datagrams between hosts are lost. */
+  outageEndsMs = 0;
   readonly members = new Set<Member>();
   /** Called after each step of a member. */
   observe: (member: Member) => void = () => {};
@@ -152,7 +154,8 @@ export class World {
   #datagram(sender: Member, to: Member | undefined, sent: Beacon): void {
     if (to === undefined) return;
     const isLocal = to.host === sender.host;
-    const isBlocked = to.host.firewall !== undefined && sent.kind !== "reply";
+    const isBlocked =
+      this.nowMs < this.outageEndsMs || (to.host.firewall !== undefined && sent.kind !== "reply");
     if (!isLocal && (isBlocked || this.#random.chance(this.loss))) return;
     const input = { beacon: { ...sent, mismatch: undefined }, from: addressOf(sender, to) };
     this.#later(() => this.#step(to, () => to.membership.receive(input, this.nowMs)));
