@@ -106,6 +106,11 @@ export class Directory {
     return entry.isStale ? "stale" : "fresh";
   }
 
+  /** True if a responder has lost contact without closing, so it may return. */
+  hasAbsentResponder(topic: string): boolean {
+    return this.#offers.all(topic).some(({ stale }) => stale && stale.reason !== "closed");
+  }
+
   /**
    * Looks for new routes to responders whose heartbeats have stopped: a bridge may have restarted.
    */

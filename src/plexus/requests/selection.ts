@@ -110,8 +110,12 @@ export class Selection {
         const link = this.next(nowMs);
         if (link !== undefined) return [link];
       } else if (directory.isComplete && links.length > 0) {
-        if (directory.awaitsLateOffers && nowMs < (request.startedMs + request.endsMs) / 2)
-          continue;
+        // A peer that has just connected may be a responder whose offer is still stale.
+        const isEarly =
+          nowMs < Math.min(directory.peersChangedMs, request.startedMs) + offersDelayMs;
+        const mayLack =
+          directory.awaitsLateOffers || (isEarly && directory.hasAbsentResponder(topic));
+        if (mayLack && nowMs < (request.startedMs + request.endsMs) / 2) continue;
         // Frames that are sent together share one message on NATS.
         openingMs ??= nowMs;
         const states = links.map((link) => stateOf(link, nowMs));

@@ -230,8 +230,15 @@ export class TopicProtocol<T> {
     if (channel.isBroadcastOnly) this.#replies.scheduleAnnouncement({ channel, peer: undefined });
     else this.#announceSubscribers(channel, recipients, this.#replies.unacknowledged, nowMs);
     this.#subscriber?.peersJoined(nowMs);
-    if (this.#heartbeats.cache !== undefined && peers.includes(undefined))
-      this.#heartbeats.findSubscribers(channel);
+    if (this.#heartbeats.cache === undefined) return;
+    if (peers.includes(undefined)) this.#heartbeats.findSubscribers(channel);
+    if (channel.isShared || !this.#owner.isInternal(this.topic)) return;
+    // A subscriber that has reconnected would have stale or missing offers until the next heartbeats.
+    for (const [id, remote] of this.#peerTable) {
+      const route = remote.routeToSubscriber;
+      if (route.channel === channel && peers.includes(route.peer) && remote.isSubscribed(nowMs))
+        this.#replies.schedule(id, { since: -1 });
+    }
   }
 
   /** Announces the local subscriber, and those behind other channels. */

@@ -1,8 +1,8 @@
 /**
  * A simulated host, for tests whose result depends on time: virtual time, and TCP and UDP in memory.
  *
- * Pair, pub/sub and multicast run unchanged on it, and so do `Relay`, `freePort` and the command. A
- * test waits as it does in real time, with `await`, `sleep`, `until` and `expect.poll`. The clock
+ * Pair, pub/sub, multicast and a mesh without a key run on it, as do `Relay`, `freePort` and the command.
+ * A test waits as it does in real time, with `await`, `sleep`, `until` and `expect.poll`. The clock
  * advances only while all programs are idle, so the load of the machine cannot change a result.
  *
  * WebSockets, Unix-domain sockets, child processes, `node:timers/promises`, `vi.waitFor` and

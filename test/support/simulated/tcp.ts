@@ -116,6 +116,10 @@ class MemorySocket extends Duplex {
     setImmediate(() => this.#continueWriting());
   }
 
+  destroySoon(): void {
+    this.end(() => this.destroy());
+  }
+
   resetAndDestroy(): this {
     this.#isReset = true;
     return this.destroy();

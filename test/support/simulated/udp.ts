@@ -26,12 +26,14 @@ class MemoryDatagramSocket extends EventEmitter {
     this.#udp = udp;
   }
 
-  bind(given: number | { address?: string; port: number }, bound: () => void): void {
+  bind(given: number | { address?: string; port?: number }, bound?: () => void): this {
     const { address = anyHost, port } = typeof given === "number" ? { port: given } : given;
     this.#address = address;
     this.#port = port || this.#udp.nextPort++;
     this.#udp.sockets.add(this);
-    setImmediate(bound);
+    if (bound !== undefined) this.once("listening", bound);
+    setImmediate(() => this.emit("listening"));
+    return this;
   }
 
   address(): object {
@@ -63,14 +65,17 @@ class MemoryDatagramSocket extends EventEmitter {
     });
   }
 
-  close(closed?: () => void): void {
+  close(closed?: () => void): this {
     this.#udp.sockets.delete(this);
-    if (closed !== undefined) setImmediate(closed);
+    if (closed !== undefined) this.once("close", closed);
+    setImmediate(() => this.emit("close"));
+    return this;
   }
 
   readonly ref = (): this => this;
   readonly unref = this.ref;
   readonly setMulticastLoopback = this.ref;
+  readonly setBroadcast = this.ref;
   readonly setMulticastTTL = this.ref;
   readonly setRecvBufferSize = this.ref;
 
