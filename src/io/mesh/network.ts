@@ -1,5 +1,5 @@
 /** Runs the membership of a mesh on real sockets, and passes each admitted connection to its owner. */
-import type { AddressInfo, Server, Socket } from "node:net";
+import { type AddressInfo, isIPv4, type Server, type Socket } from "node:net";
 import {
   loopback,
   type MeshAddress,
@@ -201,9 +201,7 @@ export class MeshNetwork {
 
   /** The permitted IPv4 addresses of a host. A failure shows as a seed that does not answer. */
   async #resolve({ host, port }: MeshAddress): Promise<string[]> {
-    const found = /^[\d.]+$/.test(host)
-      ? [host]
-      : await systemResolver.addressesOf(host).catch(() => []);
+    const found = isIPv4(host) ? [host] : await systemResolver.addressesOf(host).catch(() => []);
     const hosts = found
       .filter((each) => !each.includes(":"))
       .map((each) => this.interfaces.normalize(each));

@@ -189,6 +189,18 @@ test("PLEXO_KEY names the key, and a missing file is an error", async () => {
   expect(got).toEqual(["hello"]);
 });
 
+test.runIf(process.platform === "linux")(
+  "a seed is judged by the address that the system reads, also in octal",
+  async () => {
+    const options = { ...ownMesh(), discovery: false };
+    const { got, seed } = await reader(options);
+    const { mesh } = await open({ ...options, peers: [{ ...seed, host: "0177.0.0.1" }] });
+    await mesh.transmit(Text, "hello");
+    await mesh.flush();
+    expect(got).toEqual(["hello"]);
+  },
+);
+
 test("a port that is in use gives a clear error", async () => {
   const { port } = (await open(ownMesh())).mesh;
   await expect(open({ ...ownMesh(), port })).rejects.toThrow(
