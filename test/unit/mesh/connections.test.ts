@@ -33,8 +33,8 @@ function member(name: string, port: number, seedPort?: number) {
   const counts: unknown[] = [];
   plexus.react(Count, (count) => void counts.push(count));
   const askAll = async () => {
-    const names: unknown[] = [];
-    for await (const { value, error } of plexus.askAll(Who, 0)) names.push(value ?? error);
+    const names: string[] = [];
+    for await (const { value, error } of plexus.askAll(Who, 0)) names.push(value ?? String(error));
     return names.sort();
   };
   return { mesh, plexus, counts, askAll };
@@ -81,8 +81,8 @@ test("an offer that was made during a short outage arrives with the reconnect", 
   relay.target = { host, port: 7000 };
   await hub.mesh.ready(Count);
   await sleep(10);
-  const names: unknown[] = [];
-  for await (const { value } of hub.plexus.askAll(Late, 0)) names.push(value);
+  const names: string[] = [];
+  for await (const { value } of hub.plexus.askAll(Late, 0)) names.push(String(value));
   expect(names.sort()).toEqual(["hub", "laptop"]);
 });
 
