@@ -29,6 +29,7 @@ export interface Loss extends Listing {
 /** When the first renewal for a missing responder is due, and the least time between later ones. */
 const firstRenewalMs = 150;
 const renewalIntervalMs = 1_000;
+const refreshIntervalMs = 100;
 const offersMax = 10_000;
 const noFields = new Uint8Array(0);
 
@@ -49,6 +50,8 @@ export class Directory {
   );
   #sequence = 0;
   #renewableMs = Number.POSITIVE_INFINITY;
+  #completedMs = Number.POSITIVE_INFINITY;
+  #refreshableMs = 0;
   /** The offers of this plexus, including those that it has not announced yet. */
   readonly #own = new Map<string, Listing>();
   /** The offers of other plexuses. The first request subscribes to them. */
@@ -129,6 +132,18 @@ export class Directory {
     this.renew();
   }
 
+  /**
+   * Like `missed`, before a request is sent in a way that cannot be retried.
+   * @returns False if the offers have been collected since `startedMs`, so that no more are due.
+   */
+  refresh(startedMs: number, nowMs: number): boolean {
+    if (this.#completedMs >= startedMs) return false;
+    if (nowMs < this.#refreshableMs) return true;
+    this.#refreshableMs = nowMs + refreshIntervalMs;
+    this.renew();
+    return true;
+  }
+
   lossOf(topic: string): Loss | undefined {
     return this.#losses.get(topic);
   }
@@ -149,7 +164,8 @@ export class Directory {
     source.watch((topic) => this.#update(topic));
     const complete = (): void => {
       this.isComplete = true;
-      this.#renewableMs = systemClock.nowMs() + firstRenewalMs;
+      this.#completedMs = systemClock.nowMs();
+      this.#renewableMs = this.#completedMs + firstRenewalMs;
       this.#changed();
     };
     // It rejects if the plexus closes first.

@@ -166,12 +166,17 @@ export class Selection {
     return true;
   }
 
-  /** Waits for the successor of a responder that has left, for a part of the request's time. */
+  /**
+   * Waits for the successor of a responder that has left, or for the offers behind a new bridge, for
+   * a part of the request's time.
+   */
   successor(request: PendingRequest): Promise<void> {
     const { startedMs, endsMs } = request;
-    const loss = this.#parts.directory.lossOf(this.#question.asked.name);
-    const latestMs = Math.max((startedMs + endsMs) / 2, endsMs - nativeReplyMs);
-    return this.offers(request, loss ? latestMs - systemClock.nowMs() : 0);
+    const { directory } = this.#parts;
+    const nowMs = systemClock.nowMs();
+    const leftMs = Math.max((startedMs + endsMs) / 2, endsMs - nativeReplyMs) - nowMs;
+    const newMs = directory.refresh(startedMs, nowMs) ? Math.min(offersDelayMs, leftMs) : 0;
+    return this.offers(request, directory.lossOf(this.#question.asked.name) ? leftMs : newMs);
   }
 
   /** Waits for an offer if a peer has just connected. */

@@ -153,7 +153,10 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
 
   "a request reaches a responder that is there"({ history, connectedMs }, expect) {
     const offers = history.all("answers");
+    // On a broker, a request goes to native services while the first bridge is still finding its peers.
+    const foundMs = (history.runs.find(({ place }) => place === "bridge")?.upMs ?? 0) + delayMs;
     for (const { asked, starts, endMs, text } of requestsOf(history)) {
+      if (asked.atMs < foundMs) continue;
       const responders = offers.flatMap(({ type, run }) => (type === asked.type ? run : []));
       // The request may have gone to any of them, also to one whose end has not been noticed yet.
       const present = responders.filter(

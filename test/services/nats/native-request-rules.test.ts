@@ -96,8 +96,8 @@ test("one delay is not taken for a difference of the clocks, which would hide th
   expect(runs).toEqual(["last"]);
 });
 
-async function openBridged() {
-  const [server, pair] = [await startServer(), await createNetwork("pair")];
+async function openBridged(running?) {
+  const [server, pair] = [running ?? (await startServer()), await createNetwork("pair")];
   const bridge = await openBridge([await pair(0), (await connect(server)).ganglion]);
   const runs: unknown[] = [];
   const handler = probed((request) => (runs.push(request), request));
@@ -121,6 +121,18 @@ test("while the responder behind a bridge restarts, a request fails as `nobody`"
   await startBehind();
   await discover(requester);
   expect(runs).toEqual([]);
+});
+
+test("a request finds the responder behind a bridge that has started after its requester", async () => {
+  const server = await startServer();
+  const requester = await join(server);
+  await expect(requester.ask(Pay, "early", patient)).rejects.toMatchObject({ reason: "nobody" });
+  const { bridge, runs, startBehind } = await openBridged(server);
+  await startBehind();
+  await bridge.ready(Charge);
+  await bridge.flush();
+  expect(await requester.ask(Pay, "late", { timeoutMs: 8_000 })).toBe("late");
+  expect(runs).toEqual(["late"]);
 });
 
 test("the request of a NATS client does not run again behind a bridge", async () => {
