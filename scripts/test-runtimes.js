@@ -59,7 +59,7 @@ function test({ name, version, package: wanted, file, options, tests }) {
     label: `${name} ${version}`,
     files: [
       "test/integration/examples/examples.test.ts",
-      "test/integration/runtimes/websocket.test.ts",
+      "test/integration/runtimes/peers.test.ts",
     ],
     options: ["--tags-filter=!long", ...(tests === "" ? [] : ["--testNamePattern", tests])],
     // Relative, since a space would end it.

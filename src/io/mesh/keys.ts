@@ -3,7 +3,7 @@ import { createHmac, hkdfSync } from "node:crypto";
 import type { Socket } from "node:net";
 import { connect, createServer, type TLSSocket } from "node:tls";
 import type { Signer } from "../../protocol/mesh/beacon.ts";
-import { PeerError } from "../../util/errors.ts";
+import { PeerError, UsageError } from "../../util/errors.ts";
 
 export interface MeshKeys {
   readonly sign: Signer;
@@ -18,8 +18,18 @@ const tlsOptions = {
   ecdhCurve: "X25519",
 } as const;
 
-/** Meshes with different names have different keys, even with the same secret. */
+/**
+ * Meshes with different names have different keys, even with the same secret.
+ * @throws {UsageError} in a runtime that ignores `pskCallback`.
+ */
 export function meshKeysOf(secret: Uint8Array, name: string): MeshKeys {
+  const runtime = ["Bun", "Deno"].find((each) => each in globalThis);
+  if (runtime !== undefined) {
+    throw new UsageError(
+      `a mesh with a key needs Node, because ${runtime} has no TLS with a pre-shared key; ` +
+        'run this program in Node, or connect it through "plexo bridge"',
+    );
+  }
   const keyFor = (purpose: string): Buffer =>
     Buffer.from(hkdfSync("sha256", secret, `plexo mesh ${purpose} 1`, name, 32));
   const [beaconKey, psk] = [keyFor("beacon"), keyFor("tls")];

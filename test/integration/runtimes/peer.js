@@ -1,4 +1,4 @@
-// A client or a server, by its URL, for other runtimes. It closes when it receives a note.
+// A peer for other runtimes, on the transport of its URL. It closes when it receives a note.
 import process from "node:process";
 import { Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";

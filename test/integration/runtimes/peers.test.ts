@@ -1,12 +1,14 @@
-/** WebSocket peers in their own process: in Node, or in the runtime that scripts/test-runtimes.js names. */
+/** WebSocket and mesh peers in their own process: in Node, or in the runtime that scripts/test-runtimes.js names. */
 import { spawn, spawnSync } from "node:child_process";
+import { randomBytes, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { cpSync, mkdtempSync, rmSync } from "node:fs";
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { WebSocketGanglion } from "../../../src/ganglion/websocket.ts";
+import { openGanglion } from "../../../src/index.ts";
 import type { Plexus } from "../../../src/plexus/plexus.ts";
 import { BuiltPackage } from "../../support/built-package.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -19,7 +21,7 @@ let built: BuiltPackage;
 
 beforeAll(() => {
   built = new BuiltPackage();
-  cpSync("test/integration/runtimes/websocket-peer.js", built.file("../peer.js"));
+  cpSync("test/integration/runtimes/peer.js", built.file("../peer.js"));
 });
 
 afterAll(() => built.remove());
@@ -54,6 +56,19 @@ test("a WebSocket server works", async () => {
   const url = `ws://127.0.0.1:${await freePort()}`;
   const plexus = quietPlexus({ ganglia: [new WebSocketGanglion({ url, retryMaxMs: 100 })] });
   expect(await talkTo(plexus, `${url}?bind`)).toEqual(expected);
+});
+
+test.for(["without", "with"])("a member of a mesh works %s a key", async (keyed) => {
+  const key = built.file("../mesh.key");
+  writeFileSync(key, randomBytes(32).toString("hex"), { mode: 0o600 });
+  const query = `interface=127.0.0.1&port=0${keyed === "with" ? `&key=${key}` : ""}`;
+  const url = `mesh://${randomUUID().slice(0, 23)}?${query}`;
+  if (keyed === "with" && runtime !== process.execPath) {
+    const peer = spawnSync(runtime, [...runtimeOptions, built.file("../peer.js"), url, "a"]);
+    return expect(String(peer.stderr)).toMatch(/a mesh with a key needs Node, because (Bun|Deno)/);
+  }
+  const plexus = quietPlexus({ ganglia: [await openGanglion(url)] });
+  expect(await talkTo(plexus, url)).toEqual(expected);
 });
 
 test("a WebSocket client in Node uses the global class if ws is not installed", async ({
