@@ -79,7 +79,7 @@ export function isSameInterface(left: MulticastInterface, right: MulticastInterf
   return deviceOf(left.name) === deviceOf(right.name) && left.address === right.address;
 }
 
-function interfacesOf(family: "IPv4" | "IPv6"): MulticastInterface[] {
+export function interfacesOf(family: "IPv4" | "IPv6"): MulticastInterface[] {
   return [...hostInterfaces()].flatMap(([name, addresses]) =>
     addresses.flatMap((each) =>
       each.family === family

@@ -3,7 +3,8 @@ import { Origin } from "../../core/impulse-id.ts";
 import { systemClock } from "../../io/clock.ts";
 import { BeaconSocket } from "../../io/mesh/beacon-socket.ts";
 import { MeshInterfaces } from "../../io/mesh/interfaces.ts";
-import { isLoopback } from "../../protocol/mesh/addresses.ts";
+import { interfacesOf, type MulticastInterface } from "../../io/multicast-interface.ts";
+import { isLoopback, refusalOfHost } from "../../protocol/mesh/addresses.ts";
 import { decodeBeacon, encodeBeacon } from "../../protocol/mesh/beacon.ts";
 import { PeerError, TransportError } from "../../util/errors.ts";
 
@@ -53,6 +54,17 @@ export async function checkBeaconPort(): Promise<void> {
   } finally {
     await socket.close();
   }
+}
+
+/** The interfaces that a mesh with these options uses, once for each address. */
+export function usedInterfaces(
+  wanted: string | undefined,
+  hasKey: boolean,
+): readonly MulticastInterface[] {
+  const rules = new MeshInterfaces(wanted, hasKey);
+  return interfacesOf("IPv4").filter(
+    ({ address }) => rules.covers(address) && refusalOfHost(address, rules) === undefined,
+  );
 }
 
 /** Where the beacons of the interface with this address go. */

@@ -109,6 +109,7 @@ describe("plexo doctor", () => {
     await host.nft("add table inet f");
     await host.nft("add chain inet f input { type filter hook input priority 0; policy drop; }");
     await host.nft("add rule inet f input ct state established accept");
+    await host.nft("add rule inet f input iifname lo accept");
     const notes = async (wanted: string, wrapper?: readonly string[]) =>
       (await examine([], wrapper)).all.filter(
         ({ check, state }) => check === wanted && state !== "ok",
@@ -122,6 +123,26 @@ describe("plexo doctor", () => {
     expect(await notes("mesh")).toEqual([]);
     expect((await notes("key"))[0]?.text).toMatch(/^Without a key, a mesh .* is open/);
     expect(await notes("key", ["env", "PLEXO_KEY=/no/such"])).toMatchObject([{ state: "wrong" }]);
+  });
+
+  test("checks the firewall on every interface that a mesh uses", async () => {
+    await host.ip("route", "del", "default");
+    await host.ip("link", "add", "w0", "type", "veth", "peer", "name", "w1");
+    for (const [name, address] of Object.entries({ w0: "10.9.0.1/24", w1: "192.0.2.1/24" })) {
+      await host.ip("address", "add", address, "dev", name);
+      await host.ip("link", "set", name, "up");
+    }
+    await host.nft("add table inet f");
+    await host.nft("add chain inet f input { type filter hook input priority 0; }");
+    await host.nft("add rule inet f input iifname w0 udp dport 5599 drop");
+    const texts = async (key: string) =>
+      (await examine([], ["env", `PLEXO_KEY=${key}`])).all.map(({ text }) => text);
+    const withoutKey = await texts("");
+    expect(withoutKey).toContain("The firewall drops a mesh's incoming UDP to port 5599 on w0");
+    expect(withoutKey).toContain("The firewall allows a mesh on eth0");
+    expect(withoutKey).toContain("The firewall allows a mesh on lo");
+    expect(withoutKey).not.toContain("The firewall allows a mesh on w1");
+    expect(await texts("/no/such")).toContain("The firewall allows a mesh on w1");
   });
 
   test("finds that no route leads to the groups", async () => {

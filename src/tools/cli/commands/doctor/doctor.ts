@@ -79,10 +79,7 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
     examineBuffer(),
   ]);
   // One after the other, to stay within `checkFilesMax`.
-  const mesh = networkInterface && [
-    await examineMeshPorts(),
-    ...(await examineMeshFirewall(networkInterface)),
-  ];
+  const mesh = networkInterface && [await examineMeshPorts(), ...(await examineMeshFirewall())];
   return [...known, ...found.flat(), ...(mesh ?? []), await examineKey()];
 }
 

@@ -3,7 +3,12 @@
 import process from "node:process";
 import { PlexoError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
-import { beaconPort, checkBeaconPort, meshPorts } from "../../../../ganglion/mesh/inspect.ts";
+import {
+  beaconPort,
+  checkBeaconPort,
+  meshPorts,
+  usedInterfaces,
+} from "../../../../ganglion/mesh/inspect.ts";
 import { readEnvironmentKey } from "../../../../io/key-file.ts";
 import type { Finding } from "./finding.ts";
 import { examineFirewall } from "./firewall/check.ts";
@@ -33,8 +38,20 @@ export async function examineMeshPorts(): Promise<Finding> {
   return { check, state: "note", text, remedy: "stop a program, or use mesh://?port=NUMBER" };
 }
 
+/** Checks every interface that a mesh with these options uses. Equal findings are given once. */
+export async function examineMeshFirewall(
+  wanted?: string,
+  hasKey = false,
+): Promise<readonly Finding[]> {
+  const findings = new Map<string, Finding>();
+  // One after the other, because each check opens files.
+  for (const via of usedInterfaces(wanted, hasKey || Boolean(process.env["PLEXO_KEY"])))
+    for (const each of await examineFirewallOn(via)) findings.set(JSON.stringify(each), each);
+  return [...findings.values()];
+}
+
 /** Where the rules cannot be read, the remedy has the commands of the usual firewalls. */
-export async function examineMeshFirewall(via: MulticastInterface): Promise<readonly Finding[]> {
+async function examineFirewallOn(via: MulticastInterface): Promise<readonly Finding[]> {
   const needs = { networkInterface: via, port: beaconPort, tcp: [], isMesh: true };
   const found = await examineFirewall(needs);
   const known = found.flatMap((each): Finding | [] =>

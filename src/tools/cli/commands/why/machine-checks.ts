@@ -5,7 +5,6 @@
 import { type Ganglion, UsageError } from "plexo";
 import type { MulticastInterface } from "plexo/epgm";
 import type { Finding } from "plexo/network";
-import { beaconPort } from "../../../../ganglion/mesh/inspect.ts";
 import { traitsOf } from "../../../../ganglion/openable.ts";
 import { listenerOf } from "../../connect/observe.ts";
 import type { Finding as MachineFinding } from "../doctor/finding.ts";
@@ -51,9 +50,8 @@ export async function examineMachine(
 }
 
 async function examineMesh(url: string): Promise<readonly MachineFinding[]> {
-  const given = new URLSearchParams(url.split("?")[1]).get("interface") ?? undefined;
-  const via = await findLocalInterface(given, beaconPort);
-  return via === undefined || via.internal ? [] : await examineMeshFirewall(via);
+  const query = new URLSearchParams(url.split("?")[1]);
+  return await examineMeshFirewall(query.get("interface") ?? undefined, query.has("key"));
 }
 
 /** Checks whether the firewall admits connections to the ports that the URLs listen on. */
