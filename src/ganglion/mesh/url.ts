@@ -1,5 +1,6 @@
 /** Parses and opens `mesh://` URLs. */
 
+import { portMax } from "../../io/address.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import type { MeshGanglion } from "../mesh.ts";
 import { type GanglionUrls, urlError } from "../url.ts";
@@ -43,7 +44,9 @@ const asSeeds: Reader<NonNullable<MeshOptions["peers"]>> = (text, _name, refuse)
   text.split(",").map((each) => {
     const [, host, port] = /^([\w.-]+)(?::(\d+))?$/.exec(each) ?? [];
     if (host === undefined) return refuse(`its peer "${each}" is not HOST or HOST:PORT, with IPv4`);
-    return port === undefined ? { host } : { host, port: Number(port) };
+    if (port === undefined) return { host };
+    if (Number(port) >= 1 && Number(port) <= portMax) return { host, port: Number(port) };
+    return refuse(`its peer "${each}" needs a port from 1 to ${portMax}`);
   });
 
 const asSwitch: Reader<boolean> = (text, name, refuse) =>

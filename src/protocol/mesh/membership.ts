@@ -69,13 +69,18 @@ const searchMs = 1_000;
 /** The same for a member that has found no peer: Wi-Fi repeats a lost ARP request after a second. */
 const loneSearchMs = 1_800;
 const openingMsMax = 2_500;
+/** Silent seeds are reported this long before the opening ends, and a short command with it. */
+const noticeMs = 50;
 /** The higher id gives the lower one this long to dial, so that most pairs dial once. */
 const courtesyMs = 100;
 const retryMsMin = 250;
 const gossipDelayMs = 100;
 const repeatMs = 100;
 const unreachableMs = 5_000;
+/** A peer without a connection counts as missing for this long after its last sign of life. */
 const rememberedMs = 30_000;
+/** A lost peer is redialled for this long, because no beacon crosses a router after a partition. */
+const redialledMs = 3_600_000;
 const addressesMax = 4;
 const dialsMax = 64;
 const repliesPerSecondMax = 200;
@@ -97,6 +102,9 @@ class Peer {
   endedSession = 0;
   hasLeft = false;
   isReported = false;
+  /** True while it is only redialled, and does not count as missing. */
+  isDormant = false;
+  redialUntilMs = 0;
   /** Since when a connection has been missing. */
   missingSinceMs: number;
   forgetAtMs: number;
@@ -143,6 +151,8 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
   /** The ids in the lists of the connected peers. */
   #listed: ReadonlySet<string> = new Set();
   #outputs: MembershipOutput[] = [];
+  #noticeAtMs: number;
+  #openingEndsMs: number;
   #announceAtMs: number;
   #announcedCount = 0;
   #gossipAtMs = never;
@@ -153,6 +163,8 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     this.#options = options;
     this.#seeds = options.seeds.map((seed) => new SeedState(seed));
     this.#startedMs = nowMs;
+    this.#openingEndsMs = nowMs + openingMsMax;
+    this.#noticeAtMs = this.#openingEndsMs - noticeMs;
     this.#announceAtMs = nowMs;
     this.wake(nowMs);
   }
@@ -195,7 +207,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     else if (!this.#options.hasBeacons || id === this.#options.id) return;
     else if (kind === "probe" || (kind === "query" && isNeighbour)) this.#reply(from, nowMs);
     else if (name === this.#options.name && this.#isStranger(id)) {
-      if (this.#peers.size >= peersMax && !this.#peers.has(id))
+      if (this.#peers.size >= peersMax && !this.#peers.has(id) && !this.#dormant)
         this.#outputs.push({ kind: "flooded", host: from.host });
       else if (kind === "query") this.#reply(from, nowMs);
       if (mismatch !== undefined) this.keyDiffers(from.host, mismatch);
@@ -267,6 +279,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     peer.connection = undefined;
     [peer.endedSession, peer.hasLeft] = [session, hasLeft];
     [peer.missingSinceMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
+    peer.redialUntilMs = hasLeft ? 0 : nowMs + redialledMs;
     // The others may have listed its new address while the dead connection lasted.
     for (const each of this.#connected) this.#wantListed(id, each, nowMs);
     this.#connectionsChanged(nowMs);
@@ -297,14 +310,16 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     let nextMs = Math.min(this.#announceAtMs, this.#repeatAtMs);
     for (const [id, peer] of this.#peers)
       if (peer.connection === undefined) nextMs = Math.min(nextMs, this.#pursue(id, peer, nowMs));
+    if (this.isOpening && nowMs >= this.#noticeAtMs) this.#reportSeeds(nowMs);
     this.#updateProgress(nowMs);
     if (nowMs >= this.#gossipAtMs) {
       this.#gossipAtMs = never;
       this.#outputs.push({ kind: "gossip", gossip: this.gossip });
     }
-    const limitsMs = this.isOpening ? [searchMs, loneSearchMs, openingMsMax] : [];
-    const openingMs = limitsMs.map((each) => this.#startedMs + each).find((each) => each > nowMs);
-    this.deadlineMs = Math.min(nextMs, this.#gossipAtMs, openingMs ?? never);
+    const searchesMs = [searchMs, loneSearchMs].map((each) => this.#startedMs + each);
+    const limitsMs = this.isOpening ? [...searchesMs, this.#noticeAtMs, this.#openingEndsMs] : [];
+    const openingMs = Math.min(...limitsMs.filter((each) => each > nowMs));
+    this.deadlineMs = Math.min(nextMs, this.#gossipAtMs, openingMs);
   }
 
   #announce(nowMs: number): void {
@@ -318,12 +333,22 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
       });
     for (const [index, state] of this.#seeds.entries()) {
       const { host, port } = state.seed;
-      if (this.#peers.get(state.foundId ?? "")?.connection !== undefined) continue;
-      if (!isEarly && !state.hasAnswered) this.#reportOnce({ code: "seed", seed: state.seed });
+      if (this.#isFound(state)) continue;
       state.unansweredCount += 1;
       if (port !== undefined) this.#dial({ host, port }, state);
       else this.#outputs.push({ kind: "query", beacon: this.beaconOf("seed", index + 1), host });
     }
+  }
+
+  #reportSeeds(nowMs: number): void {
+    this.#noticeAtMs = never;
+    const silent = this.#seeds.filter((each) => !each.hasAnswered && !this.#isFound(each));
+    for (const { seed } of silent) this.#reportOnce({ code: "seed", seed });
+    if (silent.length > 0) this.#openingEndsMs = nowMs + noticeMs;
+  }
+
+  #isFound({ foundId = "" }: SeedState): boolean {
+    return this.#peers.get(foundId)?.connection !== undefined;
   }
 
   /** A new peer that is not connected may lack the reply: Wi-Fi loses ARP requests for a second. */
@@ -405,15 +430,19 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     return true;
   }
 
-  /** In a full table, a new peer replaces the oldest one that is not connected. */
+  /** In a full table, a new peer replaces a dormant one, or the oldest one that is not connected. */
   #obtain(id: string, nowMs: number): Peer | undefined {
     let peer = this.#peers.get(id);
+    if (peer?.isDormant) {
+      [peer.isDormant, peer.isReported, peer.dialAtMs, peer.dialCount] = [false, false, nowMs, 0];
+      [peer.missingSinceMs, peer.forgetAtMs] = [nowMs, nowMs + rememberedMs];
+    }
     if (peer !== undefined) return peer;
     if (this.#peers.size >= peersMax) {
-      const oldest = [...this.#peers].find(([, { connection }]) => connection === undefined);
-      if (oldest?.[1].hasLeft !== true) this.#reportOnce({ code: "full" });
+      const oldest = this.#dormant ?? [...this.#peers.values()].find((each) => !each.connection);
+      if (!oldest?.hasLeft && !oldest?.isDormant) this.#reportOnce({ code: "full" });
       if (oldest === undefined) return undefined;
-      this.#peers.delete(oldest[0]);
+      this.#peers.delete(oldest.id);
     }
     this.#peers.set(id, (peer = new Peer(id, nowMs)));
     return peer;
@@ -422,11 +451,14 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
   /** Dials, reports or forgets a peer without a connection. @returns When to call again. */
   #pursue(id: string, peer: Peer, nowMs: number): number {
     const isListed = this.#listed.has(id);
-    if (!isListed && nowMs >= peer.forgetAtMs) {
+    peer.isDormant = !isListed && nowMs >= peer.forgetAtMs;
+    if (peer.isDormant && (nowMs >= peer.redialUntilMs || peer.addresses.length === 0)) {
       this.#peers.delete(id);
       return never;
     }
     if (peer.hasLeft) return never;
+    // Dials that will probably time out must leave room for the others. The end of one wakes it.
+    if (peer.isDormant && this.#dials.size >= dialsMax / 2) return never;
     if (nowMs >= peer.dialAtMs) {
       for (const address of peer.addresses) this.#dial(address, peer);
       peer.dialAtMs = peer.addresses.length > 0 ? nowMs + retryMsOf(peer.dialCount++) : never;
@@ -465,14 +497,19 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
     );
   }
 
+  /** The oldest dormant peer. */
+  get #dormant(): Peer | undefined {
+    return [...this.#peers.values()].find(({ isDormant }) => isDormant);
+  }
+
   get #connected(): Connection[] {
     return [...this.#peers.values()].flatMap(({ connection }) => connection ?? []);
   }
 
   /** A peer's first list follows its subscriptions. */
-  #isMissing(id: string, { connection, hasLeft, addresses }: Peer): boolean {
+  #isMissing(id: string, { connection, hasLeft, isDormant, addresses }: Peer): boolean {
     if (connection !== undefined) return connection.gossip === undefined;
-    return !hasLeft && (addresses.length > 0 || this.#listed.has(id));
+    return !hasLeft && !isDormant && (addresses.length > 0 || this.#listed.has(id));
   }
 
   #updateProgress(nowMs: number): void {
@@ -489,7 +526,7 @@ export class Membership implements Machine<MembershipInput, MembershipOutput> {
       );
     const dialsSeed = [...this.#dials].some(({ target }) => target instanceof SeedState);
     this.isCaughtUp = !this.hasUnreachable && !dialsSeed;
-    this.isOpening = !(hasSearched && this.isCaughtUp) && nowMs < this.#startedMs + openingMsMax;
+    this.isOpening = !(hasSearched && this.isCaughtUp) && nowMs < this.#openingEndsMs;
     this.hasJoined ||= !this.isOpening || (this.isCaughtUp && settled.length > 0);
     if (!this.isOpening) this.#gossipAtMs = Math.min(this.#gossipAtMs, nowMs + gossipDelayMs);
     if (!this.isOpening || before !== `${this.hasJoined} ${this.isCaughtUp}`)

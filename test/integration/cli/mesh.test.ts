@@ -1,5 +1,7 @@
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Ganglion, Neuron, openGanglion, Plexus, Question } from "plexo";
@@ -45,4 +47,29 @@ test("the commands work over a mesh, and the probe finds it", async () => {
   await run("record", Tick.name, "--count", "2", "-o", file);
   expect((await new TestShell().run("play", file)).stdout).toContain('"value":7');
   await expect.poll(() => meshHint([multicast])).toContain(`--via mesh://${name}`);
+});
+
+test("ls and why name a seed that does not answer, also beside a running program", async () => {
+  const url = `mesh://${randomUUID().slice(0, 8)}?interface=127.0.0.1&port=0`;
+  const cellar = new Plexus({ name: "cellar", ganglia: [await openGanglion(url)] });
+  const silent = createServer((socket) => socket.on("error", () => {}).resume());
+  onTestFinished(async () => {
+    silent.close();
+    await cellar.close();
+  });
+  cellar.on("incident", () => {});
+  cellar.react(Order, () => {});
+  await once(silent.listen(0, "127.0.0.1"), "listening");
+  const via = `${url}&peers=127.0.0.1:${(silent.address() as AddressInfo).port}`;
+  const ls = await new TestShell().run("ls", "--via", via);
+  const why = await new TestShell().run("why", Order.name, "--via", via);
+  expect(linesOf(ls.stdout)).toMatchObject([{ listeners: ["cellar"] }]);
+  expect(ls.stderr).toContain("the seed 127.0.0.1 does not answer");
+  expect(why.stdout).toContain("the seed 127.0.0.1 does not answer");
+});
+
+test.each(["0", "65536"])("the port %s of a seed is refused in the URL's terms", async (port) => {
+  await expect(openGanglion(`mesh://?interface=127.0.0.1&peers=localhost:${port}`)).rejects.toThrow(
+    `its peer "localhost:${port}" needs a port from 1 to 65535`,
+  );
 });

@@ -3,7 +3,7 @@ import process from "node:process";
 import { expect, test } from "vitest";
 import type { ReceivedBeacon } from "../../../src/protocol/mesh/beacon.ts";
 import { peersMax } from "../../../src/protocol/mesh/gossip.ts";
-import { Membership, type Seed } from "../../../src/protocol/mesh/membership.ts";
+import { type DialOutcome, Membership, type Seed } from "../../../src/protocol/mesh/membership.ts";
 import { Random } from "../../../src/testing/random.ts";
 import { type Host, type Member, World } from "./world.ts";
 
@@ -201,4 +201,112 @@ test("a flood of beacons costs few dials and replies, is counted, and evicts no 
     0, 0, 1,
   ]);
   expect([...membership.gossip.peers.keys()]).toEqual([friend]);
+});
+
+test("a silent seed is reported once, before the end of the opening", () => {
+  const world = new World(new Random(1));
+  const silent = { host: "10.0.2.1" };
+  world.start({ address: "10.0.1.1" });
+  const { membership, problems } = world.start({ address: "10.0.0.1" }, [
+    { host: "10.0.1.1" },
+    silent,
+  ]);
+  world.run(2_000);
+  expect(problems).toEqual([]);
+  world.run(499);
+  expect([membership.isOpening, problems]).toEqual([true, [{ code: "seed", seed: silent }]]);
+  world.run(1);
+  expect(membership.isOpening).toBe(false);
+  world.run(20_000);
+  expect(problems).toHaveLength(1);
+});
+
+test.each([
+  [55_000, 1],
+  [3_500_000, 1],
+  [3_700_000, 0],
+])("after a partition of %i ms, a subnet without its seed has %i peers", (ms, count) => {
+  const world = new World(new Random(1));
+  const seed = world.start({ address: "10.0.0.1" });
+  const hosts: Host[] = [{ address: "10.0.0.2" }, { address: "10.0.1.2" }];
+  const members = hosts.map((host) => world.start(host, [{ host: "10.0.0.1" }]));
+  world.run(10_000);
+  world.kill(seed);
+  for (const host of hosts) host.firewall = "drops";
+  for (const { host } of members) world.move(host, host.address);
+  world.run(ms);
+  expect(members.map(({ ends }) => ends.size)).toEqual([0, 0]);
+  for (const host of hosts) host.firewall = undefined;
+  world.run(10_000);
+  expect(members.map(({ ends }) => ends.size)).toEqual([count, count]);
+});
+
+/** A member that has lost its peers at 0 ms. `run` returns the times of its dials. */
+function bereft(ids: readonly string[], hasLeft = false) {
+  const membership = alone([]);
+  for (const id of ids) {
+    membership.connected(id, 1, from, 0);
+    membership.disconnected(id, 1, hasLeft, 0);
+  }
+  let nowMs = 0;
+  const run = (endMs: number, outcome: DialOutcome = "failed"): number[] => {
+    const dialsMs: number[] = [];
+    for (; nowMs < endMs; nowMs += 250) {
+      membership.wake(nowMs);
+      for (const each of membership.drain()) {
+        if (each.kind !== "dial") continue;
+        dialsMs.push(nowMs);
+        membership.dialEnded(each.dial, outcome, nowMs);
+      }
+    }
+    return dialsMs;
+  };
+  return { membership, run };
+}
+
+const lostId = "1000000000000000";
+
+test("a lost peer is missing for 30 s, and is dialled every 5 s for an hour", () => {
+  const { membership, run } = bereft([lostId]);
+  run(30_000);
+  expect(membership.hasUnreachable).toBe(true);
+  run(35_000);
+  expect(membership.hasUnreachable).toBe(false);
+  expect(run(3_600_000)).toHaveLength((3_600 - 35) / 5);
+  expect([run(3_700_000), membership.endedSessionOf(lostId)]).toEqual([[], 0]);
+});
+
+test.each([
+  ["has closed", true, "failed"],
+  ["refuses", false, "absent"],
+  ["has a successor", false, { id: "2000000000000000" }],
+] as const)("a lost peer that %s is forgotten", (_, hasLeft, outcome) => {
+  const { membership, run } = bereft([lostId], hasLeft);
+  run(40_000);
+  run(45_000, outcome);
+  expect([run(60_000), membership.endedSessionOf(lostId)]).toEqual([[], 0]);
+});
+
+test("a beacon of a long-lost peer makes it missing, and it is dialled at once", () => {
+  const { membership, run } = bereft([lostId]);
+  run(60_000);
+  membership.receive({ beacon: beaconOf({ kind: "beacon" }), from }, 60_000);
+  expect(membership.hasUnreachable).toBe(true);
+  membership.wake(60_001);
+  const kinds = membership.drain().map(({ kind }) => kind);
+  expect([kinds.includes("dial"), kinds.includes("problem")]).toEqual([true, false]);
+});
+
+test("long-lost peers leave dials and room in the table for a new one", () => {
+  const ids = Array.from({ length: peersMax }, (_, index) => index.toString(16).padStart(16, "0"));
+  const { membership, run } = bereft(ids);
+  run(60_000);
+  membership.wake(70_000);
+  membership.drain();
+  membership.receive({ beacon: beaconOf({ kind: "beacon", port: 5601 }), from }, 70_000);
+  membership.wake(70_100);
+  expect(membership.drain().filter(({ kind }) => kind !== "broadcast")).toMatchObject([
+    { kind: "dial", dial: { address: { port: 5601 } } },
+  ]);
+  expect(ids.filter((id) => membership.endedSessionOf(id) > 0)).toHaveLength(peersMax - 1);
 });
