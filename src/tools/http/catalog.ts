@@ -29,7 +29,7 @@ const renewalMs = 300;
 export class Catalog {
   readonly monitor: Monitor;
   /** By topic. */
-  readonly states = new Map<string, State<Uint8Array>>();
+  readonly states: Map<string, State<Uint8Array>> = new Map();
   readonly #plexus: Plexus;
   /** Nested, because states of undecoded values would conflict with those of the program. */
   readonly #subscriber = new Plexus({ name: "http gateway", visibility: "hidden" });

@@ -28,15 +28,20 @@ export interface HttpGatewayOptions
   readonly seriesMax?: number | undefined;
 }
 
-const defaults = {
+export type Limits = Readonly<
+  Record<
+    "staleAfterMs" | "messageBytesMax" | "requestsPerSecondMax" | "clientsMax" | "seriesMax",
+    number
+  >
+>;
+
+const defaults: Limits = {
   staleAfterMs: Number.MAX_SAFE_INTEGER,
   messageBytesMax: 1024 * 1024,
   requestsPerSecondMax: 10_000,
   clientsMax: 256,
   seriesMax: 10_000,
 };
-
-export type Limits = Readonly<typeof defaults>;
 
 const table: OptionTable<HttpGatewayOptions> = {
   token: "a secret",
