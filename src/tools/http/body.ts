@@ -1,5 +1,5 @@
 /** Reads the value of a request: JSON, or a form whose strings a schema converts. */
-import { Buffer } from "node:buffer";
+import { Buffer, isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
@@ -11,11 +11,10 @@ export interface Posted {
   readonly value: unknown;
 }
 
-const utf8 = new TextDecoder("utf-8", { fatal: true });
 const numberPattern = /^([+-]?)0*(\d+)(\.\d+)?(e[+-]?\d+)?$/i;
 
 /** @throws {Problem} (rejects) */
-export function readBody(request: IncomingMessage, bytesMax: number): Promise<Uint8Array> {
+export function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
   const { "content-length": length, "content-encoding": encoding = "identity" } = request.headers;
   const tooLarge = (): Problem =>
     new Problem(413, "too-large", `the body has more than ${bytesMax} bytes (messageBytesMax)`);
@@ -38,7 +37,7 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Ui
 }
 
 /** @throws {Problem} */
-export function parseBody(body: Uint8Array, type: string, fields: SchemaField | undefined): Posted {
+export function parseBody(body: Buffer, type: string, fields: SchemaField | undefined): Posted {
   const isForm = /^application\/x-www-form-urlencoded/i.test(type);
   if (!isForm && !/^(?:$|text\/plain|application\/(?:[\w.-]+\+)?json)/i.test(type))
     throw new Problem(
@@ -47,7 +46,8 @@ export function parseBody(body: Uint8Array, type: string, fields: SchemaField | 
       "send JSON, or a form as application/x-www-form-urlencoded",
     );
   try {
-    const json = utf8.decode(body);
+    if (!isUtf8(body)) throw new Error("it has other bytes");
+    const json = body.toString().replace(/^\ufeff/, "");
     // `curl -d` and many devices declare JSON as a form.
     if (isForm && /^\s*[^[{"=][^=]*=/.test(json))
       return parseForm(new URLSearchParams(json), fields);

@@ -36,6 +36,7 @@ export class Catalog {
   readonly #types = new Map<string, ServedType>();
   readonly #served = new TopicSet();
   readonly #ignored = new TopicSet();
+  #isReady = false;
   #renewal: Promise<void> | undefined;
 
   constructor(
@@ -77,12 +78,18 @@ export class Catalog {
     return this.#types.get(topic);
   }
 
+  /** Like `find`, but undefined while the first descriptions are still arriving. */
+  findNow(topic: string): ServedType | undefined {
+    return this.#isReady ? this.#types.get(topic) : undefined;
+  }
+
   /**
    * @param suits Whether what is known suffices. If not, the network is asked first.
    * @throws {Problem} (rejects) if no program has described the topic.
    */
   async lookUp(topic: string, suits: (type: ServedType) => unknown): Promise<ServedType> {
     await this.monitor.network.ready;
+    this.#isReady = true;
     const known = this.#types.get(topic);
     if (known === undefined || !suits(known)) await this.#renew();
     const type = this.#types.get(topic);

@@ -25,7 +25,11 @@ class EventStream {
     this.seesCalls = seesCalls;
     this.#response = response;
     this.#fellBehind = fellBehind;
-    response.writeHead(200, { "content-type": "text/event-stream", "x-accel-buffering": "no" });
+    response.writeHead(200, {
+      "content-type": "text/event-stream",
+      "cache-control": "no-store",
+      "x-accel-buffering": "no",
+    });
     response.on("close", () => this.#ping?.cancel());
     this.#sendPing();
   }

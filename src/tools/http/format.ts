@@ -1,4 +1,5 @@
 /** Encodes, checks and decodes the values of a topic by one announced schema. */
+import { Buffer } from "node:buffer";
 import { bytesCodec } from "../../codec/bytes.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
@@ -44,6 +45,8 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     const { toJson } = await loadDecoder(topic, schema);
     const method = compression && (await (await loadLibraryCodecs()).compression(compression));
     const packing = method && makeCompressedCodec(bytesCodec, compression, {}, () => method);
+    // The gateway has parsed the text already.
+    const toBytes = codecName === "json" ? (json: string) => Buffer.from(json) : fromJson;
     const check = schema?.notation === "json-schema" ? new JsonCheck(schema.text) : undefined;
     return {
       schema,
@@ -57,7 +60,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
           return [{ pointer: typeof pointer === "string" ? pointer : "", reason: reasonOf(cause) }];
         }
       },
-      encode: (json) => packing?.encode(fromJson(json)) ?? fromJson(json),
+      encode: (json) => packing?.encode(toBytes(json)) ?? toBytes(json),
       // In JSON, a line break can only be white space.
       toJson: (payload) => toJson(payload).replace(/[\r\n]/g, " "),
     };

@@ -105,7 +105,6 @@ export class HttpGateway implements AsyncDisposable {
       /^(\/[^/?]*)(?:\/([^/?]+)(?:\/([^?]*))?|\/)?(?:\?(.*))?$/.exec(url) ?? [];
     const path = `${first}${topic ? "/TOPIC" : ""}${key === undefined ? "" : "/KEY"}`;
     const query = new URLSearchParams(search);
-    response.setHeader("cache-control", "no-store").setHeader("x-content-type-options", "nosniff");
     if (headers.origin !== undefined) {
       this.#access.checkSource(request, true);
       response.setHeader("access-control-allow-origin", headers.origin);
@@ -154,7 +153,12 @@ export class HttpGateway implements AsyncDisposable {
     type = "application/json",
   ): void {
     this.#countsByStatus.set(status, (this.#countsByStatus.get(status) ?? 0) + 1);
-    response.writeHead(status, { "content-type": type, "content-length": Buffer.byteLength(body) });
+    response.writeHead(status, {
+      "content-type": type,
+      "content-length": Buffer.byteLength(body),
+      "cache-control": "no-store",
+      "x-content-type-options": "nosniff",
+    });
     response.end(body);
   }
 
@@ -208,13 +212,13 @@ export class HttpGateway implements AsyncDisposable {
     if (isGet && !publishesOneTopic(grant))
       throw new Problem(403, "forbidden", "publishing by GET needs a token for only this topic");
     const body = isGet ? undefined : await readBody(request, this.#limits.messageBytesMax);
-    const type = await this.#catalog.lookUp(topic, () => true);
+    const type = this.#catalog.findNow(topic) ?? (await this.#catalog.lookUp(topic, () => true));
     const readers = await type.readers();
     const fields = readers[0]?.fields;
     // In the query of a GET, `key` may be a field.
     const key = isGet && fields?.fields().has("key") ? undefined : (query.get("key") ?? undefined);
-    if (key !== undefined) query.delete("key");
-    query.delete("token");
+    if (isGet)
+      for (const name of key === undefined ? ["token"] : ["token", "key"]) query.delete(name);
     const posted = body
       ? parseBody(body, request.headers["content-type"] ?? "", fields)
       : parseForm(query, fields);
@@ -299,7 +303,7 @@ function checkPermitted(grant: Grant, action: "send" | "receive", topic: string)
 /** @throws {Problem} */
 function decoded(part: string): string {
   try {
-    return decodeURIComponent(part);
+    return part.includes("%") ? decodeURIComponent(part) : part;
   } catch {
     throw new Problem(400, "malformed", "the path has a malformed percent-encoding");
   }

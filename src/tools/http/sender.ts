@@ -1,6 +1,7 @@
 /** Publishes posted values, and makes requests on behalf of HTTP clients. It never retries. */
+import { setImmediate as nextTick } from "node:timers/promises";
 import { keyInField } from "../../core/neuron.ts";
-import { systemClock } from "../../io/clock.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { millisecondsOf } from "../../util/text/duration.ts";
 import { because } from "../../util/text/failure-reason.ts";
@@ -9,6 +10,11 @@ import type { Catalog } from "./catalog.ts";
 import type { Limits } from "./options.ts";
 import { Problem } from "./problem.ts";
 import type { Encoded, ServedType } from "./served-type.ts";
+
+/** The messages that arrive in one event-loop tick. They share one write and one flush. */
+interface Batch {
+  add(send: () => Promise<void>): Promise<unknown>;
+}
 
 const flushMsMax = 10_000;
 const timeoutMsMax = 3_600_000;
@@ -19,8 +25,7 @@ export class Sender {
   readonly #limits: Limits;
   /** The messages that are not flushed yet, also those whose clients have given up. */
   #unflushedCount = 0;
-  #nextFlush: Promise<void> | undefined;
-  #lastFlush: Promise<unknown> = Promise.resolve();
+  #batch: Batch | undefined;
 
   constructor(plexus: Plexus, catalog: Catalog, limits: Limits) {
     this.#plexus = plexus;
@@ -52,7 +57,9 @@ export class Sender {
     if (isKept) type.senderDescribed(this.#catalog.posterOf(key ?? ""), schema);
     const limitMs = Math.min(this.#limits.staleAfterMs, kept?.staleAfterMs ?? Infinity);
     const staleAfterMs = limitMs < Number.MAX_SAFE_INTEGER ? limitMs : undefined;
-    await this.#flushed(
+    this.#unflushedCount += 1;
+    const batch = (this.#batch ??= this.#startBatch());
+    await batch.add(() =>
       isKept
         ? this.#catalog.monitor.send(topic, payload, { key, kept: { staleAfterMs } })
         : this.#plexus.transmitRaw(topic, payload),
@@ -86,33 +93,26 @@ export class Sender {
     }
   }
 
-  #flushed(sending: Promise<void>): Promise<void> {
-    this.#unflushedCount += 1;
-    return new Promise((resolve, reject) => {
-      const timer = systemClock.startTimer(flushMsMax, () => {
-        const text = "the message has not left the gateway within 10 s; it may still be delivered";
-        reject(new Problem(504, "timed-out", text));
-      });
-      void sending
-        .then(() => this.#flush())
-        .then(resolve, reject)
-        .then(() => {
-          this.#unflushedCount -= 1;
-          timer.cancel();
-        });
+  #startBatch(): Batch {
+    const sends: Promise<void>[] = [];
+    const begun = nextTick().then(() => (this.#batch = undefined));
+    const flushed = begun
+      .then(() => Promise.allSettled(sends))
+      .then(() => this.#plexus.flush())
+      .finally(() => (this.#unflushedCount -= sends.length));
+    let timer: ClockTimer;
+    const text = "the message has not left the gateway within 10 s; it may still be delivered";
+    const late = new Promise<never>((_, reject) => {
+      timer = systemClock.startTimer(flushMsMax, () => reject(new Problem(504, "timed-out", text)));
     });
-  }
-
-  /** The messages that arrive during one flush share the next. */
-  #flush(): Promise<void> {
-    if (this.#nextFlush === undefined) {
-      this.#nextFlush = this.#lastFlush.then(() => {
-        this.#nextFlush = undefined;
-        return this.#plexus.flush();
-      });
-      this.#lastFlush = this.#nextFlush.catch(() => {});
-    }
-    return this.#nextFlush;
+    const ended = Promise.race([flushed, late]).finally(() => timer.cancel());
+    return {
+      add(send) {
+        const sending = begun.then(send);
+        sends.push(sending);
+        return Promise.all([sending, ended]);
+      },
+    };
   }
 }
 
