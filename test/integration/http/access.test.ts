@@ -15,7 +15,7 @@ test("without a token, only direct requests of this machine's programs and liste
   const { program, call } = await openSite({ origins: ["http://localhost:5173"] });
   const got = [];
   await program.react(Bubble, ({ count }) => void got.push(count)).ready;
-  const post = (headers, count = 0) => call(`/topics/${Bubble}`, { body: { count }, headers });
+  const post = (headers, count = 0) => call(`/topics/${Bubble.name}`, { body: { count }, headers });
   for (const headers of [
     { origin: "https://other.example" },
     { origin: "null" },
@@ -32,7 +32,7 @@ test("without a token, only direct requests of this machine's programs and liste
     ]);
   }
   const headers = { origin: "http://localhost:5173", "sec-fetch-site": "cross-site" };
-  expect(await call(`/topics/${Bubble}`, { method: "OPTIONS", headers })).toMatchObject({
+  expect(await call(`/topics/${Bubble.name}`, { method: "OPTIONS", headers })).toMatchObject({
     status: 204,
     headers: { "access-control-allow-origin": headers.origin },
   });
@@ -56,10 +56,10 @@ test("the permissions of `authorize` apply to every route", async () => {
   ]);
   expect((await call("/metrics", tablet)).text).not.toMatch(/Temperature|Pour/);
   for (const [path, body] of [
-    [`/topics/${Bubble}`, { count: 1 }],
-    [`/ask/${Pour}`, { litres: 1 }],
-    [`/state/${Temperature}`],
-    [`/events/${Temperature}`],
+    [`/topics/${Bubble.name}`, { count: 1 }],
+    [`/ask/${Pour.asked.name}`, { litres: 1 }],
+    [`/state/${Temperature.name}`],
+    [`/events/${Temperature.name}`],
     ["/state/dev.brewery.Unknown.json"],
     ["/topics?token=tablet"],
   ])
@@ -80,7 +80,7 @@ test.for([
   ["http://127.0.0.1:0?bind&token=secret", /^(?!.*secret).*write tokenFile/],
   ["https://127.0.0.1:0?bind", /cert=FILE/],
   ["http://127.0.0.1:0?bind&staleAfter=soon", /write a duration/],
-  [`http://127.0.0.1:0?bind&publishByGet=${Bubble}`, /needs a token for only that topic/],
+  [`http://127.0.0.1:0?bind&publishByGet=${Bubble.name}`, /needs a token for only that topic/],
 ])("%s is refused", async ([url, text]) => {
   await expect(serveHttp(plexusOf("gateway"), url)).rejects.toThrow(text);
 });
@@ -91,7 +91,7 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
   const fileOf = (name, text) => (
     writeFileSync(join(folder, name), text, { mode: 0o600 }), encodeURIComponent(join(folder, name))
   );
-  const tokens = `tokenFile=${fileOf("all", "admin\n")}&publishTokenFile=${fileOf("devices", `\ufeff${Temperature} probe\r\n${Pour}\ttap\r\n`)}`;
+  const tokens = `tokenFile=${fileOf("all", "admin\n")}&publishTokenFile=${fileOf("devices", `\ufeff${Temperature.name} probe\r\n${Pour.asked.name}\ttap\r\n`)}`;
   const pair = await openGanglion("pair://127.0.0.1:0?bind");
   const program = plexusOf("cellar", [pair]);
   const state = program.state(Temperature);
@@ -99,7 +99,7 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
   program.answer(Pour, () => ({ left: 0 }));
   const { url, call } = clientOf(`http://127.0.0.1:${await freePort()}`);
   const shell = new TestShell();
-  const gateway = `${url}?bind&${tokens}&publishByGet=${Temperature}`;
+  const gateway = `${url}?bind&${tokens}&publishByGet=${Temperature.name}`;
   const ended = shell.run(
     "bridge",
     gateway,
@@ -107,16 +107,17 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
     "--ignore",
     Bubble.name,
   );
-  const get = (query, options) => call(`/topics/${Temperature}?tank=A&degrees=${query}`, options);
+  const get = (query, options) =>
+    call(`/topics/${Temperature.name}?tank=A&degrees=${query}`, options);
   await expect.poll(() => get("4.5&token=probe").then(({ status }) => status, String)).toBe(202);
   const refusals = [
     await get("1"),
     await get("2&token=admin"),
     await get("3", bearer("admin")),
     await get("4&token=tap"),
-    await call(`/state/${Temperature}`, bearer("probe")),
-    await call(`/ask/${Pour}`, { ...bearer("tap"), body: { litres: 1 } }),
-    await call(`/topics/${Bubble}`, { ...bearer("admin"), body: { count: 1 } }),
+    await call(`/state/${Temperature.name}`, bearer("probe")),
+    await call(`/ask/${Pour.asked.name}`, { ...bearer("tap"), body: { litres: 1 } }),
+    await call(`/topics/${Bubble.name}`, { ...bearer("admin"), body: { count: 1 } }),
   ];
   expect(refusals.map(({ status }) => status)).toEqual([401, 403, 403, 403, 403, 403, 404]);
   await expect.poll(() => state.get("A")).toEqual({ tank: "A", degrees: 4.5 });

@@ -48,7 +48,7 @@ test("a posted value arrives, and one that is refused does not", async () => {
     await post({ count: 1, more: "x".repeat(100) }),
     await post({ count: 1, more: "x".repeat(100) }, { "transfer-encoding": "chunked" }),
     await post("<a/>", { "content-type": "text/xml" }),
-    await call(`/topics/${Bubble}?count=1`),
+    await call(`/topics/${Bubble.name}?count=1`),
     await call("/state/%ff"),
   ];
   expect(refusals.map(({ status }) => status)).toEqual([400, 400, 404, 413, 413, 415, 405, 400]);
@@ -72,7 +72,7 @@ test("the strings of a form are converted by the schema, and an empty number is 
   });
   const Tilt = new Neuron("Tilt", brewery, jsonCodec(schema));
   const got = await subscribe(program, Tilt);
-  const post = (body) => call(`/topics/${Tilt}`, { body, headers: form });
+  const post = (body) => call(`/topics/${Tilt.name}`, { body, headers: form });
   expect((await post("name=007&sg=&on=1&last=&ids=1")).json.errors).toEqual([
     { pointer: "/sg", detail: "is required" },
   ]);
@@ -97,10 +97,12 @@ test.for([
   const neuron = new Neuron("Reading", brewery, codec, { keep: "tank" });
   const state = program.state(neuron);
   const value = { tank: "A", degrees: 11.5 };
-  expect((await call(`/topics/${neuron}`, { body: { tank: "A", degrees: "x" } })).status).toBe(422);
-  await call(`/topics/${neuron}`, { body: value });
+  expect((await call(`/topics/${neuron.name}`, { body: { tank: "A", degrees: "x" } })).status).toBe(
+    422,
+  );
+  await call(`/topics/${neuron.name}`, { body: value });
   await expect.poll(() => state.get("A")).toEqual(value);
-  expect((await call(`/state/${neuron}/A`)).json.value).toEqual(value);
+  expect((await call(`/state/${neuron.name}/A`)).json.value).toEqual(value);
 });
 
 test("a value that only one version accepts is sent with a warning", async () => {
@@ -110,7 +112,8 @@ test("a value that only one version accepts is sent with a warning", async () =>
     await join("old"),
     new Neuron("Bubble", brewery, jsonCodec(z.object({ count: z.int().max(9) }))),
   );
-  const post = async () => (await call(`/topics/${Bubble}`, { body: { count: 10 } })).json.warnings;
+  const post = async () =>
+    (await call(`/topics/${Bubble.name}`, { body: { count: 10 } })).json.warnings;
   await expect
     .poll(post)
     .toEqual(["one version of the type refuses this: /count must be at most 9"]);
@@ -129,7 +132,7 @@ test("a request gets the reply, the handler's error, or the reason for neither",
   });
   await responder.ready;
   const ask = async (litres, query = "") =>
-    (await call(`/ask/${Pour}${query}`, { body: { litres } })).json;
+    (await call(`/ask/${Pour.asked.name}${query}`, { body: { litres } })).json;
   expect(await ask(1)).toEqual({ left: 9 });
   expect(await ask(2)).toMatchObject({ status: 409, reason: "error", data: { left: 0 } });
   expect(await ask(3)).toMatchObject({ status: 500, reason: "error" });
@@ -146,7 +149,10 @@ test("a client that disconnects cancels its request, and frees its slot", async 
   const signals = [];
   await program.answer(Pour, (_, { signal }) => new Promise(() => signals.push(signal))).ready;
   const cancel = new AbortController();
-  const asking = call(`/ask/${Pour}?timeout=1h`, { body: { litres: 1 }, signal: cancel.signal });
+  const asking = call(`/ask/${Pour.asked.name}?timeout=1h`, {
+    body: { litres: 1 },
+    signal: cancel.signal,
+  });
   await expect.poll(() => signals.length).toBe(1);
   expect(await call("/topics")).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
   cancel.abort();
@@ -172,15 +178,17 @@ test("a gateway in the program's own plexus leaves its typed values intact", asy
   plexus.answer(Pour, ({ litres }) => ({ left: 10 - litres }));
   await plexus.transmit(Temperature, { tank: "A", degrees: 1 });
   await expect
-    .poll(async () => (await call(`/state/${Temperature}/A`)).json)
+    .poll(async () => (await call(`/state/${Temperature.name}/A`)).json)
     .toMatchObject({ value: { degrees: 1 }, units: { degrees: "°C" } });
-  await call(`/topics/${Temperature}`, { body: { tank: "A", degrees: 2 } });
+  await call(`/topics/${Temperature.name}`, { body: { tank: "A", degrees: 2 } });
   expect(state.get("A")).toEqual({ tank: "A", degrees: 2 });
   await plexus.transmit(Temperature, { tank: "A", degrees: 3 });
-  expect((await call(`/state/${Temperature}`)).json.entries).toMatchObject([
+  expect((await call(`/state/${Temperature.name}`)).json.entries).toMatchObject([
     { value: { degrees: 3 } },
   ]);
-  expect((await call(`/ask/${Pour}`, { body: { litres: 1 } })).json).toEqual({ left: 9 });
+  expect((await call(`/ask/${Pour.asked.name}`, { body: { litres: 1 } })).json).toEqual({
+    left: 9,
+  });
   expect(await plexus.ask(new Question(Pour.asked, Pour.answered), { litres: 2 })).toEqual({
     left: 8,
   });

@@ -1,8 +1,8 @@
 /** A program, and an HTTP gateway in another plexus. */
 import { once } from "node:events";
-import { request } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { createInterface } from "node:readline";
-import { Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
+import { type Ganglion, Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
 import { serveHttp } from "plexo/http";
 import { jsonCodec } from "plexo/json";
 import { onTestFinished } from "vitest";
@@ -20,7 +20,7 @@ export const Pour = new Question(
   new Neuron("Poured", brewery, jsonCodec(z.object({ left: z.number() }))),
 );
 
-export function plexusOf(name: string, ganglia = []) {
+export function plexusOf(name: string, ganglia: Ganglion[] = []) {
   const plexus = new Plexus({ name, ganglia, lingerMs: 0 });
   const incidents: string[] = [];
   plexus.on("incident", ({ message }) => void incidents.push(message));
@@ -44,17 +44,18 @@ export function clientOf(url: string) {
     path: string,
     { body, method = body === undefined ? "GET" : "POST", ...options } = {},
   ) => {
-    const text = typeof body === "object" && !Buffer.isBuffer(body) ? JSON.stringify(body) : body;
-    const [response] = await once(
-      request(url + path, { method, agent: false, ...options }).end(text),
-      "response",
-    );
+    const text: unknown =
+      typeof body === "object" && !Buffer.isBuffer(body) ? JSON.stringify(body) : body;
+    const sent = request(url + path, { method, agent: false, ...options }).end(text);
+    const [response] = (await once(sent, "response")) as [IncomingMessage];
     return response.on("error", () => {});
   };
   const call = async (path: string, options = {}) => {
     const response = await open(path, options);
-    const text = Buffer.concat(await response.toArray()).toString();
-    const json = response.headers["content-type"]?.includes("json") ? JSON.parse(text) : undefined;
+    const text = Buffer.concat((await response.toArray()) as Buffer[]).toString();
+    const json: unknown = response.headers["content-type"]?.includes("json")
+      ? JSON.parse(text)
+      : undefined;
     return { status: response.statusCode, headers: response.headers, text, json };
   };
   const events = async (topic: string, options = {}) => {

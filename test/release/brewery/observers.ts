@@ -1,6 +1,7 @@
 /** Observers: they read what the console, the gateway and the logger have, and add it to the history. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { isDeepStrictEqual } from "node:util";
+import type { StateEntry } from "plexo";
 import type { SchemaText } from "plexo/network";
 import { openRecording } from "plexo/record";
 import { loadDecoder, readFields } from "plexo/schemas";
@@ -14,6 +15,7 @@ keptTopics.push("plexo.devices.Reading.json");
 const recordedTopics = [...keptTopics, "dev.brewery.Bubble.json", "dev.brewery.Sample.avro"];
 
 type ConsoleEntry = { key: string; unit?: string; content: { json?: string }; stale?: object };
+type GatewayEntry = StateEntry<object> & { units: { value?: string } };
 
 function parseItem(topic: string, json: string, unit: string | undefined): Item {
   const type = topic.split(".")[2];
@@ -57,7 +59,9 @@ export async function pollGateway(program: Program): Promise<void> {
   const [, origin] = /between (http:\S+)/.exec(output) ?? [];
   const last = new Map<string, Reports["shown"]>();
   const read = async (topic: string): Promise<void> => {
-    const { entries = [] } = await (await fetch(`${origin}/state/${topic}`)).json();
+    const { entries = [] } = (await (await fetch(`${origin}/state/${topic}`)).json()) as {
+      entries?: GatewayEntry[];
+    };
     const listed = new Set<string>();
     const show = (id: string, shown: Reports["shown"]) => {
       if (!isDeepStrictEqual(last.get(id), shown)) history.add("shown", run, shown);
@@ -74,12 +78,10 @@ export async function pollGateway(program: Program): Promise<void> {
   const ask = async (serial: string): Promise<void> => {
     history.add("asked", run, { type: "Dose", serial });
     const body = JSON.stringify({ tank: "A", serial, value: 1 });
-    const reply = await fetch(`${origin}/ask/dev.brewery.Dose.json?timeout=2s`, {
-      method: "POST",
-      body,
-    })
+    const url = `${origin}/ask/dev.brewery.Dose.json?timeout=2s`;
+    const reply = (await fetch(url, { method: "POST", body })
       .then((response) => response.json())
-      .catch(() => ({ reason: "gone" }));
+      .catch(() => ({ reason: "gone" }))) as { reason?: string; serial?: string };
     const reason = reply.reason === "unknown-topic" ? "nobody" : reply.reason;
     const outcome = reason ?? (reply.serial === serial ? "replied" : "wrong-reply");
     history.add("ended", run, { serial, outcome });
