@@ -21,7 +21,6 @@ const runs = [
   "history",
   "multicast throughput ready quiet",
   "mesh",
-  "http",
   "epgm --fast",
   "kept newcomer stale durable",
 ];

@@ -11,7 +11,6 @@ const parents = new Map([
   ["epgm", "ganglion"],
   ["home-assistant", "devices"],
   ["metrics", "tools"],
-  ["http", "tools"],
   ["monitor", "tools"],
   ["network", "tools"],
   ["record", "tools"],

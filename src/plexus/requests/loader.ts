@@ -35,7 +35,7 @@ const sendingMsMax = 100;
 
 /** A request type that is handled here. */
 interface HandledTopic {
-  readonly question: Question;
+  readonly replyTopic: string;
   readonly registration: Registration;
 }
 
@@ -87,7 +87,7 @@ export class RequestLoader {
       },
       () => begun,
     );
-    this.#handled.set(topic, { question, registration });
+    this.#handled.set(topic, { replyTopic: answered.name, registration });
     const begin = async ({ responder }: RequestService): Promise<void> => {
       if (this.#handled.get(topic)?.registration !== registration || this.#isDraining) return;
       handle = responder.answer(question, handler, limits);
@@ -110,8 +110,8 @@ export class RequestLoader {
     );
   }
 
-  questionOf(topic: string): Question | undefined {
-    return this.#handled.get(topic)?.question;
+  replyTopicOf(topic: string): string | undefined {
+    return this.#handled.get(topic)?.replyTopic;
   }
 
   ask(question: Question, value: unknown, options: AskOptions): Promise<unknown> {

@@ -91,8 +91,6 @@ export interface TypeListener {
   readonly answerTopic: string | undefined;
   /** The schema of its replies. */
   readonly answerSchema?: SchemaText | undefined;
-  /** The schema of its errors' data (`Question.failure`). Absent if its requests have no schema. */
-  readonly failureSchema?: SchemaText | undefined;
   /** How often its reactants (handlers) were called. */
   readonly deliveredCount: number;
   /** How long its reactants have gone without finishing a call; undefined if none is busy. */
@@ -297,8 +295,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       if (value.reactantCount > 0) {
         const { answerTopic } = value;
         const answerSchema = answerTopic ? this.#schemasOf(answerTopic).get(node) : undefined;
-        const failureSchema = answerTopic ? this.#failureOf(topic, node) : undefined;
-        listeners.push({ ...listenerOf(node, value, schema), answerSchema, failureSchema });
+        listeners.push({ ...listenerOf(node, value, schema), answerSchema });
       }
       if (value.arrivalsPerSecond !== undefined) arrivalRates.push(value.arrivalsPerSecond);
     }
@@ -447,11 +444,6 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       schemas.set(sender, { notation, text, ...descriptors });
     }
     return schemas;
-  }
-
-  #failureOf(topic: string, node: string): SchemaText | undefined {
-    const entry = this.#liveEntries(keyOf.schema(topic)).find(({ sender }) => sender === node);
-    return entry?.value.kind === "schema" ? entry.value.failure : undefined;
   }
 
   /** Returns the entries of the plexuses that are still online. */
