@@ -337,8 +337,12 @@ export class SubscriberView<T> {
     const { sender, sequence = Number.POSITIVE_INFINITY } = arrival;
     const ofSender = this.#bySender.get(sender);
     if (key === undefined) {
-      for (const each of ofSender?.values() ?? [])
-        if (each.sequence < sequence) this.#setOwnStale(each, whyUnusable(arrival.details), 0);
+      for (const each of ofSender?.values() ?? []) {
+        if (each.sequence >= sequence || each.ownStale !== undefined) continue;
+        this.#setOwnStale(each, whyUnusable(arrival.details), 0);
+        // The values that it has replaced must not become current in its place.
+        this.#setUnreadable(each.key, [...(this.#unreadable.get(each.key) ?? []), each]);
+      }
       return;
     }
     const before = this.#byKey.get(key)?.find((each) => each.sender === sender);

@@ -140,6 +140,19 @@ describe("an update that cannot be read", () => {
     ]);
   });
 
+  test("does not bring back the value that its sender had replaced, if its key is unknown", async () => {
+    const [first, second] = [quietPlexus(), quietPlexus()];
+    await wire(first, second);
+    const Secret = valve({}, { ...msgpackCodec(), isSecret: true });
+    const state = await stateAt(first, valve({}, msgpackCodec(oldSchema)));
+    await send(first, Secret, "drain", "open");
+    await send(second, Secret, "drain", "closed");
+    await send(second, Secret, "drain", "jammed");
+    expect(shown(state)).toEqual(["drain closed unreadable"]);
+    await send(first, Secret, "drain", "open");
+    expect(shown(state)).toEqual(["drain open fresh"]);
+  });
+
   test.each([
     ["JSON that shows it", jsonCodec, "fresh"],
     ["other bytes", msgpackCodec, "unreadable"],
