@@ -156,7 +156,8 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
     // On a broker, a request goes to native services while the first bridge is still finding its peers.
     const foundMs = (history.runs.find(({ place }) => place === "bridge")?.upMs ?? 0) + delayMs;
     for (const { asked, starts, endMs, text } of requestsOf(history)) {
-      if (asked.atMs < foundMs) continue;
+      const isOnBroker = asked.run.needs.some((place) => /-(?:nats|mqtt)$/.test(place));
+      if (isOnBroker && asked.atMs < foundMs) continue;
       const responders = offers.flatMap(({ type, run }) => (type === asked.type ? run : []));
       // The request may have gone to any of them, also to one whose end has not been noticed yet.
       const present = responders.filter(
