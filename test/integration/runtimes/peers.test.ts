@@ -58,17 +58,26 @@ test("a WebSocket server works", async () => {
   expect(await talkTo(plexus, `${url}?bind`)).toEqual(expected);
 });
 
-test.for(["without", "with"])("a member of a mesh works %s a key", async (keyed) => {
+function meshUrl(hasKey: boolean): string {
   const key = built.file("../mesh.key");
   writeFileSync(key, randomBytes(32).toString("hex"), { mode: 0o600 });
-  const query = `interface=127.0.0.1&port=0${keyed === "with" ? `&key=${key}` : ""}`;
-  const url = `mesh://${randomUUID().slice(0, 23)}?${query}`;
-  if (keyed === "with" && runtime !== process.execPath) {
-    const peer = spawnSync(runtime, [...runtimeOptions, built.file("../peer.js"), url, "a"]);
-    return expect(String(peer.stderr)).toMatch(/a mesh with a key needs Node, because (Bun|Deno)/);
-  }
-  const plexus = quietPlexus({ ganglia: [await openGanglion(url)] });
-  expect(await talkTo(plexus, url)).toEqual(expected);
+  const query = `interface=127.0.0.1&port=0${hasKey ? `&key=${encodeURIComponent(key)}` : ""}`;
+  return `mesh://${randomUUID().slice(0, 23)}?${query}`;
+}
+
+async function talkOverMesh(url: string) {
+  return await talkTo(quietPlexus({ ganglia: [await openGanglion(url)] }), url);
+}
+
+test("a member of a mesh works", async () => {
+  expect(await talkOverMesh(meshUrl(false))).toEqual(expected);
+});
+
+test("a mesh with a key works in Node, and is refused in other runtimes", async () => {
+  const url = meshUrl(true);
+  if (runtime === process.execPath) return expect(await talkOverMesh(url)).toEqual(expected);
+  const peer = spawnSync(runtime, [...runtimeOptions, built.file("../peer.js"), url, "a"]);
+  expect(String(peer.stderr)).toMatch(/a mesh with a key needs Node, because (Bun|Deno)/);
 });
 
 test("a WebSocket client in Node uses the global class if ws is not installed", async ({
