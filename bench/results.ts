@@ -21,6 +21,7 @@ const runs = [
   "history",
   "multicast throughput ready quiet",
   "mesh",
+  "http",
   "epgm --fast",
   "kept newcomer stale durable",
 ];

@@ -41,6 +41,7 @@ const others = {
   epgm: { about: "reliable multicast beside libzmq's, between network namespaces (Linux, root)" },
   multicast: { about: "multicast beside TCP pub/sub, idle traffic and time until ready (Linux)" },
   mesh: { about: "the CPU time of the mesh beside pub/sub, multicast, Zenoh and bare sockets" },
+  http: { about: "publishing through the HTTP gateway, beside a bare node:http server" },
   kept: { about: "kept values beside MQTT's retained messages and a NATS bucket (Linux)" },
   questions: { about: "request/reply beside nats.js, gRPC and Moleculer", needsRivals: true },
   network: { about: "how fast network discovery is, and what it costs the programs (Linux)" },

@@ -11,6 +11,7 @@ const parents = new Map([
   ["epgm", "ganglion"],
   ["home-assistant", "devices"],
   ["metrics", "tools"],
+  ["http", "tools"],
   ["monitor", "tools"],
   ["network", "tools"],
   ["record", "tools"],

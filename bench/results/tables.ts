@@ -95,6 +95,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "1 kB, 3 receivers": "Multicast, 3 receivers, 1024 B",
     }),
     mesh: meshTables(read),
+    http: read.text("HTTP gateway"),
     ready: read.matrix("types", { ms: "Multicast, until types are ready" }),
     quiet: read.matrix("program", {
       "packets/s": "Multicast, idle programs with a state, packets",

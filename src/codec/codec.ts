@@ -27,6 +27,8 @@ export interface Codec<T> {
 
   /** True if the payload is encrypted. The schema is then not announced either. */
   readonly isSecret?: boolean | undefined;
+  /** @internal True if its values are payloads, which no other codec of the topic may take as values. */
+  readonly isRaw?: true;
 }
 
 /** When a codec validates values: on encode and decode, on decode only, or never. */

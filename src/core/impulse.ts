@@ -295,7 +295,11 @@ export class Impulse<T = unknown> {
     const state = this.state;
     const isOwnCodec = (state & states.decoded) !== 0 && this.codec === neuron.codec;
     // The message has the neuron's topic, so its value is a V by contract.
-    if (isOwnCodec || (state & states.sentValue) !== 0) return this.value as unknown as V;
+    if (isOwnCodec) return this.value as unknown as V;
+    if ((state & states.sentValue) !== 0) {
+      const isRaw = this.codec?.isRaw ?? neuron.codec.isRaw;
+      return isRaw ? this.decodeBy(neuron) : (this.value as unknown as V);
+    }
     if ((state & (states.decoded | states.severalCodecs)) !== 0) return this.valueByAnother(neuron);
     const value = this.decodeBy(neuron);
     // From now on, `address` records which codec decoded the value.

@@ -225,7 +225,7 @@ export function checkNeuronCopy(what: string, given: unknown): void {
 }
 
 /** @throws {UsageError} */
-function keyInField(value: unknown, field: string, topic: string): string {
+export function keyInField(value: unknown, field: string, topic: string): string {
   const key = (value as Record<string, unknown> | null | undefined)?.[field];
   if (typeof key === "string" || typeof key === "number") return `${key}`;
   throw wrongArgument(`the key field ${field} of a value of ${topic}`, key, "a string or a number");

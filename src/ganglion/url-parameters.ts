@@ -1,5 +1,6 @@
 /** Reads the parameters of a URL. Each transport declares its parameters in a table. */
 
+import { millisecondsOf } from "../util/text/duration.ts";
 import { urlError } from "./url.ts";
 
 /** Converts the text of one parameter. `refuse` throws a `UsageError` about the URL. */
@@ -54,6 +55,10 @@ export const asNumber: Reader<number> = (text, name, refuse) =>
   /^\d{1,15}$/.test(text)
     ? Number(text)
     : refuse(`its ${name} is ${text || "empty"}; write a whole number, with digits only`);
+
+export const asDuration: Reader<number> = (text, name, refuse) =>
+  Math.round(millisecondsOf(text) ?? 0) ||
+  refuse(`its ${name} is ${text || "empty"}; write a duration above 0, such as 90s, 10m or 2h`);
 
 export const asFlag: Reader<boolean> = (text, name, refuse) =>
   flagIn(text) ?? refuse(`its ${name} is ${text}; write it without a value, or true or false`);

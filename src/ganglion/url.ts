@@ -141,7 +141,7 @@ function splitTcp(url: string, portDefault: number, mayHavePath = false): UrlPar
 function splitUrl(url: string, scheme: string): URL {
   try {
     // `URL` has special rules for the schemes of the web: it would guess a missing host, for example.
-    return new URL(url.replace(/^ws/i, "x"));
+    return new URL(url.replace(/^(?:ws|http)/i, "x"));
   } catch (cause) {
     throw urlError(url, explainInvalidUrl(url, scheme), cause);
   }

@@ -310,7 +310,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** The reply topic for a request topic; undefined if this plexus has no handler for it. */
   protected answerTopicOf(topic: string): string | undefined {
-    return this.#requests.replyTopicOf(topic);
+    return this.#requests.questionOf(topic)?.answered.name;
   }
 
   /** @internal Loads the code for kept values and request/reply before its first use. */
@@ -744,6 +744,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       },
       keptCount: (topic) => this.#control.services?.kept.keptCount(topic) ?? 0,
       answerTopic: (topic) => this.answerTopicOf(topic),
+      question: (topic) => this.#requests.questionOf(topic),
       hasPatterns: () => this.hasPatterns,
       patterns: () => this.#ganglia.wantedPatterns(),
       requests: () => this.#requests.service?.stats(),

@@ -6,6 +6,7 @@ import type { Counts, Histogram, RequestStats } from "../core/stats.ts";
 import { hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { checkCount } from "../util/checks/ranges.ts";
+import { type Labels, lineOf, type Sample, textOf } from "./metric-text.ts";
 
 /** Options of `openMetrics`. */
 export interface OpenMetricsOptions {
@@ -95,14 +96,10 @@ const counters: Readonly<
   queueDepth: ["queued_messages", "Messages waiting in queues now"],
 };
 
-type Labels = Readonly<Record<string, string>>;
-
 interface Counted {
   readonly labels: Labels;
   readonly counts: Counts;
 }
-
-type Sample = readonly [labels: Labels, value: number];
 
 function familiesOf(prefix: string, all: readonly Counted[]): readonly string[] {
   // "as": these are its keys.
@@ -172,27 +169,4 @@ function histogramLinesOf(name: string, topic: string, histogram: Histogram): re
     lineOf(`${name}_count`, [{ topic }, count]),
     lineOf(`${name}_sum`, [{ topic }, sumMs / 1_000]),
   ];
-}
-
-function lineOf(name: string, [labels, value]: Sample): string {
-  const pairs = Object.entries(labels).map(([label, text]) => `${label}="${escaped(text)}"`);
-  return `${name}${pairs.length === 0 ? "" : `{${pairs.join(",")}}`} ${value}`;
-}
-
-/** A metric family. Source: OpenMetrics 1.0, "Text format". */
-function textOf(
-  name: string,
-  type: "counter" | "gauge",
-  help: string,
-  samples: readonly Sample[],
-): string {
-  const unit = name.endsWith("_bytes") ? [`# UNIT ${name} bytes`] : [];
-  const sampleName = type === "counter" ? `${name}_total` : name;
-  const lines = samples.map((sample) => lineOf(sampleName, sample));
-  return [`# TYPE ${name} ${type}`, ...unit, `# HELP ${name} ${help}`, ...lines, ""].join("\n");
-}
-
-/** OpenMetrics 1.0, "Escaping". A topic may contain quotes and backslashes. */
-function escaped(text: string): string {
-  return text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n");
 }

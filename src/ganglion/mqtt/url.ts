@@ -1,9 +1,9 @@
 /** Parses and opens `mqtt://` and `mqtts://` URLs. */
 import { checkOptions } from "../../util/checks/options.ts";
-import { millisecondsOf } from "../../util/text/duration.ts";
 import type { MqttGanglion } from "../mqtt.ts";
 import { type GanglionUrls, hasLogin, parseAddressUrl, schemeOf, urlError } from "../url.ts";
 import {
+  asDuration,
   asFile,
   asFlag,
   asText,
@@ -49,10 +49,6 @@ const asDiscover: Reader<boolean | string> = (text, name) => {
     warnOfWord(name, "discovery is on, with that word as its prefix");
   return flag ?? text;
 };
-
-const asDuration: Reader<number> = (text, name, refuse) =>
-  Math.round(millisecondsOf(text) ?? 0) ||
-  refuse(`its ${name} is ${text || "empty"}; write a duration above 0, such as 90s, 10m or 2h`);
 
 const parameters = {
   prefix: asText,

@@ -68,7 +68,7 @@ export class Admission<User> {
         throw new PeerError("data before the welcome");
       const hello = readJson<Hello>(frame, { ...helloShape, ...clientNoticeShape });
       if (hello.secret.length < secretLengthMin) throw new PeerError("a secret that is too short");
-      const grant = await this.#authorize(first, hello.token);
+      const grant = await grantFor(this.#options, first, hello.token);
       if (!this.#pending.has(reject)) return;
       if (typeof grant === "string") return reject(closeCodes.refused, grant);
       session = this.#owner.sessionFor(hello, grant);
@@ -98,27 +98,27 @@ export class Admission<User> {
     });
   }
 
-  /** @returns The permissions, or the reason for a refusal. */
-  async #authorize(
-    request: UpgradeRequest,
-    given: string | undefined,
-  ): Promise<Grant<User> | string> {
-    const { token, authorize } = this.#options;
-    if (token !== undefined && given === undefined) return "a token is required";
-    if (token !== undefined && !isSameSecret(token, given ?? "")) return "the token is wrong";
-    // Browsers always send an origin, and a page cannot remove it.
-    if (authorize === undefined) return Grant.all(request.headers.origin === undefined);
-    const permissions: unknown = await authorize(request, given);
-    if (!permissions) return "not authorized";
-    if (typeof permissions === "object") return new Grant<User>(permissions, true);
-    throw new TypeError(
-      "authorize must return permissions such as { receive: [Temperature] }, or false",
-    );
-  }
-
   close(): void {
     for (const reject of [...this.#pending]) reject(closeCodes.goingAway, "the server is closing");
   }
+}
+
+/** @returns The permissions, or the reason for a refusal. */
+export async function grantFor<User>(
+  { token, authorize }: Pick<WebSocketServerOptions<User>, "token" | "authorize">,
+  request: UpgradeRequest,
+  given: string | undefined,
+): Promise<Grant<User> | string> {
+  if (token !== undefined && given === undefined) return "a token is required";
+  if (token !== undefined && !isSameSecret(token, given ?? "")) return "the token is wrong";
+  // Browsers always send an origin, and a page cannot remove it.
+  if (authorize === undefined) return Grant.all(request.headers.origin === undefined);
+  const permissions: unknown = await authorize(request, given);
+  if (!permissions) return "not authorized";
+  if (typeof permissions === "object") return new Grant<User>(permissions, true);
+  throw new TypeError(
+    "authorize must return permissions such as { receive: [Temperature] }, or false",
+  );
 }
 
 export function remoteOf({ socket }: UpgradeRequest): string {

@@ -229,7 +229,8 @@ export class ControlGuard {
       if (typeof topic === "string" && grant.send.has(topic)) return value;
       if (snapshot.topic === answersTopic || !this.#isVisible(content)) return [];
       const hidesReply = typeof answerTopic === "string" && !grant.sees(answerTopic);
-      return hidesReply ? withObject(value, { ...content, answerTopic: undefined }) : value;
+      if (!hidesReply) return value;
+      return withObject(value, { ...content, answerTopic: undefined, failure: undefined });
     });
     return { ...snapshot, values };
   }

@@ -102,7 +102,7 @@ export async function openWebSocketUrl(
   return new WebSocketServerGanglion(serverOptions);
 }
 
-async function readToken(path: string): Promise<string> {
+export async function readToken(path: string): Promise<string> {
   // `trim` also removes a byte order mark.
   const token = (await readFile(path, true)).trim();
   // Windows PowerShell's `>` writes UTF-16, which has zero bytes when read as UTF-8.

@@ -95,11 +95,8 @@ export class Grant<User = unknown> {
 
   /** The permissions without `authorize`. */
   static all<User>(isTrusted: boolean): Grant<User> {
-    const all = [">"];
-    return new Grant<User>(
-      { send: all, receive: all, answer: all, seesNetwork: true, isTrusted },
-      false,
-    );
+    // "as": it has no user.
+    return (isTrusted ? trusted : untrusted) as Grant<User>;
   }
 
   /** Whether the client may know that a topic exists. */
@@ -121,3 +118,7 @@ export class Grant<User = unknown> {
     return [this.user, this.#name, this.seesNetwork, this.isTrusted, ...lists];
   }
 }
+
+const all: Permissions = { send: [">"], receive: [">"], answer: [">"], seesNetwork: true };
+const untrusted = new Grant(all, false);
+const trusted = new Grant({ ...all, isTrusted: true }, false);

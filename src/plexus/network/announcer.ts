@@ -109,7 +109,8 @@ export class Announcer {
         type = new TypeStats(isFirst ? sentCount : 0, nowMs);
         this.#types.set(topic, type);
       }
-      if (type.codec !== sample.codec || this.#schemaBudget.fitsNow(topic)) {
+      const isNew = type.codec !== sample.codec || type.question !== sample.question;
+      if (isNew || this.#schemaBudget.fitsNow(topic)) {
         newSchemas.push([type, sample]);
       }
       if (!isDescribed) {
@@ -169,17 +170,22 @@ export class Announcer {
     for (const [type, sample] of types) {
       if (systemClock.nowMs() > endsMs) return false;
       type.codec = sample.codec;
+      type.question = sample.question;
       this.#announceSchema(sample);
     }
     return true;
   }
 
-  #announceSchema({ topic, codec }: TypeSample): void {
+  #announceSchema({ topic, codec, question }: TypeSample): void {
     this.cache.withdraw(keyOf.schema(topic), this.#sequence++);
     const schema = this.#info.announcesSchemas ? announcedSchemaOf(codec) : undefined;
-    if (schema === undefined) this.#schemaBudget.free(topic);
-    else if (this.#schemaBudget.reserve(topic, lengthOf(schema))) {
-      this.#keep({ kind: "schema", topic, ...schema });
+    if (schema === undefined) return this.#schemaBudget.free(topic);
+    // The errors of an encrypted type carry no readable data.
+    const isSecret = question?.answered.codec.isSecret === true;
+    const failure = isSecret ? undefined : announcedSchemaOf(question?.failure);
+    const errors = failure && { failure, answerTopic: question?.answered.name };
+    if (this.#schemaBudget.reserve(topic, lengthOf(schema) + (failure ? lengthOf(failure) : 0))) {
+      this.#keep({ kind: "schema", topic, ...schema, ...errors });
     }
   }
 

@@ -177,6 +177,13 @@ interface TroublesDescription {
 interface SchemaDescription extends SchemaText {
   readonly kind: "schema";
   readonly topic: string;
+  /**
+   * The schema of the data in the errors of the plexus's handler. It is no description of its own,
+   * because earlier versions report an unknown kind as an error.
+   */
+  readonly failure?: SchemaText | undefined;
+  /** Present with `failure`, which only those may see who may see the reply type. */
+  readonly answerTopic?: string | undefined;
 }
 
 /** A schema as a plexus announces it. */
@@ -235,13 +242,19 @@ const nodeChecks: Checks<NodeDescription> = {
   isPartial: optional(isFlag),
 };
 
-const schemaChecks: Checks<SchemaDescription> = {
-  kind: isText,
-  topic: isText,
+const schemaTextChecks: Checks<SchemaText> = {
   notation: isText,
   text: isText,
   typeName: optional(isText),
   descriptorSet: optional(isText),
+};
+
+const schemaChecks: Checks<SchemaDescription> = {
+  ...schemaTextChecks,
+  kind: isText,
+  topic: isText,
+  failure: optional(hasShape(schemaTextChecks)),
+  answerTopic: optional(isText),
 };
 
 const isPace = hasShape<PaceDescription>({

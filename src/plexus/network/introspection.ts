@@ -13,7 +13,13 @@ import { TroubleLog } from "./trouble-log.ts";
 export interface IntrospectedPlexus
   extends Pick<
       NodeSources,
-      "synapses" | "receivers" | "keptCount" | "answerTopic" | "hasPatterns" | "patterns"
+      | "synapses"
+      | "receivers"
+      | "keptCount"
+      | "answerTopic"
+      | "question"
+      | "hasPatterns"
+      | "patterns"
     >,
     Pick<ActivitySource, "requests"> {
   readonly isSecret: (topic: string) => boolean;

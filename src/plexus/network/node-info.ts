@@ -1,6 +1,7 @@
 /** Collects the data with which a plexus describes itself: its process, transports and types. */
 
 import type { Neuron } from "../../core/neuron.ts";
+import type { Question } from "../../core/question.ts";
 import type { TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { version } from "../../util/version.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
@@ -41,6 +42,7 @@ export interface NodeSources {
   readonly keptCount: (topic: string) => number;
   /** The reply topic for a request topic; undefined if the plexus has no handler for it. */
   readonly answerTopic: (topic: string) => string | undefined;
+  readonly question: (topic: string) => Question | undefined;
   /** Whether the plexus forwards topics that it does not know yet. */
   readonly hasPatterns: () => boolean;
   readonly patterns: () => readonly WantedPattern[];
@@ -126,6 +128,7 @@ export function nodeInfoOf(
           awaitedCount: awaited.get(topic) ?? 0,
           answerTopic: sources.answerTopic(topic),
           codec: codecs.of(synapse),
+          question: sources.question(topic),
           activity: own,
           activityVersion: own?.version,
           arrivalsPerSecond: own?.receivedCount ? perSecondOf(own.arrived, nowMs) : undefined,

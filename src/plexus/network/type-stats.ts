@@ -1,5 +1,6 @@
 /** Computes the rate and busy time of one type, and decides when its description is sent again. */
 import type { Neuron } from "../../core/neuron.ts";
+import type { Question } from "../../core/question.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
 import { describeActivity } from "./describe-activity.ts";
 import type { KeptDescription, TypeDescription } from "./description.ts";
@@ -18,6 +19,8 @@ export interface TypeSample {
   readonly awaitedCount: number;
   readonly answerTopic: string | undefined;
   readonly codec: Neuron["codec"] | undefined;
+  /** Present if the plexus has a handler for requests of this type. */
+  readonly question?: Question | undefined;
   /** Present if `topic` is a pattern. */
   readonly patternUse?: string | undefined;
   readonly activity?: TypeActivity | undefined;
@@ -58,6 +61,8 @@ const keptMembers = ["hasKeys", "keyField", "isDurable", "staleAfterMs", "keyCou
 export class TypeStats {
   /** The codec whose schema was sent. */
   codec: Neuron["codec"] | undefined;
+  /** The question whose failure schema was sent with it. */
+  question: Question | undefined;
   #announced: TypeSample | undefined;
   #announcedMs = Number.NEGATIVE_INFINITY;
   #announcedPerSecond: number | undefined;

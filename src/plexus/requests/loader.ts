@@ -35,7 +35,7 @@ const sendingMsMax = 100;
 
 /** A request type that is handled here. */
 interface HandledTopic {
-  readonly replyTopic: string;
+  readonly question: Question;
   readonly registration: Registration;
 }
 
@@ -87,7 +87,7 @@ export class RequestLoader {
       },
       () => begun,
     );
-    this.#handled.set(topic, { replyTopic: answered.name, registration });
+    this.#handled.set(topic, { question, registration });
     const begin = async ({ responder }: RequestService): Promise<void> => {
       if (this.#handled.get(topic)?.registration !== registration || this.#isDraining) return;
       handle = responder.answer(question, handler, limits);
@@ -110,8 +110,8 @@ export class RequestLoader {
     );
   }
 
-  replyTopicOf(topic: string): string | undefined {
-    return this.#handled.get(topic)?.replyTopic;
+  questionOf(topic: string): Question | undefined {
+    return this.#handled.get(topic)?.question;
   }
 
   ask(question: Question, value: unknown, options: AskOptions): Promise<unknown> {

@@ -294,11 +294,16 @@ With an MQTT broker, ?discover adds the devices that announce themselves to Home
 Assistant, and --routes adds devices with topics of their own. The routes apply
 to the first MQTT URL. The bridge is then the sender of the devices' values.
 
+An http:// or https:// URL with ?bind is a gateway for other languages: they
+publish, ask and read state there, and Prometheus reads /metrics. Beyond
+loopback it needs &tokenFile=FILE.
+
 On a terminal, a status line shows the rates and losses of each transport. On
 Ctrl-C or SIGTERM, the bridge sends what is queued for up to two seconds, prints
 its totals, and exits with 0.
 
 Examples:
   npx plexo bridge multicast:// nats://127.0.0.1 --topic "dev.brewery.>"
+  npx plexo bridge "http://127.0.0.1:8080?bind" multicast://
   npx plexo bridge "mqtt://127.0.0.1?discover" --topic "plexo.devices.>"
   npx plexo bridge mqtt://127.0.0.1 --routes routes.js --topic "plexo.devices.>"`;

@@ -61,6 +61,8 @@ interface Directory {
 export interface MonitorSendOptions {
   /** The key of the value, for a kept type with keys. It must be what `keep` returns for the value. */
   readonly key?: string | undefined;
+  /** @internal How to keep the value, whatever the network describes now. */
+  readonly kept?: { readonly staleAfterMs: number | undefined } | undefined;
 }
 
 const optionTable: OptionTable<MonitorOptions> = {
@@ -68,7 +70,7 @@ const optionTable: OptionTable<MonitorOptions> = {
   onEvent: "a function",
   onlyMessages: "a boolean",
 };
-const sendOptionTable: OptionTable<MonitorSendOptions> = { key: "a string" };
+const sendOptionTable: OptionTable<MonitorSendOptions> = { key: "a string", kept: "an object" };
 
 const checkIntervalMs = 250;
 /** Reading the drop counters takes milliseconds with thousands of topics. */
@@ -211,7 +213,7 @@ export class Monitor implements AsyncDisposable {
     this.#checkOpen();
     const [plexus, queue, kept] = [this.#plexus, this.#queue, this.#kept];
     this.#sender ??= new RawSender({ plexus, network: this.network, queue, kept });
-    await this.#sender.send(topic, payload, options.key);
+    await this.#sender.send(topic, payload, options);
   }
 
   /**

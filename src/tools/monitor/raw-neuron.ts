@@ -13,5 +13,5 @@ export function rawNeuron(
   const parts = topic.split(".");
   const [type = "", name = ""] = parts.slice(-2);
   const namespace = new Namespace(parts.slice(0, -2).join("."));
-  return new Neuron(type, namespace, { name, encode: asIs, decode }, options);
+  return new Neuron(type, namespace, { name, encode: asIs, decode, isRaw: true }, options);
 }

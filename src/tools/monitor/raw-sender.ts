@@ -17,6 +17,11 @@ interface RawSenderOwner {
   readonly kept: KeptTopics;
 }
 
+interface SendOptions {
+  readonly key?: string | undefined;
+  readonly kept?: { readonly staleAfterMs: number | undefined } | undefined;
+}
+
 /** A value that the plexus keeps only because it was sent here. */
 interface Held {
   readonly payload: Uint8Array;
@@ -41,13 +46,14 @@ export class RawSender {
   }
 
   /** @throws {UsageError | ClosedError} (rejects) */
-  async send(topic: string, payload: Uint8Array, key: string | undefined): Promise<void> {
+  async send(topic: string, payload: Uint8Array, { key, kept: given }: SendOptions): Promise<void> {
     const { plexus, network } = this.#owner;
     if (typeof topic !== "string")
       throw wrongArgument("the topic given to send", topic, "a string");
     checkTopic(topic);
     const own = plexus.internals.synapses.find(topic)?.kept;
-    const kept = own ?? network.type(topic)?.kept;
+    const kept =
+      own ?? (given ? { ...given, hasKeys: key !== undefined } : network.type(topic)?.kept);
     // The program's own neuron computes the key itself.
     const isRaw = own === undefined || own.usesSentKeys;
     if (kept?.hasKeys === true && isRaw && key === undefined) {

@@ -91,6 +91,8 @@ export interface TypeListener {
   readonly answerTopic: string | undefined;
   /** The schema of its replies. */
   readonly answerSchema?: SchemaText | undefined;
+  /** The schema of its errors' data (`Question.failure`). Absent if its requests have no schema. */
+  readonly failureSchema?: SchemaText | undefined;
   /** How often its reactants (handlers) were called. */
   readonly deliveredCount: number;
   /** How long its reactants have gone without finishing a call; undefined if none is busy. */
@@ -295,7 +297,8 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       if (value.reactantCount > 0) {
         const { answerTopic } = value;
         const answerSchema = answerTopic ? this.#schemasOf(answerTopic).get(node) : undefined;
-        listeners.push({ ...listenerOf(node, value, schema), answerSchema });
+        const failureSchema = answerTopic ? this.#failureOf(topic, node) : undefined;
+        listeners.push({ ...listenerOf(node, value, schema), answerSchema, failureSchema });
       }
       if (value.arrivalsPerSecond !== undefined) arrivalRates.push(value.arrivalsPerSecond);
     }
@@ -444,6 +447,11 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       schemas.set(sender, { notation, text, ...descriptors });
     }
     return schemas;
+  }
+
+  #failureOf(topic: string, node: string): SchemaText | undefined {
+    const entry = this.#liveEntries(keyOf.schema(topic)).find(({ sender }) => sender === node);
+    return entry?.value.kind === "schema" ? entry.value.failure : undefined;
   }
 
   /** Returns the entries of the plexuses that are still online. */

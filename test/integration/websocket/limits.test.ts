@@ -1,8 +1,10 @@
 import { expect, test } from "vitest";
+import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { originOfText } from "../../../src/core/impulse-id.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Question } from "../../../src/core/question.ts";
+import { keyOf, networkNeuron } from "../../../src/plexus/network/description.ts";
 import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
 import { Network } from "../../../src/tools/network/index.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
@@ -122,4 +124,19 @@ test("a description does not name a reply type that the client may not see", asy
   using network = new Network((await visit(server)).plexus);
   await until(() => expect(network.type(Reading.name)?.listeners).toHaveLength(1));
   expect(JSON.stringify(network.types)).not.toContain("Secret");
+});
+
+test.for([true, false])("the failure schema is as visible as the reply type: %s", async (sees) => {
+  const Order = new Neuron("Order", namespace, jsonCodec(z.number()));
+  const receive = sees ? [Order, Secret] : [Order];
+  const server = await serve({ authorize: () => ({ receive, seesNetwork: true }) });
+  const failure = jsonCodec(z.object({ missingHops: z.string() }));
+  server.plexus.answer(new Question(Order, Secret, { failure }), () => "rice");
+  const { plexus } = await visit(server);
+  // What has arrived, since `Network` shows no failure schema without a reply type.
+  using state = plexus.state(networkNeuron);
+  await until(() => expect(state.all(keyOf.schema(Order.name))).toHaveLength(1));
+  const arrived = JSON.stringify(state.all(keyOf.schema(Order.name)));
+  expect(arrived.includes("missingHops")).toBe(sees);
+  expect(arrived.includes("Secret")).toBe(sees);
 });

@@ -1,10 +1,12 @@
-/** Observers: they read what the console and the logger have, and add it to the history. */
+/** Observers: they read what the console, the gateway and the logger have, and add it to the history. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
+import type { StateEntry } from "plexo";
 import type { SchemaText } from "plexo/network";
 import { openRecording } from "plexo/record";
 import { loadDecoder, readFields } from "plexo/schemas";
 import { readExports } from "./exports.ts";
-import { type Item, nowMs, readingItem } from "./history.ts";
+import { type Item, nowMs, type Reports, readingItem } from "./history.ts";
 import type { Program } from "./program.ts";
 
 // Tools show a `Level` in tenths, as it is on the wire, so that type is not among these.
@@ -13,6 +15,7 @@ keptTopics.push("plexo.devices.Reading.json");
 const recordedTopics = [...keptTopics, "dev.brewery.Bubble.json", "dev.brewery.Sample.avro"];
 
 type ConsoleEntry = { key: string; unit?: string; content: { json?: string }; stale?: object };
+type GatewayEntry = StateEntry<object> & { units: { value?: string } };
 
 function parseItem(topic: string, json: string, unit: string | undefined): Item {
   const type = topic.split(".")[2];
@@ -47,6 +50,48 @@ export async function pollConsole(program: Program): Promise<void> {
         last.set(topic + key, JSON.stringify(shown));
       }
     }
+  }
+}
+
+/** Reads the state once a second, and makes a request every other second, as a script would. */
+export async function pollGateway(program: Program): Promise<void> {
+  const { run, history, output } = program;
+  const [, origin] = /between (http:\S+)/.exec(output) ?? [];
+  const last = new Map<string, Reports["shown"]>();
+  const read = async (topic: string): Promise<void> => {
+    const { entries = [] } = (await (await fetch(`${origin}/state/${topic}`)).json()) as {
+      entries?: GatewayEntry[];
+    };
+    const listed = new Set<string>();
+    const show = (id: string, shown: Reports["shown"]) => {
+      if (!isDeepStrictEqual(last.get(id), shown)) history.add("shown", run, shown);
+      last.set(id, shown);
+    };
+    for (const { key, value, units, isStale, senderName } of entries) {
+      const item = parseItem(topic, JSON.stringify(value), units.value);
+      show(topic + key, { ...item, key, view: item.type, isFresh: !isStale, senderName });
+      listed.add(topic + key);
+    }
+    for (const [id, shown] of last)
+      if (id.startsWith(topic) && !listed.has(id)) show(id, { ...shown, isFresh: false });
+  };
+  const ask = async (serial: string): Promise<void> => {
+    history.add("asked", run, { type: "Dose", serial });
+    const body = JSON.stringify({ tank: "A", serial, value: 1 });
+    const url = `${origin}/ask/dev.brewery.Dose.json?timeout=2s`;
+    const reply = (await fetch(url, { method: "POST", body })
+      .then((response) => response.json())
+      .catch(() => ({ reason: "gone" }))) as { reason?: string; serial?: string };
+    const reason = reply.reason === "unknown-topic" ? "nobody" : reply.reason;
+    const outcome = reason ?? (reply.serial === serial ? "replied" : "wrong-reply");
+    history.add("ended", run, { serial, outcome });
+  };
+  for (let count = 1; !program.hasEnded; await sleep(1_000), count++) {
+    if (count % 2 === 0) void ask(`${run.name}/${count}`);
+    const startMs = nowMs();
+    const results = await Promise.allSettled(keptTopics.map(read));
+    if (results.some(({ status }) => status === "rejected") || nowMs() - startMs > 750)
+      history.trouble(run.place, "stall", startMs, nowMs());
   }
 }
 

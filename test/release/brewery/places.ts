@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { plexo } from "./exports.ts";
 import type { Run } from "./history.ts";
-import { pollConsole, readRecording } from "./observers.ts";
+import { pollConsole, pollGateway, readRecording } from "./observers.ts";
 import type { Program } from "./program.ts";
 
 export interface Launch extends Run {
@@ -65,6 +65,11 @@ export const places: Readonly<Record<string, Place>> = {
     args: ({ url }) => [plexo, "console", "--no-open", "--port", "0", "--via", url],
     isUp: ({ output }) => output.includes("#token="),
     observe: pollConsole,
+  },
+  gateway: {
+    args: ({ url }) => [plexo, "bridge", "http://127.0.0.1:0?bind", url],
+    isUp: ({ output }) => output.includes("between http:"),
+    observe: pollGateway,
   },
   tool: {
     args: ({ version, url }) => [plexo, ...version.split(" "), "--via", url],

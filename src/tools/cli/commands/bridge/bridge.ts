@@ -2,6 +2,7 @@
 
 import type { Counts } from "plexo";
 import { type Ganglion, type OpenOptions, Plexus, UsageError } from "plexo";
+import type { HttpGatewayServer } from "plexo/http";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import { describeTransports } from "../../connect/listen.ts";
 import { joinAll, withLoginHidden } from "../../connect/via.ts";
@@ -50,12 +51,14 @@ export async function bridge(
   const stopReports = reportIncidents(plexus, shown, { quiet, isBridge: true });
   let timer: NodeJS.Timeout | undefined;
   let status: BridgeStatus | undefined;
+  const gateways: HttpGatewayServer[] = [];
+  const transportUrls = urls.filter((url) => !isHttp(url));
   try {
     for (const topic of topics) await plexus.adapt(topic);
     const exposure = topics.includes(">") ? exposureWarning(urls, shell.env) : undefined;
     if (exposure !== undefined) report(shown, exposure);
     const ganglia: Ganglion[] = [];
-    for (const url of urls) {
+    for (const url of transportUrls) {
       // "as": only an MQTT transport has the option `routes`.
       const own = url === brokerUrl && routes ? ({ routes } as OpenOptions) : {};
       ganglia.push(
@@ -67,8 +70,13 @@ export async function bridge(
         )),
       );
     }
-    const places = ganglia.map((each, index) => describeTransports([each], urls.slice(index)));
-    const running = new BridgeStatus(ganglia, places);
+    for (const url of urls.filter(isHttp)) {
+      const { serveHttp } = await import("plexo/http");
+      gateways.push(await serveHttp(plexus, url.trim(), { topics, ignored }));
+    }
+    const names = ganglia.map((each, at) => describeTransports([each], transportUrls.slice(at)));
+    const places = [...gateways.map(({ url }) => url), ...names];
+    const running = new BridgeStatus(ganglia, names);
     status = running;
     const what = topics.map((each) => (each === ">" ? "all topics" : each)).join(", ");
     const where = `between ${places.length === 1 ? "the devices and " : ""}${places.join(" and ")}`;
@@ -80,6 +88,7 @@ export async function bridge(
   } finally {
     clearInterval(timer);
     screen?.replace([]);
+    await Promise.all(gateways.map((each) => each.close()));
     // Messages that are dropped during the shutdown are still reported.
     await plexus.close().finally(stopReports);
   }
@@ -87,9 +96,13 @@ export async function bridge(
   return exitCodes.done;
 }
 
+function isHttp(url: string): boolean {
+  return /^\s*https?:/i.test(url);
+}
+
 /** @throws {UsageError} */
 function checkUrls(urls: readonly string[], hasDevices: boolean): void {
-  if (urls.length < 2 && !hasDevices) {
+  if ((urls.length < 2 && !hasDevices) || urls.every(isHttp)) {
     throw new UsageError(
       "a bridge needs at least two URLs, as in: plexo bridge nats://127.0.0.1 multicast://; " +
         "one MQTT URL is enough with ?discover or --routes",

@@ -7,11 +7,12 @@ const key = /[?&](?:key|curve)=/;
 const login = /[?&](?:user|credentials|nkey|tokenFile)=/;
 /** A Unix-domain socket admits only the same user. */
 const isLocal = (url: string): boolean => /^\s*\w+\+ipc:/i.test(url);
-const isServer = (url: string): boolean => /^\s*wss:.*[?&]bind(?:=true|=?)(?:&|$)/i.test(url);
-/** The key of a WebSocket server belongs to its certificate, and keeps nobody out. */
+const isServer = (url: string): boolean =>
+  /^\s*(?:wss|https):.*[?&]bind(?:=true|=?)(?:&|$)/i.test(url);
+/** The key of a WebSocket or HTTP server belongs to its certificate, and keeps nobody out. */
 const namesKey = (url: string): boolean => key.test(url) && !isServer(url);
 const hasTls = (url: string): boolean =>
-  /^\s*(?:mqtts|wss):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
+  /^\s*(?:mqtts|wss|https):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
 
 /** The warning for a bridge that forwards all topics between these URLs, if it needs one. */
 export function exposureWarning(

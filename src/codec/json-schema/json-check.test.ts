@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { z } from "zod";
-import { JsonCheck } from "./json-schema-check.ts";
+import { JsonCheck } from "./json-check.ts";
 
 function check(schema: object, value: unknown): string[] {
   const misfits = new JsonCheck(JSON.stringify(schema)).misfitsOf(value);

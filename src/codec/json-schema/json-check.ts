@@ -6,15 +6,9 @@
  * other documents, treats `oneOf` as `anyOf`, and needs no optional package.
  */
 import { createContext, Script } from "node:vm";
-import { isSameData } from "../../../codec/json-schema/deep-equal.ts";
-import { hints } from "../../../codec/json-schema/hints.ts";
-import {
-  type Keywords,
-  lookUp,
-  type Part,
-  partsByName,
-  partsIn,
-} from "../../../codec/json-schema/subschema.ts";
+import { isSameData } from "./deep-equal.ts";
+import { hints } from "./hints.ts";
+import { type Keywords, lookUp, type Part, partsByName, partsIn } from "./subschema.ts";
 
 export interface Misfit {
   /** The place in the value, as a JSON pointer. */

@@ -1,0 +1,92 @@
+/** Reads the value of a request: JSON, or a form whose strings a schema converts. */
+import { Buffer, isUtf8 } from "node:buffer";
+import type { IncomingMessage } from "node:http";
+import type { SchemaField } from "../../codec/json-schema/fields.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import { Problem } from "./problem.ts";
+
+/** A value, and its JSON text, in which no integer is rounded. */
+export interface Posted {
+  readonly json: string;
+  readonly value: unknown;
+}
+
+const numberPattern = /^([+-]?)0*(\d+)(\.\d+)?(e[+-]?\d+)?$/i;
+
+/** @throws {Problem} (rejects) */
+export function readBody(request: IncomingMessage, bytesMax: number): Promise<Buffer> {
+  const { "content-length": length, "content-encoding": encoding = "identity" } = request.headers;
+  const tooLarge = (): Problem =>
+    new Problem(413, "too-large", `the body has more than ${bytesMax} bytes (messageBytesMax)`);
+  return new Promise((resolve, reject) => {
+    if (Number(length) > bytesMax) throw tooLarge();
+    if (encoding !== "identity") throw new Problem(415, "unsupported", "the body is compressed");
+    if (request.readableEnded)
+      throw new Error("a body parser has read the request before the gateway");
+    const chunks: Buffer[] = [];
+    let size = 0;
+    request.on("data", (chunk: Buffer) => {
+      size += chunk.length;
+      if (size <= bytesMax) chunks.push(chunk);
+      else if (size - chunk.length <= bytesMax) reject(tooLarge());
+    });
+    request.on("end", () => resolve(Buffer.concat(chunks)));
+    const cut = (): void => reject(new Problem(400, "malformed", "the body is incomplete"));
+    if (request.on("error", cut).destroyed) cut();
+  });
+}
+
+/** @throws {Problem} */
+export function parseBody(body: Buffer, type: string, fields: SchemaField | undefined): Posted {
+  const isForm = /^application\/x-www-form-urlencoded/i.test(type);
+  if (!isForm && !/^(?:$|text\/plain|application\/(?:[\w.-]+\+)?json)/i.test(type))
+    throw new Problem(
+      415,
+      "unsupported",
+      "send JSON, or a form as application/x-www-form-urlencoded",
+    );
+  try {
+    if (!isUtf8(body)) throw new Error("it has other bytes");
+    const json = body.toString().replace(/^\ufeff/, "");
+    // `curl -d` and many devices declare JSON as a form.
+    if (isForm && /^\s*[^[{"=][^=]*=/.test(json))
+      return parseForm(new URLSearchParams(json), fields);
+    return { json, value: JSON.parse(json) };
+  } catch (cause) {
+    throw new Problem(400, "malformed", `the body is not JSON in UTF-8: ${reasonOf(cause)}`);
+  }
+}
+
+/** A string that does not fit its field stays a string, so that the schema check names it. */
+export function parseForm(form: URLSearchParams, fields: SchemaField | undefined): Posted {
+  const textsByName = new Map<string, string[]>();
+  for (const [name, text] of form)
+    (textsByName.get(name) ?? textsByName.set(name, []).get(name))?.push(text);
+  const members = [...textsByName].flatMap(([name, texts]) => {
+    const field = fields?.at([name]);
+    const isArray = texts.length > 1 || typesOf(field).has("array");
+    const item = isArray ? field?.at(["0"]) : field;
+    const values = texts.map((text) => jsonOf(text, item));
+    const json = isArray ? `[${values.filter(Boolean).join()}]` : values[0];
+    return json === undefined ? [] : `${JSON.stringify(name)}:${json}`;
+  });
+  const json = `{${members.join()}}`;
+  return { json, value: JSON.parse(json) };
+}
+
+function typesOf(field: SchemaField | undefined): ReadonlySet<unknown> {
+  return new Set(field?.variants.flatMap(({ type }) => type ?? []));
+}
+
+/** Undefined for an empty field that cannot be text: it is missing, and never 0. */
+function jsonOf(text: string, field: SchemaField | undefined): string | undefined {
+  const types = typesOf(field);
+  if (types.size === 0 || types.has("string")) return JSON.stringify(text);
+  const word = text.trim().toLowerCase();
+  if (word === "" || word === "null") return types.has("null") ? "null" : undefined;
+  if ((types.has("number") || types.has("integer")) && numberPattern.test(word))
+    return word.replace(numberPattern, "$1$2$3$4").replace(/^\+/, "");
+  if (types.has("boolean") && /^(?:true|on|1)$/.test(word)) return "true";
+  if (types.has("boolean") && /^(?:false|off|0)$/.test(word)) return "false";
+  return JSON.stringify(text);
+}

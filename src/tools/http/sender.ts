@@ -1,0 +1,131 @@
+/** Publishes posted values, and makes requests on behalf of HTTP clients. It never retries. */
+import { setImmediate as nextTick } from "node:timers/promises";
+import { keyInField } from "../../core/neuron.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { millisecondsOf } from "../../util/text/duration.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import type { Posted } from "./body.ts";
+import type { Catalog } from "./catalog.ts";
+import type { Limits } from "./options.ts";
+import { Problem } from "./problem.ts";
+import type { Encoded, ServedType } from "./served-type.ts";
+
+/** The messages that arrive in one event-loop tick. They share one write and one flush. */
+interface Batch {
+  add(send: () => Promise<void>): Promise<unknown>;
+}
+
+const flushMsMax = 10_000;
+const timeoutMsMax = 3_600_000;
+
+export class Sender {
+  readonly #plexus: Plexus;
+  readonly #catalog: Catalog;
+  readonly #limits: Limits;
+  /** The messages that are not flushed yet, also those whose clients have given up. */
+  #unflushedCount = 0;
+  #batch: Batch | undefined;
+
+  constructor(plexus: Plexus, catalog: Catalog, limits: Limits) {
+    this.#plexus = plexus;
+    this.#catalog = catalog;
+    this.#limits = limits;
+  }
+
+  /** Resolves after the flush, with the body of the response. */
+  async publish(
+    type: ServedType,
+    posted: Posted,
+    { payload, schema, warnings }: Encoded,
+    givenKey: string | undefined,
+  ): Promise<string> {
+    const { topic, kept } = type;
+    const key = keyOf(type, posted, givenKey);
+    const isKept = kept !== undefined && (!kept.hasKeys || key !== undefined);
+    if (kept !== undefined && !isKept)
+      warnings.push(
+        'the value is not kept, because its key is unknown; add ?key=, or write keep: "FIELD" in the type',
+      );
+    if (!isKept && !type.hasSubscriber) warnings.push("no known program subscribes to this topic");
+    if (this.#unflushedCount >= this.#limits.clientsMax)
+      throw new Problem(
+        503,
+        "busy",
+        "nothing was sent, because earlier messages have not left yet",
+      );
+    if (isKept) type.senderDescribed(this.#catalog.posterOf(key ?? ""), schema);
+    const limitMs = Math.min(this.#limits.staleAfterMs, kept?.staleAfterMs ?? Infinity);
+    const staleAfterMs = limitMs < Number.MAX_SAFE_INTEGER ? limitMs : undefined;
+    this.#unflushedCount += 1;
+    const batch = (this.#batch ??= this.#startBatch());
+    await batch.add(() =>
+      isKept
+        ? this.#catalog.monitor.send(topic, payload, { key, kept: { staleAfterMs } })
+        : this.#plexus.transmitRaw(topic, payload),
+    );
+    return JSON.stringify({ topic, kept: isKept, key, warnings });
+  }
+
+  /** Resolves with the reply as JSON. */
+  async ask(
+    type: ServedType,
+    payload: Uint8Array,
+    timeout: string | undefined,
+    signal: AbortSignal,
+  ): Promise<string> {
+    const { topic, question, responders } = type;
+    if (question === undefined)
+      throw new Problem(503, "nobody", `no program handles requests of ${topic}`);
+    const timeoutMs = timeout === undefined ? undefined : (millisecondsOf(timeout) ?? 0);
+    if (timeoutMs !== undefined && (timeoutMs < 1 || timeoutMs > timeoutMsMax))
+      throw new Problem(400, "malformed", "timeout must be a duration from 1ms to 1h, such as 5s");
+    const schemas = responders.map(({ answerSchema }) => answerSchema);
+    // A reply does not name its responder, and Avro misreads a value of another version.
+    if (schemas[0]?.notation === "avro" && schemas.some((each) => each?.text !== schemas[0]?.text))
+      throw new Problem(503, "unheard", `the responders of ${topic} have different Avro schemas`);
+    const format = await type.formatOf(schemas[0], question.answered.name);
+    const reply = await this.#plexus.ask(question, payload, { timeoutMs, signal });
+    try {
+      return format.toJson(reply);
+    } catch (cause) {
+      throw new Problem(502, "unreadable", because("the reply cannot be read", cause));
+    }
+  }
+
+  #startBatch(): Batch {
+    const sends: Promise<void>[] = [];
+    const begun = nextTick().then(() => (this.#batch = undefined));
+    const flushed = begun
+      .then(() => Promise.allSettled(sends))
+      .then(() => this.#plexus.flush())
+      .finally(() => (this.#unflushedCount -= sends.length));
+    let timer: ClockTimer;
+    const text = "the message has not left the gateway within 10 s; it may still be delivered";
+    const late = new Promise<never>((_, reject) => {
+      timer = systemClock.startTimer(flushMsMax, () => reject(new Problem(504, "timed-out", text)));
+    });
+    const ended = Promise.race([flushed, late]).finally(() => timer.cancel());
+    return {
+      add(send) {
+        const sending = begun.then(send);
+        sends.push(sending);
+        return Promise.all([sending, ended]);
+      },
+    };
+  }
+}
+
+/** @throws {Problem} if the given key contradicts the value, which would then replace another one. */
+function keyOf(
+  { topic, kept }: ServedType,
+  { value }: Posted,
+  given: string | undefined,
+): string | undefined {
+  const field = kept?.hasKeys ? kept.keyField : undefined;
+  const key = field === undefined ? given : keyInField(value, field, topic);
+  if (given === undefined || (given === key && kept?.hasKeys)) return key;
+  const why =
+    field === undefined ? `${topic} has no keys` : `?key= differs from the field ${field}`;
+  throw new Problem(400, "malformed", why);
+}

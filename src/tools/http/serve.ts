@@ -1,0 +1,140 @@
+/** Serves an HTTP gateway at a URL such as `http://127.0.0.1:8080?bind`. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { hasLogin, parseAuthority, schemeOf, urlError } from "../../ganglion/url.ts";
+import {
+  asDuration,
+  asFile,
+  asFlag,
+  asList,
+  asNumber,
+  readParameters,
+} from "../../ganglion/url-parameters.ts";
+import { readToken } from "../../ganglion/websocket/open-url.ts";
+import { isLoopback } from "../../ganglion/websocket/request-filter.ts";
+import { allHosts, formatAddress } from "../../io/address.ts";
+import { readPemFile, readSecretFile } from "../../io/key-file.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { TransportError, UsageError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { HttpGateway } from "./gateway.ts";
+import type { HttpGatewayOptions } from "./options.ts";
+
+/** What `serveHttp` resolves with. */
+export interface HttpGatewayServer {
+  /** Where it listens, with the port that the system has chosen for port 0. */
+  readonly url: string;
+  /** Closes the gateway and its connections. The plexus stays open. */
+  close(): Promise<void>;
+}
+
+const parameters = {
+  bind: asFlag,
+  tokenFile: asFile,
+  publishTokenFile: asFile,
+  publishByGet: asList,
+  origins: asList,
+  hosts: asList,
+  cert: asFile,
+  key: asFile,
+  staleAfter: asDuration,
+  messageBytesMax: asNumber,
+  requestsPerSecondMax: asNumber,
+  clientsMax: asNumber,
+  seriesMax: asNumber,
+};
+
+/** A client has this long to send its request. */
+const timeouts = {
+  requestTimeout: 30_000,
+  headersTimeout: 10_000,
+  connectionsCheckingInterval: 5_000,
+};
+
+/**
+ * Starts a server with an `HttpGateway`. The parameters of the URL override `options`.
+ * @throws {UsageError} (rejects) if the URL is invalid. @throws {TransportError} if it cannot listen.
+ */
+export async function serveHttp(
+  plexus: Plexus,
+  url: string,
+  options: HttpGatewayOptions = {},
+): Promise<HttpGatewayServer> {
+  const scheme = schemeOf(url);
+  if (hasLogin(url) || /[?&]\w*token=/i.test(url))
+    throw urlError(
+      url,
+      "it has credentials in it, where they would be seen in logs; write tokenFile=FILE",
+    );
+  if (!/^https?:\/\/[^/?#]*\/?(?:\?|$)/i.test(url))
+    throw urlError(url, "write it as http://127.0.0.1:8080?bind");
+  const { address, query } = parseAuthority(url, scheme === "https" ? 443 : 80);
+  const { host = allHosts } = address;
+  const { bind, tokenFile, publishTokenFile, cert, key, staleAfter, ...others } = readParameters(
+    url,
+    query,
+    parameters,
+  );
+  if (bind !== true) throw urlError(url, "plexo serves HTTP, but is no HTTP client; add ?bind");
+  if ([cert, key].some((file) => (file !== undefined) !== (scheme === "https")))
+    throw urlError(url, "TLS needs all of https://, cert=FILE and key=FILE");
+  const all = {
+    ...options,
+    ...others,
+    ...(staleAfter !== undefined && { staleAfterMs: staleAfter }),
+    ...(tokenFile !== undefined && { token: await readToken(tokenFile) }),
+    ...(publishTokenFile !== undefined && {
+      publishTokens: await readPublishTokens(publishTokenFile),
+    }),
+  };
+  if (!isLoopback(host) && (all.token ?? all.authorize ?? all.publishTokens) === undefined)
+    throw urlError(
+      url,
+      `other machines can reach ${host}, so it needs a token; add &tokenFile=FILE`,
+    );
+  const tls = cert && key && { cert: await readPemFile(cert), key: await readSecretFile(key) };
+  const server = tls
+    ? (await import("node:https")).createServer({ ...timeouts, ...tls })
+    : createServer(timeouts);
+  const gateway = new HttpGateway(plexus, all, host);
+  server.maxConnections = 4 * Math.max(1_024, all.clientsMax ?? 0);
+  try {
+    await once(
+      server
+        .on("request", gateway.handle)
+        .listen(address.port, host === allHosts ? undefined : host),
+      "listening",
+    );
+  } catch (cause) {
+    await gateway.close();
+    throw new TransportError(because(`cannot listen on ${formatAddress(address)}`, cause), {
+      cause,
+    });
+  }
+  // "as": it listens on TCP.
+  const { port } = server.address() as AddressInfo;
+  return {
+    url: `${scheme}://${formatAddress({ host, port })}`,
+    async close() {
+      const closed = new Promise((resolve) => server.close(resolve));
+      await gateway.close();
+      server.closeAllConnections();
+      await closed;
+    },
+  };
+}
+
+/** @throws {UsageError} (rejects) */
+async function readPublishTokens(path: string): Promise<Record<string, string>> {
+  const lines = (await readSecretFile(path)).trim().split(/\s*\n\s*/);
+  const tokens = new Map(
+    lines
+      .map((line) => line.split(/\s+/))
+      .flatMap(([topic, token, more]) => (topic && token && !more ? [[topic, token]] : [])),
+  );
+  if (tokens.size === lines.length) return Object.fromEntries(tokens);
+  throw new UsageError(`${path} must have one line "TOPIC TOKEN" for each topic, in UTF-8`, {
+    details: { path },
+  });
+}
