@@ -19,6 +19,7 @@ type Value = ViewedValue<unknown>;
 export class Expiry {
   readonly #view: SubscriberView<unknown>;
   readonly #staleAfterMs: number | undefined;
+  readonly #onlyShortens: boolean;
   readonly #expiredNow: (key: string) => void = () => {};
   /** `copy` is the value with that staleness. It keeps its identity until it changes. */
   readonly #expired = new WeakMap<Value, { readonly stale: ViewedStaleness; copy: Value }>();
@@ -26,12 +27,17 @@ export class Expiry {
   #timer: ClockTimer | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
 
-  /** @param staleAfterMs Overrides that of the senders. */
+  /**
+   * @param staleAfterMs Overrides that of the senders.
+   * @param onlyShortens True if a sender's shorter limit still applies.
+   */
   constructor(
     view: SubscriberView<unknown>,
     staleAfterMs: number | undefined,
+    onlyShortens: boolean,
     expiredNow: (key: string) => void,
   ) {
+    this.#onlyShortens = onlyShortens;
     this.#view = view;
     this.#staleAfterMs = staleAfterMs;
     this.#checkAll();
@@ -82,8 +88,10 @@ export class Expiry {
   #expire(values: readonly Value[], nowMs: number): number {
     let nextMs = Number.POSITIVE_INFINITY;
     for (const value of values) {
-      const staleAfterMs = this.#staleAfterMs ?? value.details?.staleAfterMs;
-      if (staleAfterMs === undefined || this.#expired.has(value)) continue;
+      const sentMs = value.details?.staleAfterMs ?? Infinity;
+      const ownMs = this.#staleAfterMs ?? sentMs;
+      const staleAfterMs = this.#onlyShortens ? Math.min(ownMs, sentMs) : ownMs;
+      if (staleAfterMs === Infinity || this.#expired.has(value)) continue;
       const ageMs = value.details?.recordedAgeMs?.();
       const keptAtMs = ageMs === undefined ? value.keptAtMs : nowMs - ageMs;
       const atMs = keptAtMs + (value.details?.age === "unknown" ? 0 : staleAfterMs);

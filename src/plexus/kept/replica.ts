@@ -163,7 +163,9 @@ export class Replica {
   }
 
   #addUser(staleAfterMs: number | undefined, listener?: ValueListener): User {
-    const expiry = new Expiry(this.view, staleAfterMs, (key) => this.#change(key, user));
+    // The limit of a tool that reads undecoded values is another program's.
+    const isRaw = this.neuron.codec.isRaw === true;
+    const expiry = new Expiry(this.view, staleAfterMs, isRaw, (key) => this.#change(key, user));
     const user: User = { expiry, watchers: new Map(), listener, withheld: new Map() };
     this.#users.add(user);
     return user;

@@ -49,10 +49,10 @@ export function parseBody(body: Buffer, type: string, fields: SchemaField | unde
     if (!isUtf8(body)) throw new Error("it has other bytes");
     const json = body.toString().replace(/^\ufeff/, "");
     // `curl -d` and many devices declare JSON as a form.
-    if (isForm && /^\s*[^[{"=][^=]*=/.test(json))
-      return parseForm(new URLSearchParams(json), fields);
-    return { json, value: JSON.parse(json) };
+    if (isForm && /^\s*[^[{"=][^=]*=/.test(json)) return parseForm(formOf(json), fields);
+    return postedOf(json);
   } catch (cause) {
+    if (cause instanceof Problem) throw cause;
     throw new Problem(400, "malformed", `the body is not JSON in UTF-8: ${reasonOf(cause)}`);
   }
 }
@@ -71,7 +71,30 @@ export function parseForm(form: URLSearchParams, fields: SchemaField | undefined
     return json === undefined ? [] : `${JSON.stringify(name)}:${json}`;
   });
   const json = `{${members.join()}}`;
-  return { json, value: JSON.parse(json) };
+  return postedOf(json);
+}
+
+/** @throws {Problem} if it is not UTF-8, whose letters `URLSearchParams` would replace. */
+export function formOf(text: string): URLSearchParams {
+  try {
+    for (const run of text.match(/(?:%[89a-f][\da-f])+/gi) ?? []) decodeURIComponent(run);
+  } catch {
+    throw new Problem(400, "malformed", "the form or query is not in UTF-8");
+  }
+  return new URLSearchParams(text);
+}
+
+/** @throws {SyntaxError | Problem} */
+function postedOf(json: string): Posted {
+  const refuseInfinity = (name: string, value: unknown): unknown => {
+    if (value !== Infinity && value !== -Infinity) return value;
+    throw new Problem(400, "malformed", `${name || "the number"} is too large for a number`);
+  };
+  // A reviver is slow.
+  return {
+    json,
+    value: JSON.parse(json, /\d(?:e|\d{300})/i.test(json) ? refuseInfinity : undefined),
+  };
 }
 
 function typesOf(field: SchemaField | undefined): ReadonlySet<unknown> {

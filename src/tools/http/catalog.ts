@@ -1,6 +1,6 @@
 /** The gateway's view of the network: its types, their kept values, and their messages. */
 
-import { keyInField } from "../../core/neuron.ts";
+import { keyInField, type Neuron } from "../../core/neuron.ts";
 import type { State, StateEntry } from "../../core/state.ts";
 import { isTopic, TopicSet } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -36,6 +36,12 @@ export class Catalog {
   readonly #types = new Map<string, ServedType>();
   readonly #served = new TopicSet();
   readonly #ignored = new TopicSet();
+  /** The neuron of each state, and the limit with which its newest state was opened. */
+  readonly #opened = new Map<
+    string,
+    { neuron: Neuron<Uint8Array>; staleAfterMs: number | undefined }
+  >();
+  readonly #onNewState: (topic: string) => void;
   #isReady = false;
   #renewal: Promise<void> | undefined;
 
@@ -43,7 +49,9 @@ export class Catalog {
     plexus: Plexus,
     { topics = [">"], ignored = [] }: HttpGatewayOptions,
     onMessage: (event: MessageEvent | LossEvent) => void,
+    onNewState: (topic: string) => void,
   ) {
+    this.#onNewState = onNewState;
     this.#plexus = plexus;
     this.monitor = new Monitor(plexus, {
       topics,
@@ -103,14 +111,7 @@ export class Catalog {
 
   async read(topic: string, entry: StateEntry<Uint8Array>): Promise<KeptEntry> {
     const type = this.#types.get(topic);
-    const isPosted = entry.sender === this.monitor.id && !type?.hasSchemaOf(entry.sender);
-    const sender = isPosted ? this.posterOf(entry.key) : entry.sender;
-    return { entry, decoded: await type?.decode(entry.value, sender) };
-  }
-
-  /** Each posted value has a sender of its own, because the subscribers' schema may change. */
-  posterOf(key: string): string {
-    return `${this.monitor.id} ${key}`;
+    return { entry, decoded: await type?.decode(entry.value, entry.sender) };
   }
 
   async close(): Promise<void> {
@@ -129,9 +130,12 @@ export class Catalog {
   #obtain(topic: string): ServedType | undefined {
     const isServed = isTopic(topic) && this.#served.has(topic) && !this.#ignored.has(topic);
     if (!isServed || this.#types.has(topic)) return this.#types.get(topic);
-    if (this.#types.size < topicsMax)
-      return this.#types.set(topic, new ServedType(topic)).get(topic);
-    throw new UsageError(`an HTTP gateway serves at most ${topicsMax} topics, so not ${topic}`);
+    if (this.#types.size >= topicsMax)
+      throw new UsageError(`an HTTP gateway serves at most ${topicsMax} topics, so not ${topic}`);
+    const type = new ServedType(topic);
+    type.senderDescribed(this.monitor.id, undefined);
+    this.#types.set(topic, type);
+    return type;
   }
 
   /** The gateway subscribes to all topics, and sends those that are posted, without a schema. */
@@ -145,20 +149,66 @@ export class Catalog {
   #update(topic: string, described: NetworkType | undefined): void {
     const others = described && this.#ofOthers(described);
     const type = others ? this.#obtain(topic) : this.#types.get(topic);
-    type?.update(others);
-    if (type?.kept === undefined || this.states.has(topic)) return;
-    // For a value that comes without its key, such as that of a non-plexo client.
-    const keyOf = (payload: Uint8Array): string => {
-      const [keyField, decoder] = [type.kept?.keyField, textDecoderOf(topic)];
-      if (keyField && decoder) return keyInField(decoder.toValue(payload), keyField, topic);
-      throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
-    };
-    // A sender's own limit comes with its values.
-    const staleAfterMs = others?.senders.length === 0 ? type.kept.staleAfterMs : undefined;
-    const options = { keep: !type.kept.hasKeys || keyOf, usesSentKeys: true, staleAfterMs };
-    const neuron = rawNeuron(topic, options, (bytes) => new Uint8Array(bytes));
-    this.states.set(topic, this.#subscriber.state(neuron));
+    if (type === undefined) return;
+    const { kept: before } = type;
+    const earlier = this.states.has(topic) ? type.readers() : undefined;
+    // Reading a value reports a format that cannot be loaded.
+    earlier?.catch(() => {});
+    type.update(others);
+    const { kept } = type;
+    if (kept === undefined) return;
+    this.#subscribe(type);
+    if (before === undefined || earlier === undefined) return;
+    const hasOtherKeys =
+      before.hasKeys !== kept.hasKeys ||
+      (before.keyField ?? kept.keyField) !== (kept.keyField ?? before.keyField);
+    if (!hasOtherKeys && earlier === type.readers()) return;
+    for (const entry of this.states.get(topic)?.entries() ?? [])
+      void type
+        .pin(entry, earlier)
+        .then((isMisread) => (isMisread || hasOtherKeys) && this.#disown(topic, entry));
   }
+
+  /** Opens a state of the type, and another whenever its subscribers' limit changes. */
+  #subscribe(type: ServedType): void {
+    const { topic, staleAfterMs } = type;
+    const last = this.#opened.get(topic);
+    if (last !== undefined && last.staleAfterMs === staleAfterMs) return;
+    const neuron = last?.neuron ?? neuronOf(type);
+    const opened = { neuron, staleAfterMs };
+    this.#opened.set(topic, opened);
+    const state = this.#subscriber.state(neuron, { staleAfterMs });
+    const adopt = (): void => {
+      if (this.#opened.get(topic) !== opened) return state.close();
+      const old = this.states.get(topic);
+      this.states.set(topic, state);
+      this.#onNewState(topic);
+      old?.close();
+    };
+    if (last === undefined) adopt();
+    else state.ready.then(adopt, () => {});
+  }
+
+  /** Marks a posted value as stale, because its type has changed its meaning. */
+  #disown(topic: string, { key, value, sender }: StateEntry<Uint8Array>): void {
+    const isPosted = sender === this.monitor.id && this.states.get(topic)?.get(key) === value;
+    const { internals } = this.#plexus;
+    const synapse = internals.synapses.find(topic);
+    if (isPosted && synapse?.kept?.codec.isRaw) internals.cache().markStale(synapse, key);
+  }
+}
+
+/** It always has keys, because the type may gain them. */
+function neuronOf(type: ServedType): Neuron<Uint8Array> {
+  const { topic } = type;
+  // For a value that comes without its key, such as that of a non-plexo client.
+  const keep = (payload: Uint8Array): string => {
+    if (!type.kept?.hasKeys) return "";
+    const [keyField, decoder] = [type.kept.keyField, textDecoderOf(topic)];
+    if (keyField && decoder) return keyInField(decoder.toValue(payload), keyField, topic);
+    throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
+  };
+  return rawNeuron(topic, { keep, usesSentKeys: true }, (bytes) => new Uint8Array(bytes));
 }
 
 interface Use {

@@ -1,6 +1,7 @@
 /** Server-sent events: the changes of a kept type after its current values, or the messages of another type. */
 import type { ServerResponse } from "node:http";
-import type { State, StateEntry } from "../../core/state.ts";
+import type { StateEntry } from "../../core/state.ts";
+import type { Subscription } from "../../core/subscription.ts";
 import { background, type ClockTimer } from "../../io/clock.ts";
 import type { LossEvent, MessageEvent } from "../monitor/events.ts";
 import { type Catalog, entryJsonOf } from "./catalog.ts";
@@ -13,6 +14,7 @@ const pingMs = 5_000;
 
 class EventStream {
   readonly seesCalls: boolean;
+  changes: Subscription | undefined;
   readonly #response: ServerResponse;
   readonly #fellBehind: (count: number) => void;
   /** Decoding is asynchronous, and the events keep their order. */
@@ -60,33 +62,33 @@ class EventStream {
 export class EventStreams {
   readonly #catalog: Catalog;
   readonly #fellBehind: (topic: string, count: number) => void;
-  readonly #all = new Set<EventStream>();
-  /** The streams of types that are not kept. */
   readonly #byTopic = new Map<string, Set<EventStream>>();
+  count = 0;
 
   constructor(catalog: Catalog, fellBehind: (topic: string, count: number) => void) {
     this.#catalog = catalog;
     this.#fellBehind = fellBehind;
   }
 
-  get count(): number {
-    return this.#all.size;
-  }
-
   async open({ topic }: ServedType, response: ServerResponse, seesCalls: boolean): Promise<void> {
-    const state = this.#catalog.states.get(topic);
-    const { isComplete = true } = (await state?.ready) ?? {};
+    const { isComplete = true } = (await this.#catalog.states.get(topic)?.ready) ?? {};
     if (response.destroyed) return;
     const stream = new EventStream(response, seesCalls, (count) => this.#fellBehind(topic, count));
-    this.#all.add(stream);
-    response.on("close", () => this.#all.delete(stream));
-    if (state !== undefined) response.on("close", this.#follow(topic, state, stream));
-    else {
-      const streams = this.#byTopic.get(topic) ?? new Set();
-      this.#byTopic.set(topic, streams.add(stream));
-      response.on("close", () => streams.delete(stream));
-    }
+    const streams = this.#byTopic.get(topic) ?? new Set();
+    this.#byTopic.set(topic, streams.add(stream));
+    this.count += 1;
+    response.on("close", () => {
+      this.count -= 1;
+      streams.delete(stream);
+      stream.changes?.unsubscribe();
+    });
+    this.#follow(topic, stream);
     stream.send(eventOf("ready", JSON.stringify({ isComplete })));
+  }
+
+  /** The topic has become kept, or has got another limit. */
+  followAgain(topic: string): void {
+    for (const stream of this.#byTopic.get(topic) ?? []) this.#follow(topic, stream);
   }
 
   receive(event: MessageEvent | LossEvent): void {
@@ -94,16 +96,16 @@ export class EventStreams {
     if (event.kind === "loss") {
       const text = eventOf("loss", JSON.stringify({ count: event.count, reason: event.reason }));
       for (const [each, streams] of this.#byTopic)
-        if (each === (topic ?? each)) for (const stream of streams) stream.send(text);
+        if (each === (topic ?? each) && !this.#catalog.states.has(each))
+          for (const stream of streams) stream.send(text);
       return;
     }
     const streams = this.#byTopic.get(event.topic);
-    if (!streams?.size) return;
+    if (!streams?.size || this.#catalog.states.has(event.topic)) return;
     const { payload, sender, role } = event;
-    const isOwn = sender === this.#catalog.monitor.id;
     const text = this.#catalog
       .find(event.topic)
-      ?.decode(new Uint8Array(payload), isOwn ? undefined : sender)
+      ?.decode(new Uint8Array(payload), sender)
       .then((decoded) =>
         decoded
           ? eventOf("message", valueJsonOf(decoded, { sender }))
@@ -114,22 +116,23 @@ export class EventStreams {
   }
 
   close(): void {
-    for (const stream of this.#all) stream.end();
+    for (const streams of this.#byTopic.values()) for (const stream of streams) stream.end();
   }
 
-  /** @returns A function that unsubscribes. */
-  #follow(topic: string, state: State<Uint8Array>, stream: EventStream): () => void {
+  #follow(topic: string, stream: EventStream): void {
+    const state = this.#catalog.states.get(topic);
+    if (state === undefined) return;
+    stream.changes?.unsubscribe();
     const textOf = async (entry: StateEntry<Uint8Array>): Promise<string> => {
       const { decoded } = await this.#catalog.read(topic, entry);
       if (decoded !== undefined) return eventOf("entry", entryJsonOf(entry, decoded));
       return eventOf("unreadable", JSON.stringify({ key: entry.key }));
     };
     for (const entry of state.entries()) stream.send(textOf(entry), true);
-    const subscription = state.on("change", (change) => {
+    stream.changes = state.on("change", (change) => {
       const { key, isWithdrawn } = change;
       stream.send(isWithdrawn ? eventOf("withdrawn", JSON.stringify({ key })) : textOf(change));
     });
-    return () => subscription.unsubscribe();
   }
 }
 

@@ -3,15 +3,16 @@ import { Buffer } from "node:buffer";
 import { bytesCodec } from "../../codec/bytes.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
-import { JsonCheck, type Misfit } from "../../codec/json-schema/json-check.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { JsonCheck, type Misfit } from "../json-check.ts";
 import { loadLibraryCodecs } from "../schemas/load-binary-codecs.ts";
 import { loadTranscoder } from "../schemas/load-transcoder.ts";
 import { loadDecoder } from "../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../schemas/payload-format.ts";
+import { siblingUnitOf } from "../schemas/sibling-unit.ts";
 import type { Posted } from "./body.ts";
 import { Problem } from "./problem.ts";
 
@@ -73,10 +74,11 @@ export function leavesOf(
   value: unknown,
   field: SchemaField | undefined,
   path: readonly string[] = [],
+  siblingUnit?: string,
 ): Leaf[] {
   if (!isObject(value) || Array.isArray(value) || path.length >= depthMax)
-    return [{ name: path.join("."), value, unit: field?.unit }];
+    return [{ name: path.join("."), value, unit: siblingUnit ?? field?.unit }];
   return Object.entries(value).flatMap(([name, each]) =>
-    leavesOf(each, field?.at([name]), [...path, name]),
+    leavesOf(each, field?.at([name]), [...path, name], siblingUnitOf(value, name)),
   );
 }

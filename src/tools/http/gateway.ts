@@ -10,13 +10,15 @@ import { TokenBucket } from "../../protocol/token-bucket.ts";
 import { type Sample, textOf } from "../metric-text.ts";
 import { openMetrics, openMetricsContentType } from "../metrics.ts";
 import { Access, publishesOneTopic } from "./access.ts";
-import { parseBody, parseForm, readBody } from "./body.ts";
+import { formOf, parseBody, parseForm, readBody } from "./body.ts";
 import { Catalog, entryJsonOf } from "./catalog.ts";
 import { EventStreams } from "./event-streams.ts";
 import { type HttpGatewayOptions, type Limits, limitsOf } from "./options.ts";
 import { Problem, problemOf } from "./problem.ts";
 import { Sender } from "./sender.ts";
 import { valueMetricsOf } from "./value-metrics.ts";
+
+const discardedBytesMax = 64 * 1024 * 1024;
 
 /** An authorized request. */
 interface Call {
@@ -74,7 +76,12 @@ export class HttpGateway implements AsyncDisposable {
     this.#options = options;
     this.#access = new Access(options, bindHost);
     this.#rate = new TokenBucket(this.#limits.requestsPerSecondMax);
-    this.#catalog = new Catalog(plexus, options, (event) => this.#streams.receive(event));
+    this.#catalog = new Catalog(
+      plexus,
+      options,
+      (event) => this.#streams.receive(event),
+      (topic) => this.#streams.followAgain(topic),
+    );
     this.#sender = new Sender(plexus, this.#catalog, this.#limits);
     this.#streams = new EventStreams(this.#catalog, (topic, count) => {
       const cause = new Error("the reader of an event stream fell behind, so its stream was ended");
@@ -104,14 +111,14 @@ export class HttpGateway implements AsyncDisposable {
     const [, first, topic, key, search] =
       /^(\/[^/?]*)(?:\/([^/?]+)(?:\/([^?]*))?|\/)?(?:\?(.*))?$/.exec(url) ?? [];
     const path = `${first}${topic ? "/TOPIC" : ""}${key === undefined ? "" : "/KEY"}`;
-    const query = new URLSearchParams(search);
+    const query = formOf(search ?? "");
     if (headers.origin !== undefined) {
       this.#access.checkSource(request, true);
       response.setHeader("access-control-allow-origin", headers.origin);
       response.setHeader("access-control-allow-headers", "authorization, content-type");
       if (method === "OPTIONS") return void response.writeHead(204).end();
     }
-    const grant = await this.#access.grantOf(request, query.get("token") ?? undefined);
+    const grant = await this.#access.grantOf(request, query.getAll("token").find(Boolean));
     const route = this.#routes.get(`${method} ${path}`);
     if (route === undefined) throw this.#noRoute(path, response);
     if (this.#isClosed) throw new Problem(503, "nobody", "the gateway has closed");
@@ -172,12 +179,16 @@ export class HttpGateway implements AsyncDisposable {
     // A device does not read its response, so the operator must learn of the refusal.
     if (known !== undefined && status < 500 && request.url?.startsWith("/topics/")) {
       const text = `the HTTP gateway refused a message from ${remoteOf(request)}: ${message}`;
-      this.#report({ kind: "peer-refused", message: text.slice(0, 500) });
+      this.#report({
+        kind: "peer-refused",
+        message: text.replace(/token=\S*/gi, "token=…").slice(0, 500),
+      });
     }
     if (reason === "unauthorized") response.setHeader("www-authenticate", "Bearer");
     if (reason === "busy") response.setHeader("retry-after", "1");
-    // Otherwise Node would read the rest of a body of any size.
-    if (!request.complete) response.setHeader("connection", "close");
+    // Node reads the rest of a body of any size. Python's urllib needs that to see the response.
+    const isBounded = Number(request.headers["content-length"]) <= discardedBytesMax;
+    if (!request.complete && !isBounded) response.setHeader("connection", "close");
     this.#respond(response, status, json, "application/problem+json");
   }
 
@@ -192,12 +203,13 @@ export class HttpGateway implements AsyncDisposable {
       grant.seesNetwork ? uses.map(({ node }) => names.get(node) ?? node) : [];
     const rows = types.map(({ topic, senders, listeners, schema }) => {
       const { kept, question } = this.#catalog.find(topic) ?? {};
+      const answerTopic = question?.answered.name;
       return {
         topic,
         senders: namesOf(senders),
         subscribers: namesOf(listeners),
         kept: kept && { hasKeys: kept.hasKeys, keyField: kept.keyField },
-        answerTopic: question?.answered.name,
+        answerTopic: answerTopic && grant.sees(answerTopic) ? answerTopic : undefined,
         schema,
       };
     });
@@ -242,7 +254,7 @@ export class HttpGateway implements AsyncDisposable {
 
   async #state({ grant, topic, key }: Call): ReturnType<Route> {
     checkPermitted(grant, "receive", topic);
-    const { kept } = await this.#catalog.lookUp(topic, (type) => type.kept);
+    await this.#catalog.lookUp(topic, ({ kept }) => kept);
     const state = this.#catalog.states.get(topic);
     if (state === undefined)
       throw new Problem(
@@ -252,9 +264,7 @@ export class HttpGateway implements AsyncDisposable {
       );
     const { isComplete } = await state.ready;
     const keys = key === undefined ? [...state.keys()].sort() : [key];
-    const entries = keys.flatMap((each) =>
-      each && !kept?.hasKeys ? [] : (state.entry(each) ?? []),
-    );
+    const entries = keys.flatMap((each) => state.entry(each) ?? []);
     const all = await Promise.all(entries.map((entry) => this.#catalog.read(topic, entry)));
     const texts = all.flatMap(({ entry, decoded: value }) =>
       value ? entryJsonOf(entry, value) : [],
@@ -274,6 +284,9 @@ export class HttpGateway implements AsyncDisposable {
 
   async #events({ grant, topic, response }: Call): ReturnType<Route> {
     checkPermitted(grant, "receive", topic);
+    // Node never closes the response to a pipelined request that is still waiting.
+    if (response.socket === null)
+      throw new Problem(400, "malformed", "an event stream needs a connection of its own");
     const type = await this.#catalog.lookUp(topic, () => true);
     if (this.#streams.count >= this.#limits.clientsMax)
       throw new Problem(503, "busy", `${this.#streams.count} event streams are open (clientsMax)`);

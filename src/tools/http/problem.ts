@@ -1,10 +1,10 @@
 /** The errors of the gateway, as problem documents (RFC 9457). */
 import { STATUS_CODES } from "node:http";
 import {
-  AnswerError,
   ClosedError,
   NoAnswerError,
   PlexoError,
+  StoreError,
   TransportError,
 } from "../../util/errors.ts";
 
@@ -36,11 +36,7 @@ export function problemOf(error: unknown): Problem | undefined {
     const status = reason === "timed-out" ? 504 : reason === "gone" ? 502 : 503;
     return new Problem(status, reason, message);
   }
-  if (error instanceof AnswerError) {
-    // "as": `instanceof` makes its data `any`.
-    const { status = 500, message, data } = error as AnswerError;
-    return new Problem(status >= 400 && status < 600 ? status : 500, "error", message, { data });
-  }
+  if (error instanceof StoreError) return new Problem(502, "unstored", error.message);
   if (error instanceof ClosedError) return new Problem(502, "gone", "the gateway has closed");
   if (error instanceof TransportError) return new Problem(502, "gone", error.message);
   return error instanceof PlexoError ? new Problem(400, "refused", error.message) : undefined;

@@ -3,10 +3,11 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { keyInField } from "../../core/neuron.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
+import { AnswerError } from "../../util/errors.ts";
 import { millisecondsOf } from "../../util/text/duration.ts";
-import { because } from "../../util/text/failure-reason.ts";
 import type { Posted } from "./body.ts";
 import type { Catalog } from "./catalog.ts";
+import type { Format } from "./format.ts";
 import type { Limits } from "./options.ts";
 import { Problem } from "./problem.ts";
 import type { Encoded, ServedType } from "./served-type.ts";
@@ -37,7 +38,7 @@ export class Sender {
   async publish(
     type: ServedType,
     posted: Posted,
-    { payload, schema, warnings }: Encoded,
+    { payload, warnings }: Encoded,
     givenKey: string | undefined,
   ): Promise<string> {
     const { topic, kept } = type;
@@ -54,7 +55,6 @@ export class Sender {
         "busy",
         "nothing was sent, because earlier messages have not left yet",
       );
-    if (isKept) type.senderDescribed(this.#catalog.posterOf(key ?? ""), schema);
     const limitMs = Math.min(this.#limits.staleAfterMs, kept?.staleAfterMs ?? Infinity);
     const staleAfterMs = limitMs < Number.MAX_SAFE_INTEGER ? limitMs : undefined;
     this.#unflushedCount += 1;
@@ -84,13 +84,20 @@ export class Sender {
     // A reply does not name its responder, and Avro misreads a value of another version.
     if (schemas[0]?.notation === "avro" && schemas.some((each) => each?.text !== schemas[0]?.text))
       throw new Problem(503, "unheard", `the responders of ${topic} have different Avro schemas`);
-    const format = await type.formatOf(schemas[0], question.answered.name);
-    const reply = await this.#plexus.ask(question, payload, { timeoutMs, signal });
+    const replyTopic = question.answered.name;
+    const formats = await Promise.all(schemas.map((schema) => type.formatOf(schema, replyTopic)));
+    let reply: Uint8Array;
     try {
-      return format.toJson(reply);
+      reply = await this.#plexus.ask(question, payload, { timeoutMs, signal });
     } catch (cause) {
-      throw new Problem(502, "unreadable", because("the reply cannot be read", cause));
+      // "as": the question's failure codec passes bytes on.
+      throw cause instanceof AnswerError
+        ? await handlerProblem(type, replyTopic, cause as AnswerError<Uint8Array>)
+        : cause;
     }
+    const json = fullestOf(formats, reply);
+    if (json !== undefined) return json;
+    throw new Problem(502, "unreadable", `the reply is no value of ${replyTopic}`);
   }
 
   #startBatch(): Batch {
@@ -114,6 +121,36 @@ export class Sender {
       },
     };
   }
+}
+
+/** An older version of a schema would leave out the fields that it does not know. */
+function fullestOf(formats: readonly Format[], payload: Uint8Array): string | undefined {
+  const texts = [...new Set(formats)].flatMap((format) => {
+    try {
+      return format.toJson(payload);
+    } catch {
+      return [];
+    }
+  });
+  return texts.sort((one, other) => other.length - one.length)[0];
+}
+
+/** The codec of an error's data is not announced. It is JSON, or else taken for that of the reply. */
+async function handlerProblem(
+  type: ServedType,
+  replyTopic: string,
+  { status: given = 500, message, data }: AnswerError<Uint8Array>,
+): Promise<Problem> {
+  const status = given >= 400 && given < 600 ? given : 500;
+  if (data === undefined) return new Problem(status, "error", message);
+  const schema = type.responders.find((each) => each.failureSchema)?.failureSchema;
+  for (const topic of [replyTopic.replace(/[^.]+$/, "json"), replyTopic]) {
+    const format = await type.formatOf(schema, topic).catch(() => undefined);
+    const json = format && fullestOf([format], data);
+    if (json !== undefined)
+      return new Problem(status, "error", message, { data: JSON.parse(json) as unknown });
+  }
+  return new Problem(status, "error", `${message} (its data cannot be read)`);
 }
 
 /** @throws {Problem} if the given key contradicts the value, which would then replace another one. */

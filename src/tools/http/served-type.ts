@@ -1,9 +1,12 @@
 /** What the gateway knows of one topic. It remembers that while the topic's programs restart. */
+import { bytesCodec } from "../../codec/bytes.ts";
+import { isSameData } from "../../codec/json-schema/deep-equal.ts";
 import { Question } from "../../core/question.ts";
+import type { StateEntry } from "../../core/state.ts";
 import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { rawNeuron } from "../monitor/raw-neuron.ts";
-import type { NetworkType, TypeListener } from "../network/network.ts";
+import type { NetworkType, TypeListener, TypeSender } from "../network/network.ts";
 import type { Posted } from "./body.ts";
 import { type Format, type Leaf, leavesOf, loadFormat } from "./format.ts";
 import { Problem } from "./problem.ts";
@@ -16,24 +19,29 @@ export interface Decoded {
 
 export interface Encoded {
   readonly payload: Uint8Array;
-  readonly schema: SchemaText | undefined;
   readonly warnings: string[];
 }
 
+type Readers = Promise<readonly Format[]>;
+
 const formatsMax = 16;
-const sendersMax = 100_000;
+const sendersMax = 10_000;
 const errorsMax = 20;
 
 export class ServedType {
   readonly topic: string;
-  kept: KeptDescription | undefined;
+  /** A type that was kept stays so, because its programs may only be restarting. */
+  kept: Pick<KeptDescription, "hasKeys" | "keyField" | "staleAfterMs"> | undefined;
+  /** The strictest limit of the subscribers, or of the last ones if none is left. */
+  staleAfterMs: number | undefined;
   hasSubscriber = false;
   /** The responders, or the last ones if none is left. */
   responders: readonly TypeListener[] = [];
-  question: Question<Uint8Array, Uint8Array> | undefined;
+  question: Question<Uint8Array, Uint8Array, Uint8Array> | undefined;
   /** The schemas of the subscribers; without any, those of the senders. */
   #readerSchemas: readonly SchemaText[] = [];
-  #readers: Promise<readonly Format[]> | undefined;
+  #readers: Readers | undefined;
+  readonly #pinned = new WeakMap<Uint8Array, Promise<Decoded | undefined>>();
   readonly #formats = new Map<string, Promise<Format>>();
   /** The schema of each sender that has described itself. Its values outlive it. */
   readonly #senderSchemas = new Map<string, SchemaText | undefined>();
@@ -46,33 +54,60 @@ export class ServedType {
   update(type: NetworkType | undefined): void {
     const { listeners = [], senders = [], kept } = type ?? {};
     this.hasSubscriber = listeners.length > 0;
-    const known = [...listeners, ...senders].flatMap((each) => each.kept || []);
-    const keyField = known.find((each) => each.keyField)?.keyField ?? this.kept?.keyField;
-    const described = kept ?? known[0];
-    if (described !== undefined) this.kept = { ...described, keyField };
+    // Tools such as another gateway have no schema, and only repeat what they have learned.
+    const hasSchemas = this.#readerSchemas.length > 0 || type?.schema !== undefined;
+    const keptOf = (uses: readonly (TypeListener | TypeSender)[]): KeptDescription[] =>
+      uses.flatMap((use) => (use.kept && (use.schema || !hasSchemas) ? use.kept : []));
+    const [ofSenders, ofListeners] = [keptOf(senders), keptOf(listeners)];
+    const known = [...ofSenders, ...ofListeners];
+    if (known.length > 0) {
+      const hasKeys = known.some((each) => each.hasKeys);
+      const keyField = known.find((each) => each.keyField)?.keyField;
+      this.kept = { hasKeys, keyField, staleAfterMs: strictestOf(known) };
+    } else this.kept ??= kept;
+    if (ofListeners.length > 0) this.staleAfterMs = strictestOf(ofListeners);
     const schemas = [listeners, senders]
       .map((uses) => [
         ...new Map(uses.flatMap(({ schema }) => (schema ? [[idOf(schema), schema]] : []))).values(),
       ])
       .find(({ length }) => length > 0);
-    if (schemas !== undefined) [this.#readerSchemas, this.#readers] = [schemas, undefined];
+    if (schemas && schemas.map(idOf).join() !== this.#readerSchemas.map(idOf).join())
+      [this.#readerSchemas, this.#readers] = [schemas, undefined];
     const answerTopic = listeners.find((each) => each.answerTopic)?.answerTopic;
     if (answerTopic === undefined) return;
     this.responders = listeners.filter((each) => each.answerTopic === answerTopic);
     if (this.question?.answered.name !== answerTopic)
-      this.question = new Question(rawNeuron(this.topic, {}), rawNeuron(answerTopic, {}));
+      this.question = new Question(rawNeuron(this.topic, {}), rawNeuron(answerTopic, {}), {
+        failure: bytesCodec,
+      });
   }
 
   senderDescribed(sender: string, schema: SchemaText | undefined): void {
     evictOldest(this.#senderSchemas.set(sender, schema), sendersMax);
   }
 
-  hasSchemaOf(sender: string): boolean {
-    return this.#senderSchemas.get(sender) !== undefined;
+  /**
+   * Reads a value without a schema of its own by the earlier subscribers' from now on.
+   * @returns True if a present subscriber takes it for another value, as with a changed unit.
+   */
+  async pin({ value, sender }: StateEntry<Uint8Array>, earlier: Readers): Promise<boolean> {
+    if (this.#senderSchemas.get(sender ?? "") !== undefined || !this.#knows(sender)) return false;
+    const pinned = this.#pinned.get(value) ?? this.#decode(value, earlier, true);
+    this.#pinned.set(value, pinned);
+    const meant = new Map((await pinned)?.leaves.map((leaf) => [leaf.name, leaf]));
+    const differs = ({ name, value: read, unit }: Leaf): boolean => {
+      const leaf = meant.get(name);
+      return (
+        leaf !== undefined &&
+        (!isSameData(leaf.value, read) || (leaf.unit ?? unit) !== (unit ?? leaf.unit))
+      );
+    };
+    const readers = await this.readers().catch(() => []);
+    return readers.some((format) => this.#read(value, format, true)?.leaves.some(differs));
   }
 
   /** @throws {Problem} (rejects) */
-  readers(): Promise<readonly Format[]> {
+  readers(): Readers {
     const schemas = this.#readerSchemas.length > 0 ? this.#readerSchemas : [undefined];
     this.#readers ??= Promise.all(schemas.map((schema) => this.formatOf(schema)));
     return this.#readers;
@@ -99,7 +134,12 @@ export class ServedType {
       });
     }
     const warnings = texts.map((text) => `one version of the type refuses this: ${text}`);
-    return { payload: format.encode(posted.json), schema: format.schema, warnings };
+    if (readers.length > 1) {
+      const accepting = readers.filter((_, index) => results[index]?.length === 0);
+      for (const name of disputedIn(accepting.map(({ fields }) => leavesOf(posted.value, fields))))
+        warnings.push(`the subscribers expect ${name || "the value"} in different units`);
+    }
+    return { payload: format.encode(posted.json), warnings };
   }
 
   /**
@@ -108,22 +148,60 @@ export class ServedType {
    */
   async decode(payload: Uint8Array, sender: string | undefined): Promise<Decoded | undefined> {
     const schema = this.#senderSchemas.get(sender ?? "");
-    const formats = schema ? this.formatOf(schema).then((one) => [one]) : this.readers();
-    // A sender whose description is still on its way may use another unit.
-    const knowsUnits = sender === undefined || this.#senderSchemas.has(sender);
-    for (const format of await formats.catch(() => [])) {
-      try {
-        const json = format.toJson(payload);
-        const value: unknown = JSON.parse(json);
-        const isChecked = schema === undefined && this.topic.endsWith(".json");
-        if (isChecked && format.misfitsOf({ json, value }).length > 0) continue;
-        return { json, leaves: leavesOf(value, knowsUnits ? format.fields : undefined) };
-      } catch {
-        // The next version may read it.
-      }
+    if (schema !== undefined) {
+      const format = await this.formatOf(schema).catch(() => undefined);
+      return format && this.#read(payload, format, false);
     }
-    return undefined;
+    const knowsUnits = this.#knows(sender);
+    return await (this.#pinned.get(payload) ?? this.#decode(payload, this.readers(), knowsUnits));
   }
+
+  /** A sender whose description is still on its way may use another unit. */
+  #knows(sender: string | undefined): boolean {
+    return sender === undefined || this.#senderSchemas.has(sender);
+  }
+
+  async #decode(
+    payload: Uint8Array,
+    readers: Readers,
+    knowsUnits: boolean,
+  ): Promise<Decoded | undefined> {
+    const all = (await readers.catch(() => [])).flatMap(
+      (format) => this.#read(payload, format, true) ?? [],
+    );
+    if (all[0] === undefined) return undefined;
+    const { json, leaves } = all[0];
+    if (!knowsUnits) return { json, leaves: leavesOf(JSON.parse(json), undefined) };
+    const disputed = disputedIn(all.map((each) => each.leaves));
+    return {
+      json,
+      leaves: leaves.map((leaf) => (disputed.has(leaf.name) ? { ...leaf, unit: undefined } : leaf)),
+    };
+  }
+
+  #read(payload: Uint8Array, format: Format, mustFit: boolean): Decoded | undefined {
+    try {
+      const json = format.toJson(payload);
+      const value: unknown = JSON.parse(json);
+      const isChecked = mustFit && this.topic.endsWith(".json");
+      if (isChecked && format.misfitsOf({ json, value }).length > 0) return undefined;
+      return { json, leaves: leavesOf(value, format.fields) };
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+/** The fields to which the readings of one value give different units. */
+function disputedIn(readings: readonly (readonly Leaf[])[]): Set<string> {
+  const leaves = readings.flat().filter(({ unit }) => unit !== undefined);
+  const units = new Map(leaves.map(({ name, unit }) => [name, unit]));
+  return new Set(leaves.flatMap(({ name, unit }) => (units.get(name) === unit ? [] : name)));
+}
+
+function strictestOf(all: readonly KeptDescription[]): number | undefined {
+  const limitMs = Math.min(...all.map(({ staleAfterMs = Infinity }) => staleAfterMs));
+  return limitMs < Infinity ? limitMs : undefined;
 }
 
 function idOf({ text, typeName = "", descriptorSet = "" }: SchemaText): string {

@@ -1,5 +1,6 @@
 /** Sends encoded values, and keeps them as a program with their neuron would. */
 
+import type { Neuron } from "../../core/neuron.ts";
 import { checkTopic } from "../../core/topic.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
@@ -51,7 +52,14 @@ export class RawSender {
     if (typeof topic !== "string")
       throw wrongArgument("the topic given to send", topic, "a string");
     checkTopic(topic);
-    const own = plexus.internals.synapses.find(topic)?.kept;
+    const synapse = plexus.internals.synapses.find(topic);
+    // The type may have changed since the first value.
+    if (given && synapse?.kept?.codec.isRaw) {
+      const { hasKeys, staleAfterMs } = synapse.kept;
+      if (hasKeys !== (key !== undefined) || staleAfterMs !== given.staleAfterMs)
+        synapse.kept = keptNeuron(topic, key, given.staleAfterMs);
+    }
+    const own = synapse?.kept;
     const kept =
       own ?? (given ? { ...given, hasKeys: key !== undefined } : network.type(topic)?.kept);
     // The program's own neuron computes the key itself.
@@ -69,10 +77,7 @@ export class RawSender {
     if (kept === undefined && key === undefined) return await plexus.transmitRaw(topic, payload);
     const isBytes = ArrayBuffer.isView(payload);
     if (key !== undefined && isBytes) keys.set(payload, key);
-    // "as": for a payload that did not come from here, `transmitRaw` rejects the missing key.
-    const keep = key === undefined || ((bytes: Uint8Array): string => keys.get(bytes) as string);
-    const options = { keep, usesSentKeys: true, staleAfterMs: kept?.staleAfterMs };
-    const sending = plexus.transmitRaw(own ?? rawNeuron(topic, options), payload);
+    const sending = plexus.transmitRaw(own ?? keptNeuron(topic, key, kept?.staleAfterMs), payload);
     if (isRaw && isBytes) this.#hold(topic, key ?? "", payload);
     await sending;
   }
@@ -117,6 +122,12 @@ export class RawSender {
     const settle = (): void => void (held.settledMs = steadyMs());
     Promise.resolve(kept.find(topic)?.ready).then(settle, settle);
   }
+}
+
+function keptNeuron(topic: string, key?: string, staleAfterMs?: number): Neuron<Uint8Array> {
+  // "as": for a payload that did not come from here, `transmitRaw` rejects the missing key.
+  const keep = key === undefined || ((bytes: Uint8Array): string => keys.get(bytes) as string);
+  return rawNeuron(topic, { keep, usesSentKeys: true, staleAfterMs });
 }
 
 function isEqual(one: Uint8Array, other: Uint8Array): boolean {

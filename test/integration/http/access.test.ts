@@ -126,3 +126,9 @@ test("`plexo bridge` serves its topics, and a device publishes by GET with its o
   expect([exitCode, stderr]).toEqual([0, expect.stringContaining(`between ${url} and pair:`)]);
   expect(stderr).not.toMatch(/admin|probe|tap/);
 });
+
+test("a token in a mistyped URL is not reported", async () => {
+  const { plexus, call } = await openSite();
+  await call(`/topics/${Bubble.name}&token=s3cret`, { body: {} });
+  expect(plexus.reports).toEqual([expect.stringMatching(/Bubble\.json&token=… /)]);
+});

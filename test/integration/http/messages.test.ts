@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { createServer } from "node:http";
+import { connect } from "node:net";
 import { Neuron, Question } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { compressedCodec } from "plexo/compressed";
@@ -195,4 +196,46 @@ test("a gateway in the program's own plexus leaves its typed values intact", asy
   await gateway.close();
   expect((await call("/topics")).status).toBe(503);
   expect(plexus.reports).toEqual([]);
+});
+
+test.for([
+  ["tank=K%E4se&degrees=1", "application/x-www-form-urlencoded", /not in UTF-8/],
+  ["tank=A&degrees=1e999", "application/x-www-form-urlencoded", /degrees is too large/],
+  ['{"tank":"A","degrees":-1E999}', "application/json", /degrees is too large/],
+])("%s would arrive changed, and is refused", async ([body, type, detail]) => {
+  const { program, call } = await openSite();
+  program.state(Temperature);
+  const headers = { "content-type": type };
+  expect((await call(`/topics/${Temperature.name}`, { body, headers })).json).toMatchObject({
+    status: 400,
+    detail: expect.stringMatching(detail),
+  });
+});
+
+test("the data of a handler's error arrives from a binary codec too", async () => {
+  const { program, call } = await openSite();
+  const neuron = (name) => new Neuron(name, brewery, msgpackCodec(z.number()));
+  const failure = msgpackCodec(z.object({ left: z.number() }));
+  const Drain = new Question(neuron("Drain"), neuron("Drained"), { failure });
+  await program.answer(Drain, () => {
+    throw Drain.error("too little", { status: 409, data: { left: 2 } });
+  }).ready;
+  expect((await call(`/ask/${Drain.asked.name}`, { body: "5" })).json).toMatchObject({
+    status: 409,
+    data: { left: 2 },
+  });
+});
+
+test("pipelined requests for event streams leave no slot in use", async () => {
+  const { program, url, open } = await openSite({ clientsMax: 2 });
+  await program.react(Bubble, () => {}).ready;
+  const socket = connect(Number(new URL(url).port), "127.0.0.1");
+  socket.write(`GET /events/${Bubble.name} HTTP/1.1\r\nHost: localhost\r\n\r\n`.repeat(2));
+  await once(socket, "data");
+  socket.destroy();
+  const openTwo = async () => {
+    const both = [await open(`/events/${Bubble.name}`), await open(`/events/${Bubble.name}`)];
+    return both.map((response) => response.destroy().statusCode);
+  };
+  await expect.poll(openTwo).toEqual([200, 200]);
 });

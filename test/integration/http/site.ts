@@ -34,8 +34,15 @@ export async function openSite(options = {}, query = "") {
   await plexus.adapt(">");
   const server = await serveHttp(plexus, `http://127.0.0.1:0?bind${query}`, options);
   onTestFinished(() => server.close());
-  const join = async (name: string) => plexusOf(name, [await openGanglion(hub.url)]);
-  return { plexus, join, program: await join("cellar"), ...clientOf(server.url) };
+  const join = async (name: string) => plexusOf(name, [(await openGanglion(hub.url)) as Ganglion]);
+  const addGateway = async () => {
+    const other = await join("second gateway");
+    await other.adapt(">");
+    const second = await serveHttp(other, "http://127.0.0.1:0?bind");
+    onTestFinished(() => second.close());
+    return clientOf(second.url);
+  };
+  return { plexus, join, addGateway, program: await join("cellar"), ...clientOf(server.url) };
 }
 
 export function clientOf(url: string) {

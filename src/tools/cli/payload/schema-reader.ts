@@ -2,7 +2,7 @@
 import { CodecError, stringCodec } from "plexo";
 import type { SchemaText } from "plexo/network";
 import type { Transcoder } from "plexo/schemas";
-import type { Misfit } from "../../../codec/json-schema/json-check.ts";
+import type { Misfit } from "../../json-check.ts";
 import { isSelfDescribing, needsSchema, transcoderOf } from "./binary-codecs.ts";
 
 export interface SchemaReader {
@@ -34,7 +34,7 @@ export async function readSchema(codecName: string, schema: SchemaText): Promise
 }
 
 async function jsonSchemaReader(codecName: string, text: string): Promise<SchemaReader> {
-  const { JsonCheck } = await import("../../../codec/json-schema/json-check.ts");
+  const { JsonCheck } = await import("../../json-check.ts");
   const check = new JsonCheck(text);
   const decode = codecName === "json" ? parseJson : (await transcoderOf(codecName)).decode;
   return { misfitsOf: (payload) => check.misfitsOf(decode(payload)) };

@@ -6,8 +6,8 @@
  * schema counts as refused only when the counters of that subscriber confirm it.
  */
 import type { TypeListener } from "plexo/network";
-import type { Misfit } from "../../../../codec/json-schema/json-check.ts";
 import { reasonOf } from "../../../../util/text/failure-reason.ts";
+import type { Misfit } from "../../../json-check.ts";
 import type { Message } from "../../input/messages.ts";
 import type { SchemaReader } from "../../payload/schema-reader.ts";
 import { report, type Shell } from "../../shell.ts";

@@ -3,7 +3,7 @@
  * that for later messages.
  */
 import type { TypeListener } from "plexo/network";
-import type { Misfit } from "../../../../codec/json-schema/json-check.ts";
+import type { Misfit } from "../../../json-check.ts";
 
 /**
  * `partly`: one callback of the subscriber refused the message, and another may have received it.

@@ -6,9 +6,17 @@
  * other documents, treats `oneOf` as `anyOf`, and needs no optional package.
  */
 import { createContext, Script } from "node:vm";
-import { isSameData } from "./deep-equal.ts";
-import { hints } from "./hints.ts";
-import { type Keywords, lookUp, type Part, partsByName, partsIn } from "./subschema.ts";
+import { isSameData } from "../codec/json-schema/deep-equal.ts";
+import { hints } from "../codec/json-schema/hints.ts";
+import {
+  type Keywords,
+  lookUp,
+  type Part,
+  partsByName,
+  partsIn,
+} from "../codec/json-schema/subschema.ts";
+
+import { systemClock } from "../io/clock.ts";
 
 export interface Misfit {
   /** The place in the value, as a JSON pointer. */
@@ -58,7 +66,7 @@ export class JsonCheck {
   #stepCount = 0;
   #endsMs = 0;
   #hasTimeLimit = false;
-  readonly #startMs = performance.now();
+  readonly #startMs = systemClock.nowMs();
   #limitedCount = 0;
 
   /** @throws {SyntaxError} if `text` is not JSON. */
@@ -74,14 +82,14 @@ export class JsonCheck {
   /** @throws {Error} if the schema is malformed, or takes too long. */
   misfitsOf(value: unknown): readonly Misfit[] {
     this.#stepCount = 0;
-    this.#endsMs = performance.now() + checkMsMax;
+    this.#endsMs = systemClock.nowMs() + checkMsMax;
     const run = (): Misfit[] => this.#check(this.#root, value, "");
     this.#hasTimeLimit = this.#limited !== undefined && this.#tryAcquireTimeLimit();
     return this.#hasTimeLimit ? (this.#limited?.(run) ?? []) : run();
   }
 
   #tryAcquireTimeLimit(): boolean {
-    const seconds = (performance.now() - this.#startMs) / 1_000;
+    const seconds = (systemClock.nowMs() - this.#startMs) / 1_000;
     if (this.#limitedCount + 1 > limitedFirstCount + limitedPerSecond * seconds) return false;
     this.#limitedCount += 1;
     return true;
@@ -95,7 +103,7 @@ export class JsonCheck {
 
   #checkRules(part: Part | undefined, value: unknown, pointer: string): Misfit[] {
     this.#stepCount += 1;
-    const isLate = this.#stepCount % 256 === 0 && performance.now() > this.#endsMs;
+    const isLate = this.#stepCount % 256 === 0 && systemClock.nowMs() > this.#endsMs;
     if (isLate || this.#stepCount > stepsMax) throw new Error("it is too complex");
     if (part === false) return [{ pointer, reason: "is not allowed" }];
     if (typeof part !== "object" || (value === null && part["nullable"] === true)) return [];

@@ -1,0 +1,130 @@
+/** A running gateway, while the programs around it change their types. */
+import { Neuron } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { brewery, openSite, reading, Temperature } from "./site.ts";
+
+const topic = Temperature.name;
+const version = (options, schema = reading()) =>
+  new Neuron("Temperature", brewery, jsonCodec(schema), options);
+const post = async ({ call }, tank, degrees = 1, query = "") =>
+  (await call(`/topics/${topic}${query}`, { body: { tank, degrees } })).json;
+const entriesOf =
+  ({ call }) =>
+  async () =>
+    (await call(`/state/${topic}`)).json.entries;
+const described =
+  ({ call }) =>
+  async () =>
+    (await call("/topics")).json.find((each) => each.topic === topic);
+const expired = { stale: { reason: "expired" } };
+
+test("a subscriber's longer limit does not outlast that of the gateway or of a sender", async () => {
+  const site = await openSite({}, "&staleAfter=200ms");
+  site.program.state(version({ keep: "tank", staleAfterMs: 600_000 }));
+  await post(site, "A");
+  const probe = await site.join("probe");
+  await probe.transmit(version({ keep: "tank", staleAfterMs: 100 }), { tank: "B", degrees: 1 });
+  await expect.poll(entriesOf(site)).toMatchObject([expired, expired]);
+});
+
+test("a limit that the type gains applies to earlier values, open streams and other subscribers", async () => {
+  const site = await openSite();
+  const unlimited = site.program.state(Temperature);
+  await post(site, "A");
+  const stream = await site.events(topic);
+  (await site.join("strict")).state(version({ keep: "tank", staleAfterMs: 100 }));
+  await expect.poll(entriesOf(site)).toMatchObject([expired]);
+  await expect.poll(() => stream.at(-1)).toMatchObject(["entry", expired]);
+  await post(site, "B");
+  await expect.poll(() => unlimited.entry("B")).toMatchObject(expired);
+});
+
+test("a posted value turns stale for all when a subscriber would read it in another unit", async () => {
+  const site = await openSite();
+  const second = await site.addGateway();
+  site.program.state(Temperature);
+  await post(site, "A", 11);
+  const celsius = { value: { degrees: 11 }, units: { degrees: "°C" } };
+  await expect.poll(entriesOf(second)).toMatchObject([{ ...celsius, isStale: false }]);
+  const fahrenheit = (await site.join("new")).state(version({ keep: "tank" }, reading("°F")));
+  await expect.poll(() => fahrenheit.entry("A")?.stale?.reason).toBe("marked");
+  for (const each of [site, second])
+    await expect.poll(entriesOf(each)).toMatchObject([{ ...celsius, isStale: true }]);
+  expect((await post(site, "B")).warnings).toEqual([
+    "the subscribers expect degrees in different units",
+  ]);
+  expect((await entriesOf(site)())[1].units).toEqual({});
+  await site.program.close();
+  await expect.poll(async () => (await post(site, "A", 52)).warnings).toEqual([]);
+  await expect
+    .poll(async () => (await entriesOf(second)())[0])
+    .toMatchObject({ value: { degrees: 52 }, units: { degrees: "°F" }, isStale: false });
+});
+
+test("a harmless change of the type leaves a posted value fresh", async () => {
+  const site = await openSite();
+  site.program.state(Temperature);
+  await post(site, "A");
+  await site.program.close();
+  const wider = reading().extend({ note: z.string().optional() });
+  const state = (await site.join("new")).state(version({ keep: "tank" }, wider));
+  await expect.poll(async () => (await described(site)())?.schema.text).toContain("note");
+  await post(site, "B");
+  await expect
+    .poll(() => [...state.entries()].map(({ isStale }) => isStale))
+    .toEqual([false, false]);
+});
+
+test.for([
+  [true, "tank", "B"],
+  ["tank", true, ""],
+  ["tank", "degrees", "2"],
+])("keep changes from %s to %s", async ([before, after, key]) => {
+  const site = await openSite();
+  site.program.state(version({ keep: before }));
+  const { key: oldKey = "" } = await post(site, "A");
+  await site.program.close();
+  const state = (await site.join("new")).state(version({ keep: after }));
+  await expect
+    .poll(async () => (await described(site)())?.kept)
+    .toEqual(after === true ? { hasKeys: false } : { hasKeys: true, keyField: after });
+  expect(await post(site, "B", 2)).toMatchObject({ kept: true, ...(key && { key }) });
+  await expect.poll(() => state.entry(key)).toMatchObject({ value: { tank: "B" }, isStale: false });
+  await expect
+    .poll(async () => (await entriesOf(site)()).map((each) => [each.key, each.isStale]))
+    .toEqual(
+      [
+        [oldKey, true],
+        [key, false],
+      ].sort(([a], [b]) => (a < b ? -1 : 1)),
+    );
+});
+
+test("a key field that a function has replaced is forgotten", async () => {
+  const site = await openSite();
+  site.program.state(Temperature);
+  await post(site, "A");
+  await site.program.close();
+  (await site.join("new")).state(version({ keep: ({ tank }) => `x${tank}` }));
+  await expect.poll(() => post(site, "B", 1, "?key=xB")).toMatchObject({ kept: true, key: "xB" });
+});
+
+test("a stream that was opened before its type was kept reports staleness", async () => {
+  const site = await openSite();
+  await site.program.react(version({}), () => {}).ready;
+  const stream = await site.events(topic);
+  const probe = await site.join("probe");
+  await probe.transmit(Temperature, { tank: "A", degrees: 1 });
+  await expect.poll(() => stream.at(-1)).toMatchObject(["entry", { key: "A", isStale: false }]);
+  await probe.close();
+  await expect.poll(() => stream.at(-1)).toMatchObject(["entry", { key: "A", isStale: true }]);
+});
+
+test("a unit that the value names itself labels its number", async () => {
+  const { program, call } = await openSite();
+  const schema = z.object({ value: z.number(), unit: z.string() });
+  await program.transmit(version({ keep: true }, schema), { value: 9.5, unit: "°C" });
+  await expect.poll(async () => (await call("/metrics")).text).toContain('unit="°C"} 9.5');
+});
