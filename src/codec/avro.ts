@@ -16,6 +16,7 @@ import { reasonOf } from "../util/text/failure-reason.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
 import { type AvroSchema, type AvroType, type Avsc, loadAvsc } from "./avro/library.ts";
+import { changesOfMeaning, withUnits } from "./avro/meaning.ts";
 import { nonStandardFormsOf } from "./avro/non-standard-forms.ts";
 import { type Read, resolveTypes, Unreadable } from "./avro/schema-resolution.ts";
 import { writerOf } from "./avro/value-encoder.ts";
@@ -114,7 +115,7 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
       }
     },
 
-    schema: schemaOf(avsc, type),
+    schema: schemaOf(avsc, type, schema),
   };
 }
 
@@ -163,15 +164,20 @@ function unknownWriter(bytes: Uint8Array): CodecError {
   return validationError({ subject: "payload", pointer: "", reason });
 }
 
-function schemaOf(avsc: Avsc, type: AvroType): Schema {
+function schemaOf(avsc: Avsc, type: AvroType, given: AvroSchema): Schema {
+  const exported = withUnits(type.schema({ exportAttrs: true }), given);
   return {
     notation: "avro",
-    text: JSON.stringify(type.schema({ exportAttrs: true }), undefined, 2),
+    text: JSON.stringify(exported, undefined, 2),
     obstaclesFrom(writer) {
       try {
         // Parse the text, because the schema may come from another copy of plexo.
-        const other = typeOf(avsc, JSON.parse(writer.text) as AvroSchema);
-        return resolveTypes(type, other, "bigint").gaps.map((reason) => ({ path: "", reason }));
+        const other = JSON.parse(writer.text) as AvroSchema;
+        const { gaps } = resolveTypes(type, typeOf(avsc, other), "bigint");
+        return [
+          ...gaps.map((reason) => ({ path: "", reason })),
+          ...changesOfMeaning(exported, other),
+        ];
       } catch (cause) {
         return [{ path: "", reason: reasonOf(cause) }];
       }

@@ -28,4 +28,9 @@ export interface Obstacle {
   readonly reason: string;
   /** True if the schemas alone cannot decide whether this is an incompatibility. */
   readonly isDoubt?: boolean;
+  /**
+   * Set for a change of meaning, which causes no error: the reader gets a wrong value. `field` is a
+   * renamed or renumbered field, and `key` concerns the option `keep`.
+   */
+  readonly change?: "unit" | "default" | "field" | "key";
 }

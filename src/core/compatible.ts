@@ -1,6 +1,7 @@
 /** Checks two versions of a message type for schema compatibility. */
 
-import type { Obstacle, Schema } from "../codec/schema.ts";
+import { compareSchemas } from "../codec/compare-schemas.ts";
+import type { Obstacle } from "../codec/schema.ts";
 import type { Neuron } from "./neuron.ts";
 
 /** The result of `compatible`. */
@@ -22,20 +23,21 @@ export interface VersionObstacle extends Obstacle {
 /**
  * Checks whether two versions of a message type can read each other's messages. Use it before you
  * deploy both. Anything that the schemas cannot decide counts as an obstacle, such as a codec
- * without a schema, or a keyword that only a validator understands.
+ * without a schema, or a keyword that only a validator understands. So does a change of meaning:
+ * another unit, default or key, or a field that is probably renamed.
  *
  * The check compares schemas, not programs. A reader that does not validate may accept values that
  * its schema forbids. A reader may also reject values through validation functions, such as
  * `refine` in zod or `narrow` in arktype, which no schema shows.
  */
 export function compatible(older: Neuron, newer: Neuron): Compatibility {
+  const backward = [...obstaclesBetween(newer, older), ...keyChanges(newer, older, false)];
+  const forward = [...obstaclesBetween(older, newer), ...keyChanges(older, newer, true)];
   const obstacles = [
-    ...obstaclesBetween(newer, older).map((each) => ({ ...each, direction: "backward" as const })),
-    ...obstaclesBetween(older, newer).map((each) => ({ ...each, direction: "forward" as const })),
+    ...backward.map((each) => ({ ...each, direction: "backward" as const })),
+    ...forward.map((each) => ({ ...each, direction: "forward" as const })),
   ];
-  const isCompatible = (direction: VersionObstacle["direction"]): boolean =>
-    !obstacles.some((each) => each.direction === direction);
-  return { backward: isCompatible("backward"), forward: isCompatible("forward"), obstacles };
+  return { backward: backward.length === 0, forward: forward.length === 0, obstacles };
 }
 
 function obstaclesBetween(reader: Neuron, writer: Neuron): readonly Obstacle[] {
@@ -47,11 +49,33 @@ function obstaclesBetween(reader: Neuron, writer: Neuron): readonly Obstacle[] {
   if (readerSchema === undefined || writerSchema === undefined) {
     return [{ path: "", reason: `not both codecs of ${reader.name} have a schema`, isDoubt: true }];
   }
-  return obstaclesOf(readerSchema, writerSchema);
+  return compareSchemas(readerSchema, writerSchema);
 }
 
-function obstaclesOf(reader: Schema, writer: Schema): readonly Obstacle[] {
-  if (reader.notation === writer.notation) return reader.obstaclesFrom(writer);
-  const reason = `one schema is in ${writer.notation}, the other in ${reader.notation}`;
-  return [{ path: "", reason, isDoubt: true }];
+/** A new `keep` is harmless. Without the old one, old subscribers to the state get no snapshot. */
+function keyChanges(reader: Neuron, writer: Neuron, isReaderOlder: boolean): readonly Obstacle[] {
+  if (reader.name !== writer.name || !reader.isKept || !(writer.isKept || isReaderOlder)) return [];
+  const [taken, sent] = [keyTextOf(reader), keyTextOf(writer)];
+  const isDoubt = writer.hasKeys && reader.hasKeys && [taken, sent].includes(unknownKey);
+  if (taken === sent || (isDoubt && reader.keyField === writer.keyField)) return [];
+  const reason = `the writer keeps ${sent}, and the reader keeps ${taken}`;
+  return [{ path: "", reason, change: "key", ...(isDoubt && { isDoubt }) }];
+}
+
+const unknownKey = "a value per key of a function";
+
+/** Finds the fields of the key by watching which ones `keep` reads. */
+function keyTextOf(neuron: Neuron): string {
+  if (!neuron.hasKeys) return neuron.isKept ? "a single value" : "no value";
+  const fields = new Set<string>();
+  const get = (_: object, name: string | symbol): string => {
+    if (typeof name === "string" && name !== "toJSON") fields.add(name);
+    return "";
+  };
+  try {
+    neuron.keyOf(new Proxy({}, { get }));
+  } catch {
+    // The function needs a real value. The fields that it has read so far identify it.
+  }
+  return fields.size === 0 ? unknownKey : `a value per ${[...fields].sort().join(" and ")}`;
 }

@@ -3,6 +3,7 @@
  * writes.
  */
 import { PlexoError } from "../../util/errors.ts";
+import { below, renames } from "../changes.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";
 import { isSameData } from "../json-schema/deep-equal.ts";
@@ -26,7 +27,7 @@ interface Written {
 
 /**
  * Follows Cap'n Proto's rules for schema evolution: a field is identified by its position, not by
- * its name. Moving a field is incompatible; renaming one is not.
+ * its name. Moving a field is incompatible. A new name is a doubt: the field may be renamed or replaced.
  */
 export class Comparison {
   /** Pairs that were compared, or are being compared. A struct may contain itself. */
@@ -40,6 +41,7 @@ export class Comparison {
     return [
       ...leavesOf(reader).flatMap((leaf) => this.#leaf(leaf, written, path)),
       ...unknownMembers(reader, writer, path),
+      ...below(path, renames(typesOf(reader), typesOf(writer))),
     ];
   }
 
@@ -48,7 +50,9 @@ export class Comparison {
     const others = leaves.filter((each) => collide(leaf, each));
     const moved = leaves.find((each) => !others.includes(each) && hasNameOf(each, leaf));
     if (moved !== undefined) {
-      return [{ path: pointerOf(here), reason: "the writer has it in another place" }];
+      return [
+        { path: pointerOf(here), reason: "the writer has it in another place", change: "field" },
+      ];
     }
     if (others.some((other) => mayBeHidden(leaf, other, unions))) {
       const reason = "the writer may send it while the reader's union holds another member";
@@ -67,7 +71,8 @@ export class Comparison {
       );
     }
     if (!isSameData(decodedDefault(field, field), decodedDefault(written, field))) {
-      return at("the writer has another default, which it does not send");
+      const reason = "the writer has another default, which it does not send";
+      return [{ path: pointerOf(path), reason, change: "default" }];
     }
     if (field.kind !== "pointer" || written.kind !== "pointer") return [];
     return this.#elements(field.to, written.to, path);
@@ -81,6 +86,17 @@ export class Comparison {
     if (reader.kind !== "struct" || writer.kind !== "struct") return [];
     return this.structs(reader.layout, writer.layout, path);
   }
+}
+
+/** The type of each field by its own name, which stays the same if the field moves into a group. */
+function typesOf({ fields }: StructLayout): ReadonlyMap<string, string> {
+  return new Map(
+    fields.flatMap((field) =>
+      field.kind === "group"
+        ? [...typesOf(field.layout)]
+        : [[field.name, nameOfType(field)] as const],
+    ),
+  );
 }
 
 function hasNameOf(one: Leaf, other: Leaf): boolean {

@@ -33,14 +33,14 @@ import {
   variantsOf,
 } from "./variants.ts";
 
-/** Keywords that are compared below, or are only annotations. */
-const understood: ReadonlySet<string> = new Set(
-  `$ref $defs definitions $schema $id $anchor $comment title description default examples deprecated
-  readOnly writeOnly contentEncoding contentMediaType contentSchema allOf anyOf oneOf type enum const
-  minLength maxLength minItems maxItems minProperties maxProperties minimum exclusiveMinimum maximum
-  exclusiveMaximum multipleOf items prefixItems additionalItems properties patternProperties
-  additionalProperties required nullable`.split(/\s+/),
-);
+/** The constraints that only a validator can evaluate. An unknown keyword is an annotation. */
+const opaque =
+  /^(?:not|if|then|else|pattern|format(?:\w+imum)?|uniqueItems|contains|m..Contains|propertyNames|dependent(?:Required|Schemas)|dependencies|unevaluated\w+|\$\w+Ref|instanceOf)$/;
+export const tooIntricate: Obstacle = {
+  path: "",
+  reason: "the schemas are too intricate to compare",
+  isDoubt: true,
+};
 /** A limit, because unions inside unions are compared branch by branch. */
 const checksMax = 100_000;
 /** Schemas nested deeper than this refer to themselves without a value in between. */
@@ -70,8 +70,13 @@ export class Comparison {
       return unique(this.#compare(this.#reader, this.#writer, []));
     } catch (error) {
       if (!(error instanceof TooComplex)) throw error;
-      return [{ path: "", reason: "the schemas are too intricate to compare", isDoubt: true }];
+      return [tooIntricate];
     }
+  }
+
+  /** Whether a part of the reader accepts a variant of the writer. @throws {TooComplex} */
+  accepts(reader: Part, variant: Variant): boolean {
+    return this.#checkBranch(reader, variant, []).length === 0;
   }
 
   #compare(reader: Part, writer: Part, path: readonly string[]): readonly Obstacle[] {
@@ -116,7 +121,7 @@ export class Comparison {
       ...limitObstacles(reader, variant).map(at),
       ...(variant.type === "array" ? this.#checkElements(reader, variant, path) : []),
       ...(variant.type === "object" ? this.#checkProperties(reader, variant, path) : []),
-      ...doubts(reader, variant).map((reason) => ({ ...at(reason), isDoubt: true })),
+      ...doubts(reader, variant, this.#reader).map((reason) => ({ ...at(reason), isDoubt: true })),
     ];
   }
 
@@ -247,7 +252,7 @@ function isSentUnnamed(part: Part, { parts }: Variant): boolean {
  * The discriminators: properties with a single possible value, which quickly identify a branch of a
  * union.
  */
-function tagsIn(part: Keywords): (readonly [name: string, value: unknown])[] {
+export function tagsIn(part: Keywords): (readonly [name: string, value: unknown])[] {
   return [...partsByName(part, "properties")].flatMap(([name, each]) => {
     const values = typeof each === "object" ? valuesIn(each) : undefined;
     return values?.length === 1 ? [[name, values[0]] as const] : [];
@@ -264,7 +269,11 @@ function onlyTags(branch: Part): Part {
  * Whether types and discriminators allow a match. A fast filter, because hundreds of branches may
  * be compared with as many variants.
  */
-function isLikely(branch: Part, { type }: Variant, sent: ReadonlyMap<string, unknown>): boolean {
+export function isLikely(
+  branch: Part,
+  { type }: Variant,
+  sent: ReadonlyMap<string, unknown>,
+): boolean {
   if (typeof branch === "boolean") return branch;
   if (typesIn(branch)?.some((each) => includes(each, type)) === false) return false;
   return tagsIn(branch).every(
@@ -295,13 +304,26 @@ function constantObstacles(reader: Keywords, { constant, type }: Variant): reado
  * Keywords that this comparison does not interpret are accepted only if the writer has the same
  * ones.
  */
-function doubts(reader: Keywords, { parts, type, constant }: Variant): readonly string[] {
+function doubts(
+  reader: Keywords,
+  { parts, type, constant }: Variant,
+  root: Part,
+): readonly string[] {
   return Object.entries(reader).flatMap(([keyword, value]) => {
     if (keyword === "$comment" && String(value).includes(hints.stricter)) {
       return ["the reader checks more than its schema says"];
     }
-    if (understood.has(keyword)) return [];
-    if (parts.some((part) => isSameData(part[keyword], value))) return [];
+    if (!opaque.test(keyword)) return [];
+    if (parts.some((part) => isSameData(part[keyword], value))) {
+      if (!keyword.startsWith("unevaluated")) return [];
+      // It applies to the members that the schema does not name, so these must be the same.
+      const taken = namesIn(variantsOf(reader, root).flatMap((each) => each.parts));
+      const sent = namesIn(parts);
+      const isSame = [...sent, ...(value === false ? [] : taken)].every(
+        (name) => taken.includes(name) && sent.includes(name),
+      );
+      return isSame ? [] : [`${keyword} applies to other members for the reader`];
+    }
     if ((keyword === "pattern" || keyword === "format") && type !== "string") return [];
     if (keyword === "pattern" && typeof constant?.value === "string") {
       return matches(constant.value, String(value))
@@ -310,6 +332,14 @@ function doubts(reader: Keywords, { parts, type, constant }: Variant): readonly 
     }
     return [`the reader has ${keyword} ${JSON.stringify(value)}, which does not bind the writer`];
   });
+}
+
+function namesIn(parts: readonly Keywords[]): readonly string[] {
+  return parts.flatMap((part) =>
+    ["prefixItems", "properties", "patternProperties"].flatMap((keyword) => [
+      ...partsByName(part, keyword).keys(),
+    ]),
+  );
 }
 
 function requiredIn({ required }: Keywords): readonly string[] {
@@ -329,6 +359,6 @@ function isCloser(left: readonly Obstacle[], right: readonly Obstacle[]): boolea
   return depth(left) > depth(right) || (depth(left) === depth(right) && left.length < right.length);
 }
 
-function unique(obstacles: readonly Obstacle[]): readonly Obstacle[] {
+export function unique(obstacles: readonly Obstacle[]): readonly Obstacle[] {
   return [...new Map(obstacles.map((each) => [`${each.path} ${each.reason}`, each])).values()];
 }

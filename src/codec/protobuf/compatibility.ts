@@ -1,10 +1,12 @@
 /** Checks whether a reader's Protobuf schema can read messages written with another version. */
 
+import { below, renames } from "../changes.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
 import type { Definition, Field } from "./proto-parser.ts";
 
 type Fields = ReadonlyMap<number, Field>;
+type Numbers = ReadonlyMap<string, number>;
 
 /**
  * Which other types each type can read: they have the same form in messages, and no value is lost.
@@ -57,12 +59,32 @@ export class Comparison {
       this.#at(name, () => this.#report("the reader requires it, the writer may leave it out"));
     }
     this.#oneofs(readerFields, writerFields);
+    const numbersOf = (fields: Fields): Numbers =>
+      new Map([...fields].map(([number, { name }]) => [name, number]));
+    this.#numbers(numbersOf(readerFields), numbersOf(writerFields));
+    const renamed = renames(
+      unmatched(readerFields, writerFields),
+      unmatched(writerFields, readerFields),
+    );
+    this.#obstacles.push(...below(this.#path, renamed));
+  }
+
+  /** Reports the fields or enum values that have another number. */
+  #numbers(reader: Numbers, writer: Numbers): void {
+    for (const [name, sent] of writer) {
+      const taken = reader.get(name) ?? sent;
+      const reason = `${name} is number ${sent} for the writer and ${taken} for the reader`;
+      if (taken !== sent) this.#report(reason, { change: "field" });
+    }
   }
 
   #fields(number: number, reader: Field, writer: Field): void {
     if (reader.name !== writer.name) {
       const names = `${writer.name} for the writer and ${reader.name} for the reader`;
-      this.#report(`number ${number} is ${names}: renamed, or something else`, true);
+      this.#report(`number ${number} is ${names}: renamed, or something else`, {
+        isDoubt: true,
+        change: "field",
+      });
     }
     const isMap = writer.label === "map";
     if (isMap !== (reader.label === "map")) return this.#report("only one of the two is a map");
@@ -76,7 +98,7 @@ export class Comparison {
     this.#types(reader.type, writer.type);
     if (writer.label === "required" || reader.label === "repeated") return;
     if (normalizedDefault(reader, this.#reader) !== normalizedDefault(writer, this.#writer)) {
-      this.#report("the writer has another default, which it does not send");
+      this.#report("the writer has another default, which it does not send", { change: "default" });
     }
   }
 
@@ -91,6 +113,10 @@ export class Comparison {
   /** An open enum takes any number. */
   #enums(reader: string, writer: string): void {
     const known = this.#reader.enums.get(reader);
+    this.#numbers(
+      known?.numbers ?? new Map(),
+      this.#writer.enums.get(writer)?.numbers ?? new Map(),
+    );
     if (known?.isClosed !== true) return;
     const numbers = new Set(known.numbers.values());
     const written = new Set(this.#writer.enums.get(writer)?.numbers.values());
@@ -114,9 +140,8 @@ export class Comparison {
     }
   }
 
-  #report(reason: string, isDoubt = false): void {
-    const obstacle = { path: pointerOf(this.#path), reason };
-    this.#obstacles.push(isDoubt ? { ...obstacle, isDoubt } : obstacle);
+  #report(reason: string, more: Pick<Obstacle, "isDoubt" | "change"> = {}): void {
+    this.#obstacles.push({ path: pointerOf(this.#path), reason, ...more });
   }
 
   #at(name: string, act: () => void): void {
@@ -124,6 +149,17 @@ export class Comparison {
     act();
     this.#path.pop();
   }
+}
+
+/** The type of each field whose number the other version lacks, by name. */
+function unmatched(fields: Fields, others: Fields): ReadonlyMap<string, string> {
+  const own = [...fields].filter(([number]) => !others.has(number));
+  return new Map(
+    own.map(([, { name, type, label, keyType }]) => [
+      name,
+      `${label === "repeated"} ${keyType} ${type}`,
+    ]),
+  );
 }
 
 /**

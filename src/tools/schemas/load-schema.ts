@@ -1,4 +1,5 @@
 /** Turns an announced schema into one that can be compared with other versions. */
+import { compareSchemas } from "../../codec/compare-schemas.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import type { Obstacle, Schema } from "../../codec/schema.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
@@ -28,7 +29,7 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
   else if (isBinaryNotation(notation)) {
     loaded = (await loadAnnouncedCodec(notation, schema)).codec.schema;
   }
-  if (loaded !== undefined) return withNotationCheck(loaded);
+  if (loaded !== undefined) return withFullComparison(loaded);
   throw new UsageError(
     `cannot read this schema of the notation ${notation}; ` +
       "plexo reads json-schema, avro, capnp and protobuf",
@@ -36,14 +37,10 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
   );
 }
 
-/** Peers can announce any notation, and comparing two different ones would give a wrong result. */
-function withNotationCheck(schema: Schema): Schema {
+/** Also checks the notation, because peers can announce any. */
+function withFullComparison(schema: Schema): Schema {
   const { notation, text } = schema;
-  const obstaclesFrom = (writer: Schema): readonly Obstacle[] => {
-    if (writer.notation === notation) return schema.obstaclesFrom(writer);
-    const reason = `one schema is in ${writer.notation}, the other in ${notation}`;
-    return [{ path: "", reason, isDoubt: true }];
-  };
+  const obstaclesFrom = (writer: Schema): readonly Obstacle[] => compareSchemas(schema, writer);
   const { typeName, descriptorSet } = schema;
   return { notation, text, ...(descriptorSet && { typeName, descriptorSet }), obstaclesFrom };
 }

@@ -1,0 +1,100 @@
+/** Finds changed units, changed defaults and renamed fields between two Avro schemas. */
+import { isObject } from "../../util/checks/is-object.ts";
+import { below, changeOf, renames } from "../changes.ts";
+import type { Obstacle } from "../schema.ts";
+
+/** A type or a field, of a schema that avsc has accepted. */
+interface Node {
+  readonly name: string;
+  readonly aliases?: readonly string[];
+  readonly fields?: readonly Node[];
+  readonly [attribute: string]: unknown;
+}
+
+/** Copies the attributes that avsc drops, and that give a number its meaning, into its export. */
+export function withUnits(exported: unknown, given: unknown): unknown {
+  if (Array.isArray(exported) && Array.isArray(given)) {
+    return exported.map((each, index) => withUnits(each, given[index]));
+  }
+  if (!isObject(given)) return exported;
+  const node: Record<string, unknown> = isObject(exported) ? { ...exported } : { type: exported };
+  for (const name of ["type", "items", "values", "fields"]) {
+    if (name in node) node[name] = withUnits(node[name], given[name]);
+  }
+  for (const name of ["unit", "logicalType", "precision", "scale"]) {
+    if (given[name] !== undefined) node[name] = given[name];
+  }
+  return Object.keys(node).length > 1 ? node : exported;
+}
+
+export function changesOfMeaning(reader: unknown, writer: unknown): readonly Obstacle[] {
+  const taken = recordsIn(reader, []);
+  const inRecords = recordsIn(writer, []).flatMap(({ record, path }) => {
+    const sent = record.fields ?? [];
+    const fields = taken.find((each) => isFor(each.record, record))?.record.fields ?? [];
+    const sourceOf = (field: Node): Node | undefined => sent.find((each) => isFor(field, each));
+    const inFields = fields.flatMap((field) => {
+      const source = sourceOf(field);
+      if (source === undefined) return [];
+      return below(
+        [source.name],
+        [
+          ...unitChanges(field, source),
+          ...changeOf("default", field["default"], source["default"]),
+        ],
+      );
+    });
+    const types = new Map(fields.map((each) => [(sourceOf(each) ?? each).name, kindOf(each)]));
+    return below(path, [
+      ...inFields,
+      ...renames(types, new Map(sent.map((each) => [each.name, kindOf(each)]))),
+    ]);
+  });
+  return [...unitChanges(reader, writer), ...inRecords];
+}
+
+/** Whether the reader's record or field reads the writer's, by its name or by an alias. */
+function isFor({ name, aliases = [] }: Node, writer: Node): boolean {
+  return [name, ...aliases].some(
+    (each) => each?.split(".").at(-1) === writer.name?.split(".").at(-1),
+  );
+}
+
+/** A field or a type, and the types inside it, except for those of a record's fields. */
+function layersOf(node: unknown): readonly unknown[] {
+  if (Array.isArray(node)) return node.flatMap(layersOf);
+  if (!isObject(node)) return node === undefined ? [] : [node];
+  return [node, ...layersOf([node["type"], node["items"], node["values"]])];
+}
+
+function recordsIn(
+  type: unknown,
+  path: readonly string[],
+): { record: Node; path: readonly string[] }[] {
+  const layers = layersOf(type);
+  const here = [
+    ...path,
+    ...layers.flatMap((each) => (each === "array" || each === "map" ? "*" : [])),
+  ];
+  return (layers.filter(isObject) as Node[]).flatMap((record) => {
+    const inner = record.fields?.flatMap((field) => recordsIn(field, [...here, field.name]));
+    return inner === undefined ? [] : [{ record, path: here }, ...inner];
+  });
+}
+
+/** A logical type is a unit too: `timestamp-millis`, or a decimal with its scale. */
+function unitChanges(reader: unknown, writer: unknown): readonly Obstacle[] {
+  const [taken, sent] = [reader, writer].map((node) => {
+    const layers = layersOf(node).filter(isObject);
+    const { logicalType, scale = 0 } = layers.find((each) => "logicalType" in each) ?? {};
+    const logical = logicalType === "decimal" ? `decimal, scale ${Number(scale)}` : logicalType;
+    return [layers.find((each) => "unit" in each)?.["unit"], logical];
+  });
+  return [0, 1].flatMap((at) => changeOf("unit", taken?.[at], sent?.[at]));
+}
+
+function kindOf(field: Node): string {
+  return layersOf(field)
+    .filter((each) => typeof each === "string" && each !== "null")
+    .join();
+}
