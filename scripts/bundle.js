@@ -1,5 +1,5 @@
 /**
- * Bundles the code of the package: one file for each entry point, two for everything that
+ * Bundles the code of the package: one file for each entry point, three for everything that
  * `import "plexo"` loads, and one for each other set of modules that several entry points share. Node has
  * to find, read and compile each file separately: with twenty files, that import took twice as long.
  */
@@ -53,7 +53,8 @@ export async function bundle(folder) {
         name: "pure constants",
         generateBundle: (_, files) => {
           for (const file of Object.values(files)) {
-            const isCore = file.type === "chunk" && ["vocabulary", "core"].includes(file.name);
+            const isCore =
+              file.type === "chunk" && ["vocabulary", "comparison", "core"].includes(file.name);
             if (isCore) file.code = markPure(file.code);
           }
         },
@@ -74,7 +75,9 @@ export async function bundle(folder) {
     // A group includes what its modules import, but not what they load on demand.
     codeSplitting: {
       groups: [
-        { name: "vocabulary", test: isVocabulary, priority: 1 },
+        { name: "vocabulary", test: isVocabulary, priority: 2 },
+        // `compatible` shares this code with the JSON codecs, which must not depend on the plexus.
+        { name: "comparison", test: /[\\/]schemas[\\/]compatible\.ts$/, priority: 1 },
         { name: "core", test: /[\\/]src[\\/]index\.ts$/ },
       ],
     },

@@ -56,6 +56,7 @@ const forbidden = [
       "!ganglion/openable.ts",
       "!io/key-file.ts",
       "!tools/json-check.ts",
+      "!io/staging.ts",
       "!util/",
     ],
     because: 'The command imports "plexo" and the other public entry points, as any program does.',

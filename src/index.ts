@@ -3,7 +3,6 @@ export type { Codec, Validate } from "./codec/codec.ts";
 export type { Obstacle, Schema } from "./codec/schema.ts";
 export { stringCodec } from "./codec/string.ts";
 export { Axon, type AxonValues, type OnceOptions, type ValuesOptions } from "./core/axon.ts";
-export { type Compatibility, compatible, type VersionObstacle } from "./core/compatible.ts";
 export type { Delivery } from "./core/delivery.ts";
 export type {
   AdaptOptions,
@@ -75,6 +74,11 @@ export type { Store } from "./plexus/kept/store.ts";
 export type { Visibility } from "./plexus/options.ts";
 export { Plexus, type PlexusOptions } from "./plexus/plexus.ts";
 export type { Watching } from "./protocol/zmtp/metadata.ts";
+export {
+  type Compatibility,
+  compatible,
+  type VersionObstacle,
+} from "./tools/schemas/compatible.ts";
 export {
   AnswerError,
   type AnswerErrorOptions,

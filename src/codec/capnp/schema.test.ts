@@ -59,16 +59,19 @@ describe("versions of a struct", () => {
         direction: "backward",
         path: "/at",
         reason: "the writer has it in another place",
+        change: "field",
       },
       {
         direction: "backward",
         path: "/name",
         reason: "the writer has it in another place",
+        change: "field",
       },
       {
         direction: "backward",
         path: "/visits",
         reason: "the writer has another default, which it does not send",
+        change: "default",
       },
     ]);
   });

@@ -41,6 +41,7 @@ test("a number with a different name makes the result uncertain", () => {
   expect(reading("double kelvin = 1").obstaclesFrom(reading("double celsius = 1"))).toEqual([
     {
       path: "/celsius",
+      change: "field",
       reason:
         "number 1 is celsius for the writer and kelvin for the reader: renamed, or something else",
       isDoubt: true,
@@ -65,8 +66,12 @@ test.each([
   ["optional a.Colour x = 1", "optional a.Colour x = 1 [default = BLUE]"],
 ])("%s does not read %s where nothing is sent", (reader, writer) => {
   const [one, other] = [reading(reader, more, "proto2"), reading(writer, more, "proto2")];
-  expect(one.obstaclesFrom(other)).toEqual([{ path: "/x", reason: otherDefault }]);
-  expect(other.obstaclesFrom(one)).toEqual([{ path: "/x", reason: otherDefault }]);
+  expect(one.obstaclesFrom(other)).toEqual([
+    { path: "/x", reason: otherDefault, change: "default" },
+  ]);
+  expect(other.obstaclesFrom(one)).toEqual([
+    { path: "/x", reason: otherDefault, change: "default" },
+  ]);
   expect(other.obstaclesFrom(other)).toEqual([]);
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { type Compatibility, compatible } from "../../core/compatible.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
+import { type Compatibility, compatible } from "../../tools/schemas/compatible.ts";
 import { pickleCodec } from "../pickle.ts";
 import {
   type Composite,

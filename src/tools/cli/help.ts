@@ -123,6 +123,7 @@ these members:
   sentCount  how many messages they have sent since each started
   lastSent   when the last one was sent, if that was while ls ran
   schema     what the values look like: notation and text, if a program sends it
+  versions   how many different schemas its programs have, if more than one
   kept       for a type with the option keep: hasKeys, keyCount, isDurable, and
              keyField and staleAfterMs if they apply
 If messages arrive from a program that does not describe itself, senders is
@@ -156,8 +157,9 @@ request type that has a responder gets a Question.
 ${visibleHelp}
 ${transportsHint}
 
-Example:
-  npx plexo types "dev.brewery.>" > types.ts`;
+Examples:
+  npx plexo types "dev.brewery.>" > types.ts
+  npx plexo types --format openapi > openapi.json`;
 
 export const keygenHelp: string = `
 With --shared, copy the file to each machine, and set PLEXO_KEY to its path.

@@ -4,6 +4,7 @@ import { version } from "../../util/version.ts";
 import { addAnswer } from "./commands/answer/command.ts";
 import { addAsk } from "./commands/ask/command.ts";
 import { addBridge } from "./commands/bridge/command.ts";
+import { addCheck } from "./commands/check/command.ts";
 import { PathArgument } from "./commands/completion/command-words.ts";
 import { completionOf, type ShellName, shells } from "./commands/completion/completion.ts";
 import { addConsole } from "./commands/console/command.ts";
@@ -15,7 +16,7 @@ import { addListCommands } from "./commands/ls/command.ts";
 import { addPlay } from "./commands/play/command.ts";
 import { addRecord } from "./commands/record/command.ts";
 import { addRepair } from "./commands/repair/command.ts";
-import { type Need, needs, schema } from "./commands/schema.ts";
+import { type Need, needOption, schema } from "./commands/schema.ts";
 import { send } from "./commands/send/send.ts";
 import { addWhy } from "./commands/why/command.ts";
 import { parseDuration, parsePositiveDuration, parseTimeout } from "./duration.ts";
@@ -174,15 +175,12 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
       ),
     )
     .addArgument(new PathArgument("[newer]", "a newer version to compare it with"))
-    .addOption(
-      new Option("--need <direction>", "which direction must hold for exit code 0")
-        .choices(needs)
-        .default("both"),
-    )
+    .addOption(needOption())
     .addHelpText("after", schemaHelp)
     .action(async (older: string, newer: string | undefined, { need }: { readonly need: Need }) => {
       finish(await schema({ older, newer, need }, shell));
     });
+  addCheck(program, shell, finish);
   addExport(program, shell, finish);
   addWhy(program, async (topic, options) => {
     const { why } = await import("./commands/why/why.ts");

@@ -13,6 +13,7 @@ import { Access, publishesOneTopic } from "./access.ts";
 import { formOf, parseBody, parseForm, readBody } from "./body.ts";
 import { Catalog, entryJsonOf } from "./catalog.ts";
 import { EventStreams } from "./event-streams.ts";
+import { generateOpenApi } from "./openapi.ts";
 import { type HttpGatewayOptions, type Limits, limitsOf } from "./options.ts";
 import { Problem, problemOf } from "./problem.ts";
 import { Sender } from "./sender.ts";
@@ -62,6 +63,7 @@ export class HttpGateway implements AsyncDisposable {
     ["GET /state/TOPIC", (call) => this.#state(call)],
     ["GET /state/TOPIC/KEY", (call) => this.#state(call)],
     ["GET /events/TOPIC", (call) => this.#events(call)],
+    ["GET /openapi.json", (call) => this.#openApi(call)],
     ["GET /metrics", (call) => this.#metrics(call)],
   ]);
 
@@ -291,6 +293,14 @@ export class HttpGateway implements AsyncDisposable {
     if (this.#streams.count >= this.#limits.clientsMax)
       throw new Problem(503, "busy", `${this.#streams.count} event streams are open (clientsMax)`);
     await this.#streams.open(type, response, grant.isTrusted);
+  }
+
+  async #openApi({ grant }: Call): ReturnType<Route> {
+    const document = await generateOpenApi(await this.#catalog.types(), {
+      needsToken: Boolean(this.#options.token ?? this.#options.authorize),
+      may: (action, topic) => grant[action].has(topic),
+    });
+    return [200, JSON.stringify(document)];
   }
 
   async #metrics({ grant }: Call): ReturnType<Route> {

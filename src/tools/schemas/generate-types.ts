@@ -33,6 +33,8 @@ export interface AnnouncedType {
 export interface GenerateTypesOptions {
   /** Called for each topic whose schema cannot be read. The module leaves its values untyped. */
   readonly onUnreadable?: ((topic: string, reason: string) => void) | undefined;
+  /** Called for each topic that has several versions, none of which reads all the others. */
+  readonly onConflict?: ((topic: string, reason: string) => void) | undefined;
 }
 
 /**
@@ -52,15 +54,38 @@ export async function generateTypes(
   types: readonly AnnouncedType[],
   options: GenerateTypesOptions = {},
 ): Promise<string> {
-  checkOptions("generateTypes", options, { onUnreadable: "a function" });
+  checkOptions("generateTypes", options, { onUnreadable: "a function", onConflict: "a function" });
   if (!Array.isArray(types)) {
     throw wrongArgument("the first argument of generateTypes", types, "an array of types");
   }
-  const known = types.flatMap(knownTypesOf);
+  const known = await withWidest(types.flatMap(knownTypesOf), options);
   const { typesFile } = await import("./types-file/types-file.ts");
   const hasProtobuf = known.some(({ notation }) => notation === "protobuf");
   const messageSchema = hasProtobuf ? await loadMessageSchema() : undefined;
   return typesFile(known, { messageSchema, onUnreadable: options.onUnreadable });
+}
+
+/** Marks the version of each topic that reads the most of the others. */
+async function withWidest(
+  known: readonly KnownType[],
+  { onConflict }: GenerateTypesOptions,
+): Promise<readonly KnownType[]> {
+  const { widestOf } = await import("./widest-schema.ts");
+  const byTopic = new Map<string, SchemaText[]>();
+  for (const { topic, notation, text, ...rest } of known) {
+    if (notation === undefined || text === undefined) continue;
+    byTopic.set(topic, [...(byTopic.get(topic) ?? []), { ...rest, notation, text }]);
+  }
+  const widest = new Map<string, string | undefined>();
+  for (const [topic, schemas] of byTopic) {
+    const { schema, obstacle } = (await widestOf(schemas)) ?? {};
+    widest.set(topic, schema?.text || schema?.descriptorSet);
+    if (obstacle) onConflict?.(topic, [obstacle.path, obstacle.reason].filter(Boolean).join(": "));
+  }
+  return known.map((each) => ({
+    ...each,
+    isWidest: widest.get(each.topic) === (each.text || each.descriptorSet),
+  }));
 }
 
 /** Returns one entry for each schema of the type and of its replies, and at least one. */

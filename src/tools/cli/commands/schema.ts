@@ -1,13 +1,19 @@
 /** `plexo schema`: prints the schemas of neurons that a module exports, and compares two versions. */
-import { resolve } from "node:path";
-import { pathToFileURL } from "node:url";
+import { Option } from "commander";
 import { type Compatibility, compatible, type Neuron, UsageError } from "plexo";
+import { importTypes, isNeuron } from "../input/types-module.ts";
 import { LineOutput } from "../output/line-output.ts";
 import { exitCodes, type Shell } from "../shell.ts";
 
 /** Which direction has to be compatible for exit code 0. */
-export const needs = ["backward", "forward", "both"] as const;
+const needs = ["backward", "forward", "both"] as const;
 export type Need = (typeof needs)[number];
+
+export function needOption(): Option {
+  return new Option("--need <direction>", "which direction must hold for exit code 0")
+    .choices(needs)
+    .default("both");
+}
 
 /** `older` and `newer` have the form `MODULE#EXPORT`. */
 export interface SchemaRequest {
@@ -93,22 +99,6 @@ async function neuronAt(place: string): Promise<Neuron> {
 }
 
 async function neuronsOf(path: string): Promise<ReadonlyMap<string, Neuron>> {
-  let module: object;
-  try {
-    module = (await import(pathToFileURL(resolve(path)).href)) as object;
-  } catch (cause) {
-    const { code, message } = cause as NodeJS.ErrnoException;
-    const hint =
-      code === "ERR_UNKNOWN_FILE_EXTENSION" ? "; build it first, or use Node 22.18 or later" : "";
-    throw new UsageError(`cannot load ${path}: ${message}${hint}`, { cause, details: { path } });
-  }
-  return new Map(
-    Object.entries(module).filter((entry): entry is [string, Neuron] => isNeuron(entry[1])),
-  );
-}
-
-/** Checks the shape, because the module may have its own copy of plexo. */
-function isNeuron(value: unknown): value is Neuron {
-  const { name, codec } = (value ?? {}) as Partial<Neuron>;
-  return typeof name === "string" && typeof codec?.encode === "function";
+  const exported = Object.entries(await importTypes(path));
+  return new Map(exported.filter((entry): entry is [string, Neuron] => isNeuron(entry[1])));
 }

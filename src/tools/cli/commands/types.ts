@@ -1,4 +1,4 @@
-/** `plexo types`: writes TypeScript for the types on the network. */
+/** `plexo types`: writes TypeScript or OpenAPI for the types on the network. */
 import { generateTypes } from "plexo/schemas";
 import { reportNothingFound, type ViewOptions, withNetworkView } from "../connect/network-view.ts";
 import { LineOutput } from "../output/line-output.ts";
@@ -11,7 +11,11 @@ import { exitCodes, report, type Shell } from "../shell.ts";
  *   success.
  * @throws as `withNetworkView`. @throws {TransportError} also if the output cannot be written.
  */
-export async function types(pattern: string, options: ViewOptions, shell: Shell): Promise<number> {
+export async function types(
+  pattern: string,
+  options: ViewOptions & { readonly format: "typescript" | "openapi" },
+  shell: Shell,
+): Promise<number> {
   return await withNetworkView(options, shell, async (network, places) => {
     const found = network.matching(pattern);
     if (found.length === 0) {
@@ -21,7 +25,12 @@ export async function types(pattern: string, options: ViewOptions, shell: Shell)
     const output = new LineOutput(shell.stdout);
     const onUnreadable = (topic: string, reason: string): void =>
       report(shell, `${topic} is not typed, because its schema cannot be read: ${reason}`);
-    void output.write((await generateTypes(found, { onUnreadable })).trimEnd());
+    const onConflict = (topic: string, reason: string): void =>
+      report(shell, `${topic} has several versions, and none reads all the others: ${reason}`);
+    if (options.format === "openapi") {
+      const { generateOpenApi } = await import("plexo/http");
+      void output.write(JSON.stringify(await generateOpenApi(found), undefined, 2));
+    } else void output.write((await generateTypes(found, { onUnreadable, onConflict })).trimEnd());
     await output.finish();
     return exitCodes.done;
   });

@@ -25,7 +25,7 @@ export type FindingCause =
   | "other-name"
   /** A listener's pattern almost matches the topic. */
   | "pattern"
-  /** The sender's values do not fit the schema of the receiver. */
+  /** The sender's values do not fit the schema of the receiver, or mean something else there. */
   | "schema"
   /** The sender could not send its messages. */
   | "not-sent"
@@ -62,7 +62,7 @@ export type Side = "sender" | "receiver";
 export interface Finding {
   readonly cause: FindingCause;
   /**
-   * `wrong`: the reason why nothing arrives. `note`: concerns a few messages, or a pause between
+   * `wrong`: the reason why nothing, or a wrong value, arrives. `note`: concerns a few messages, or a pause between
    * two. `unseen`: a possible reason that cannot be checked from here. `ok`: messages arrive now.
    */
   readonly state: "ok" | "note" | "wrong" | "unseen";

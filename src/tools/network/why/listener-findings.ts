@@ -1,4 +1,6 @@
 /** Checks what happens to the messages that reach a reactant or a request handler. */
+
+import type { Obstacle } from "../../../codec/schema.ts";
 import type { Trouble, TypeListener } from "../network.ts";
 import type { Finding, Obstacles } from "./finding.ts";
 import { isReplying, responderFindings } from "./request-findings.ts";
@@ -47,7 +49,8 @@ export function listenerFindings(
     const evidence = `${finding.evidence}; plexo 0.2 does not report whether the failures continue`;
     return { ...finding, state, evidence };
   });
-  return [...troubles, ...(busy ? [busy] : []), ...responderFindings(node, snapshot)];
+  const misread = meaningFindings(listener, snapshot, obstacles);
+  return [...troubles, ...misread, ...(busy ? [busy] : []), ...responderFindings(node, snapshot)];
 }
 
 /**
@@ -107,21 +110,47 @@ function schemaFinding(
 ): Omit<Finding, "state"> | undefined {
   if (what !== "undecodable" || reader === undefined) return undefined;
   for (const { node: sender, schema: writer } of snapshot.senders) {
-    const obstacle = writer && obstaclesBetween(reader, writer).find(({ isDoubt }) => !isDoubt);
+    const obstacle =
+      writer &&
+      obstaclesBetween(reader, writer).find(({ isDoubt, change }) => !isDoubt && change !== "unit");
     if (obstacle === undefined) continue;
     const [from, to] = [snapshot.name(sender), snapshot.name(node)];
     const place = obstacle.path === "" ? "" : ` at ${obstacle.path}`;
-    const reason = obstacle.reason.replace(/the (reader|writer)/g, (_, role) => {
-      return role === "reader" ? to : from;
-    });
     return {
       cause: "schema",
       text: `${to} cannot read what ${from} sends: their schemas differ${place}`,
-      evidence: `${reason}; ${countOf(count, "message was", "messages were")} refused`,
+      evidence: `${withNames(obstacle, from, to)}; ${countOf(count, "message was", "messages were")} refused`,
       remedy: "give both programs the same version of the type",
     };
   }
   return undefined;
+}
+
+/** A value of another unit or with a renamed field arrives without any error. */
+function meaningFindings(
+  { node, schema: reader }: TypeListener,
+  snapshot: TopicSnapshot,
+  obstaclesBetween: Obstacles,
+): readonly Finding[] {
+  return snapshot.senders.flatMap(({ node: sender, schema: writer }) => {
+    const changes =
+      reader && writer ? obstaclesBetween(reader, writer).filter(({ change }) => change) : [];
+    const obstacle = changes.find(({ change }) => change === "unit") ?? changes[0];
+    if (obstacle === undefined) return [];
+    const [from, to] = [snapshot.name(sender), snapshot.name(node)];
+    const isUnit = obstacle.change === "unit";
+    return {
+      cause: "schema",
+      state: isUnit ? "wrong" : "note",
+      text: `${to} ${isUnit ? "misreads" : "may misread"} what ${from} sends${obstacle.path && ` at ${obstacle.path}`}`,
+      evidence: withNames(obstacle, from, to),
+      remedy: "give both programs the same version of the type",
+    };
+  });
+}
+
+function withNames({ reason }: Obstacle, writer: string, reader: string): string {
+  return reason.replace(/the (reader|writer)/g, (_, role) => (role === "reader" ? reader : writer));
 }
 
 /** Detects a reactant that finishes calls more slowly than messages arrive. */

@@ -97,7 +97,7 @@ test("a file says what the schemas leave open", () => {
     /**
      * \`dev.hall.Size.json\`
      *
-     * Its programs have 2 different schemas. This is the one whose text sorts first.
+     * Its programs have 2 different schemas. This one reads the most of them.
      */
     export type Size = number;
 

@@ -24,6 +24,8 @@ export interface KnownType {
   /** As in `Schema`, but in base64. */
   readonly descriptorSet?: string | undefined;
   readonly kept?: KeptDescription | undefined;
+  /** True for the schema to use, if the topic has several. */
+  readonly isWidest?: boolean;
   /** The reply topic, if a program handles requests of this type. */
   readonly answerTopic?: string | undefined;
 }
@@ -108,10 +110,10 @@ class TypesFile {
     const declarations = new Declarations(this.#names);
     const notes = [`\`${topic.name}\``];
     const schemas = topic.codec.startsWith("json") ? originalsAmong(topic.schemas) : topic.schemas;
-    const [schema] = schemas;
+    const schema = schemas.find(({ isWidest }) => isWidest) ?? schemas[0];
     if (schemas.length > 1) {
       notes.push(
-        `Its programs have ${schemas.length} different schemas. This is the one whose text sorts first.`,
+        `Its programs have ${schemas.length} different schemas. This one reads the most of them.`,
       );
     }
     const plan = planOf(topic.codec, schema ?? { topic: topic.name }, {

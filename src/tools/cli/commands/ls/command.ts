@@ -1,5 +1,5 @@
 /** The command lines of `plexo ls`, `plexo nodes` and `plexo types`, which inspect a network. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { lsHelp, nodesHelp, typesHelp } from "../../help.ts";
 import { jsonOption, quietOption, viaOption } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
@@ -59,14 +59,19 @@ export function addListCommands(
     });
   add(
     "types",
-    "write the types as TypeScript",
+    "write the types as TypeScript or OpenAPI",
     "Print a TypeScript file with a neuron for each type, from the schemas that programs provide.",
   )
     .argument("[pattern]", patternHelp, ">")
+    .addOption(
+      new Option("--format <format>", "openapi describes the HTTP gateway for other languages")
+        .choices(["typescript", "openapi"])
+        .default("typescript"),
+    )
     .addHelpText("after", typesHelp)
-    .action(async (pattern: string, flags: InspectFlags) => {
+    .action(async (pattern: string, flags: InspectFlags & { format: "typescript" | "openapi" }) => {
       const { types } = await import("../types.ts");
-      finish(await types(pattern, optionsOf(flags), shell));
+      finish(await types(pattern, { ...optionsOf(flags), format: flags.format }, shell));
     });
 }
 

@@ -8,6 +8,7 @@ import {
 import { countText } from "../../output/quantity.ts";
 import { RowOutput } from "../../output/row-output.ts";
 import type { Column } from "../../output/table.ts";
+import { keyOfSchema } from "../../payload/schema-key.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { waitForStop } from "../../stop-reason.ts";
 import { PendingRates } from "./pending-rates.ts";
@@ -43,11 +44,16 @@ interface TypeRow {
   /** ISO 8601. */
   readonly lastSent: string | undefined;
   readonly schema: NetworkType["schema"];
+  /** The number of different schemas, if there are several. */
+  readonly versions: number | undefined;
   readonly kept: NetworkType["kept"];
 }
 
 const typeColumns: readonly Column<TypeRow>[] = [
-  { title: "type", cell: ({ topic }) => topic },
+  {
+    title: "type",
+    cell: ({ topic, versions }) => (versions ? `${topic} (${versions} versions)` : topic),
+  },
   { title: "senders", cell: (row) => (row.hasUnknownSender ? ["(unknown)"] : row.senders) },
   { title: "listeners", cell: ({ listeners }) => listeners },
   { title: "kept", cell: keptText, isExtra: true },
@@ -187,6 +193,8 @@ function rowOf(type: NetworkType, names: ReadonlyMap<string, string>): TypeRow {
   const { topic, hasUnknownSender, perSecond, lastSent, schema, kept } = type;
   const namesOf = (uses: readonly { readonly node: string }[]): string[] =>
     uses.map(({ node }) => names.get(node) ?? node).sort();
+  const schemas = [...type.senders, ...type.listeners].flatMap((use) => use.schema ?? []);
+  const { size } = new Set(schemas.map(keyOfSchema));
   return {
     topic,
     senders: namesOf(type.senders),
@@ -196,6 +204,7 @@ function rowOf(type: NetworkType, names: ReadonlyMap<string, string>): TypeRow {
     sentCount: type.senders.reduce((sum, { sentCount }) => sum + sentCount, 0),
     lastSent: lastSent?.toISOString(),
     schema,
+    versions: size > 1 ? size : undefined,
     kept,
   };
 }

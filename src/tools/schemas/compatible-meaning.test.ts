@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import * as z from "zod";
-import { avroCodec } from "../codec/avro.ts";
-import { readLayout } from "../codec/capnp/layout-reader.ts";
-import { CapnpSchema } from "../codec/capnp/schema.ts";
-import { jsonCodec } from "../codec/json.ts";
-import { jsonSchemaDocument } from "../codec/json-schema/document.ts";
-import { definitionSchema } from "../codec/protobuf/definition-schema.ts";
+import { avroCodec } from "../../codec/avro.ts";
+import { readLayout } from "../../codec/capnp/layout-reader.ts";
+import { CapnpSchema } from "../../codec/capnp/schema.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import { jsonSchemaDocument } from "../../codec/json-schema/document.ts";
+import { definitionSchema } from "../../codec/protobuf/definition-schema.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import { compatible } from "./compatible.ts";
-import { Namespace } from "./namespace.ts";
-import { Neuron } from "./neuron.ts";
 
 const neuronOf = (schema, options?) =>
   new Neuron("Thing", new Namespace("dev"), { ...jsonCodec(), schema }, options);

@@ -1,8 +1,9 @@
 /** Checks two versions of a message type for schema compatibility. */
 
-import { compareSchemas } from "../codec/compare-schemas.ts";
-import type { Obstacle } from "../codec/schema.ts";
-import type { Neuron } from "./neuron.ts";
+import { compareSchemas } from "../../codec/compare-schemas.ts";
+import type { Obstacle } from "../../codec/schema.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { fieldsReadBy } from "../../util/fields-read.ts";
 
 /** The result of `compatible`. */
 export interface Compatibility {
@@ -64,18 +65,8 @@ function keyChanges(reader: Neuron, writer: Neuron, isReaderOlder: boolean): rea
 
 const unknownKey = "a value per key of a function";
 
-/** Finds the fields of the key by watching which ones `keep` reads. */
 function keyTextOf(neuron: Neuron): string {
   if (!neuron.hasKeys) return neuron.isKept ? "a single value" : "no value";
-  const fields = new Set<string>();
-  const get = (_: object, name: string | symbol): string => {
-    if (typeof name === "string" && name !== "toJSON") fields.add(name);
-    return "";
-  };
-  try {
-    neuron.keyOf(new Proxy({}, { get }));
-  } catch {
-    // The function needs a real value. The fields that it has read so far identify it.
-  }
-  return fields.size === 0 ? unknownKey : `a value per ${[...fields].sort().join(" and ")}`;
+  const fields = fieldsReadBy((value) => neuron.keyOf(value));
+  return fields.length === 0 ? unknownKey : `a value per ${fields.join(" and ")}`;
 }

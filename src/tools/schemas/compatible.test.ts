@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { jsonCodec } from "../codec/json.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import { Namespace } from "../../core/namespace.ts";
+import { Neuron } from "../../core/neuron.ts";
 import { compatible } from "./compatible.ts";
-import { Namespace } from "./namespace.ts";
-import { Neuron } from "./neuron.ts";
 
 const brewery = new Namespace("dev.brewery");
 const first = z.object({ tank: z.string(), celsius: z.number() });

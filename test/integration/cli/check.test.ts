@@ -1,0 +1,377 @@
+import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type Codec, Namespace, Neuron, Plexus, Question } from "plexo";
+import { avroCodec } from "plexo/avro";
+import { jsonCodec } from "plexo/json";
+import { messageSchema, protobufCodec } from "plexo/protobuf";
+import { PubSubGanglion } from "plexo/pubsub";
+import * as v from "valibot";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { z } from "zod";
+import { TestShell } from "../../support/cli/shell.ts";
+import { SpecimenSchema } from "../../support/protobuf/specimen_pb.ts";
+
+const brewery = new Namespace("dev.brewery");
+const topic = "dev.brewery.Reading.json";
+let folder: string;
+let lock: string;
+let moduleCount = 0;
+
+beforeEach(async () => {
+  folder = await mkdtemp(join(tmpdir(), "plexo-check-"));
+  lock = join(folder, "plexo.lock.json");
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+/** Runs the command on a module that exports `types`. No packages are installed in its folder. */
+async function check(types: readonly unknown[], ...flags: string[]) {
+  const path = join(folder, `${++moduleCount}.mjs`);
+  await writeFile(
+    path,
+    types.map((_, at) => `export const t${at} = checkedTypes[${at}];`).join(""),
+  );
+  Reflect.set(globalThis, "checkedTypes", types);
+  try {
+    return await new TestShell().run("check", path, "--lock", lock, ...flags);
+  } finally {
+    Reflect.deleteProperty(globalThis, "checkedTypes");
+  }
+}
+
+async function record(types: readonly unknown[], ...flags: string[]) {
+  expect(await check(types, "--update", ...flags)).toMatchObject({ exitCode: 0, stderr: "" });
+}
+
+const fields = {
+  tank: z.string(),
+  room: z.string(),
+  level: z.number().meta({ unit: "l" }),
+  target: z.number().default(12),
+  note: z.string().optional(),
+};
+const json = (shape) => jsonCodec(z.object(shape));
+const neuron = (codec: Codec<unknown>, keep?, name = "Reading") =>
+  new Neuron(name, brewery, codec, { keep });
+const reading = (changed = {}, keep: unknown = "tank") => {
+  const shape = Object.entries({ ...fields, ...changed }).filter(([, type]) => type);
+  return neuron(json(Object.fromEntries(shape)), keep);
+};
+const proto = (body: string, others = "") => {
+  const text = `// a.Reading\nsyntax = "proto3";\npackage a;\nmessage Reading {\n${body}\n}\n${others}`;
+  return neuron(protobufCodec(messageSchema(text)));
+};
+const avro = (...more) =>
+  neuron(
+    avroCodec({
+      type: "record",
+      name: "Reading",
+      fields: [{ name: "tank", type: "string" }, ...more],
+    }),
+  );
+const count = ({ asked = {}, answered = {}, failure = {}, reply = "Level" } = {}) =>
+  new Question(
+    neuron(json({ tank: z.string(), ...asked }), undefined, "Stock"),
+    neuron(json({ bottles: z.number(), ...answered }), undefined, reply),
+    { failure: json({ code: z.number(), ...failure }) },
+  );
+const Door = neuron(json({ isOpen: z.boolean() }), true, "Door");
+const plain = (keep?) => neuron(jsonCodec(v.object({ tank: v.string() })), keep, "Plain");
+const noOrder = "no order is safe";
+const required = { id: z.string() };
+
+test.each([
+  [
+    "a unit",
+    [reading()],
+    [reading({ level: z.number().meta({ unit: "hl" }) })],
+    /\/level: .*hl/,
+    noOrder,
+  ],
+  [
+    "a default",
+    [reading()],
+    [reading({ target: z.number().default(4) })],
+    /\/target: .*12/,
+    noOrder,
+  ],
+  ["a key", [reading()], [reading({}, "room")], /tank.*room/, noOrder],
+  [
+    "a key function",
+    [reading({}, (it) => it.tank)],
+    [reading({}, (it) => it.room + it.tank)],
+    /room/,
+    noOrder,
+  ],
+  ["the key of a type without a schema", [plain("tank")], [plain(true)], /tank/, noOrder],
+  [
+    "a rename",
+    [reading()],
+    [reading({ note: undefined, remark: fields.note })],
+    /note.*remark/,
+    noOrder,
+  ],
+  ["a removed topic", [reading(), Door], [reading()], /Door.json: the topic was removed/, noOrder],
+  ["a new required field", [reading()], [reading(required)], /\/id: /, "update publishers first"],
+  [
+    "a removed required field",
+    [reading(required)],
+    [reading()],
+    /\/id: /,
+    "update subscribers first",
+  ],
+  ["a renumbering", [proto("double level = 1;")], [proto("double level = 2;")], /level/, noOrder],
+  ["a removed schema", [reading()], [neuron(jsonCodec(), "tank")], /schema was removed/, noOrder],
+  [
+    "a request",
+    [count()],
+    [count({ asked: required })],
+    /Stock.json at \/id/,
+    "update requesters first",
+  ],
+  [
+    "a reply",
+    [count()],
+    [count({ answered: required })],
+    /Level.json at \/id/,
+    "update responders first",
+  ],
+  [
+    "a failure",
+    [count()],
+    [count({ failure: required })],
+    /failure at \/id/,
+    "update responders first",
+  ],
+  [
+    "the type of a reply",
+    [count()],
+    [count({ reply: "Amount" }), count().answered],
+    /reply changes/,
+    noOrder,
+  ],
+])("finds %s, and records it only with --accept", async (_, older, newer, finding, order) => {
+  await record(older);
+  const before = await readFile(lock, "utf8");
+  const { exitCode, stdout } = await check(newer);
+  expect(stdout).toMatch(finding);
+  expect(stdout).toContain(`→ ${order}`);
+  expect(exitCode).toBe(1);
+  expect((await check(newer, "--update")).exitCode).toBe(1);
+  expect(await readFile(lock, "utf8")).toBe(before);
+
+  await record(newer, ...stdout.slice(stdout.indexOf("--accept")).trim().split(" "));
+  expect((await check(newer, "--frozen")).exitCode).toBe(0);
+  expect(await readFile(lock, "utf8")).toContain('"isRetired": true');
+});
+
+test.each([
+  ["an optional field", reading(), reading({ ph: z.number().optional() })],
+  [
+    "a label and a first unit",
+    reading(),
+    reading({ target: fields.target.meta({ unit: "°C", label: "Target" }) }),
+  ],
+  ["a description", reading(), reading({ tank: z.string().describe("its name") })],
+  ["a first schema", neuron(jsonCodec(), "tank"), reading()],
+  ["a first keep", reading({}, false), reading()],
+  ["a Protobuf field", proto("double level = 1;"), proto("double level = 1;\nstring tank = 2;")],
+  [
+    "a Protobuf enum that moves out of its message",
+    proto("enum Kind {\nALE = 0;\n}\na.Reading.Kind kind = 1;"),
+    proto("a.Kind kind = 1;", "enum Kind {\nALE = 0;\n}"),
+  ],
+  [
+    "an empty Protobuf message that is replaced by one with a field",
+    proto("a.Nothing spill = 1;", "message Nothing {\n}"),
+    proto("a.Spill spill = 1;", "message Spill {\nstring tank = 1;\n}"),
+  ],
+])("passes %s, but --frozen wants it recorded", async (_, older, newer) => {
+  await record([older]);
+  expect(await check([newer])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining("not recorded"),
+  });
+  expect((await check([newer], "--frozen")).exitCode).toBe(1);
+  await record([newer]);
+  expect((await check([newer], "--frozen")).stdout).toBe("No breaking changes in 1 topic\n");
+});
+
+test("compares a recorded Protobuf schema with every kind of field", async () => {
+  await record([neuron(protobufCodec(SpecimenSchema))]);
+  expect((await check([neuron(protobufCodec(SpecimenSchema), true)])).exitCode).toBe(0);
+});
+
+test.each([
+  ["JSON", reading(), reading({ note: undefined }), reading({ note: z.boolean().optional() })],
+  [
+    "Avro",
+    avro(),
+    avro({ name: "room", type: "string", default: "" }),
+    avro({ name: "room", type: "string" }),
+  ],
+])(
+  "names the version that a chain in %s breaks, and retires only that",
+  async (_, first, second, third) => {
+    await record([second]);
+    await record([third]);
+    await rm(lock);
+    await record([first]);
+    await record([second]);
+    const { exitCode, stdout } = await check([third]);
+    expect([exitCode, stdout]).toEqual([1, expect.stringContaining("affects version 1\n")]);
+    await record([third], "--accept", third.name);
+    const { types } = JSON.parse(await readFile(lock, "utf8"));
+    expect(types.map(({ isRetired }) => isRetired)).toEqual([true, undefined, undefined]);
+  },
+);
+
+test("says that Avro subscribers need a compatible version too", async () => {
+  await record([avro()]);
+  const { stdout } = await check([avro({ name: "room", type: "string", default: "" })]);
+  expect(stdout).toContain("option writers");
+});
+
+test("--need backward passes a union that reads the old shape", async () => {
+  const v1 = z.object({ tank: z.string(), celsius: z.number() });
+  const v2 = z.object({ tank: z.string(), kelvin: z.number() });
+  const upgrade = ({ tank, celsius }) => ({ tank, kelvin: celsius + 273.15 });
+  const union = [neuron(jsonCodec(z.union([v2, v1.transform(upgrade)])))];
+  await record([neuron(jsonCodec(v1))]);
+  expect((await check(union, "--need", "forward")).exitCode).toBe(1);
+  expect(await check(union, "--need", "backward")).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining("update subscribers first"),
+  });
+});
+
+test("refuses a question whose request and reply need opposite orders, whatever --need says", async () => {
+  await record([count()]);
+  const { exitCode, stdout } = await check(
+    [count({ asked: required, answered: required })],
+    "--need",
+    "forward",
+  );
+  expect([exitCode, stdout]).toEqual([1, expect.stringContaining(noOrder)]);
+});
+
+test("--accept of one topic records nothing while another breaks", async () => {
+  await record([reading(), Door]);
+  const before = await readFile(lock, "utf8");
+  expect((await check([reading(required)], "--update", "--accept", topic)).exitCode).toBe(1);
+  expect(await readFile(lock, "utf8")).toBe(before);
+});
+
+test("lists a type without a schema as unchecked", async () => {
+  await record([plain()]);
+  expect(await check([plain()])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining("dev.brewery.Plain.json is unchecked"),
+  });
+});
+
+test.each([
+  [[5], ["--update"], 2, "exports no neurons or questions"],
+  [[reading(), reading(required)], ["--update"], 2, "is exported with two definitions"],
+  [[Door], ["--accept", topic], 2, "--accept needs --update"],
+  [[Door], ["--update", "--accept", topic], 2, `has no topic ${topic}`],
+  [[Door], [], 1, "does not exist; create it with --update"],
+])("refuses wrong usage %#", async (types, flags, exitCode, message) => {
+  expect(await check(types, ...flags)).toEqual({
+    exitCode,
+    stdout: "",
+    stderr: expect.stringContaining(message),
+  });
+});
+
+describe("the lock file", () => {
+  const golden = "test/golden/lock-1.json";
+  const types = [
+    reading(),
+    count(),
+    count().asked,
+    Door,
+    plain(),
+    proto("double level = 1;"),
+    avro(),
+  ];
+
+  test("of format 1 is written sorted, and leaves no other file", async () => {
+    await record([reading({ tank: z.number() }), ...types.slice(1)]);
+    await record(types.toReversed(), "--accept", topic);
+    await expect(await readFile(lock, "utf8")).toMatchFileSnapshot(`../../golden/lock-1.json`);
+    expect((await readdir(folder)).filter((name) => !name.endsWith(".mjs"))).toEqual([
+      "plexo.lock.json",
+    ]);
+  });
+
+  test("of format 1 opens, also with CRLF and a BOM, and is rewritten only for a change", async () => {
+    const text = `\uFEFF${(await readFile(golden, "utf8")).replaceAll("\n", "\r\n")}`;
+    await writeFile(lock, text);
+    expect((await check(types, "--frozen")).exitCode).toBe(0);
+    await record(types);
+    expect(await readFile(lock, "utf8")).toBe(text);
+    await copyFile(golden, lock);
+    const { stdout } = await check([
+      reading({}, "room"),
+      count({ failure: required }),
+      Door,
+      plain(),
+      proto("string level = 1;"),
+      avro({ name: "id", type: "int" }),
+    ]);
+    expect(stdout).toContain("Breaking changes in 4 topics");
+  });
+
+  test.each([
+    ['{"format":2}', "it has format 2, and this plexo reads format 1; update plexo"],
+    ["{\r\n<<<<<<< HEAD\r\n=======\r\n>>>>>>> other\r\n}", "merge conflict"],
+    ['{"format":1,"types":[{"to', "damaged"],
+    ["", "damaged"],
+    ["null", "no lock file of plexo"],
+    [
+      '{"format":1,"types":[{"topic":"a.B.json","version":1,"schema":{}}]}',
+      "entry 1 of types is malformed",
+    ],
+  ])("is refused, and stays unchanged: %j", async (text, message) => {
+    await writeFile(lock, text);
+    expect(await check([Door], "--update")).toEqual({
+      exitCode: 1,
+      stdout: "",
+      stderr: expect.stringContaining(message),
+    });
+    expect(await readFile(lock, "utf8")).toBe(text);
+  });
+});
+
+test("--via names the running programs that would break", async () => {
+  const ganglion = new PubSubGanglion({ bind: { host: "127.0.0.1", port: 0 } });
+  const office = new Plexus({ name: "office", ganglia: [ganglion] });
+  onTestFinished(() => office.close());
+  await ganglion.opened;
+  const via = ["--via", `pubsub://?peers=127.0.0.1:${ganglion.address.port}`];
+  expect(await check([reading()], ...via)).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringContaining("none was checked"),
+  });
+
+  office.react(reading(), () => {});
+  office.answer(count(), () => ({ bottles: 1 }));
+  // The office only reads this type, so a further field does not break it.
+  expect((await check([reading(required), count()], ...via)).stdout).toBe(
+    "No breaking changes in 3 topics\n",
+  );
+  const newer = [reading({ room: undefined }), count({ answered: required, failure: required })];
+  const { exitCode, stdout } = await check(newer, ...via);
+  expect(stdout).toMatch(
+    /Reading.json at \/room: .*\n +affects program office.*\n +→ update subscribers first/,
+  );
+  expect(stdout).toMatch(
+    /Level.json at \/id: .*\n +affects program office.*\n +→ update responders first/,
+  );
+  expect(stdout).toMatch(/Stock.json failure at \/id: .*\n +affects program office/);
+  expect(exitCode).toBe(1);
+  expect((await check([reading({}, "room")], ...via)).stdout).toMatch(
+    /tank.*\n +affects program office/,
+  );
+});
