@@ -175,6 +175,7 @@ export const releaseStages = [
     "mqtt-bursts": "retained messages arrive from a default mosquitto, or an incident says why not",
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
+    alarms: "the example alerts of Prometheus fire at a webhook, and resolve",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
   }).map(([name, proves]) => ({

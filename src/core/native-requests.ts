@@ -3,7 +3,16 @@
  */
 
 import type { Label } from "../protocol/message-id.ts";
+import { UsageError } from "../util/errors.ts";
 import type { ArrivalMetadata } from "./impulse.ts";
+
+/** Why a native request ends at a bridge. The bridge cannot know whether another client replies. */
+export function unproxiedError(topic: string): UsageError {
+  return new UsageError(
+    "the request of a plain client reaches no responder behind this bridge, though one on the " +
+      `broker may reply; to pass such requests on, run plexo bridge with --answer "${topic}"`,
+  );
+}
 
 /** A request that the transport has delivered to this responder. */
 export interface Request {

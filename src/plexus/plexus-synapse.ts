@@ -1,5 +1,6 @@
 /** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
+import { unproxiedError } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Counts } from "../core/stats.ts";
 import { Synapse, type SynapseOwner } from "../core/synapse.ts";
@@ -7,6 +8,10 @@ import type { ArrivalSample } from "./loops/arrival-sample.ts";
 import { LoopBreaker } from "./loops/loop-breaker.ts";
 import type { Segment } from "./loops/segment.ts";
 import { Routes } from "./routes.ts";
+
+interface Responding {
+  readonly responder: { serves(topic: string): boolean };
+}
 
 const noRoutes = new Routes([]);
 
@@ -26,6 +31,7 @@ export class PlexusSynapse extends Synapse {
    * How many sequence numbers below `sequence` belong to messages that were not transmitted here.
    */
   othersCount = 0;
+  #hasReportedRequest = false;
   #breaker: LoopBreaker<Segment> | undefined;
   readonly #arrivals: ArrivalSample<Segment>;
 
@@ -54,6 +60,15 @@ export class PlexusSynapse extends Synapse {
    */
   override snapshot(): Counts {
     return { ...super.snapshot(), received: 0 };
+  }
+
+  /** A bridge counts each native request that it does not pass to a responder, and reports the first. */
+  nativeRequestArrived(services: readonly (Responding | undefined)[]): void {
+    const isServed = services.some((service) => service?.responder.serves(this.topic));
+    if (isServed || this.routes.networks.length < 2) return;
+    if (this.#hasReportedRequest) return this.countDropped("unclaimed", 1);
+    this.#hasReportedRequest = true;
+    this.dropped("unclaimed", 1, unproxiedError(this.topic));
   }
 
   /** True once a message has arrived that has no id and could be forwarded. */

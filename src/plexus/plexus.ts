@@ -375,6 +375,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const needsCheck = impulse.label !== undefined || mayLoop(synapse, impulse);
     const loopCheck = needsCheck ? this.#deduplicator.admit(synapse, impulse, from) : undefined;
     if (loopCheck === "refused") return undefined;
+    if (needsCheck && impulse.label === undefined && impulse.isRequest)
+      synapse.nativeRequestArrived(this.#closingTogether().map((each) => each.#requests.service));
     if (synapse.kept === undefined || impulse.source !== undefined) {
       return this.conductOut(synapse, impulse, from, patience, loopCheck);
     }
@@ -658,8 +660,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** This plexus, and all that close with it. */
   #closingTogether(): Plexus[] {
-    const open = this.#nested.filter((each) => !each.isClosing);
-    return [this, ...open.flatMap((each) => each.#closingTogether())];
+    return [this, ...this.#nested.flatMap((it) => (it.isClosing ? [] : it.#closingTogether()))];
   }
 
   get #nested(): Plexus[] {
@@ -740,7 +741,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       synapses: () => this.synapses.values(),
       receivers: (topic) => {
         const count = this.receivers(topic);
-        return count === undefined ? undefined : count - this.watchers(topic);
+        return count && count - this.watchers(topic);
       },
       keptCount: (topic) => this.#control.services?.kept.keptCount(topic) ?? 0,
       answerTopic: (topic) => this.answerTopicOf(topic),
@@ -758,6 +759,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     return {
       host: this.#host,
       control: this.#control,
+      requests: this.#requests,
       synapses: this.synapses,
       cache: () => this.#kept.obtainCache(),
       forgetKept: (topic, key) => this.#kept.forget(this.synapses.find(topic), key),

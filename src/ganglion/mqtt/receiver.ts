@@ -1,6 +1,7 @@
 /** Subscribes to the wanted topics, and passes each of their messages to its synapse once. */
 
 import { dropIncident, type Incident } from "../../core/incident.ts";
+import { unproxiedError } from "../../core/native-requests.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { idHeaderName } from "../../protocol/nats-headers.ts";
 import { PeerError, type PlexoError, TransportError, UsageError } from "../../util/errors.ts";
@@ -176,7 +177,7 @@ export class MqttReceiver {
       const hasId = arrival.label !== undefined;
       // `>` also matches the topics of devices, and a second bridge would publish them again.
       if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) {
-        this.#reportIgnored(synapse.topic);
+        this.#reportIgnored(synapse.topic, arrival.notes?.isRequest === true);
         return;
       }
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
@@ -195,14 +196,16 @@ export class MqttReceiver {
   }
 
   /** Reports each topic once, if it is probably meant for plexo programs. */
-  #reportIgnored(topic: string): void {
+  #reportIgnored(topic: string, isRequest: boolean): void {
     const reported = this.#reportedTopics;
     if (reported.size >= reportedMax || reported.has(topic) || !typeTopic.test(topic)) return;
     reported.add(topic);
-    const cause = new UsageError(
-      "a bridge for all topics does not forward the messages of plain MQTT clients; name the topic " +
-        `with --topic "${topic}" or adapt, beside the others that it is to forward`,
-    );
+    const cause = isRequest
+      ? unproxiedError(topic)
+      : new UsageError(
+          "a bridge for all topics does not forward the messages of plain MQTT clients; name the topic " +
+            `with --topic "${topic}" or adapt, beside the others that it is to forward`,
+        );
     this.#parts.report({ topic, ...dropIncident("unclaimed", 1, cause) });
   }
 

@@ -6,6 +6,11 @@ import { AnswerError, NoAnswerError } from "../../util/errors.ts";
 export interface Collector {
   /** True if it takes the replies of all responders. */
   readonly isForAll: boolean;
+  /**
+   * True if the request has come from a broker. It is neither sent as a native request nor
+   * published again, because a second proxy or a service could execute it.
+   */
+  readonly isProxied?: boolean;
   /** @param consumed Call it when the caller has taken the value, so that the stream continues. */
   part(sender: string | undefined, value: unknown, consumed?: () => void): void;
   /** This responder has failed, and sends nothing more. */
@@ -19,6 +24,7 @@ export interface Collector {
 /** Settles with the reply of one responder: the last part, if there are several. */
 export class LastReply implements Collector {
   readonly isForAll = false;
+  readonly isProxied: boolean;
   readonly reply: Promise<unknown>;
   readonly #topic: string;
   #resolve!: (value: unknown) => void;
@@ -26,7 +32,8 @@ export class LastReply implements Collector {
   #hasValue = false;
   #value: unknown;
 
-  constructor(topic: string) {
+  constructor(topic: string, isProxied = false) {
+    this.isProxied = isProxied;
     this.#topic = topic;
     this.reply = new Promise((resolve) => {
       this.#resolve = resolve;

@@ -34,6 +34,8 @@ const subscriberMsMax = 2_000;
 const settled = Promise.resolve();
 
 export class Endpoint implements ServiceEndpoint, HandlerParts {
+  /** True if it takes only native requests, and passes them on; see `ProxyEndpoint`. */
+  readonly isProxy: boolean = false;
   readonly host: ServiceParts["host"];
   readonly router: ServiceParts["router"];
   readonly question: Question;
@@ -92,12 +94,16 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
       if (call === "poll") return void this.#poll();
       if (call === undefined) break;
       this.#counters.running += 1;
-      const run = new HandlerRun(this, call, nowMs);
-      call.context?.runInAsyncScope(() => run.start());
+      this.start(call, nowMs);
     }
     this.#isDue = false;
     if (this.queue.isDraining) this.#owner.progressed();
   };
+
+  protected start(call: Call<Impulse>, nowMs: number): void {
+    const run = new HandlerRun(this, call, nowMs);
+    call.context?.runInAsyncScope(() => run.start());
+  }
 
   async #poll(): Promise<void> {
     // The event loop reads all sockets between two ticks.

@@ -16,6 +16,7 @@ import { AllReplies, LastReply } from "./collectors.ts";
 import { RequestCounters } from "./counters.ts";
 import { Directory } from "./directory.ts";
 import { RequestHost } from "./host.ts";
+import { ProxyEndpoint, type RawNeuronOf } from "./proxy-endpoint.ts";
 import { Requester } from "./requester.ts";
 import { Responder } from "./responder.ts";
 import type { ServiceParts } from "./service-parts.ts";
@@ -23,6 +24,7 @@ import type { ServiceParts } from "./service-parts.ts";
 export class RequestService implements CallEndpoint {
   readonly responder: Responder;
   readonly #requester: Requester;
+  readonly #parts: ServiceParts;
   readonly #counters = new Map<string, RequestCounters>();
 
   /** @param peersChangedMs See `Directory`. The first request often follows the first connection. */
@@ -45,6 +47,7 @@ export class RequestService implements CallEndpoint {
       },
     };
     parts.directory.peersChangedMs = peersChangedMs;
+    this.#parts = parts;
     this.#requester = new Requester(parts);
     this.responder = new Responder(parts);
     calls.endpoint = this;
@@ -82,6 +85,12 @@ export class RequestService implements CallEndpoint {
     } finally {
       leave();
     }
+  }
+
+  /** Sends the native requests of a topic, which has no handler here, to its responders. */
+  proxy(topic: string, neuronOf: RawNeuronOf): void {
+    const parts = { ...this.#parts, requester: this.#requester, neuronOf };
+    this.responder.serve(new ProxyEndpoint(topic, parts, this.responder));
   }
 
   receive(frame: CallFrame<Impulse>, hop: Hop, hopCount: number): void {

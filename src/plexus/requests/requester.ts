@@ -54,7 +54,7 @@ export class Requester {
         this.#sessions.set(this.#sessionCount, { link, session });
         return session;
       },
-      change: () => this.#nextChange(),
+      change: () => this.nextChange(),
       ended: (request) => {
         this.#requests.delete(request.number);
         if (this.#requests.size === 0) this.#alarm.unref();
@@ -143,7 +143,8 @@ export class Requester {
     return type;
   }
 
-  #nextChange(): Promise<void> {
+  /** See `SelectionParts.change`. */
+  nextChange(): Promise<void> {
     this.#change ??= {
       gate: makeLatch(),
       timer: systemClock.startTimer(pollMs, () => this.changed()),

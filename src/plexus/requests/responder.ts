@@ -45,7 +45,7 @@ export class Responder implements EndpointOwner {
   readonly #open = new Map<string, Endpoint>();
   /** The open endpoints, and ended ones whose handlers still run. */
   readonly #all = new Set<Endpoint>();
-  readonly #sessions = new ResponderSessions<Impulse>((topic) => this.#open.get(topic));
+  readonly #sessions = new ResponderSessions<Impulse>((topic) => this.#offered(topic));
   readonly #notes: LegacyResponder;
   readonly #services: TopicBindings;
   #timer: ClockTimer | undefined;
@@ -59,7 +59,7 @@ export class Responder implements EndpointOwner {
 
   constructor(parts: ServiceParts) {
     this.#parts = parts;
-    this.#notes = new LegacyResponder(parts, (topic) => this.#open.get(topic));
+    this.#notes = new LegacyResponder(parts, (topic) => this.#offered(topic));
     this.#services = new TopicBindings(parts.host.requests, (requests, topic) => {
       // "as": only open topics are offered as services.
       return requests.take(topic, this.#open.get(topic) as Endpoint);
@@ -74,11 +74,8 @@ export class Responder implements EndpointOwner {
     const { host, directory } = this.#parts;
     const { name: topic } = question.asked;
     const endpoint = new Endpoint(question, handler, options, this.#parts, this);
-    this.#open.set(topic, endpoint);
-    this.#all.add(endpoint);
-    if (this.#timer === undefined) this.#startTimer();
     // Before the subscription below, so that the service is in effect once the subscription is.
-    this.#services.bind(topic);
+    this.serve(endpoint);
     const take = (_: Uint8Array, message: Impulse): void => this.#published(endpoint, message);
     // A value of this process need not be encodable to be handled.
     const receptor = new Receptor(undefined, take, {}, (message) =>
@@ -95,6 +92,23 @@ export class Responder implements EndpointOwner {
     });
     this.#notes.peersChanged();
     return { ready, end: () => this.#end(endpoint, subscription) };
+  }
+
+  /** Passes the native requests of its type to an endpoint. */
+  serve(endpoint: Endpoint): void {
+    this.#open.set(endpoint.synapse.topic, endpoint);
+    this.#all.add(endpoint);
+    if (this.#timer === undefined) this.#startTimer();
+    this.#services.bind(endpoint.synapse.topic);
+  }
+
+  serves(topic: string): boolean {
+    return this.#open.has(topic);
+  }
+
+  #offered(topic: string): Endpoint | undefined {
+    const endpoint = this.#open.get(topic);
+    return endpoint?.isProxy ? undefined : endpoint;
   }
 
   #end(endpoint: Endpoint, subscription: Subscription): void {

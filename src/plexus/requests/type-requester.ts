@@ -128,7 +128,7 @@ export class TypeRequester implements RequestOwner {
 
   /** Sends the copy for subscribers, once. */
   #publishCopy(request: PendingRequest, links: readonly ResponderLink[]): void {
-    if (request.isPublished || request.isOver) return;
+    if (request.isPublished || request.isOver || request.collector.isProxied) return;
     request.isPublished = true;
     const hops = links.map(({ hop }) => hop);
     this.#parts.router.publish(this.synapse, request.impulse, hops);
@@ -199,7 +199,7 @@ export class TypeRequester implements RequestOwner {
       if (systemClock.nowMs() > startedMs + 20) await this.#selection.offers(request);
       else await this.#selection.offersOfNewPeers(request);
     }
-    const inboxes = await this.#openInboxes(this.#inboxes());
+    const inboxes = request.collector.isProxied ? [] : await this.#openInboxes(this.#inboxes());
     // The subscription of a bridge or logger hides that nobody takes a native request, so it cannot be retried.
     const isDoubtful = !isMatched && inboxes.length > 0 && this.#clockOffsetMs === undefined;
     const isFutile = isDoubtful && this.#selection.awaitsBridgedResponder;

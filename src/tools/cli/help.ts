@@ -300,6 +300,9 @@ An http:// or https:// URL with ?bind is a gateway for other languages: they
 publish, ask and read state there, and Prometheus reads /metrics. Beyond
 loopback it needs &tokenFile=FILE.
 
+With --answer, the bridge passes the requests of plain MQTT 5 and NATS clients
+to a responder, and returns the reply or an error. It must forward both types.
+
 On a terminal, a status line shows the rates and losses of each transport. On
 Ctrl-C or SIGTERM, the bridge sends what is queued for up to two seconds, prints
 its totals, and exits with 0.

@@ -161,6 +161,12 @@ export class HttpGateway implements AsyncDisposable {
     body: string,
     type = "application/json",
   ): void {
+    const { req: request } = response;
+    // Python's urllib sees a response only if its whole body is read. Node would read any size.
+    const mayDiscard =
+      Number(request.headers["content-length"] ?? 0) <= discardedBytesMax &&
+      !request.headers["transfer-encoding"];
+    if (!request.complete && !mayDiscard) response.setHeader("connection", "close");
     this.#countsByStatus.set(status, (this.#countsByStatus.get(status) ?? 0) + 1);
     response.writeHead(status, {
       "content-type": type,
@@ -168,7 +174,9 @@ export class HttpGateway implements AsyncDisposable {
       "cache-control": "no-store",
       "x-content-type-options": "nosniff",
     });
-    response.end(body);
+    if (request.complete || !mayDiscard) return void response.end(body);
+    response.write(body);
+    request.resume().once("end", () => response.end());
   }
 
   #fail(request: IncomingMessage, response: ServerResponse, cause: unknown): void {
@@ -188,9 +196,6 @@ export class HttpGateway implements AsyncDisposable {
     }
     if (reason === "unauthorized") response.setHeader("www-authenticate", "Bearer");
     if (reason === "busy") response.setHeader("retry-after", "1");
-    // Node reads the rest of a body of any size. Python's urllib needs that to see the response.
-    const isBounded = Number(request.headers["content-length"]) <= discardedBytesMax;
-    if (!request.complete && !isBounded) response.setHeader("connection", "close");
     this.#respond(response, status, json, "application/problem+json");
   }
 

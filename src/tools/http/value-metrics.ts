@@ -15,9 +15,13 @@ export async function valueMetricsOf(
     if (!mayRead(topic)) continue;
     for (const entry of state.entries()) {
       const { key, isStale } = entry;
+      if (asWritten(key) !== key) {
+        omittedCount += 1;
+        continue;
+      }
       const { decoded } = await catalog.read(topic, entry);
       // Prometheus rejects a repeated series, as of the field "a.b" beside a nested one.
-      const leaves = new Map(decoded?.leaves.map((leaf) => [leaf.name, leaf]));
+      const leaves = new Map(decoded?.leaves.map((leaf) => [asWritten(leaf.name), leaf]));
       const samples = [...leaves.values()].flatMap(({ name: field, value, unit = "" }): Sample[] =>
         typeof value === "number" || typeof value === "boolean"
           ? [[{ topic, key, field, unit }, Number(value)]]
@@ -38,4 +42,9 @@ export async function valueMetricsOf(
     textOf("plexo_value_stale", "gauge", "1 while a kept value is stale or unreadable", stale),
     textOf("plexo_value_series_omitted", "gauge", "Series beyond seriesMax", [[{}, omittedCount]]),
   ].join("");
+}
+
+/** UTF-8 has one replacement for all lone surrogates. */
+function asWritten(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, "\ufffd");
 }

@@ -12,10 +12,11 @@ import { setUpMicroPython } from "../set-up/micropython.ts";
 import { MissingPeer } from "../set-up/missing-peer.ts";
 import { setUpMosquitto } from "../set-up/mosquitto.ts";
 import { setUpNatsServer } from "../set-up/nats-server.ts";
+import { setUpOpenApi } from "../set-up/openapi.ts";
 import { setUpPackedProject } from "../set-up/packed-project.ts";
 import { setUpPaho } from "../set-up/paho.ts";
 import { run } from "../set-up/process.ts";
-import { setUpPrometheus } from "../set-up/prometheus.ts";
+import { setUpAlerting, setUpPrometheus } from "../set-up/prometheus.ts";
 import { installShells } from "../set-up/shells.ts";
 
 declare module "vitest" {
@@ -37,6 +38,7 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "tools/capnp.": setUpCapnpTool,
   "tools/completion.": installShells,
   "tools/generate-capnp.": setUpCapnpTool,
+  "tools/other-languages.": () => Promise.all([setUpOpenApi(), setUpMicroPython()]),
   "tools/prometheus.": setUpPrometheus,
 };
 
@@ -72,6 +74,7 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }
+  if (isSelected("alarms")) await setUpAlerting();
   if (isSelected("spreadsheets")) await setUpLibreOffice();
   if (isSelected("browsers")) await installBrowser("chromium");
   if (isSelected("browsers/firefox")) await installBrowser("firefox");

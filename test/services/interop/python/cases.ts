@@ -1,4 +1,4 @@
-/** The Python scripts of docs/python.md with their TypeScript peer. */
+/** The Python scripts of examples/python with their TypeScript peer. */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { freePort } from "../../../support/free-port.ts";

@@ -10,6 +10,7 @@ import { reportIncidents } from "../../output/incidents.ts";
 import { countText } from "../../output/quantity.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, Interruption, interrupted, report, type Shell } from "../../shell.ts";
+import { answerClients } from "./answer.ts";
 import { exposureWarning } from "./exposure.ts";
 import { loadRoutes } from "./routes-module.ts";
 
@@ -17,6 +18,8 @@ export interface BridgeOptions {
   /** The topics and patterns to forward. */
   readonly topics: readonly string[];
   readonly ignored: readonly string[];
+  /** The request topics for which the bridge replies to plain MQTT 5 and NATS clients. */
+  readonly answered: readonly string[];
   /** The module with the routes for the first MQTT transport. */
   readonly routesFile: string | undefined;
   readonly name: string;
@@ -70,6 +73,7 @@ export async function bridge(
         )),
       );
     }
+    await answerClients(plexus, options.answered);
     for (const url of urls.filter(isHttp)) {
       const { serveHttp } = await import("plexo/http");
       gateways.push(await serveHttp(plexus, url.trim(), { topics, ignored }));

@@ -7,6 +7,7 @@ import type { Shell } from "../../shell.ts";
 interface BridgeFlags {
   readonly topic?: readonly string[];
   readonly ignore?: readonly string[];
+  readonly answer?: readonly string[];
   readonly routes?: string;
   readonly name: string;
   readonly quiet?: boolean;
@@ -31,6 +32,7 @@ export function addBridge(
     .argument("<url...>", "the transports; with MQTT devices, one is enough")
     .option("--topic <pattern>", "forward only these topics; repeatable (default: all)", append)
     .option("--ignore <pattern>", "do not forward these topics; repeatable", append)
+    .option("--answer <topic>", "serve plain clients' requests of this type; repeatable", append)
     .option("--routes <file>", "a module whose default export is an array of MQTT routes")
     .option("--name <name>", "the name that other programs see", "plexo bridge")
     .addOption(quietOption())
@@ -39,6 +41,12 @@ export function addBridge(
       const { topic: topics = [">"], ignore: ignored = [], routes, name, quiet = false } = flags;
       // Loaded lazily, so that other commands start faster.
       const { bridge } = await import("./bridge.ts");
-      finish(await bridge(urls, { topics, ignored, routesFile: routes, name, quiet }, shell));
+      finish(
+        await bridge(
+          urls,
+          { topics, ignored, answered: flags.answer ?? [], routesFile: routes, name, quiet },
+          shell,
+        ),
+      );
     });
 }

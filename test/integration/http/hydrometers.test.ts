@@ -1,0 +1,62 @@
+/** The requests of GravityMon and of the Tilt app, with the types of docs/other-languages.md. */
+import { Neuron } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { brewery, openSite } from "./site.ts";
+
+const gravity = z.object({
+  name: z.string(),
+  gravity: z.number(),
+  "gravity-unit": z.literal("G"),
+  temperature: z.number().meta({ unit: "°C" }),
+  temp_units: z.literal("C"),
+});
+const Gravity = new Neuron("Gravity", brewery, jsonCodec(gravity), { keep: "name" });
+const tilt = z.object({ Color: z.string(), SG: z.number(), Temp: z.number().meta({ unit: "°F" }) });
+const Tilt = new Neuron("Tilt", brewery, jsonCodec(tilt), { keep: "Color" });
+const reading = {
+  name: "tank-a",
+  gravity: 1.0462,
+  "gravity-unit": "G",
+  temperature: 11.25,
+  temp_units: "C",
+};
+const publishTokens = { [Gravity.name]: "spindle", [Tilt.name]: "tilt" };
+
+test("GravityMon posts JSON, and a reading in other units is refused", async () => {
+  const { program, call } = await openSite({ publishTokens });
+  const state = program.state(Gravity);
+  const post = (units) =>
+    call(`/topics/${Gravity.name}?token=spindle`, {
+      headers: { "content-type": "application/json", "user-agent": "ESP8266HTTPClient" },
+      body: `{"name" : "tank-a", "ID": "2E6753", "token" : "", "interval": 900, "temperature": 11.25, "temp_units": "${units}", "gravity": 1.0462, "angle": 45.34, "battery": 3.67, "RSSI": -72, "corr-gravity": 1.0460, "gravity-unit": "G", "run-time": 6.2 }`,
+    });
+  expect((await post("F")).json).toMatchObject({
+    status: 422,
+    errors: [{ pointer: "/temp_units" }],
+  });
+  expect((await post("C")).status).toBe(202);
+  await expect.poll(() => state.get("tank-a")).toEqual(reading);
+});
+
+test("GravityMon calls a URL, and the token among its fields is not published", async () => {
+  const { program, call } = await openSite({ publishTokens, publishByGet: [Gravity.name] });
+  const state = program.state(Gravity);
+  const query =
+    "name=tank-a&id=2E6753&token=spindle&interval=900&temperature=11.25&temp_units=C&gravity=1.0462&angle=45.34&battery=3.67&rssi=-72&corr-gravity=1.0460&gravity-unit=G&run-time=6.2";
+  expect((await call(`/topics/${Gravity.name}?${query}`)).status).toBe(202);
+  await expect.poll(() => state.get("tank-a")).toEqual(reading);
+  expect((await call(`/state/${Gravity.name}`)).text).not.toContain("spindle");
+});
+
+test("the Tilt app posts a form", async () => {
+  const { program, call } = await openSite({ publishTokens });
+  const state = program.state(Tilt);
+  const { status } = await call(`/topics/${Tilt.name}?token=tilt`, {
+    headers: { "content-type": "application/x-www-form-urlencoded; charset=utf-8" },
+    body: "Timepoint=43331.793&Temp=65.0&SG=1.01&Beer=Junmai+%E6%A8%BD&Color=PINK&Comment=",
+  });
+  expect(status).toBe(202);
+  await expect.poll(() => state.get("PINK")).toEqual({ Color: "PINK", SG: 1.01, Temp: 65 });
+});
