@@ -8,7 +8,9 @@ import { markPure } from "./bundle-pure.js";
 import { commandName, entryPoints, sourceOf } from "./entry-points.js";
 
 /** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
-const browserReplacements = ["schemas/browser-codecs"];
+const browserReplacements = ["schemas/browser-codecs", "on-demand/browser"];
+/** It stays a file of its own with its own export names, so that it can be replaced. */
+const replaced = "on-demand/node";
 
 /**
  * What modules with only message types and a codec need of `import "plexo"`. These have a file of their own: a
@@ -37,6 +39,7 @@ export async function bundle(folder) {
   const names = [
     ...entryPoints.flatMap(({ name, browserName }) => [name, browserName ?? []].flat()),
     commandName,
+    replaced,
     ...browserReplacements,
   ];
   const build = await rolldown({
@@ -49,6 +52,13 @@ export async function bundle(folder) {
     // Parsing the code twice is a large part of this build, which rolldown would warn about.
     checks: { bundlerTimings: false },
     plugins: [
+      {
+        name: "replaceable module",
+        resolveId: {
+          filter: { id: /^\.\.?\/on-demand\/node\.ts$/ },
+          handler: () => ({ id: replaced, external: true }),
+        },
+      },
       {
         name: "pure constants",
         generateBundle: (_, files) => {
@@ -65,6 +75,7 @@ export async function bundle(folder) {
     dir: folder,
     entryFileNames: "[name].js",
     chunkFileNames: "shared/[name].js",
+    paths: { [replaced]: `../${replaced}.js` },
     // Editors show the comments of the declaration files.
     comments: false,
     // Names stay as they are, so that stack traces are readable. The bundler of a page minifies.

@@ -14,6 +14,7 @@ const parents = new Map([
   ["http", "tools"],
   ["monitor", "tools"],
   ["network", "tools"],
+  ["on-demand", "plexus"],
   ["record", "tools"],
   ["schemas", "tools"],
 ]);

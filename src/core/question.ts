@@ -176,3 +176,6 @@ export type Answer<Answered, Failure = unknown> =
       /** Why this responder sent no reply, or no further part. */
       readonly error: AnswerError<Failure> | NoAnswerError;
     };
+
+/** @internal The timeout of a request. */
+export const timeoutMsDefault = 10_000;

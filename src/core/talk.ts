@@ -3,6 +3,7 @@
  * them.
  */
 
+import type { Heartbeat } from "../protocol/kept/control-messages.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { CallCarrier } from "./call-carrier.ts";
 import type { Impulse } from "./impulse.ts";
@@ -52,6 +53,10 @@ export interface Talk {
   readonly isOverheard: boolean;
   /** True while reading from peers is paused because a local reactant is slow. */
   readonly isHeld: boolean;
+  /** @internal True if the peer needs no such heartbeat, because the connection stands for it. */
+  withholds?(beat: Heartbeat): boolean;
+  /** @internal See `Channel.covers`. */
+  covers?(topic: string, sender: string): boolean | undefined;
   /** Subscribes to, or unsubscribes from, the control messages about these topics. */
   attend(target: TopicPattern, wanted: boolean): void;
   /**

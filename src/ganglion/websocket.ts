@@ -34,6 +34,7 @@ import { ConnectionControl } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { TransportGanglion, WireSynapse } from "./transport.ts";
 import { Dialer } from "./websocket/dialer.ts";
+import { HeartbeatCover } from "./websocket/heartbeat-cover.ts";
 import { SessionLink } from "./websocket/link.ts";
 import {
   type ConnectionStatus,
@@ -73,6 +74,7 @@ export class WebSocketGanglion extends TransportGanglion {
   #isWatched = false;
   #syncCount = 0;
   readonly #synced = new CountWaiters();
+  readonly #cover = new HeartbeatCover(() => this.inEffect());
   readonly #unwatchPage: () => void;
 
   /** @throws {UsageError} if an option is invalid. */
@@ -120,6 +122,7 @@ export class WebSocketGanglion extends TransportGanglion {
         const { error } = this.#status.getSnapshot();
         return link.socket ? undefined : (error?.message ?? `${this.name} is not connected yet`);
       },
+      covers: (topic, sender) => this.#cover.covers(topic, sender),
       reportTooLarge: (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
     });
     this.#dialer = new Dialer(
@@ -127,7 +130,7 @@ export class WebSocketGanglion extends TransportGanglion {
         name: this.name,
         hello: () => this.#hello(),
         welcomed: (socket, welcome) => this.#welcomed(socket, welcome),
-        received: (frame) => link.session.receive(frame),
+        received: (frame) => link.receive(frame),
         ended: (error, code, isFinal) => this.#ended(error, code, isFinal),
       },
       url.href,
@@ -148,6 +151,10 @@ export class WebSocketGanglion extends TransportGanglion {
         this.#disconnected({ state: this.#welcome === undefined ? "connecting" : "reconnecting" });
       },
       resumed: dial,
+      left: () => {
+        this.#notify({ isLeaving: true });
+        link.sendFrame();
+      },
     });
   }
 
@@ -202,6 +209,7 @@ export class WebSocketGanglion extends TransportGanglion {
       subscribe: [...this.#subscriptions.keys()],
       serve: [...this.#served],
       isHidden: isTabHidden(),
+      isExtended: true,
       ...this.#identity,
     };
   }
@@ -222,6 +230,7 @@ export class WebSocketGanglion extends TransportGanglion {
     link.peerId = welcome.server;
     link.nodeId = welcome.isNode ? welcome.server : undefined;
     link.messageBytesMax = welcome.messageBytesMax;
+    link.sendsParts = welcome.isExtended === true;
     const notices = this.#earlyNotices?.map((notice) => JSON.stringify(notice));
     this.#earlyNotices = undefined;
     link.connect(socket, welcome.receivedCount, notices);
@@ -253,6 +262,7 @@ export class WebSocketGanglion extends TransportGanglion {
   #disconnected(status: Pick<ConnectionStatus, "state" | "error">): void {
     this.#earlyNotices = undefined;
     this.#link.disconnect();
+    this.#cover.disconnected();
     this.#synced.reached(Number.POSITIVE_INFINITY);
     this.#setStatus(status, false);
     this.#peerChanged();
@@ -284,7 +294,9 @@ export class WebSocketGanglion extends TransportGanglion {
     else this.#link.session.sendNotice(JSON.stringify(notice));
   }
 
-  #noticeReceived({ isNode, droppedCount = 0, synced }: ServerNotice): void {
+  #noticeReceived(notice: ServerNotice): void {
+    const { isNode, droppedCount = 0, synced } = notice;
+    this.#cover.noticeReceived(notice);
     const link = this.#link;
     if (synced !== undefined) this.#synced.reached(synced);
     if (isNode !== undefined && isNode !== (link.nodeId !== undefined)) {
@@ -440,6 +452,7 @@ interface ClientControlOwner {
   serve(target: TopicPattern): void;
   readonly refusalOf: (topic: string) => Error | undefined;
   readonly whyDisconnected: () => string | undefined;
+  readonly covers: HeartbeatCover["covers"];
   reportTooLarge(this: void, topic: string, cause: UsageError): void;
 }
 
@@ -448,6 +461,7 @@ class ClientControl extends ConnectionControl {
   readonly serve: (topic: string) => void;
   readonly refusalOf: ClientControlOwner["refusalOf"];
   readonly whyDisconnected: ClientControlOwner["whyDisconnected"];
+  readonly covers: ClientControlOwner["covers"];
 
   constructor(link: SessionLink, calls: CallCarrier, owner: ClientControlOwner) {
     const sources = (): SessionLink[] => [link];
@@ -457,6 +471,7 @@ class ClientControl extends ConnectionControl {
     super("", { sources, linkTo, isOpening: () => owner.isOpening() }, calls, owner.reportTooLarge);
     this.serve = (topic) => owner.serve(topic);
     this.refusalOf = owner.refusalOf;
+    this.covers = owner.covers;
     this.whyDisconnected = owner.whyDisconnected;
   }
 

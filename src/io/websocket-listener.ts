@@ -88,7 +88,11 @@ export class WebSocketListener {
   /** @throws {TransportError} (rejects) if the address or the certificate cannot be used. */
   async listen(address: TcpAddress, tls: ServerTls | undefined): Promise<void> {
     const respond: http.RequestListener = (_, response) => {
-      response.writeHead(426, { "content-type": "text/plain", connection: "close" });
+      response.writeHead(426, {
+        "content-type": "text/plain",
+        upgrade: "websocket",
+        connection: "upgrade, close",
+      });
       response.end("This is a plexo WebSocket server. Connect with WebSocketGanglion.\n");
     };
     try {

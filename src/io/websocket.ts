@@ -120,17 +120,19 @@ export interface PageListener {
   /** The page is about to be frozen, or to enter the back/forward cache. */
   readonly suspended: () => void;
   readonly resumed: () => void;
+  /** The page is being unloaded for good. */
+  readonly left: () => void;
 }
 
 /** @returns A function that stops the watching. */
-export function watchPage({ changed, suspended, resumed }: PageListener): () => void {
+export function watchPage({ changed, suspended, resumed, left }: PageListener): () => void {
   const { document } = scope;
   const listeners: [Partial<PageEvents> | undefined, string, PageEventListener][] = [
     [scope, "online", changed],
     [document, "visibilitychange", changed],
     [document, "freeze", suspended],
     [document, "resume", resumed],
-    [scope, "pagehide", ({ persisted }) => persisted && suspended()],
+    [scope, "pagehide", ({ persisted }) => (persisted ? suspended() : left())],
     [scope, "pageshow", resumed],
   ];
   for (const [target, name, listener] of listeners) target?.addEventListener?.(name, listener);

@@ -49,6 +49,7 @@ import type { LoopCheck } from "./loops/loop-check.ts";
 import { mayLoop } from "./loops/loop-guard.ts";
 import type { Segment } from "./loops/segment.ts";
 import { type IntrospectedPlexus, Introspection } from "./network/introspection.ts";
+import { importControl } from "./on-demand/node.ts";
 import { checkPlexusOptions, type PlexusOptions, visibilities, watchModes } from "./options.ts";
 import { PlexusSynapse } from "./plexus-synapse.ts";
 import { programName } from "./program-name.ts";
@@ -114,7 +115,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const { sources, troubles } = this.#introspection;
     this.#control = new ControlLoader(
       this.#host,
-      () => import("./control-services.ts"),
+      importControl,
       (code) => new code.ControlServices(this.#host, this.#kept.obtainCache(), sources),
     );
     this.#kept = new KeptFacade(this.#host, this.#control, keptLimits);

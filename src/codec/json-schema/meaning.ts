@@ -56,7 +56,7 @@ export function changesOfMeaning(readerText: string, writerText: string): readon
     const [taken, sent] = [membersOf(reader), membersOf(writer)];
     const defaults = [annotationOf(reader, "default"), annotationOf(writer, "default")];
     const isGenerated = defaults.every((each) =>
-      generated.test(String(JSON.stringify(each)).replace('"', "")),
+      generated.test(JSON.stringify(each ?? null).replace('"', "")),
     );
     return [
       ...changeOf("unit", annotationOf(reader, "unit"), annotationOf(writer, "unit")),

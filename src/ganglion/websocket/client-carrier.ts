@@ -3,6 +3,8 @@
 import type { CarrierHost } from "../../core/call-carrier.ts";
 import type { ClientTalk } from "../../core/talk.ts";
 import type { TopicPattern } from "../../core/topic.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { Heartbeat } from "../../protocol/kept/control-messages.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
 import { TransportError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -14,6 +16,7 @@ import {
 import type { WireSynapse } from "../transport.ts";
 import type { ControlGuard } from "./control-guard.ts";
 import type { SessionLink } from "./link.ts";
+import { WithheldHeartbeats } from "./withheld-heartbeats.ts";
 
 export interface ClientCarrierOwner {
   readonly serverName: string;
@@ -31,6 +34,7 @@ export class ClientCarrier implements ClientTalk {
   readonly isOverheard = false;
   readonly isHeld = false;
   readonly calls: ConnectionCalls;
+  readonly heartbeats: WithheldHeartbeats;
   readonly #link: SessionLink;
   readonly #guard: ControlGuard;
   readonly #owner: ClientCarrierOwner;
@@ -40,6 +44,9 @@ export class ClientCarrier implements ClientTalk {
 
   constructor(link: SessionLink, guard: ControlGuard, owner: ClientCarrierOwner) {
     this.name = owner.serverName;
+    this.heartbeats = new WithheldHeartbeats((notice) =>
+      link.session.sendNotice(JSON.stringify(notice)),
+    );
     this.#link = link;
     this.#guard = guard;
     this.#owner = owner;
@@ -99,6 +106,10 @@ export class ClientCarrier implements ClientTalk {
 
   /** Nothing to do: all control messages arrive anyway. */
   attend(): void {}
+
+  withholds(beat: Heartbeat): boolean {
+    return this.heartbeats.withholds(beat, systemClock.nowMs());
+  }
 
   messageBytesMax(): number {
     return this.#link.controlBytesMax;

@@ -5,7 +5,9 @@ import { Origin } from "../../core/impulse-id.ts";
 import { checkPattern, type TopicPattern, TopicSet } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { FrameSocket } from "../../io/websocket.ts";
+import type { KeptMessage } from "../../protocol/kept/control-messages.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
+import { leaseMs } from "../../protocol/kept/peer-table.ts";
 import { TokenBucket } from "../../protocol/token-bucket.ts";
 import {
   type ClientNotice,
@@ -65,6 +67,8 @@ class Violation extends PeerError {
 /** The interval of `tick`. It is also the resolution of a hidden tab's timers. */
 export const tickMs = 250;
 const silentPingsMax = 3;
+/** The plexus remembers a closed state for a lease, in a table that all clients share. */
+const leftTopicsMax = 2_048;
 
 export class ClientSession<User> implements WebSocketClient<User> {
   /** The client's name in control messages. Only the holder of its secret can get this name. */
@@ -82,8 +86,10 @@ export class ClientSession<User> implements WebSocketClient<User> {
   readonly #owner: SessionOwner<User>;
   readonly #guard: ControlGuard;
   readonly #matcher = new TopicSet();
-  /** The topics of its control messages, for which the plexus keeps state. */
-  readonly #usedTopics = new Set<string>();
+  /** The topics of its control messages, for which the plexus keeps state, and when each was last used. */
+  readonly #usedTopics = new Map<string, number>();
+  /** Those that it has unsubscribed from. */
+  readonly #leftTopics = new Set<string>();
   readonly #subscriptionsMax: number;
   readonly #messageRate: TokenBucket;
   readonly #controlRate: TokenBucket;
@@ -92,7 +98,10 @@ export class ClientSession<User> implements WebSocketClient<User> {
   /** For how long a flush has seen no acknowledgement, and the count before that. */
   #stalledTicks = 0;
   #ackedCount = 0;
+  #ackedBytes = 0;
   #isHidden = false;
+  #isLeaving = false;
+  #mayHaveLeft = false;
   #silentTicks = 0;
   #ticksSincePing = 0;
   #droppedCount = 0;
@@ -136,7 +145,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
       name,
       serverName: owner.serverName,
       respond: (message) => void this.link.sendControl(message),
-      used: (topic) => this.#checkCount(this.#usedTopics.add(topic).size / 2),
+      used: (topic, message) => this.#used(topic, message),
       refused: (topic) => this.refuseMessage(topic),
     });
     this.control = new ClientCarrier(this.link, this.#guard, owner);
@@ -172,6 +181,9 @@ export class ClientSession<User> implements WebSocketClient<User> {
     const { link, grant } = this;
     const { messageBytesMax, pingMs } = this.#owner.settings;
     link.remote = remote;
+    link.sendsParts = hello.isExtended === true;
+    this.control.heartbeats.reset(link.sendsParts);
+    this.#mayHaveLeft = this.#isLeaving = false;
     try {
       const wanted = new Set(hello.subscribe);
       const unsubscribe = [...this.subscriptions].filter((target) => !wanted.has(target));
@@ -188,6 +200,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
       droppedCount: this.#droppedCount,
       messageBytesMax,
       pingMs,
+      isExtended: true,
       send: grant.send.list,
       receive: grant.receive.list,
     };
@@ -201,12 +214,12 @@ export class ClientSession<User> implements WebSocketClient<User> {
   }
 
   receive(frame: Uint8Array | string): void {
-    const { socket, session } = this.link;
+    const { socket } = this.link;
     if (socket === undefined) return;
     this.#silentTicks = 0;
     try {
       if (typeof frame === "string") throw new PeerError("a text frame after the hello");
-      session.receive(frame);
+      this.link.receive(frame);
       // Such a client acknowledges what it has not read, and would fill the server's memory.
       if (socket.bufferedBytes() > 2 * this.link.bytesInFlightMax) this.drop();
     } catch (cause) {
@@ -227,7 +240,9 @@ export class ClientSession<User> implements WebSocketClient<User> {
   /** The peer has closed the connection, or it has broken. */
   closed(code: number, reason: string): void {
     if (code === closeCodes.protocolError) this.#owner.refused(this.remote, reason);
-    if (code === closeCodes.normal || code === closeCodes.goingAway) this.end(true);
+    // A proxy that reloads sends the same code as a browser that leaves a page.
+    this.#mayHaveLeft = code === closeCodes.goingAway;
+    if (code === closeCodes.normal || this.#isLeaving) this.end(true);
     else this.disconnect();
   }
 
@@ -265,11 +280,12 @@ export class ClientSession<User> implements WebSocketClient<User> {
     const { pingMs, resumeMs } = this.#owner.settings;
     const { session } = this.link;
     if (!this.isConnected) {
-      if (nowMs >= this.disconnectedMs + resumeMs) this.end();
+      if (nowMs >= this.disconnectedMs + resumeMs) this.end(this.#mayHaveLeft);
       return;
     }
     if (++this.#silentTicks * tickMs > (silentPingsMax + 0.5) * pingMs) return this.drop();
     this.#checkFlushes();
+    this.control.heartbeats.tick(nowMs);
     if (this.#droppedCount > this.#announcedDroppedCount) {
       this.#announcedDroppedCount = this.#droppedCount;
       this.notify({ droppedCount: this.#droppedCount });
@@ -283,9 +299,11 @@ export class ClientSession<User> implements WebSocketClient<User> {
 
   /** A client can respond to pings, and yet deliver nothing. */
   #checkFlushes(): void {
-    const { ackedCount } = this.link.session;
-    const isStalled = this.#flushes.size > 0 && ackedCount === this.#ackedCount;
-    this.#ackedCount = ackedCount;
+    const { ackedCount, ackedBytes } = this.link.session;
+    // A large message on a slow link is progress, and pings are not.
+    const isReading = ackedBytes > this.#ackedBytes + 4_096;
+    const isStalled = this.#flushes.size > 0 && ackedCount === this.#ackedCount && !isReading;
+    [this.#ackedCount, this.#ackedBytes] = [ackedCount, ackedBytes];
     this.#stalledTicks = isStalled ? this.#stalledTicks + 1 : 0;
     const stalledMs = this.#stalledTicks * tickMs;
     if (this.grant.isTrusted || stalledMs <= (silentPingsMax + 1) * this.#owner.settings.pingMs)
@@ -345,7 +363,11 @@ export class ClientSession<User> implements WebSocketClient<User> {
     // A new role makes the plexus visit all clients.
     if ((notice.isNode ?? notice.isWatcher) !== undefined) this.#admit(false, 200);
     if (this.#apply(notice)) this.#owner.changed(this);
-    if (notice.sync !== undefined) this.notify({ synced: notice.sync });
+    this.#isLeaving ||= notice.isLeaving === true;
+    if (notice.sync === undefined) return;
+    this.notify({ synced: notice.sync });
+    // A client that probes the connection itself needs no ping, unless it owes an acknowledgement.
+    if (this.link.session.ackedCount === this.link.session.sentCount) this.#ticksSincePing = -2;
   }
 
   /** @returns True if the client's role has changed. */
@@ -376,6 +398,25 @@ export class ClientSession<User> implements WebSocketClient<User> {
       this.#matcher.delete(target);
     }
     this.#owner.subscriptionChanged(target);
+  }
+
+  #used(topic: string, message: KeptMessage | undefined): void {
+    const [used, left, nowMs] = [this.#usedTopics, this.#leftTopics, systemClock.nowMs()];
+    if (message !== undefined) this.control.heartbeats.received(message);
+    const isKnown = used.has(topic);
+    const hasReturned = left.delete(topic);
+    if (message?.kind === "follow" && message.leaseMs === 0) left.add(topic);
+    used.set(topic, nowMs);
+    if (isKnown && !hasReturned) return;
+    if (used.size > 2 * this.#subscriptionsMax) {
+      for (const [each, usedMs] of used)
+        if (nowMs > usedMs + 2 * leaseMs && used.delete(each)) left.delete(each);
+    }
+    this.#checkCount((used.size - left.size) / 2);
+    if (left.size <= Math.max(leftTopicsMax, this.#subscriptionsMax)) return;
+    used.delete(topic);
+    left.delete(topic);
+    throw new Violation(closeCodes.busy, "too many states were closed within a minute");
   }
 
   #checkCount(count: number): void {

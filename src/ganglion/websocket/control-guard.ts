@@ -37,8 +37,12 @@ export interface GuardOwner {
   readonly serverName: string;
   /** Sends a control message to the client, unchecked. */
   respond(message: Uint8Array): void;
-  /** Records a topic for which the plexus will keep state. @throws {PeerError} beyond the limit. */
-  used(topic: string): void;
+  /**
+   * Records a topic for which the plexus will keep state.
+   * @param message Undefined for a call frame.
+   * @throws {PeerError} beyond the limit.
+   */
+  used(topic: string, message?: KeptMessage): void;
   /** Reports a request or a reply that the client may not send. */
   refused(topic: string): void;
 }
@@ -92,7 +96,7 @@ export class ControlGuard {
       if (message.kind === "follow" && message.isNew) this.#decline(message);
       return undefined;
     }
-    this.#owner.used(message.topic);
+    this.#owner.used(message.topic, message);
     const permitted = message.kind === "told" ? this.#incomingSnapshot(message) : message;
     return encodeKeptMessage(this.#asItself(permitted));
   }

@@ -4,10 +4,12 @@ import type { Impulse } from "../../core/impulse.ts";
 import { fieldsOf } from "../../core/metadata-fields.ts";
 import type { QueueOptions } from "../../core/queue.ts";
 import { countBy } from "../../core/stats.ts";
+import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { FrameSocket } from "../../io/websocket.ts";
 import {
   headBytesMax,
+  partsOf,
   Session,
   type SessionHost,
   type SessionMessage,
@@ -43,6 +45,8 @@ interface SentMessage extends SessionMessage {
   readonly synapse: WireSynapse;
 }
 
+const slowBytes = 8 * 1024;
+const slowAckMs = 250;
 const settled = Promise.resolve();
 
 export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink {
@@ -57,6 +61,8 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
   /** Control messages overtake a paused delivery, so heartbeats are never held up. */
   readonly isPaused = false;
   socket: FrameSocket | undefined;
+  sendsParts = false;
+  #nextAckMs = 0;
   readonly #owner: LinkOwner;
   readonly #acked = new CountWaiters();
   /** Opens when the window has room for control messages again. */
@@ -154,8 +160,18 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
 
   readonly sendFrame = (): void => {
     const frame = this.session.takeFrame();
-    if (frame !== undefined) this.socket?.send(frame);
+    if (frame === undefined) return;
+    for (const part of this.sendsParts ? partsOf(frame) : [frame]) this.socket?.send(part);
   };
+
+  /** @throws {PeerError} */
+  receive(frame: Uint8Array): void {
+    this.session.receive(frame);
+    // On a slow link, the peer's ping waits behind its data. It must not take that for silence.
+    if (this.session.owedBytes < slowBytes || systemClock.nowMs() < this.#nextAckMs) return;
+    this.#nextAckMs = systemClock.nowMs() + slowAckMs;
+    this.session.acknowledge();
+  }
 
   #acknowledged(): void {
     this.#acked.reached(this.session.ackedCount);

@@ -63,6 +63,10 @@ export class ControlChannel implements Channel {
     return this.control.isHeld;
   }
 
+  covers(topic: string, sender: string): boolean | undefined {
+    return this.control.covers?.(topic, sender);
+  }
+
   isSameSegment(other: Channel): boolean {
     const { ganglion } = this;
     if (ganglion?.segment === undefined || !(other instanceof ControlChannel)) return false;

@@ -490,6 +490,7 @@ interface ChannelRoute {
 /** @returns A promise while the transport has no room for more. */
 function sendControl({ channel, peer }: ChannelRoute, given: KeptMessage): Wait {
   const { control } = channel;
+  if (given.kind === "beat" && control.withholds?.(given)) return undefined;
   if (given.kind === "follow" && reservedTopicOf(given.topic)?.invitesPeers) control.call?.();
   const message = onlyPermitted(given, (topic) => channel.carries(topic));
   const messageBytesMax = message.kind === "told" ? control.messageBytesMax?.(peer) : undefined;

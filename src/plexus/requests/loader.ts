@@ -13,16 +13,19 @@ import {
   checkQuestion,
   checkSubject,
   type Question,
+  timeoutMsDefault,
 } from "../../core/question.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkFunction } from "../../util/checks/arguments.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
-import { UsageError } from "../../util/errors.ts";
+import { NoAnswerError, UsageError } from "../../util/errors.ts";
+import { unlessAborted } from "../../util/waiting/abort.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlServices } from "../control-services.ts";
 import type { PlexusHost } from "../host.ts";
+import { importRequests, prefetch } from "../on-demand/node.ts";
 import { addPendingOffer } from "./pending-offers.ts";
 import type { RequestService } from "./request-service.ts";
 import type { EndpointHandle } from "./responder.ts";
@@ -32,6 +35,8 @@ const waitingMaxDefault = 1_000;
 
 /** At most this much of the time for closing is reserved for sending the last replies. */
 const sendingMsMax = 100;
+/** A request's timeout does not count this much time for loading the code. */
+const loadMsMax = 1_000;
 
 /** A request type that is handled here. */
 interface HandledTopic {
@@ -119,7 +124,7 @@ export class RequestLoader {
     try {
       checkAsk("ask", question, options);
       if (this.service === undefined) {
-        return this.load().then(() => this.ask(question, value, options));
+        return this.#whenLoaded(question, options, (left) => this.ask(question, value, left));
       }
       this.#host.checkOpen();
       return this.service.ask(question, value, options);
@@ -135,15 +140,47 @@ export class RequestLoader {
     stop: AbortSignal,
   ): AsyncGenerator<Answer<unknown>, void, undefined> {
     checkAsk("askAll", question, options);
+    const left = this.service ? options : await this.#whenLoaded(question, options, (it) => it);
     const service = this.service ?? (await this.load());
     options.signal?.throwIfAborted();
     this.#host.checkOpen();
-    if (!stop.aborted) yield* service.askAll(question, value, options, stop);
+    if (!stop.aborted) yield* service.askAll(question, value, left, stop);
+  }
+
+  /**
+   * Calls `send` once the code is loaded, for which a page may have to await the end of an outage.
+   * @throws {NoAnswerError} (rejects) if the request's timeout passes first.
+   */
+  #whenLoaded<T>(
+    { asked }: Question,
+    options: AskOptions,
+    send: (left: AskOptions) => T | Promise<T>,
+  ): Promise<T> {
+    const { timeoutMs = timeoutMsDefault, signal } = options;
+    const dueMs = systemClock.nowMs() + loadMsMax;
+    let isOver = false;
+    const sending = new Promise<T>((resolve, reject) => {
+      const timer = systemClock.startTimer(Math.min(loadMsMax + timeoutMs, 2 ** 31 - 1), () => {
+        isOver = true;
+        const text = `${asked.name} was not sent, because the code for requests has not loaded`;
+        reject(new NoAnswerError("unheard", text, { details: { topic: asked.name } }));
+      });
+      const loaded = (): void => {
+        const lateMs = systemClock.nowMs() - dueMs;
+        timer.cancel();
+        if (!isOver)
+          resolve(
+            send(lateMs > 0 ? { ...options, timeoutMs: Math.max(1, timeoutMs - lateMs) } : options),
+          );
+      };
+      this.load().then(loaded, (cause: Error) => (timer.cancel(), reject(cause)));
+    });
+    return unlessAborted(sending, signal);
   }
 
   /** Also loads the code for control messages. @throws {ClosedError} (rejects) */
   load(): Promise<RequestService> {
-    this.#loading ??= Promise.all([import("./request-service.ts"), this.#loadControl()]).then(
+    this.#loading ??= Promise.all([importRequests(), this.#loadControl()]).then(
       ([loaded, control]) => {
         this.#host.checkOpen();
         this.service = new loaded.RequestService(this.#host, control, this.#peersChangedMs);
@@ -154,6 +191,7 @@ export class RequestLoader {
   }
 
   peersChanged(): void {
+    prefetch();
     if (this.service === undefined) this.#peersChangedMs = systemClock.nowMs();
     else this.service.peersChanged();
   }

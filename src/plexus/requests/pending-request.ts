@@ -5,6 +5,7 @@
 
 import type { Impulse } from "../../core/impulse.ts";
 import type { AskOptions, Question } from "../../core/question.ts";
+import { timeoutMsDefault } from "../../core/question.ts";
 import type { RequestStats } from "../../core/stats.ts";
 import { systemClock } from "../../io/clock.ts";
 import { AnswerError, NoAnswerError } from "../../util/errors.ts";
@@ -33,7 +34,6 @@ export interface RequestOwner {
   ended(request: PendingRequest): void;
 }
 
-const timeoutMsDefault = 10_000;
 const noLegs: readonly Leg[] = [];
 
 export class PendingRequest {

@@ -28,6 +28,11 @@ export interface Channel {
   readonly isBroadcastOnly: boolean;
   /** True while reading from the channel is paused, because a reactant is slow. */
   readonly isPaused: boolean;
+  /**
+   * True while the connection stands for a sender's heartbeats, which the peer withholds. False if the
+   * peer withholds them, but the connection is in doubt. Otherwise undefined.
+   */
+  covers?(topic: string, sender: string): boolean | undefined;
   /** Whether the channel may carry messages of the topic. */
   carries(topic: string): boolean;
   /**

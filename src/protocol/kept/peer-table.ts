@@ -28,10 +28,12 @@ export class PeerTable extends Map<PlexusId, Peer> {
    * Removes expired entries.
    * @returns When to call again.
    */
-  wake(nowMs: number): number {
+  wake(nowMs: number, topic: string): number {
     // Scan only occasionally, because the table may be large.
     if (nowMs < this.#forgetAtMs) return this.#forgetAtMs;
-    for (const [id, { subscribedUntilMs, lastSeenMs }] of this) {
+    for (const [id, peer] of this) {
+      if (peer.routeToSender.channel.covers?.(topic, id) !== undefined) peer.lastSeenMs = nowMs;
+      const { subscribedUntilMs, lastSeenMs } = peer;
       if (Math.max(subscribedUntilMs, lastSeenMs + leaseMs) <= nowMs) this.delete(id);
     }
     this.#forgetAtMs = this.size > 0 ? nowMs + leaseMs / 3 : Number.POSITIVE_INFINITY;

@@ -169,6 +169,8 @@ export class TopicProtocol<T> {
         const channel = this.#peerTable.get(sender)?.routeToSender.channel;
         return channel?.isPaused ?? owner.channels.some(({ isPaused: isHeld }) => isHeld);
       },
+      covers: (sender) =>
+        this.#peerTable.get(sender)?.routeToSender.channel.covers?.(topic, sender),
       ready: (result) => owner.ready(topic, result),
     };
     this.#subscriber = new TopicSubscriber(view, subscriberOwner, nowMs);
@@ -349,7 +351,7 @@ export class TopicProtocol<T> {
     if (nowMs >= this.#retryAtMs) this.#retry(nowMs);
     let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
     if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
-    return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs));
+    return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs, this.topic));
   }
 
   /** Replies postpone `ready`, so there is only one retry before it. */

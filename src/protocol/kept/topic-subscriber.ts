@@ -42,6 +42,7 @@ const lostBeats = 1.5;
 const rememberedMs = 300_000;
 /** The time allowed for reading the backlog after reading resumes. */
 const graceMs = 100;
+const coverCheckMs = 250;
 /** A sender sends a new subscriber a snapshot unrequested. It has this long to begin. */
 const headStartMs = 500;
 /** The interval of probes for a sender that is stale already. They add to the load that delays it. */
@@ -67,6 +68,8 @@ export interface TopicSubscriberOwner {
   valueReceived(sender: PlexusId, value: ReceivedValue): void;
   /** True while messages from the sender may be waiting here unread. */
   isPaused(sender: PlexusId): boolean;
+  /** See `Channel.covers`. */
+  covers?(sender: PlexusId): boolean | undefined;
   /** The initial sync has finished. */
   ready(result: Extract<InitialSyncResult, { isOver: true }>): void;
 }
@@ -102,6 +105,8 @@ class Sender {
   timeoutAtMs: number = Number.POSITIVE_INFINITY;
   /** True during the grace period after the timeout, in which the local backlog is read. */
   isInGracePeriod = false;
+  /** True while a connection stands for its heartbeats. `timeoutAtMs` is then the next check of that. */
+  isCovered = false;
   /** The sender's longest heartbeat interval; the default until it announces one. */
   intervalMs: number = beatMsMin;
   /** The sender's last change, according to its previous heartbeat. */
@@ -423,6 +428,8 @@ export class TopicSubscriber<T> {
   routeLost(id: PlexusId, nowMs: number): void {
     const sender = this.#senders.get(id);
     if (sender === undefined) return;
+    if (sender.isCovered) sender.timeoutAtMs = Number.POSITIVE_INFINITY;
+    sender.isCovered = false;
     sender.timeoutAtMs = Math.min(sender.timeoutAtMs, nowMs + lostBeats * sender.intervalMs);
     this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);
   }
@@ -486,13 +493,20 @@ export class TopicSubscriber<T> {
         continue;
       }
       if (nowMs >= sender.timeoutAtMs) {
-        // The sender's messages may still be unread, even if reading has just resumed.
-        if (this.#owner.isPaused(id) && !sender.isLate) {
+        const cover = sender.isCutOff ? undefined : this.#owner.covers?.(id);
+        sender.isCovered = cover === true && !sender.isLate;
+        if (sender.isCovered) {
+          sender.isInGracePeriod = false;
+          sender.timeoutAtMs = nowMs + coverCheckMs;
+          // The sender's messages may still be unread, even if reading has just resumed.
+        } else if (this.#owner.isPaused(id) && !sender.isLate) {
           sender.isInGracePeriod = false;
           sender.timeoutAtMs = nowMs + sender.intervalMs;
         } else if (sender.isInGracePeriod) {
           const reason = sender.isLate ? "delayed" : "silent";
           this.#markStale(id, sender, sender.isCutOff ? "connection-lost" : reason);
+          // The request makes the peer send heartbeats again.
+          if (cover !== undefined) this.#owner.requestResync(id, sender.received.upTo);
         } else {
           sender.isInGracePeriod = true;
           sender.timeoutAtMs = nowMs + graceMs;
@@ -531,7 +545,7 @@ export class TopicSubscriber<T> {
     if (sender.isLate && sender.firstSeenMs !== undefined) return;
     if (id !== this.#owner.id) {
       sender.timeoutAtMs = nowMs + sender.silenceMs;
-      sender.isInGracePeriod = false;
+      sender.isInGracePeriod = sender.isCovered = false;
       sender.isCutOff = false;
       sender.firstSeenMs ??= nowMs;
       this.#checkAtMs = Math.min(this.#checkAtMs, sender.timeoutAtMs);

@@ -35,6 +35,8 @@ export interface ClientNotice {
   readonly isHidden?: boolean;
   /** Asks the server to confirm this notice. */
   readonly sync?: number;
+  /** The page is being unloaded, so the session ends with the connection. */
+  readonly isLeaving?: boolean;
 }
 
 export interface Hello extends ClientNotice {
@@ -43,6 +45,8 @@ export interface Hello extends ClientNotice {
   readonly token?: string | undefined;
   /** From the last `Welcome`; absent at first. */
   readonly epoch?: string | undefined;
+  /** True if the client reads frames in parts, and needs no heartbeats that only repeat themselves. */
+  readonly isExtended?: boolean;
   readonly receivedCount: number;
 }
 
@@ -52,6 +56,10 @@ export interface ServerNotice {
   readonly droppedCount?: number;
   /** Confirms the notices up to this `sync`. */
   readonly synced?: number;
+  /** `SENDER TOPIC`: the server withholds these heartbeats, and will report when they stop. */
+  readonly covered?: string;
+  /** They have stopped. */
+  readonly uncovered?: string;
 }
 
 export interface Welcome extends ServerNotice {
@@ -63,6 +71,8 @@ export interface Welcome extends ServerNotice {
   readonly client: string;
   readonly messageBytesMax: number;
   readonly pingMs: number;
+  /** True if the server reads frames in parts. */
+  readonly isExtended?: boolean;
   /** The patterns that the client may send and receive. */
   readonly send: readonly string[];
   readonly receive: readonly string[];
@@ -80,12 +90,14 @@ export const clientNoticeShape: Shape<ClientNotice> = {
   isWatcher: "flag?",
   isHidden: "flag?",
   sync: "count?",
+  isLeaving: "flag?",
 };
 
 export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
   secret: "text",
   token: "text?",
   epoch: "text?",
+  isExtended: "flag?",
   receivedCount: "count",
 };
 
@@ -93,6 +105,8 @@ export const serverNoticeShape: Shape<ServerNotice> = {
   isNode: "flag?",
   droppedCount: "count?",
   synced: "count?",
+  covered: "text?",
+  uncovered: "text?",
 };
 
 export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
@@ -102,6 +116,7 @@ export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
   client: "text",
   messageBytesMax: "count",
   pingMs: "count",
+  isExtended: "flag?",
   send: "texts",
   receive: "texts",
 };

@@ -47,12 +47,16 @@ const kinds = {
   messageWithFields: 7,
   control: 8,
   notice: 9,
+  part: 10,
+  lastPart: 11,
 } as const;
 
 /** The limit for unacknowledged messages, by `costOf`, and for bytes in flight. */
 export const windowBytes: number = 1024 * 1024;
 /** A frame is sent when it has this size. Its last record may make it longer. */
 export const frameBytesFull: number = 64 * 1024;
+/** A longer frame is sent in parts, because a browser shows no sign of life until a frame is whole. */
+const partBytes = 32 * 1024;
 /** What a control message, or a message with its fields, may have beyond the largest payload. */
 export const headBytesMax: number = 4 * 1024;
 /** The size of each side's table of topics. */
@@ -63,6 +67,8 @@ const noLabel: Label = { originHigh: 0, originLow: 0, sequence: 0, hops: 0 };
 class Connection {
   writer: ByteWriter | undefined;
   readonly sentTopics = new Map<string, number>();
+  /** The parts of a frame that have arrived. */
+  parts: ByteWriter | undefined;
   readTopics: string[] = [];
   sentOrigin = noLabel;
   readOrigin = noLabel;
@@ -92,6 +98,16 @@ export class Session<M extends SessionMessage> {
 
   constructor(host: SessionHost) {
     this.#host = host;
+  }
+
+  /** Bytes that have arrived since the last acknowledgement. */
+  get owedBytes(): number {
+    return this.#connection?.owedBytes ?? 0;
+  }
+
+  /** Bytes that the peer has read on this connection. */
+  get ackedBytes(): number {
+    return this.#connection?.ackedBytes ?? 0;
   }
 
   /** How many messages have arrived. The peer resumes after them. */
@@ -277,12 +293,25 @@ export class Session<M extends SessionMessage> {
   receive(frame: Uint8Array): void {
     const connection = this.#connection;
     if (connection === undefined) return;
-    connection.readBytes += frame.length;
-    connection.owedBytes += frame.length;
-    const reader = new ByteReader(frame);
+    const isPart = frame[0] === kinds.part || frame[0] === kinds.lastPart;
+    connection.readBytes += frame.length - Number(isPart);
+    connection.owedBytes += frame.length - Number(isPart);
+    const reader = new ByteReader(isPart ? this.#join(connection, frame) : frame);
     // A callback may end the connection.
     while (!reader.isAtEnd && connection === this.#connection) this.#read(connection, reader);
     this.#acknowledgeIfOwed();
+  }
+
+  /** Returns the whole frame after its last part, and an empty one before. */
+  #join(connection: Connection, part: Uint8Array): Uint8Array {
+    this.#host.admit?.(false);
+    const parts = (connection.parts ??= new ByteWriter(4 * partBytes));
+    if (parts.length + part.length > frameBytesFull + this.#messageBytesMax + 2 * headBytesMax)
+      throw new PeerError(`a message of more than ${this.#messageBytesMax} bytes`);
+    parts.bytes(part.subarray(1));
+    if (part[0] === kinds.part) return part.subarray(0, 0);
+    connection.parts = undefined;
+    return parts.finish();
   }
 
   #read(connection: Connection, reader: ByteReader): void {
@@ -396,6 +425,18 @@ export class Session<M extends SessionMessage> {
       this.#ackedCount += 1;
     }
     this.#host.acknowledged();
+  }
+}
+
+/** Splits a long frame, for a peer that reads parts. */
+export function* partsOf(frame: Uint8Array): Generator<Uint8Array> {
+  if (frame.length <= partBytes) return yield frame;
+  for (let at = 0; at < frame.length; at += partBytes) {
+    const bytes = frame.subarray(at, at + partBytes);
+    const part = new Uint8Array(1 + bytes.length);
+    part[0] = at + partBytes < frame.length ? kinds.part : kinds.lastPart;
+    part.set(bytes, 1);
+    yield part;
   }
 }
 

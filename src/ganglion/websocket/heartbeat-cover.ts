@@ -1,0 +1,49 @@
+/** The senders whose heartbeats the server withholds, and the proof that it could still report their end. */
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import type { ServerNotice } from "../../protocol/websocket/handshake.ts";
+
+const probeMs = 5_000;
+/** With the subscriber's own checks, the values of a client that is cut off are stale within 10 s. */
+const provenMs = 9_500;
+const sendersMax = 4_096;
+
+export class HeartbeatCover {
+  readonly #roundTrip: () => Promise<void>;
+  readonly #covered = new Set<string>();
+  /** All that the server has sent before this time has arrived. A mere frame may have waited for long. */
+  #provenAtMs = Number.NEGATIVE_INFINITY;
+  #timer: ClockTimer | undefined;
+
+  constructor(roundTrip: () => Promise<void>) {
+    this.#roundTrip = roundTrip;
+  }
+
+  noticeReceived({ covered, uncovered }: ServerNotice): void {
+    if (uncovered !== undefined) this.#covered.delete(uncovered);
+    if (covered === undefined || this.#covered.size >= sendersMax) return;
+    this.#covered.add(covered);
+    if (this.#timer === undefined) this.#probe();
+  }
+
+  /** See `Channel.covers`. */
+  covers(topic: string, sender: string): boolean | undefined {
+    if (!this.#covered.has(`${sender} ${topic}`)) return undefined;
+    return systemClock.nowMs() < this.#provenAtMs + provenMs;
+  }
+
+  disconnected(): void {
+    this.#covered.clear();
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#provenAtMs = Number.NEGATIVE_INFINITY;
+  }
+
+  #probe(): void {
+    if (this.#covered.size === 0) return this.disconnected();
+    const sentMs = systemClock.nowMs();
+    this.#timer = systemClock.startTimer(probeMs, () => this.#probe());
+    this.#timer.unref();
+    // A lost connection also ends the round trip.
+    void this.#roundTrip().then(() => this.#timer && (this.#provenAtMs = sentMs));
+  }
+}
