@@ -653,9 +653,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
    * @returns A promise if the close notice cannot be sent immediately.
    */
   protected forgetKept(endsMs: number): Wait {
-    const plexuses = this.#closingTogether();
-    const loaders = plexuses.map((each) => each.#control);
-    const hasPublisher = plexuses.some((each) => each.#kept.isPublisher);
+    const loaders = this.#closingTogether().map((each) => each.#control);
+    const hasPublisher = this.#closingTogether().some((each) => each.#kept.isPublisher);
     return this.#control.close(loaders, hasPublisher, endsMs, this.#introspection);
   }
 

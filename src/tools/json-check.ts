@@ -79,11 +79,14 @@ export class JsonCheck {
       script.runInContext(Object.assign(context, { run }), { timeout: checkMsMax }) as Misfit[];
   }
 
-  /** @throws {Error} if the schema is malformed, or takes too long. */
-  misfitsOf(value: unknown): readonly Misfit[] {
+  /**
+   * @param part A subschema to check by.
+   * @throws {Error} if the schema is malformed, or takes too long.
+   */
+  misfitsOf(value: unknown, part: Part = this.#root): readonly Misfit[] {
     this.#stepCount = 0;
     this.#endsMs = systemClock.nowMs() + checkMsMax;
-    const run = (): Misfit[] => this.#check(this.#root, value, "");
+    const run = (): Misfit[] => this.#check(part, value, "");
     this.#hasTimeLimit = this.#limited !== undefined && this.#tryAcquireTimeLimit();
     return this.#hasTimeLimit ? (this.#limited?.(run) ?? []) : run();
   }

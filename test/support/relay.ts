@@ -35,6 +35,20 @@ export class Relay {
     }
   }
 
+  /** From now on, the open connections carry this much in each direction. */
+  slowDown(bytesPerSecond: number): void {
+    this.stall();
+    for (const [socket, other] of this.#sockets) {
+      const timer = setInterval(() => {
+        const bytes = socket.read(
+          Math.min(socket.readableLength, bytesPerSecond / 50),
+        ) as Buffer | null;
+        if (bytes !== null) other.write(bytes);
+      }, 20);
+      socket.on("close", () => clearInterval(timer));
+    }
+  }
+
   /** Ends a stall. What was held up arrives now. */
   resume(): void {
     for (const [socket, other] of this.#sockets) socket.pipe(other);

@@ -59,7 +59,7 @@ export function changesOfMeaning(readerText: string, writerText: string): readon
       generated.test(JSON.stringify(each ?? null).replace('"', "")),
     );
     return [
-      ...changeOf("unit", annotationOf(reader, "unit"), annotationOf(writer, "unit")),
+      ...changeOf("unit", unitOf(reader, readerRoot), unitOf(writer, writerRoot)),
       ...(isGenerated ? [] : changeOf("default", defaults[0], defaults[1])),
       ...[...sent].flatMap(([name, part]) =>
         below([name], compare(taken.get(name) ?? taken.get("*") ?? true, part, depth)),
@@ -91,6 +91,14 @@ function knownVariants(part: Part, root: Part): readonly Variant[] {
 /** The last part is the outermost, which overrides the definition that it refers to. */
 function annotationOf({ parts }: Variant, keyword: string): unknown {
   return parts.findLast((part) => keyword in part)?.[keyword];
+}
+
+/** The unit of an array may stand at the array, or at its elements. */
+function unitOf(variant: Variant, root: Part): unknown {
+  const own = annotationOf(variant, "unit");
+  if (own !== undefined || variant.type !== "array") return own;
+  const elements = knownVariants(membersOf(variant).get("*") ?? true, root);
+  return elements.map((each) => annotationOf(each, "unit")).find((unit) => unit !== undefined);
 }
 
 /** The properties or elements by name or index, and all others as `*`. */

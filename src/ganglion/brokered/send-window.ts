@@ -7,6 +7,8 @@
 
 /** How many PINGs are sent while the window fills up. */
 const probesPerWindow = 4;
+const bytesPerHeartbeatMin = 32 * 1024;
+const excusesMax = 64;
 
 export class SendWindow {
   readonly #bytesMax: number;
@@ -19,6 +21,11 @@ export class SendWindow {
   #probedBytes = 0;
   #confirmedCount = 0;
   #confirmedBytes = 0;
+  /** The largest message that may be unconfirmed, and how often it has excused a silence. */
+  #largestBytes = 0;
+  #excusedCount = 0;
+  #lastLargeCount = 0;
+  #readBytes = 0;
 
   /**
    * @param probe Resolves when the server has everything sent before; rejects if it never will.
@@ -43,8 +50,25 @@ export class SendWindow {
   add(bytes: number): void {
     this.#sentCount += 1;
     this.#sentBytes += bytes;
+    if (bytes >= bytesPerHeartbeatMin) {
+      this.#largestBytes = Math.max(this.#largestBytes, bytes);
+      this.#lastLargeCount = this.#sentCount;
+    }
     const unprobedBytes = this.#sentBytes - this.#probedBytes;
     if (unprobedBytes * probesPerWindow >= this.#bytesMax) this.requestConfirmation();
+  }
+
+  /**
+   * Call it at each heartbeat. On a slow link, a PONG waits behind a large message in either direction.
+   * @param readBytes What the socket has received so far.
+   * @returns True if an unanswered PING does not show that the server is gone.
+   */
+  excusesSilence(readBytes: number): boolean {
+    const isReceiving = readBytes !== this.#readBytes;
+    this.#readBytes = readBytes;
+    if (this.#largestBytes === 0) return isReceiving;
+    const countMax = Math.min(this.#largestBytes / bytesPerHeartbeatMin, excusesMax);
+    return isReceiving || ++this.#excusedCount <= countMax;
   }
 
   /** Sends a PING if messages were sent since the last one. */
@@ -60,6 +84,8 @@ export class SendWindow {
     this.#probedCount = count;
     this.#probedBytes = bytes;
     await this.#probe();
+    this.#excusedCount = 0;
+    if (count >= this.#lastLargeCount) this.#largestBytes = 0;
     if (count <= this.#confirmedCount) return;
     this.#confirmedCount = count;
     this.#confirmedBytes = bytes;
@@ -72,6 +98,7 @@ export class SendWindow {
    */
   reset(): number {
     const count = this.unconfirmedCount;
+    this.#largestBytes = this.#excusedCount = 0;
     this.#probedCount = this.#confirmedCount = this.#sentCount;
     this.#probedBytes = this.#confirmedBytes = this.#sentBytes;
     return count;

@@ -5,6 +5,7 @@
  * part, plexo degrades as described:
  * - `unref` for the socket and the heartbeat timer: the process stays alive until the ganglion is
  *   closed.
+ * - Telling a slow link from a silent one: a message that takes three heartbeats ends the connection.
  * - Sending and reading raw bytes: short messages are slower.
  * - Draining the messages in flight to a closing consumer: the server redelivers them after
  *   `ackWaitMs`.
@@ -23,8 +24,11 @@ type Callback = (error: null, message: ReceivedMessage) => void;
 
 interface ConnectionInternals {
   readonly protocol?: {
-    readonly transport?: { readonly socket?: Handle; discard?(): void };
-    readonly heartbeats?: { readonly timer?: Handle };
+    readonly transport?: {
+      readonly socket?: Handle & { readonly bytesRead?: number };
+      discard?(): void;
+    };
+    readonly heartbeats?: { readonly timer?: Handle; pendings?: unknown[] };
     readonly parser?: { readonly state?: number; parse(received: Buffer): void };
     readonly subscriptions?: {
       get(subscription: number): { readonly callback?: Callback } | undefined;
@@ -40,6 +44,16 @@ export function holdProcess(connection: NatsConnection, isReferenced: boolean): 
     if (isReferenced) handle?.ref();
     else handle?.unref();
   }
+}
+
+/** Forgets the unanswered PINGs but the last, if `isExcused` says so of the bytes received so far. */
+export function excusePings(
+  connection: NatsConnection,
+  isExcused: (readBytes: number) => boolean,
+): void {
+  const { protocol } = connection as unknown as ConnectionInternals;
+  if (isExcused(protocol?.transport?.socket?.bytesRead ?? 0))
+    protocol?.heartbeats?.pendings?.splice(1);
 }
 
 /**

@@ -19,7 +19,7 @@ import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { SendWindow } from "../brokered/send-window.ts";
 import { connectError } from "./connect-error.ts";
 import type { ReceivedMessage } from "./headers.ts";
-import { discardSocket, holdProcess, rawSenderOf } from "./library-internals.ts";
+import { discardSocket, excusePings, holdProcess, rawSenderOf } from "./library-internals.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import { parsePermissionViolation } from "./permission-violation.ts";
 import { explain, isAuthRejection } from "./server-errors.ts";
@@ -212,6 +212,7 @@ export class NatsLink {
       case "ping":
         // Ask at each heartbeat, so that a few small messages get confirmed too.
         this.#window.requestConfirmation();
+        excusePings(connection, (readBytes) => this.#window.excusesSilence(readBytes));
         // The heartbeat has a new timer.
         if (!this.#retries.isReferenced) holdProcess(connection, false);
         return;

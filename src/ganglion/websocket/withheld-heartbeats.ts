@@ -48,7 +48,12 @@ export class WithheldHeartbeats {
     // The client is a bridge, and the subscribers behind it need every heartbeat.
     this.#isForBridge ||= message.hops > 0;
     if (message.kind !== "ask" && !(message.kind === "follow" && message.isNew)) return;
-    for (const sender of this.#senders.get(message.topic)?.values() ?? []) sender.sentCount = 0;
+    this.#sendAgain(message.topic);
+  }
+
+  /** After a change by one sender, a subscriber needs to see that the others are still alive. */
+  #sendAgain(topic: string): void {
+    for (const sender of this.#senders.get(topic)?.values() ?? []) sender.sentCount = 0;
   }
 
   /** @returns False if the heartbeat must be sent. */
@@ -58,6 +63,7 @@ export class WithheldHeartbeats {
     const transitMs = sentAtMs === undefined ? 0 : Date.now() - sentAtMs;
     const silentAtMs = nowMs + beatsMissedMax * intervalMs;
     const sender = this.#senders.get(topic)?.get(from);
+    if (sender === undefined || !isRepeat(beat, sender.sent)) this.#sendAgain(topic);
     if (sender === undefined) {
       if (this.#count >= sendersMax) return false;
       const added = { sent: beat, transitMs, sentCount: 1, silentAtMs, isWithheld: false };
@@ -84,6 +90,7 @@ export class WithheldHeartbeats {
         if (nowMs < silentAtMs) continue;
         senders.delete(from);
         this.#count -= 1;
+        this.#sendAgain(topic);
         if (isWithheld) this.#notify({ uncovered: `${from} ${topic}` });
       }
       if (senders.size === 0) this.#senders.delete(topic);

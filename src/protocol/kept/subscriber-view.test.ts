@@ -108,3 +108,26 @@ test("a durable value is fresh again when a restarted sender withdraws the newer
   view.withdraw("restarted", 0);
   expect(view.current("a")).toMatchObject({ value: "other1", isStale: false });
 });
+
+test("an older value takes over from a stale one only after a heartbeat of its sender", () => {
+  const view = new SubscriberView<number>(10, () => {});
+  let nowMs = 0;
+  view.nowMs = () => nowMs;
+  const put = (sender: string, value: number) =>
+    view.put({
+      key: "A",
+      value,
+      sender,
+      sequence: 0,
+      isStale: false,
+      details: { keptAtMs: nowMs },
+    });
+  put("crashed", 1);
+  view.heartbeatReceived("crashed");
+  nowMs = 1_000;
+  put("successor", 2);
+  view.setStale("successor", true, "closed");
+  expect(view.all("A").map(({ isStale }) => isStale)).toEqual([true, true]);
+  view.heartbeatReceived("crashed");
+  expect(view.all("A").map(({ isStale }) => isStale)).toEqual([false, true]);
+});

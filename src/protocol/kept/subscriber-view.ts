@@ -123,6 +123,13 @@ export class SubscriberView<T> {
    * the successor of a crashed program, so these values go if their sender is not seen again.
    */
   readonly #doubtful = new Map<PlexusId | undefined, WeakSet<StoredValue<T>>>();
+  /** When the last heartbeat of each sender arrived. */
+  readonly #heardAtMs = new Map<PlexusId | undefined, number>();
+  /**
+   * By sender, the values whose successor has become stale before this sender was seen again. It may
+   * have crashed, so they stay replaced until its next heartbeat.
+   */
+  readonly #unproven = new Map<PlexusId | undefined, Set<StoredValue<T>>>();
   /** The values that seem later than their versions say, until snapshots have given their ages. */
   readonly #disputed = new Set<StoredValue<T>>();
   /** By key, the values that could not be read, until their senders replace or withdraw them. */
@@ -271,7 +278,8 @@ export class SubscriberView<T> {
     const isDurable = values.some(isDurableValue);
     for (const each of values) {
       const isOutranked = values.length > 1 && values.some((other) => this.#outranks(other, each));
-      if (each.isOutdated || isOutranked || (isDurable && each !== values.at(-1)))
+      const isUnproven = this.#unproven.get(each.sender)?.has(each);
+      if (each.isOutdated || isOutranked || isUnproven || (isDurable && each !== values.at(-1)))
         each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
       const later = unreadable?.find((other) => isLater(other, each));
@@ -469,6 +477,13 @@ export class SubscriberView<T> {
   /** A sender has outlived the withdrawals of others, so they were not about its values. */
   heartbeatReceived(sender: PlexusId): void {
     this.#doubtful.delete(sender);
+    this.#heardAtMs.set(sender, this.nowMs());
+    const proven = this.#unproven.get(sender);
+    this.#unproven.delete(sender);
+    for (const { key } of proven ?? []) {
+      const values = this.#byKey.get(key);
+      if (values !== undefined && this.#setValues(key, values)) this.#changed(key);
+    }
   }
 
   /**
@@ -510,7 +525,21 @@ export class SubscriberView<T> {
       const values = this.#byKey.get(stored.key) ?? [];
       const hasChanged = updateStaleness(stored) || isEvicted;
       const hasReplays = values.some(({ details }) => details?.isStored);
-      if ((hasReplays && this.#setValues(stored.key, values)) || hasChanged)
+      const unproven = values
+        .slice(0, isStale ? Math.max(0, values.indexOf(stored)) : 0)
+        .filter(
+          (each) =>
+            !each.senderStale && (this.#heardAtMs.get(each.sender) ?? Infinity) < stored.keptAtMs,
+        );
+      for (const each of unproven)
+        this.#unproven.set(
+          each.sender,
+          (this.#unproven.get(each.sender) ?? new Set<StoredValue<T>>()).add(each),
+        );
+      if (
+        ((hasReplays || unproven.length > 0) && this.#setValues(stored.key, values)) ||
+        hasChanged
+      )
         this.#changed(stored.key);
     }
   }
@@ -529,6 +558,8 @@ export class SubscriberView<T> {
     this.#tombstones.delete(sender);
     this.#evicted.delete(sender);
     this.#doubtful.delete(sender);
+    this.#heardAtMs.delete(sender);
+    this.#unproven.delete(sender);
     this.#senderNames.delete(sender);
     this.#staleSenders.delete(sender);
   }

@@ -87,7 +87,7 @@ describe("the format", () => {
   });
 
   test.each([
-    ["an unknown kind", "0a"],
+    ["an unknown kind", "0c"],
     ["a topic that was not announced", "06000000"],
     ["a topic that was cleared", "0301610406000000"],
     ["a record that is cut off", "0301610600000268"],

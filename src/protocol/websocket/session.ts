@@ -430,7 +430,7 @@ export class Session<M extends SessionMessage> {
 
 /** Splits a long frame, for a peer that reads parts. */
 export function* partsOf(frame: Uint8Array): Generator<Uint8Array> {
-  if (frame.length <= partBytes) return yield frame;
+  if (frame.length <= partBytes) return void (yield frame);
   for (let at = 0; at < frame.length; at += partBytes) {
     const bytes = frame.subarray(at, at + partBytes);
     const part = new Uint8Array(1 + bytes.length);

@@ -46,7 +46,7 @@ export class Access {
 
   /** @throws {Problem} (rejects) */
   async grantOf(request: IncomingMessage, urlToken: string | undefined): Promise<Grant> {
-    const token = urlToken ?? /^Bearer +(.+)$/i.exec(request.headers.authorization ?? "")?.[1];
+    const token = tokenOf(request, urlToken);
     const publisher = this.#publishers.find(([each]) => token && isSameSecret(each, token));
     this.checkSource(request, publisher !== undefined);
     const grant = publisher?.[1] ?? (await grantFor(this.#options, request, token));
@@ -59,6 +59,13 @@ export class Access {
       "a token in a URL must be one that can only publish one topic",
     );
   }
+}
+
+export function tokenOf(
+  { headers }: IncomingMessage,
+  urlToken: string | undefined,
+): string | undefined {
+  return urlToken ?? /^Bearer +(.+)$/i.exec(headers.authorization ?? "")?.[1];
 }
 
 export function publishesOneTopic({ send, receive, seesNetwork, isTrusted }: Grant): boolean {

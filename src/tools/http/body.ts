@@ -2,6 +2,7 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
+import { isObject } from "../../util/checks/is-object.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { Problem } from "./problem.ts";
 
@@ -82,6 +83,13 @@ export function formOf(text: string): URLSearchParams {
     throw new Problem(400, "malformed", "the form or query is not in UTF-8");
   }
   return new URLSearchParams(text);
+}
+
+/** A device may repeat its token in a field of that name, which must not be published. */
+export function withoutToken(posted: Posted, token: string | undefined): Posted {
+  const { value } = posted;
+  if (token === undefined || !isObject(value) || value["token"] !== token) return posted;
+  return postedOf(JSON.stringify({ ...value, token: undefined }));
 }
 
 /** @throws {SyntaxError | Problem} */

@@ -1,7 +1,7 @@
 /** The gateway's view of the network: its types, their kept values, and their messages. */
 
 import { keyInField, type Neuron } from "../../core/neuron.ts";
-import type { State, StateEntry } from "../../core/state.ts";
+import type { Staleness, State, StateEntry } from "../../core/state.ts";
 import { isTopic, TopicSet } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import { networkNeuron } from "../../plexus/network/description.ts";
@@ -41,6 +41,8 @@ export class Catalog {
     string,
     { neuron: Neuron<Uint8Array>; staleAfterMs: number | undefined }
   >();
+  /** The values that an earlier limit has expired. A strict subscriber's restart must not end an alarm. */
+  readonly #expired = new WeakMap<Uint8Array, Staleness>();
   readonly #onNewState: (topic: string) => void;
   #isReady = false;
   #renewal: Promise<void> | undefined;
@@ -111,7 +113,10 @@ export class Catalog {
 
   async read(topic: string, entry: StateEntry<Uint8Array>): Promise<KeptEntry> {
     const type = this.#types.get(topic);
-    return { entry, decoded: await type?.decode(entry.value, entry.sender) };
+    const stale = entry.stale ?? this.#expired.get(entry.value);
+    const current =
+      stale === entry.stale ? entry : { ...entry, ageMs: entry.ageMs, isStale: true, stale };
+    return { entry: current, decoded: await type?.decode(entry.value, entry.sender) };
   }
 
   async close(): Promise<void> {
@@ -181,6 +186,8 @@ export class Catalog {
     const adopt = (): void => {
       if (this.#opened.get(topic) !== opened) return state.close();
       const old = this.states.get(topic);
+      for (const { value, stale } of old?.entries() ?? [])
+        if (stale?.reason === "expired") this.#expired.set(value, stale);
       this.states.set(topic, state);
       this.#onNewState(topic);
       old?.close();

@@ -123,8 +123,8 @@ export class EventStreams {
     const state = this.#catalog.states.get(topic);
     if (state === undefined) return;
     stream.changes?.unsubscribe();
-    const textOf = async (entry: StateEntry<Uint8Array>): Promise<string> => {
-      const { decoded } = await this.#catalog.read(topic, entry);
+    const textOf = async (given: StateEntry<Uint8Array>): Promise<string> => {
+      const { entry, decoded } = await this.#catalog.read(topic, given);
       if (decoded !== undefined) return eventOf("entry", entryJsonOf(entry, decoded));
       return eventOf("unreadable", JSON.stringify({ key: entry.key }));
     };

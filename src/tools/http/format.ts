@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { bytesCodec } from "../../codec/bytes.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
+import type { Part } from "../../codec/json-schema/subschema.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";
@@ -17,8 +18,9 @@ import type { Posted } from "./body.ts";
 import { Problem } from "./problem.ts";
 
 export interface Format {
-  readonly schema: SchemaText | undefined;
   readonly fields: SchemaField | undefined;
+  /** @throws {Error} if the schema is malformed. */
+  leavesOf(value: unknown): Leaf[];
   /** The places for which a program with this schema refuses the value. */
   misfitsOf(posted: Posted): readonly Misfit[];
   /** @throws {CodecError} */
@@ -49,9 +51,12 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     // The gateway has parsed the text already.
     const toBytes = codecName === "json" ? (json: string) => Buffer.from(json) : fromJson;
     const check = schema?.notation === "json-schema" ? new JsonCheck(schema.text) : undefined;
+    const fields = readFields(schema);
+    const hasUnions =
+      /"(?:anyOf|oneOf)"/.test(schema?.text ?? "") && schema?.text.includes('"unit"');
     return {
-      schema,
-      fields: readFields(schema),
+      fields,
+      leavesOf: (value) => leavesOf(value, fields, hasUnions ? check : undefined),
       misfitsOf({ json, value }) {
         try {
           if (needsSchema) fromJson(json);
@@ -70,15 +75,37 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
   }
 }
 
+/** @param check Chooses the branch of a union, on which the units depend. */
 export function leavesOf(
   value: unknown,
-  field: SchemaField | undefined,
+  declared?: SchemaField,
+  check?: JsonCheck,
   path: readonly string[] = [],
   siblingUnit?: string,
 ): Leaf[] {
+  const field = declared && check ? branchOf(declared, value, check) : declared;
   if (!isObject(value) || Array.isArray(value) || path.length >= depthMax)
     return [{ name: path.join("."), value, unit: siblingUnit ?? field?.unit }];
   return Object.entries(value).flatMap(([name, each]) =>
-    leavesOf(each, field?.at([name]), [...path, name], siblingUnitOf(value, name)),
+    leavesOf(each, field?.at([name]), check, [...path, name], siblingUnitOf(value, name)),
   );
+}
+
+/** Narrows a union to its first branch that accepts the value, as validators do. */
+function branchOf(
+  field: SchemaField,
+  value: unknown,
+  check: JsonCheck,
+  depth = 0,
+): SchemaField | undefined {
+  const union = field.variants.find((each) => each["anyOf"] ?? each["oneOf"]);
+  if (union === undefined) return field;
+  const { anyOf, oneOf, ...common } = union;
+  // "as": the check reads anything else as a schema without rules.
+  const branch = ([anyOf ?? oneOf].flat() as Part[]).find(
+    (each) => check.misfitsOf(value, each).length === 0,
+  );
+  if (branch === undefined || depth >= depthMax) return undefined;
+  const narrowed = field.read({ unit: field.variants[0]?.["unit"], allOf: [common, branch] });
+  return branchOf(narrowed, value, check, depth + 1);
 }

@@ -9,8 +9,8 @@ import type { Plexus } from "../../plexus/plexus.ts";
 import { TokenBucket } from "../../protocol/token-bucket.ts";
 import { type Sample, textOf } from "../metric-text.ts";
 import { openMetrics, openMetricsContentType } from "../metrics.ts";
-import { Access, publishesOneTopic } from "./access.ts";
-import { formOf, parseBody, parseForm, readBody } from "./body.ts";
+import { Access, publishesOneTopic, tokenOf } from "./access.ts";
+import { formOf, parseBody, parseForm, readBody, withoutToken } from "./body.ts";
 import { Catalog, entryJsonOf } from "./catalog.ts";
 import { EventStreams } from "./event-streams.ts";
 import { generateOpenApi } from "./openapi.ts";
@@ -236,11 +236,14 @@ export class HttpGateway implements AsyncDisposable {
     const fields = readers[0]?.fields;
     // In the query of a GET, `key` may be a field.
     const key = isGet && fields?.fields().has("key") ? undefined : (query.get("key") ?? undefined);
+    const token = tokenOf(request, query.getAll("token").find(Boolean));
     if (isGet)
       for (const name of key === undefined ? ["token"] : ["token", "key"]) query.delete(name);
-    const posted = body
-      ? parseBody(body, request.headers["content-type"] ?? "", fields)
-      : parseForm(query, fields);
+    const contentType = request.headers["content-type"] ?? "";
+    const posted = withoutToken(
+      body ? parseBody(body, contentType, fields) : parseForm(query, fields),
+      token,
+    );
     return [202, await this.#sender.publish(type, posted, type.encode(posted, readers), key)];
   }
 

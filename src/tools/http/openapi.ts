@@ -72,10 +72,11 @@ class Document {
     const { topic, senders, listeners } = type;
     const uses = [...senders, ...listeners];
     const name = this.#names.get(topic) ?? "";
-    const value = await this.#addSchema(
-      name,
-      uses.map(({ schema }) => schema),
-    );
+    // The gateway checks a posted value by the subscribers' schemas, so these decide a conflict.
+    const schemas = uses.flatMap(({ schema }) => schema ?? []);
+    const ofReaders = listeners.flatMap(({ schema }) => schema ?? []);
+    const hasConflict = ofReaders.length > 0 && (await widestOf(schemas))?.obstacle !== undefined;
+    const value = await this.#addSchema(name, hasConflict ? ofReaders : schemas);
     const body = { required: true, content: { "application/json": { schema: value } } };
     const responders = listeners.filter(({ answerTopic }) => answerTopic);
     const kept = uses.flatMap((each) => each.kept || []);

@@ -136,8 +136,11 @@ export class ServedType {
     const warnings = texts.map((text) => `one version of the type refuses this: ${text}`);
     if (readers.length > 1) {
       const accepting = readers.filter((_, index) => results[index]?.length === 0);
-      for (const name of disputedIn(accepting.map(({ fields }) => leavesOf(posted.value, fields))))
-        warnings.push(`the subscribers expect ${name || "the value"} in different units`);
+      const [name] = disputedIn(accepting.map((each) => each.leavesOf(posted.value)));
+      if (name !== undefined) {
+        const text = `the subscribers of ${this.topic} expect ${name || "the value"} in different units`;
+        throw new Problem(409, "conflict", `${text}; give them the same version of the type`);
+      }
     }
     return { payload: format.encode(posted.json), warnings };
   }
@@ -171,7 +174,7 @@ export class ServedType {
     );
     if (all[0] === undefined) return undefined;
     const { json, leaves } = all[0];
-    if (!knowsUnits) return { json, leaves: leavesOf(JSON.parse(json), undefined) };
+    if (!knowsUnits) return { json, leaves: leavesOf(JSON.parse(json)) };
     const disputed = disputedIn(all.map((each) => each.leaves));
     return {
       json,
@@ -185,7 +188,7 @@ export class ServedType {
       const value: unknown = JSON.parse(json);
       const isChecked = mustFit && this.topic.endsWith(".json");
       if (isChecked && format.misfitsOf({ json, value }).length > 0) return undefined;
-      return { json, leaves: leavesOf(value, format.fields) };
+      return { json, leaves: format.leavesOf(value) };
     } catch {
       return undefined;
     }

@@ -14,12 +14,15 @@ export async function valueMetricsOf(
   for (const [topic, state] of catalog.states) {
     if (!mayRead(topic)) continue;
     for (const entry of state.entries()) {
-      const { key, isStale } = entry;
+      const { key } = entry;
       if (asWritten(key) !== key) {
         omittedCount += 1;
         continue;
       }
-      const { decoded } = await catalog.read(topic, entry);
+      const {
+        entry: { isStale },
+        decoded,
+      } = await catalog.read(topic, entry);
       // Prometheus rejects a repeated series, as of the field "a.b" beside a nested one.
       const leaves = new Map(decoded?.leaves.map((leaf) => [asWritten(leaf.name), leaf]));
       const samples = [...leaves.values()].flatMap(({ name: field, value, unit = "" }): Sample[] =>

@@ -103,6 +103,27 @@ test.each([
     /room/,
     noOrder,
   ],
+  [
+    "a nested key",
+    [reading({}, (it) => it.at.id)],
+    [reading({}, (it) => it.at.site.trim())],
+    /at\.id.*at\.site\b(?!\.)/,
+    noOrder,
+  ],
+  [
+    "a unit that moves into an array",
+    [reading({ level: z.array(z.number()).meta({ unit: "l" }) })],
+    [reading({ level: z.array(z.number().meta({ unit: "hl" })) })],
+    /"l" for the old version and "hl" for the new version/,
+    noOrder,
+  ],
+  [
+    "a type in an exported object",
+    [{ all: [reading()] }, Door],
+    [{ all: [reading({}, "room")] }, Door],
+    /tank.*room/,
+    noOrder,
+  ],
   ["the key of a type without a schema", [plain("tank")], [plain(true)], /tank/, noOrder],
   [
     "a rename",
@@ -371,6 +392,11 @@ test("--via names the running programs that would break", async () => {
   );
   expect(stdout).toMatch(/Stock.json failure at \/id: .*\n +affects program office/);
   expect(exitCode).toBe(1);
+  const inHectolitres = reading({ level: z.number().meta({ unit: "hl" }) });
+  expect(await check([inHectolitres], "--need", "backward", ...via)).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringContaining(noOrder),
+  });
   expect((await check([reading({}, "room")], ...via)).stdout).toMatch(
     /tank.*\n +affects program office/,
   );

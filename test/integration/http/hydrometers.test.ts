@@ -30,13 +30,14 @@ test("GravityMon posts JSON, and a reading in other units is refused", async () 
   const post = (units) =>
     call(`/topics/${Gravity.name}?token=spindle`, {
       headers: { "content-type": "application/json", "user-agent": "ESP8266HTTPClient" },
-      body: `{"name" : "tank-a", "ID": "2E6753", "token" : "", "interval": 900, "temperature": 11.25, "temp_units": "${units}", "gravity": 1.0462, "angle": 45.34, "battery": 3.67, "RSSI": -72, "corr-gravity": 1.0460, "gravity-unit": "G", "run-time": 6.2 }`,
+      body: `{"name" : "tank-a", "ID": "2E6753", "token" : "spindle", "interval": 900, "temperature": 11.25, "temp_units": "${units}", "gravity": 1.0462, "angle": 45.34, "battery": 3.67, "RSSI": -72, "corr-gravity": 1.0460, "gravity-unit": "G", "run-time": 6.2 }`,
     });
   expect((await post("F")).json).toMatchObject({
     status: 422,
     errors: [{ pointer: "/temp_units" }],
   });
   expect((await post("C")).status).toBe(202);
+  expect((await call(`/state/${Gravity.name}`)).text).not.toContain("spindle");
   await expect.poll(() => state.get("tank-a")).toEqual(reading);
 });
 

@@ -34,11 +34,16 @@ test("a limit that the type gains applies to earlier values, open streams and ot
   const unlimited = site.program.state(Temperature);
   await post(site, "A");
   const stream = await site.events(topic);
-  (await site.join("strict")).state(version({ keep: "tank", staleAfterMs: 100 }));
+  const strict = await site.join("strict");
+  strict.state(version({ keep: "tank", staleAfterMs: 100 }));
   await expect.poll(entriesOf(site)).toMatchObject([expired]);
   await expect.poll(() => stream.at(-1)).toMatchObject(["entry", expired]);
   await post(site, "B");
   await expect.poll(() => unlimited.entry("B")).toMatchObject(expired);
+  const count = stream.length;
+  await strict.close();
+  await expect.poll(() => stream.slice(count).some(([, { key }]) => key === "A")).toBe(true);
+  expect(await entriesOf(site)()).toMatchObject([expired, expired]);
 });
 
 test("a posted value turns stale for all when a subscriber would read it in another unit", async () => {
@@ -52,10 +57,7 @@ test("a posted value turns stale for all when a subscriber would read it in anot
   await expect.poll(() => fahrenheit.entry("A")?.stale?.reason).toBe("marked");
   for (const each of [site, second])
     await expect.poll(entriesOf(each)).toMatchObject([{ ...celsius, isStale: true }]);
-  expect((await post(site, "B")).warnings).toEqual([
-    "the subscribers expect degrees in different units",
-  ]);
-  expect((await entriesOf(site)())[1].units).toEqual({});
+  expect(await post(site, "B")).toMatchObject({ status: 409, reason: "conflict" });
   await site.program.close();
   await expect.poll(async () => (await post(site, "A", 52)).warnings).toEqual([]);
   await expect
@@ -127,4 +129,29 @@ test("a unit that the value names itself labels its number", async () => {
   const schema = z.object({ value: z.number(), unit: z.string() });
   await program.transmit(version({ keep: true }, schema), { value: 9.5, unit: "°C" });
   await expect.poll(async () => (await call("/metrics")).text).toContain('unit="°C"} 9.5');
+});
+
+test("a value of a union has the unit of its own branch", async () => {
+  const site = await openSite();
+  const branch = (tank, unit) =>
+    z.object({ tank: z.literal(tank), degrees: z.number().meta({ unit }).nullable() });
+  site.program.state(
+    version({ keep: "tank" }, z.union([branch("A", "°C"), branch("B", "°F"), branch("C")])),
+  );
+  for (const tank of "ABC") await post(site, tank);
+  await expect
+    .poll(async () => (await entriesOf(site)()).map(({ units }) => units))
+    .toEqual([{ degrees: "°C" }, { degrees: "°F" }, {}]);
+});
+
+test("OpenAPI asks for the subscriber's unit, although a sender has another", async () => {
+  const site = await openSite();
+  site.program.state(Temperature);
+  await (await site.join("probe")).transmit(
+    version({ keep: "tank" }, reading("degrees Fahrenheit")),
+    { tank: "A", degrees: 50 },
+  );
+  await expect.poll(entriesOf(site)).toMatchObject([{ units: { degrees: "degrees Fahrenheit" } }]);
+  const { schemas } = (await site.call("/openapi.json")).json.components;
+  expect(schemas.Temperature.properties.degrees.unit).toBe("°C");
 });

@@ -63,6 +63,7 @@ export interface Page extends Program<WebSocketGanglion> {
   /** Stops forwarding, although both ends stay connected. */
   stall(): void;
   restore(server?: Server): void;
+  readonly relay: Relay;
 }
 
 /** Sends an origin, as a browser does. Resolves after the first attempt to connect. */
@@ -85,6 +86,7 @@ export async function visit(
   await ganglion.opened.catch(() => {});
   return {
     ...page,
+    relay,
     cut: () => {
       relay.target = undefined;
       relay.cut();

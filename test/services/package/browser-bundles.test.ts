@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EmptyProject } from "./empty-project.ts";
 
 /** Minified and gzipped bytes. docs/page-size.md says what they consist of. */
-const bytesMax = { types: 15_500, first: 62_500, all: 113_000 };
+const bytesMax = { types: 15_500, first: 64_500, all: 116_000 };
 
 const types = `
   import { Namespace, Neuron } from "plexo";

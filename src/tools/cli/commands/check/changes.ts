@@ -11,6 +11,8 @@ export interface Change extends VersionObstacle {
   readonly against: string;
   /** True if it concerns the failure data of a question, which travels as replies do. */
   readonly isInFailure?: boolean;
+  /** True if no message travels in this direction now. It still decides the order of deployment. */
+  readonly isLatent?: boolean;
 }
 
 const directions = ["backward", "forward"] as const;
@@ -56,10 +58,14 @@ async function neuronOf({ topic, keep: key }: Definition, stored: StoredSchema):
   const codec = { name, schema, encode: () => new Uint8Array(), decode: () => ({}) };
   const keep =
     typeof key === "object"
-      ? (value: object) => key.map((field): unknown => Reflect.get(value, field)).join()
+      ? (value: object) =>
+          key.map((field) => String(field.split(".").reduce(memberOf, value))).join()
       : key;
   return new Neuron<object>(type, new Namespace(path.reverse().join(".")), codec, { keep });
 }
+
+const memberOf = (value: unknown, name: string): unknown =>
+  Reflect.get(Object(value) as object, name);
 
 /**
  * Compares with each program that uses `topic`, in the direction in which its messages travel.
@@ -95,7 +101,8 @@ export async function changesOnNetwork(
       failure,
     };
     for (const each of await changesBetween(older, newer, program)) {
-      if ((each.direction === "forward") === (isReader && !each.isInFailure)) changes.push(each);
+      const isLatent = (each.direction === "forward") !== (isReader && !each.isInFailure);
+      changes.push({ ...each, isLatent });
     }
   }
   return changes;

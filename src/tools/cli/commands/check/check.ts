@@ -66,9 +66,10 @@ export async function check(
   const questions = [...current.values()].filter(({ reply }) => reply !== undefined);
   const isBreaking = ({ topic, direction }: Change): boolean =>
     need === "both" || need === direction || firstToUpdate(topic, changes, questions) === undefined;
-  const refused = new Set(changes.filter(isBreaking).map(({ topic }) => topic));
+  const acute = changes.filter(({ isLatent }) => !isLatent);
+  const refused = new Set(acute.filter(isBreaking).map(({ topic }) => topic));
   for (const topic of accept) refused.delete(topic);
-  for (const [text, alike] of groupByText(changes)) {
+  for (const [text, alike] of groupByText(acute)) {
     const [{ topic }] = alike;
     const first = firstToUpdate(topic, changes, questions);
     entries.push({
@@ -76,7 +77,7 @@ export async function check(
       text,
       evidence: `affects ${[...new Set(alike.map(({ against }) => against))].join(", ")}`,
       remedy: first
-        ? `update ${first} first`
+        ? `update ${first} first${need === "both" ? `; --need ${alike[0].direction === "forward" ? "backward" : "forward"} allows that` : ""}`
         : "no order is safe: update all its programs together",
     });
   }
@@ -115,13 +116,14 @@ export async function check(
   const remedy = via
     ? ""
     : `; to record them, use --update --accept ${[...refused, ...accept].join(" ")}`;
+  const isFailed = entries.some(({ state }) => state === "wrong");
   void output.write(
     refused.size > 0
       ? `Breaking changes in ${count(refused.size)}${remedy}`
-      : `No ${retired.length > 0 ? "other " : ""}breaking changes in ${count(current.size)}`,
+      : `No ${retired.length > 0 ? "other " : ""}breaking changes in ${count(current.size)}${isFailed ? ", but some versions are not recorded" : ""}`,
   );
   await output.finish();
-  return entries.some(({ state }) => state === "wrong") ? exitCodes.failed : exitCodes.done;
+  return isFailed ? exitCodes.failed : exitCodes.done;
 }
 
 function uncheckedIn({ topic, schema, failure }: Definition): Entry[] {
@@ -136,7 +138,19 @@ function uncheckedIn({ topic, schema, failure }: Definition): Entry[] {
 function groupByText(changes: readonly Change[]): Map<string, [Change, ...Change[]]> {
   const groups = new Map<string, [Change, ...Change[]]>();
   for (const change of changes) {
-    const { topic, isInFailure, path, isDoubt, reason } = change;
+    const { topic, isInFailure, path, isDoubt, direction, against } = change;
+    // A change of meaning is reported once, as the new version sees it.
+    const isMirrored = (other: Change): boolean =>
+      other.direction === "backward" &&
+      other.change === change.change &&
+      other.topic === topic &&
+      other.against === against &&
+      (other.path === path || change.change === "field");
+    if (direction === "forward" && change.change !== undefined && changes.some(isMirrored))
+      continue;
+    const reason = change.reason.replace(/the (reader|writer)/g, (_, role) =>
+      (role === "reader") === (direction === "backward") ? "the new version" : "the old version",
+    );
     const text = `${topic}${isInFailure ? " failure" : ""}${path && ` at ${path}`}: ${isDoubt ? "in doubt, " : ""}${reason}`;
     groups.set(text, [change, ...(groups.get(text) ?? [])]);
   }

@@ -27,7 +27,7 @@ type Text = { readonly notation: string; readonly text: string };
 export async function definitionsIn(paths: readonly string[]): Promise<Map<string, Definition>> {
   const all: Definition[] = [];
   for (const path of paths) {
-    const found = Object.values(await importTypes(path)).flatMap(definitionsOf);
+    const found = Object.values(await importTypes(path)).flatMap((each) => definitionsOf(each));
     if (found.length === 0) throw new UsageError(`${path} exports no neurons or questions`);
     all.push(...found);
   }
@@ -44,10 +44,19 @@ export async function definitionsIn(paths: readonly string[]): Promise<Map<strin
   return byTopic;
 }
 
-function definitionsOf(exported: unknown): Definition[] {
+/** Also looks into objects and arrays that group types. */
+function definitionsOf(exported: unknown, depth = 0): Definition[] {
   if (isNeuron(exported)) return [definitionOf(exported)];
   const { asked, answered, failure: codec } = (exported ?? {}) as Partial<Question>;
-  if (!isNeuron(asked) || !isNeuron(answered)) return [];
+  if (!isNeuron(asked) || !isNeuron(answered)) {
+    const isGroup =
+      depth < 3 &&
+      typeof exported === "object" &&
+      exported !== null &&
+      (Array.isArray(exported) ||
+        [Object.prototype, null].includes(Reflect.getPrototypeOf(exported)));
+    return isGroup ? Object.values(exported).flatMap((each) => definitionsOf(each, depth + 1)) : [];
+  }
   const failure = codec && { failure: { codec: codec.name, schema: storedFormOf(codec) } };
   return [{ ...definitionOf(asked), reply: answered.name, ...failure }, definitionOf(answered)];
 }

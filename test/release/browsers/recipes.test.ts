@@ -1,0 +1,115 @@
+// The recipes of docs/ui-frameworks.md, with Vite's development server, and pages whose code is cut off.
+import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import process from "node:process";
+import { Namespace, Neuron, Plexus, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { WebSocketServerGanglion } from "plexo/websocket-server";
+import { build, createServer } from "vite";
+import { expect, onTestFinished, test } from "vitest";
+import { serve, useBrowser } from "../../services/browsers/harness.ts";
+import { run } from "../../support/set-up/process.ts";
+
+const browser = useBrowser("chromium");
+const manual = await readFile("docs/ui-frameworks.md", "utf8");
+const block = (language) => new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "s").exec(manual)[1];
+const brewery = new Namespace("dev.brewery");
+const Temperature = new Neuron("Temperature", brewery, jsonCodec(), { keep: "tank" });
+
+/** Inside the checkout, where "plexo" is this package and React is installed. */
+async function projectOf(files) {
+  await mkdir("build", { recursive: true });
+  const root = await mkdtemp(resolve("build/page-"));
+  onTestFinished(() => rm(root, { recursive: true }));
+  const all = {
+    "tsconfig.json": '{"compilerOptions":{"jsx":"react-jsx"}}',
+    "index.html":
+      '<!doctype html><div id="app"></div><script type="module" src="/main.tsx"></script>',
+    "types.js": `import { Namespace, Neuron } from "plexo"; import { jsonCodec } from "plexo/json";
+      export const type = (name, options) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec(), options);
+      export const Temperature = type("Temperature", { keep: "tank" });`,
+    "connection.ts": block("ts") + block("js"),
+    "tanks.tsx": `import { useSyncExternalStore } from "react"; import { temperatures } from "./connection.ts";
+      ${block("tsx")} export { Tanks };`,
+    ...files,
+  };
+  for (const [name, text] of Object.entries(all)) await writeFile(join(root, name), text);
+  return root;
+}
+
+function attach(server) {
+  const ganglion = new WebSocketServerGanglion({ server, path: "/plexo" });
+  const plexus = new Plexus({ ganglia: [ganglion], lingerMs: 0 });
+  onTestFinished(() => plexus.close());
+  return { plexus, ganglion };
+}
+
+test("a server renders the component without connecting, and exits", async () => {
+  const root = await projectOf({
+    "render.tsx": `import { renderToString } from "react-dom/server"; import { Tanks } from "./tanks.tsx";
+      console.log(renderToString(<main><Tanks /></main>));`,
+  });
+  await build({
+    root,
+    logLevel: "error",
+    build: { ssr: "render.tsx" },
+    ssr: { external: ["plexo"] },
+  });
+  expect(await run(process.execPath, [join(root, "dist/render.js")])).toContain("<main></main>");
+});
+
+test("each edit of the types replaces the page's connection", async () => {
+  const root = await projectOf({
+    "main.tsx": `import { createRoot } from "react-dom/client"; import { Tanks } from "./tanks.tsx";
+      globalThis.runCount = (globalThis.runCount ?? 0) + 1;
+      (globalThis.root ??= createRoot(document.getElementById("app"))).render(<Tanks />);
+      import.meta.hot.accept();`,
+  });
+  const server = { host: "127.0.0.1", port: 0 };
+  const optimizeDeps = { include: ["react", "react-dom/client", "react/jsx-dev-runtime"] };
+  const vite = await createServer({
+    root,
+    cacheDir: join(root, ".vite"),
+    logLevel: "error",
+    server,
+    optimizeDeps,
+  });
+  onTestFinished(() => vite.close());
+  const { plexus, ganglion } = attach(vite.httpServer);
+  await plexus.transmit(Temperature, { tank: "A", celsius: 11 });
+  await vite.listen();
+  const page = await browser.open(vite.resolvedUrls.local[0], { expectedErrors: /favicon|404/ });
+  for (let runCount = 1; runCount <= 4; runCount += 1) {
+    await expect.poll(() => page.evaluate("runCount")).toBe(runCount);
+    await expect.poll(() => page.evaluate("document.body.innerText")).toContain("A: 11 °C");
+    if (runCount < 4) await appendFile(join(root, "types.js"), "\n// edited");
+  }
+  await expect.poll(() => ganglion.clients.length).toBe(1);
+});
+
+test("a request waits until the page can fetch its code, or fails at its timeout", async () => {
+  const root = await projectOf({
+    "main.tsx": `import { Question } from "plexo"; import { plexus } from "./connection.ts"; import { type } from "./types.js";
+      const Adjust = new Question(type("Adjust"), type("Adjusted"));
+      globalThis.adjust = (timeoutMs) => plexus.ask(Adjust, 12, { timeoutMs }).catch((error) => error.reason);`,
+  });
+  await build({ root, logLevel: "error" });
+  const { origin, server } = await serve({ folder: join(root, "dist") });
+  const [respond] = server.listeners("request");
+  let isDown = true;
+  server.removeAllListeners("request").on("request", (request, response) => {
+    if (isDown && request.url.includes("/all-")) request.socket.destroy();
+    else respond(request, response);
+  });
+  const type = (name) => new Neuron(name, brewery, jsonCodec());
+  const runs = [];
+  attach(server).plexus.answer(new Question(type("Adjust"), type("Adjusted")), (value) =>
+    runs.push(value),
+  );
+  const page = await browser.open(origin, { expectedErrors: /Failed to load/ });
+  await page.waitForFunction("globalThis.adjust");
+  expect(await page.evaluate("adjust(100)")).toBe("unheard");
+  const waiting = page.evaluate("adjust(30000)");
+  isDown = false;
+  expect([await waiting, runs]).toEqual([1, [12]]);
+});
