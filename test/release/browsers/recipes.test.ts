@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { Namespace, Neuron, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
-import { WebSocketServerGanglion } from "plexo/websocket-server";
+import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { build, createServer } from "vite";
 import { expect, onTestFinished, test } from "vitest";
 import { serve, useBrowser } from "../../services/browsers/harness.ts";
