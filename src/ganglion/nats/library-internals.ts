@@ -26,6 +26,7 @@ interface ConnectionInternals {
   readonly protocol?: {
     readonly transport?: {
       readonly socket?: Handle & { readonly bytesRead?: number };
+      send?: (bytes: Uint8Array) => void;
       discard?(): void;
     };
     readonly heartbeats?: { readonly timer?: Handle; pendings?: unknown[] };
@@ -33,6 +34,8 @@ interface ConnectionInternals {
     readonly subscriptions?: {
       get(subscription: number): { readonly callback?: Callback } | undefined;
     };
+    readonly connected?: boolean;
+    flushPending?: () => void;
     sendCommand?(bytes: Uint8Array): void;
   };
 }
@@ -72,7 +75,13 @@ export function discardSocket(connection: NatsConnection): void {
 export function rawSenderOf(connection: NatsConnection): ((bytes: Uint8Array) => void) | undefined {
   const { protocol } = connection as unknown as ConnectionInternals;
   if (typeof protocol?.sendCommand !== "function") return undefined;
-  return (bytes) => protocol.sendCommand?.(bytes);
+  return (bytes) => {
+    // The library's buffer would copy them once more.
+    const isDirect = protocol.connected && protocol.flushPending && protocol.transport?.send;
+    if (!isDirect) return protocol.sendCommand?.(bytes);
+    protocol.flushPending?.();
+    protocol.transport?.send?.(bytes);
+  };
 }
 
 /** The client library's protocol parser. */

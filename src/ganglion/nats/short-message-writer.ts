@@ -6,7 +6,7 @@
  * headers and payload, CRLF; then headers, payload and CRLF.
  */
 import type { Label } from "../../core/impulse-id.ts";
-import { SendBuffer } from "../../io/send-buffer.ts";
+import { allocate, SendBuffer } from "../../io/send-buffer.ts";
 import { idBlockByteCount, writeIdBlock } from "../../protocol/nats-headers.ts";
 
 /** Longer payloads gain nothing over the client library. */
@@ -38,7 +38,11 @@ export class ShortMessageWriter {
       {
         write(pieces) {
           // Copy, because the buffer is reused and the client library may hold on to the bytes.
-          for (const piece of pieces) send(new Uint8Array(piece));
+          for (const piece of pieces) {
+            const copy = allocate(piece.length);
+            copy.set(piece);
+            send(copy);
+          }
           return true;
         },
         writable() {},

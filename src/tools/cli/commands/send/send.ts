@@ -148,10 +148,15 @@ class Sender {
     for (const [index, message] of messages.entries()) {
       const { place } = message;
       this.#interruption.throwIfAborted();
+      const needsDiscovery = this.#sent === 0 && (isBySchema || refusals !== undefined);
+      // Its code loads during the wait. `discover` reports a failure.
+      if (needsDiscovery)
+        Promise.all([import("plexo/network"), this.#plexus.internals.control.load()]).catch(
+          () => {},
+        );
       // Wait before each message, because a publisher stores nothing for an absent subscriber.
       if (this.#options.waitMs > 0) await this.#awaitReceiver(place);
       // Discover after the wait, so that the query reaches the receiver.
-      const needsDiscovery = this.#sent === 0 && (isBySchema || refusals !== undefined);
       if (needsDiscovery) await subscribers.discover(this.#discoveryMs);
       if (isBySchema) payloads ??= await subscribers.encode(messages);
       const payload = payloads?.[index] ?? message.payload;
