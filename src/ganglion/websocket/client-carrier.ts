@@ -101,6 +101,8 @@ export class ClientCarrier implements ClientTalk {
 
   mayKeep(topic: string): boolean {
     if (topic === networkTopic) return true;
+    // Each renewal of a subscription asks all clients, and most keep nothing.
+    if (this.#served.size === 0) return false;
     return (this.#served.has(topic) || this.#served.has(">")) && this.#guard.mayKeep(topic);
   }
 

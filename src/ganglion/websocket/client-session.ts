@@ -299,10 +299,11 @@ export class ClientSession<User> implements WebSocketClient<User> {
 
   /** A client can respond to pings, and yet deliver nothing. */
   #checkFlushes(): void {
+    if (this.#flushes.size === 0) return void (this.#stalledTicks = 0);
     const { ackedCount, ackedBytes } = this.link.session;
     // A large message on a slow link is progress, and pings are not.
     const isReading = ackedBytes > this.#ackedBytes + 4_096;
-    const isStalled = this.#flushes.size > 0 && ackedCount === this.#ackedCount && !isReading;
+    const isStalled = ackedCount === this.#ackedCount && !isReading;
     [this.#ackedCount, this.#ackedBytes] = [ackedCount, ackedBytes];
     this.#stalledTicks = isStalled ? this.#stalledTicks + 1 : 0;
     const stalledMs = this.#stalledTicks * tickMs;

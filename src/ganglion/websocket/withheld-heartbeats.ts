@@ -28,6 +28,8 @@ export class WithheldHeartbeats {
   /** By topic and sender. */
   readonly #senders = new Map<string, Map<string, Sender>>();
   #count = 0;
+  /** No sender falls silent before this time. */
+  #checkAtMs = Number.POSITIVE_INFINITY;
   #isEnabled = false;
   #isForBridge = false;
 
@@ -62,6 +64,7 @@ export class WithheldHeartbeats {
     const { topic, from, intervalMs, sentAtMs } = beat;
     const transitMs = sentAtMs === undefined ? 0 : Date.now() - sentAtMs;
     const silentAtMs = nowMs + beatsMissedMax * intervalMs;
+    this.#checkAtMs = Math.min(this.#checkAtMs, silentAtMs);
     const sender = this.#senders.get(topic)?.get(from);
     if (sender === undefined || !isRepeat(beat, sender.sent)) this.#sendAgain(topic);
     if (sender === undefined) {
@@ -85,9 +88,14 @@ export class WithheldHeartbeats {
 
   /** Reports the senders that have fallen silent. */
   tick(nowMs: number): void {
+    if (nowMs < this.#checkAtMs) return;
+    this.#checkAtMs = Number.POSITIVE_INFINITY;
     for (const [topic, senders] of this.#senders) {
       for (const [from, { silentAtMs, isWithheld }] of senders) {
-        if (nowMs < silentAtMs) continue;
+        if (nowMs < silentAtMs) {
+          this.#checkAtMs = Math.min(this.#checkAtMs, silentAtMs);
+          continue;
+        }
         senders.delete(from);
         this.#count -= 1;
         this.#sendAgain(topic);
