@@ -59,7 +59,7 @@ export function addListCommands(
     });
   add(
     "types",
-    "write the types as TypeScript or OpenAPI",
+    "write types as TypeScript or OpenAPI",
     "Print a TypeScript file with a neuron for each type, from the schemas that programs provide.",
   )
     .argument("[pattern]", patternHelp, ">")
