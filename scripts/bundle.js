@@ -66,6 +66,12 @@ export async function bundle(folder) {
             const isCore =
               file.type === "chunk" && ["vocabulary", "comparison", "core"].includes(file.name);
             if (isCore) file.code = markPure(file.code);
+            // Comments are removed, but a page's bundler needs these to leave the import alone.
+            if (file.type === "chunk" && file.name === "on-demand/browser")
+              file.code = file.code.replace(
+                /import\((?=\s*`)/,
+                "$&/* @vite-ignore */ /* webpackIgnore: true */ ",
+              );
           }
         },
       },

@@ -122,7 +122,7 @@ export class WebSocketGanglion extends TransportGanglion {
         const { error } = this.#status.getSnapshot();
         return link.socket ? undefined : (error?.message ?? `${this.name} is not connected yet`);
       },
-      covers: (topic, sender) => this.#cover.covers(topic, sender),
+      covers: (topic, sender) => link.socket && this.#cover.covers(topic, sender),
       reportTooLarge: (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
     });
     this.#dialer = new Dialer(

@@ -242,7 +242,9 @@ export class ClientSession<User> implements WebSocketClient<User> {
     if (code === closeCodes.protocolError) this.#owner.refused(this.remote, reason);
     // A proxy that reloads sends the same code as a browser that leaves a page.
     this.#mayHaveLeft = code === closeCodes.goingAway;
-    if (code === closeCodes.normal || this.#isLeaving) this.end(true);
+    // Earlier releases, which read no parts, do not report that they leave.
+    const hasLeft = this.#isLeaving || (this.#mayHaveLeft && !this.link.sendsParts);
+    if (code === closeCodes.normal || hasLeft) this.end(true);
     else this.disconnect();
   }
 

@@ -1,10 +1,12 @@
 /** The senders whose heartbeats the server withholds, and the proof that it could still report their end. */
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import type { ServerNotice } from "../../protocol/websocket/handshake.ts";
 
 const probeMs = 5_000;
 /** With the subscriber's own checks, the values of a client that is cut off are stale within 10 s. */
 const provenMs = 9_500;
+const drainedMs = 1_000;
 const sendersMax = 4_096;
 
 export class HeartbeatCover {
@@ -12,6 +14,8 @@ export class HeartbeatCover {
   readonly #covered = new Set<string>();
   /** All that the server has sent before this time has arrived. A mere frame may have waited for long. */
   #provenAtMs = Number.NEGATIVE_INFINITY;
+  #isDraining = false;
+  #drainedAtMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
 
   constructor(roundTrip: () => Promise<void>) {
@@ -27,8 +31,22 @@ export class HeartbeatCover {
 
   /** See `Channel.covers`. */
   covers(topic: string, sender: string): boolean | undefined {
-    if (!this.#covered.has(`${sender} ${topic}`)) return undefined;
-    return systemClock.nowMs() < this.#provenAtMs + provenMs;
+    const isCovered = this.#covered.has(`${sender} ${topic}`);
+    // A late offer is no wrong value, and its responder's reply may be what delays it.
+    if (topic === answersTopic) return isCovered || this.#mayBeBehind() || undefined;
+    return isCovered ? systemClock.nowMs() < this.#provenAtMs + provenMs : undefined;
+  }
+
+  /** True until a round trip has shown that no heartbeat waits in a backlog. */
+  #mayBeBehind(): boolean {
+    if (systemClock.nowMs() < this.#drainedAtMs + drainedMs) return false;
+    if (this.#isDraining) return true;
+    this.#isDraining = true;
+    void this.#roundTrip().then(() => {
+      this.#isDraining = false;
+      this.#drainedAtMs = systemClock.nowMs();
+    });
+    return true;
   }
 
   disconnected(): void {

@@ -28,12 +28,10 @@ export class PeerTable extends Map<PlexusId, Peer> {
    * Removes expired entries.
    * @returns When to call again.
    */
-  wake(nowMs: number, topic: string): number {
+  wake(nowMs: number): number {
     // Scan only occasionally, because the table may be large.
     if (nowMs < this.#forgetAtMs) return this.#forgetAtMs;
-    for (const [id, peer] of this) {
-      if (peer.routeToSender.channel.covers?.(topic, id) !== undefined) peer.lastSeenMs = nowMs;
-      const { subscribedUntilMs, lastSeenMs } = peer;
+    for (const [id, { subscribedUntilMs, lastSeenMs }] of this) {
       if (Math.max(subscribedUntilMs, lastSeenMs + leaseMs) <= nowMs) this.delete(id);
     }
     this.#forgetAtMs = this.size > 0 ? nowMs + leaseMs / 3 : Number.POSITIVE_INFINITY;

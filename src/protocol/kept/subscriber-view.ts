@@ -474,6 +474,11 @@ export class SubscriberView<T> {
     return true;
   }
 
+  /** True if a value of this sender depends on its next heartbeat. */
+  awaitsHeartbeat(sender: PlexusId): boolean {
+    return this.#unproven.has(sender) || this.#doubtful.has(sender);
+  }
+
   /** A sender has outlived the withdrawals of others, so they were not about its values. */
   heartbeatReceived(sender: PlexusId): void {
     this.#doubtful.delete(sender);

@@ -169,8 +169,12 @@ export class TopicProtocol<T> {
         const channel = this.#peerTable.get(sender)?.routeToSender.channel;
         return channel?.isPaused ?? owner.channels.some(({ isPaused: isHeld }) => isHeld);
       },
-      covers: (sender) =>
-        this.#peerTable.get(sender)?.routeToSender.channel.covers?.(topic, sender),
+      covers: (sender, atMs) => {
+        const peer = this.#peerTable.get(sender);
+        const cover = peer?.routeToSender.channel.covers?.(topic, sender);
+        if (peer && cover !== undefined) peer.lastSeenMs = atMs;
+        return cover;
+      },
       ready: (result) => owner.ready(topic, result),
     };
     this.#subscriber = new TopicSubscriber(view, subscriberOwner, nowMs);
@@ -351,7 +355,7 @@ export class TopicProtocol<T> {
     if (nowMs >= this.#retryAtMs) this.#retry(nowMs);
     let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
     if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
-    return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs, this.topic));
+    return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs));
   }
 
   /** Replies postpone `ready`, so there is only one retry before it. */

@@ -69,7 +69,7 @@ export interface TopicSubscriberOwner {
   /** True while messages from the sender may be waiting here unread. */
   isPaused(sender: PlexusId): boolean;
   /** See `Channel.covers`. */
-  covers?(sender: PlexusId): boolean | undefined;
+  covers?(sender: PlexusId, nowMs: number): boolean | undefined;
   /** The initial sync has finished. */
   ready(result: Extract<InitialSyncResult, { isOver: true }>): void;
 }
@@ -493,11 +493,15 @@ export class TopicSubscriber<T> {
         continue;
       }
       if (nowMs >= sender.timeoutAtMs) {
-        const cover = sender.isCutOff ? undefined : this.#owner.covers?.(id);
+        const cover = sender.isCutOff ? undefined : this.#owner.covers?.(id, nowMs);
         sender.isCovered = cover === true && !sender.isLate;
         if (sender.isCovered) {
           sender.isInGracePeriod = false;
           sender.timeoutAtMs = nowMs + coverCheckMs;
+          if (this.view.awaitsHeartbeat(id) && nowMs >= sender.resyncedAtMs + sender.intervalMs) {
+            sender.resyncedAtMs = nowMs;
+            this.#owner.requestResync(id, sender.received.upTo);
+          }
           // The sender's messages may still be unread, even if reading has just resumed.
         } else if (this.#owner.isPaused(id) && !sender.isLate) {
           sender.isInGracePeriod = false;

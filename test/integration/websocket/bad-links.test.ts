@@ -1,8 +1,9 @@
 /** Slow links, proxies, and pages whose connection stands for the heartbeats of senders. */
-import { Neuron } from "plexo";
-import { expect, test, vi } from "vitest";
+import { Neuron, Question } from "plexo";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { HeartbeatCover } from "../../../src/ganglion/websocket/heartbeat-cover.ts";
+import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import { collect, Level, Note, Reading, serve, until, visit } from "./site.ts";
 
 const lengthsOf = (notes) => () => notes.map(({ length }) => length);
@@ -18,6 +19,23 @@ test.for(["to", "from"])(
     for (const length of [600_000, 1]) await sender.plexus.transmit(Note, "x".repeat(length));
     await expect.poll(lengthsOf(notes)).toEqual([600_000, 1]);
     expect(page.incidents).toEqual([]);
+  },
+);
+
+test.for([
+  [1, 500_000],
+  [500_000, 1],
+])(
+  "a request of %i bytes with a reply of %i outlasts the responder's heartbeats",
+  async ([asked, answered]) => {
+    const server = await serve();
+    const Echo = new Question(Note, new Neuron("Echo", Note.namespace, Note.codec));
+    await server.plexus.answer(Echo, () => "x".repeat(answered)).ready;
+    const page = await visit(server);
+    page.relay.slowDown(70_000);
+    expect(await page.plexus.ask(Echo, "x".repeat(asked), { timeoutMs: 60_000 })).toHaveLength(
+      answered,
+    );
   },
 );
 
@@ -79,4 +97,25 @@ test("without heartbeats, a value stays fresh, and turns stale when its sender o
   expect(remote.ganglion.status.getSnapshot().state).toBe("connected");
   remote.relay.resume();
   await until(() => expect(far.entry().isStale).toBe(false));
+});
+
+test("a value whose heartbeats are withheld is stale, not gone, after another's withdrawal", async () => {
+  const covers = vi.spyOn(HeartbeatCover.prototype, "covers");
+  onTestFinished(() => covers.mockRestore());
+  const isCovered = () => expect(covers.mock.results.some(({ value }) => value)).toBe(true);
+  const server = await serve({
+    authorize: () => ({ send: [">"], receive: [">"], isTrusted: true }),
+  });
+  const [sensor, page] = [await visit(server), await visit(server)];
+  await server.plexus.adapt(">");
+  await sensor.plexus.transmit(Level, 1);
+  const state = page.plexus.state(Level);
+  await until(isCovered);
+  const heartbeats = vi.spyOn(SubscriberView.prototype, "heartbeatReceived");
+  onTestFinished(() => heartbeats.mockRestore());
+  await page.plexus.transmit(Level, 2);
+  page.plexus.withdraw(Level);
+  await until(() => expect(heartbeats).toHaveBeenCalledWith(state.entry().sender));
+  sensor.stall();
+  await until(() => expect(state.entry()).toMatchObject({ value: 1, isStale: true }));
 });
