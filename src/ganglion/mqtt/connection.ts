@@ -45,7 +45,7 @@ export interface SubscribeOptions {
 
 /** The members of Node's sockets that the library's stream type omits. */
 interface Socket {
-  readonly bytesRead: number;
+  readonly bytesRead?: number;
   setNoDelay?(isOn: boolean): void;
   ref?(): void;
   unref?(): void;
@@ -200,7 +200,7 @@ export class MqttConnection {
   #beat(intervalMs: number): void {
     if (this.#isClosed || intervalMs === Infinity) return;
     this.#heartbeat = systemClock.startTimer(intervalMs, () => {
-      if (this.#window.excusesSilence(this.#socket.bytesRead)) this.#missedCount = 0;
+      if (this.#window.excusesSilence(this.#socket.bytesRead ?? 0)) this.#missedCount = 0;
       if (this.#missedCount++ === missedHeartbeatsMax) {
         this.destroy(new TransportError(`the broker missed ${missedHeartbeatsMax} heartbeats`));
         return;

@@ -3,9 +3,9 @@
 import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, inject, onTestFinished, test } from "vitest";
-import { startMosquitto } from "../mqtt/broker.ts";
 import { NatsServer } from "../../support/nats-server.ts";
 import { Relay } from "../../support/relay.ts";
+import { startMosquitto } from "../mqtt/broker.ts";
 
 const Photo = new Neuron("Photo", new Namespace("dev"), jsonCodec<string>());
 
