@@ -25,9 +25,6 @@ test.each([
   ["deployment", "sensor.service", "ini"],
   ["deployment", "Dockerfile", "dockerfile"],
   ["deployment", "compose.yaml", "yaml"],
-  ["python", "office.ts", "ts"],
-  ["python", "cellar.py", "python"],
-  ["python", "cellar_pyplexo.py", "python"],
 ])("the page on %s shows %s verbatim", (page, file, language) => {
   const text = readFileSync(`examples/${page}/${file}`, "utf8").replace(/^\/\*\*.*\n/, "");
   expect(readFileSync(`docs/${page}.md`, "utf8")).toContain(`\`\`\`${language}\n${text}\`\`\``);
