@@ -137,8 +137,7 @@ export class Catalog {
     if (!isServed || this.#types.has(topic)) return this.#types.get(topic);
     if (this.#types.size >= topicsMax)
       throw new UsageError(`an HTTP gateway serves at most ${topicsMax} topics, so not ${topic}`);
-    const type = new ServedType(topic);
-    type.senderDescribed(this.monitor.id, undefined);
+    const type = new ServedType(topic, this.monitor.id);
     this.#types.set(topic, type);
     return type;
   }

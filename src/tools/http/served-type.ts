@@ -46,7 +46,10 @@ export class ServedType {
   /** The schema of each sender that has described itself. Its values outlive it. */
   readonly #senderSchemas = new Map<string, SchemaText | undefined>();
 
-  constructor(topic: string) {
+  readonly #gatewayId: string;
+
+  constructor(topic: string, gatewayId: string) {
+    this.#gatewayId = gatewayId;
     this.topic = topic;
   }
 
@@ -161,7 +164,7 @@ export class ServedType {
 
   /** A sender whose description is still on its way may use another unit. */
   #knows(sender: string | undefined): boolean {
-    return sender === undefined || this.#senderSchemas.has(sender);
+    return sender === undefined || sender === this.#gatewayId || this.#senderSchemas.has(sender);
   }
 
   async #decode(

@@ -1,0 +1,18 @@
+import { expect, test } from "vitest";
+import { ServedType } from "./served-type.ts";
+
+const usedIn = (unit) => {
+  const schema = { notation: "json-schema", text: JSON.stringify({ type: "number", unit }) };
+  return { senders: [], listeners: [{ schema }], schema };
+};
+
+test("a posted value keeps its unit, however many other senders have come and gone", async () => {
+  const type = new ServedType("dev.Level.json", "gateway");
+  type.update(usedIn("l"));
+  for (let count = 0; count < 20_000; count += 1) type.senderDescribed(`job ${count}`, undefined);
+  const entry = { value: new TextEncoder().encode("5"), sender: "gateway" };
+  const earlier = type.readers();
+  type.update(usedIn("hl"));
+  expect(await type.pin(entry, earlier)).toBe(true);
+  expect((await type.decode(entry.value, "gateway")).leaves).toMatchObject([{ unit: "l" }]);
+});
