@@ -49,7 +49,7 @@ export function holdProcess(connection: NatsConnection, isReferenced: boolean): 
   }
 }
 
-/** Forgets the unanswered PINGs but the last, if `isExcused` says so of the bytes received so far. */
+/** Forgets the unanswered PINGs but one, if `isExcused` says so of the bytes received so far. */
 export function excusePings(
   connection: NatsConnection,
   isExcused: (readBytes: number) => boolean,
