@@ -214,15 +214,21 @@ test("senders that join, restart and are paused are recorded as such", {
   await stop(first, "SIGKILL");
   other.child.kill("SIGSTOP");
   await startSender("second").order(10);
-  await until(async () => expect(await statusesOf("other")).toContain("silent"));
+  const doorStatuses = async () =>
+    (await read()).events
+      .filter(({ kind, key }) => kind === "status" && key === "other")
+      .map(({ status }) => status);
+  // The program and its door have heartbeats of their own, so either may time out first.
+  await until(async () => {
+    expect(await statusesOf("other")).toContain("silent");
+    expect(await doorStatuses()).toContain("silent");
+  });
   other.child.kill("SIGCONT");
   await until(async () => expect((await statusesOf("other")).at(-1)).toBe("joined"));
   await other.order(10);
   await untilRecorded(40);
   await until(async () => {
-    const { events } = await read();
-    const changes = events.filter(({ kind, key }) => kind === "status" && key === "other");
-    expect(changes.at(-1).status).toBe("fresh");
+    expect((await doorStatuses()).at(-1)).toBe("fresh");
     expect(await statusesOf("first")).toContain("silent");
   });
   await stop(recorder);
