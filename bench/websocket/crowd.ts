@@ -45,6 +45,8 @@ async function runOnce(name: RivalName, count: number, idleSeconds: number): Pro
   const connectMs = await clients.call("connect", name, url, count);
   const fanOuts: number[] = [];
   while (fanOuts.length < 30) fanOuts.push(await clients.call("fanOut"));
+  // A server is not idle yet right after traffic: plexo sends heartbeats and pings for ten more seconds.
+  await server.call("idle", idleSeconds * 0.4);
   const idleMs = await server.call("idle", idleSeconds);
   const kilobytes = ((await server.call("memory")) - emptyBytes) / count / 1_000;
   return { name, connectMs, fanOutMs: summary(name, fanOuts).median, idleMs, kilobytes };

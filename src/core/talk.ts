@@ -55,6 +55,8 @@ export interface Talk {
   readonly isHeld: boolean;
   /** @internal True if the peer needs no such heartbeat, because the connection stands for it. */
   withholds?(beat: Heartbeat): boolean;
+  /** @internal See `Channel.renewalMs`. */
+  readonly renewalMs?: number;
   /** @internal See `Channel.covers`. */
   covers?(topic: string, sender: string): boolean | undefined;
   /** Subscribes to, or unsubscribes from, the control messages about these topics. */

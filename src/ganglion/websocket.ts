@@ -34,7 +34,7 @@ import { ConnectionControl } from "./control/connection-control.ts";
 import { closeWithin } from "./linger.ts";
 import { TransportGanglion, WireSynapse } from "./transport.ts";
 import { Dialer } from "./websocket/dialer.ts";
-import { HeartbeatCover } from "./websocket/heartbeat-cover.ts";
+import { coveredRenewalMs, HeartbeatCover } from "./websocket/heartbeat-cover.ts";
 import { SessionLink } from "./websocket/link.ts";
 import {
   type ConnectionStatus,
@@ -122,6 +122,7 @@ export class WebSocketGanglion extends TransportGanglion {
         const { error } = this.#status.getSnapshot();
         return link.socket ? undefined : (error?.message ?? `${this.name} is not connected yet`);
       },
+      sending: () => this.#cover.sending(),
       covers: (topic, sender) => link.socket && this.#cover.covers(topic, sender),
       reportTooLarge: (topic, cause) => this.droppedElsewhere("unsendable", topic, cause),
     });
@@ -453,6 +454,7 @@ interface ClientControlOwner {
   readonly refusalOf: (topic: string) => Error | undefined;
   readonly whyDisconnected: () => string | undefined;
   readonly covers: HeartbeatCover["covers"];
+  readonly sending: () => void;
   reportTooLarge(this: void, topic: string, cause: UsageError): void;
 }
 
@@ -462,6 +464,8 @@ class ClientControl extends ConnectionControl {
   readonly refusalOf: ClientControlOwner["refusalOf"];
   readonly whyDisconnected: ClientControlOwner["whyDisconnected"];
   readonly covers: ClientControlOwner["covers"];
+  readonly renewalMs = coveredRenewalMs;
+  readonly #sending: () => void;
 
   constructor(link: SessionLink, calls: CallCarrier, owner: ClientControlOwner) {
     const sources = (): SessionLink[] => [link];
@@ -472,11 +476,17 @@ class ClientControl extends ConnectionControl {
     this.serve = (topic) => owner.serve(topic);
     this.refusalOf = owner.refusalOf;
     this.covers = owner.covers;
+    this.#sending = owner.sending;
     this.whyDisconnected = owner.whyDisconnected;
   }
 
   get isDisconnected(): boolean {
     return !this.isOpening && this.whyDisconnected() !== undefined;
+  }
+
+  override say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
+    this.#sending();
+    return super.say(topic, message, peer);
   }
 
   /** A bridge attends to all topics, because any may have a sender behind it. */

@@ -286,7 +286,8 @@ export class ClientSession<User> implements WebSocketClient<User> {
       return;
     }
     if (++this.#silentTicks * tickMs > (silentPingsMax + 0.5) * pingMs) return this.drop();
-    this.#checkFlushes();
+    if (this.#flushes.size > 0) this.#checkFlushes();
+    else this.#stalledTicks = 0;
     this.control.heartbeats.tick(nowMs);
     if (this.#droppedCount > this.#announcedDroppedCount) {
       this.#announcedDroppedCount = this.#droppedCount;
@@ -301,7 +302,6 @@ export class ClientSession<User> implements WebSocketClient<User> {
 
   /** A client can respond to pings, and yet deliver nothing. */
   #checkFlushes(): void {
-    if (this.#flushes.size === 0) return void (this.#stalledTicks = 0);
     const { ackedCount, ackedBytes } = this.link.session;
     // A large message on a slow link is progress, and pings are not.
     const isReading = ackedBytes > this.#ackedBytes + 4_096;
@@ -370,7 +370,8 @@ export class ClientSession<User> implements WebSocketClient<User> {
     if (notice.sync === undefined) return;
     this.notify({ synced: notice.sync });
     // A client that probes the connection itself needs no ping, unless it owes an acknowledgement.
-    if (this.link.session.ackedCount === this.link.session.sentCount) this.#ticksSincePing = -2;
+    if (this.link.session.ackedCount === this.link.session.sentCount)
+      this.#ticksSincePing = -this.#owner.settings.pingMs / tickMs / 2;
   }
 
   /** @returns True if the client's role has changed. */

@@ -52,6 +52,8 @@ const fromAt = 2;
 const idBytes = 8;
 /** A client has one session for each request type and responder. */
 const callSessionsMax = 256;
+/** One heartbeat passes the guards of many clients in a row. */
+let lastBeat: { readonly bytes: Uint8Array; readonly message: KeptMessage } | undefined;
 
 export class ControlGuard {
   readonly #owner: GuardOwner;
@@ -210,7 +212,8 @@ export class ControlGuard {
    */
   outgoing(bytes: Uint8Array): Uint8Array | undefined {
     if (isCallFrame(bytes)) return this.#outgoingCall(bytes);
-    const given = decodeKeptMessage(bytes);
+    const given = lastBeat?.bytes === bytes ? lastBeat.message : decodeKeptMessage(bytes);
+    if (given?.kind === "beat") lastBeat = { bytes, message: given };
     if (given === undefined || !this.#mayReceive(given)) return undefined;
     if (!("to" in given)) return bytes;
     const message = given.kind === "told" ? this.#outgoingSnapshot(given) : given;

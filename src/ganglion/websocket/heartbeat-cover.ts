@@ -3,7 +3,10 @@ import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import type { ServerNotice } from "../../protocol/websocket/handshake.ts";
 
-const probeMs = 5_000;
+/** Leaves a probe 2.5 s, which is also how late a heartbeat may be. */
+const probeMs = 7_000;
+/** A renewal then comes just before each probe is due, and both share a frame. */
+export const coveredRenewalMs: number = probeMs - 150;
 /** With the subscriber's own checks, the values of a client that is cut off are stale within 10 s. */
 const provenMs = 9_500;
 const drainedMs = 1_000;
@@ -14,6 +17,7 @@ export class HeartbeatCover {
   readonly #covered = new Set<string>();
   /** All that the server has sent before this time has arrived. A mere frame may have waited for long. */
   #provenAtMs = Number.NEGATIVE_INFINITY;
+  #probedAtMs = Number.NEGATIVE_INFINITY;
   #isDraining = false;
   #drainedAtMs = Number.NEGATIVE_INFINITY;
   #timer: ClockTimer | undefined;
@@ -27,6 +31,12 @@ export class HeartbeatCover {
     if (covered === undefined || this.#covered.size >= sendersMax) return;
     this.#covered.add(covered);
     if (this.#timer === undefined) this.#probe();
+  }
+
+  /** A frame is about to leave. A probe in it saves the server a read. */
+  sending(): void {
+    const isDueSoon = systemClock.nowMs() > this.#probedAtMs + probeMs / 2;
+    if (this.#timer !== undefined && isDueSoon) this.#probe();
   }
 
   /** See `Channel.covers`. */
@@ -59,6 +69,8 @@ export class HeartbeatCover {
   #probe(): void {
     if (this.#covered.size === 0) return this.disconnected();
     const sentMs = systemClock.nowMs();
+    this.#probedAtMs = sentMs;
+    this.#timer?.cancel();
     this.#timer = systemClock.startTimer(probeMs, () => this.#probe());
     this.#timer.unref();
     // A lost connection also ends the round trip.

@@ -63,6 +63,10 @@ export class ControlChannel implements Channel {
     return this.control.isHeld;
   }
 
+  get renewalMs(): number | undefined {
+    return this.control.renewalMs;
+  }
+
   covers(topic: string, sender: string): boolean | undefined {
     return this.control.covers?.(topic, sender);
   }

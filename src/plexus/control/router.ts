@@ -487,6 +487,15 @@ interface ChannelRoute {
   readonly peer: string | undefined;
 }
 
+/** A server sends one heartbeat to many clients in a row. */
+let lastBeat: { readonly message: KeptMessage; readonly bytes: Uint8Array } | undefined;
+
+function encodeOnce(message: KeptMessage): Uint8Array {
+  if (message.kind !== "beat") return encodeKeptMessage(message);
+  if (lastBeat?.message !== message) lastBeat = { message, bytes: encodeKeptMessage(message) };
+  return lastBeat.bytes;
+}
+
 /** @returns A promise while the transport has no room for more. */
 function sendControl({ channel, peer }: ChannelRoute, given: KeptMessage): Wait {
   const { control } = channel;
@@ -495,7 +504,7 @@ function sendControl({ channel, peer }: ChannelRoute, given: KeptMessage): Wait 
   const message = onlyPermitted(given, (topic) => channel.carries(topic));
   const messageBytesMax = message.kind === "told" ? control.messageBytesMax?.(peer) : undefined;
   if (message.kind !== "told" || messageBytesMax === undefined) {
-    return channel.say(message.topic, encodeKeptMessage(message), peer);
+    return channel.say(message.topic, encodeOnce(message), peer);
   }
   let wait: Wait;
   for (const part of splitSnapshot(message, messageBytesMax)) {

@@ -33,6 +33,8 @@ export interface Channel {
    * peer withholds them, but the connection is in doubt. Otherwise undefined.
    */
   covers?(topic: string, sender: string): boolean | undefined;
+  /** A shorter interval for renewing subscriptions, so that they share packets with the channel's own probes. */
+  readonly renewalMs?: number | undefined;
   /** Whether the channel may carry messages of the topic. */
   carries(topic: string): boolean;
   /**

@@ -49,16 +49,19 @@ export class PeerTable extends Map<PlexusId, Peer> {
    */
   subscriberRoutes(nowMs: number, except?: Channel): Route[] {
     const routes: Route[] = [];
-    const known = new Map<Channel, Set<string | undefined>>();
+    // Most channels have one route, and a server asks for a thousand of them with each heartbeat.
+    const firstPeers = new Map<Channel, string | undefined>();
+    const furtherPeers = new Map<Channel, Set<string | undefined>>();
     for (const remote of this.values()) {
       if (!remote.isSubscribed(nowMs)) continue;
       const route = remote.routeToSubscriber;
       const { channel } = route;
       if (!relays(except, channel)) continue;
       const peer = channel.isShared ? undefined : route.peer;
-      const peers = known.get(channel) ?? new Set();
-      if (!peers.has(peer)) routes.push({ channel, peer });
-      known.set(channel, peers.add(peer));
+      if (!firstPeers.has(channel)) firstPeers.set(channel, peer);
+      else if (firstPeers.get(channel) === peer || furtherPeers.get(channel)?.has(peer)) continue;
+      else furtherPeers.set(channel, (furtherPeers.get(channel) ?? new Set()).add(peer));
+      routes.push({ channel, peer });
     }
     return routes;
   }

@@ -54,6 +54,8 @@ export class TopicProtocol<T> {
   /** When to repeat an unacknowledged `follow`, in case a message was lost. */
   #retryAtMs: number = Number.POSITIVE_INFINITY;
   #hasRetried = false;
+  /** The channels that may have senders, until peers change. A server has a channel for each client. */
+  #senderChannels: readonly Channel[] | undefined;
 
   constructor(topic: string, owner: TopicProtocolOwner) {
     this.topic = topic;
@@ -183,7 +185,7 @@ export class TopicProtocol<T> {
       owner.valueReceived(topic, owner.id, value);
     this.#sendFollow();
     this.#firstFollowNumber = this.#followNumber;
-    this.#followAtMs = nowMs + renewalMs;
+    this.#scheduleRenewal(nowMs);
     this.#retryAtMs = nowMs + retryMs;
     this.#hasRetried = false;
   }
@@ -230,6 +232,7 @@ export class TopicProtocol<T> {
    *   them.
    */
   peersJoined(channel: Channel, peers: readonly (string | undefined)[], nowMs: number): void {
+    this.#senderChannels = undefined;
     if (!takesSubscriptions(channel, this.topic)) return;
     // A broadcast costs no more than a unicast here, and peers ignore what they already know.
     const recipients = channel.isShared ? [undefined] : peers;
@@ -298,6 +301,7 @@ export class TopicProtocol<T> {
 
   /** Called when peers have left a channel, or a channel has opened. */
   peersChanged(nowMs: number): void {
+    this.#senderChannels = undefined;
     this.#subscriber?.peersChanged(nowMs);
     for (const [id, remote] of this.#peerTable) {
       const { channel, peer } = remote.routeToSender;
@@ -349,13 +353,18 @@ export class TopicProtocol<T> {
   wake(nowMs: number): number {
     const beatAtMs = this.#heartbeats.wake(nowMs);
     if (nowMs >= this.#followAtMs) {
-      this.#followAtMs = nowMs + renewalMs;
+      this.#scheduleRenewal(nowMs);
       this.#sendFollow();
     }
     if (nowMs >= this.#retryAtMs) this.#retry(nowMs);
     let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
     if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
     return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs));
+  }
+
+  #scheduleRenewal(nowMs: number): void {
+    const earlier = this.#channels.flatMap((channel) => channel.renewalMs ?? []);
+    this.#followAtMs = nowMs + Math.min(renewalMs, ...earlier);
   }
 
   /** Replies postpone `ready`, so there is only one retry before it. */
@@ -394,7 +403,7 @@ export class TopicProtocol<T> {
     const isKnown = remote.subscribedUntilMs !== Number.NEGATIVE_INFINITY;
     const isSubscriber = message.leaseMs > 0;
     remote.subscribedUntilMs = isSubscriber ? nowMs + message.leaseMs : Number.NEGATIVE_INFINITY;
-    this.#forwardFollow(message, from);
+    this.#forwardFollow(message, from, wasSubscriber && isSubscriber && !message.isNew);
     if (!isSubscriber) {
       // Cancel the snapshot that is being sent to the peer.
       remote.snapshotCount += 1;
@@ -471,15 +480,19 @@ export class TopicProtocol<T> {
 
   // Forwarding.
 
-  #forwardFollow(message: Follow, from: Route): void {
+  #forwardFollow(message: Follow, from: Route, isRenewal: boolean): void {
     const hops = message.hops + 1;
+    if (!isRenewal) this.#senderChannels = undefined;
     for (const channel of this.#forwardChannels(message, from)) {
       this.#owner.send({ channel, peer: undefined }, { ...message, hops });
     }
   }
 
   #forwardChannels({ hops }: Follow, from: Route): Channel[] {
-    return hops >= keptHopsMax ? [] : this.#channels.filter((to) => relays(from.channel, to));
+    if (hops >= keptHopsMax) return [];
+    const { topic } = this;
+    this.#senderChannels ??= this.#owner.channels.filter((to) => to.mayKeep?.(topic) !== false);
+    return this.#senderChannels.filter((to) => to.carries(topic) && relays(from.channel, to));
   }
 
   #forwardAddressed(message: FollowAck | Resync | Snapshot | Unicast, from: Route): void {
