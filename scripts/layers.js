@@ -45,7 +45,8 @@ const requests = ["plexus/requests/", "plexus/legacy-requests/"];
  */
 const forbidden = [
   {
-    from: ["tools/cli/"],
+    // `serve` puts several servers on one port, and shares their checks of tokens.
+    from: ["tools/cli/", "!tools/cli/commands/serve/"],
     to: [
       "",
       "!tools/cli/",

@@ -5,7 +5,7 @@ const storageKey = "plexo-token";
 
 export const token: Signal<string | undefined> = signal(stored());
 
-/** Moves a token from the URL to this tab's storage, so that a copied URL has none. */
+/** Moves a token from the URL to the browser's storage, so that a copied URL has none. */
 export function takeToken(): boolean {
   const parameters = new URLSearchParams(location.hash.slice(1));
   const found = parameters.get("token");
@@ -20,7 +20,9 @@ export function setToken(text: string): void {
   // Other characters cannot stand in a header.
   token.value = /^[!-~]+$/.test(text) ? text : undefined;
   try {
-    sessionStorage.setItem(storageKey, token.value ?? "");
+    // A tab keeps its own token, and a new tab or a restarted browser takes the last one.
+    for (const storage of [sessionStorage, localStorage])
+      storage.setItem(storageKey, token.value ?? "");
   } catch {
     // Storage is disabled: the token lasts until the next reload.
   }
@@ -28,7 +30,7 @@ export function setToken(text: string): void {
 
 function stored(): string | undefined {
   try {
-    return sessionStorage.getItem(storageKey) || undefined;
+    return (sessionStorage.getItem(storageKey) ?? localStorage.getItem(storageKey)) || undefined;
   } catch {
     return undefined;
   }

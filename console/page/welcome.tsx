@@ -57,8 +57,8 @@ export function NoAccess(): VNode {
         <Icon name="lock" />
         <h1>{token.value === undefined ? "This page needs a token" : "This token is not valid"}</h1>
         <p>
-          Each start of <code>plexo console</code> prints a URL with a new token, which keeps other
-          websites out of your network. Open that URL, or paste it here.
+          The token keeps others out of your network. Open the URL that <code>plexo console</code>{" "}
+          or <code>plexo serve</code> has printed, or paste the content of its token file here.
         </p>
         <TokenForm />
       </div>
@@ -70,7 +70,8 @@ export function NoAccess(): VNode {
         <Icon name="warning" />
         <h1>The console does not respond</h1>
         <p>
-          Check that <code>plexo console</code> is running. The page reconnects by itself.
+          Check that <code>plexo console</code> or <code>plexo serve</code> is running. The page
+          reconnects by itself.
         </p>
       </div>
     );
@@ -82,7 +83,7 @@ export function TokenForm(): VNode {
   const [text, setText] = useState("");
   const submit = (event: Event): void => {
     event.preventDefault();
-    setToken(/token=([^&\s]+)/.exec(text)?.[1] ?? text.trim());
+    setToken(new URLSearchParams(/token=[^&\s]+/.exec(text)?.[0]).get("token") ?? text.trim());
   };
   return (
     <form class="token row" onSubmit={submit}>

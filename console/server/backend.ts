@@ -1,17 +1,19 @@
 /** What a console shows: a network, on which it also sends and records, or a log, or both. */
 import type { Plexus } from "plexo";
-import { Monitor } from "plexo/monitor";
+import { Monitor, type MonitorEvent } from "plexo/monitor";
 import type { Commands, RecordCommands, Status } from "../api.ts";
-import { type Handlers, refusedCommands, refusedRecordCommands } from "./calls.ts";
+import { type Handlers, refusedCommands, refusedRecordCommands, runCall } from "./calls.ts";
 import { createCommands } from "./commands.ts";
+import { Downloads } from "./downloads.ts";
 import { Eras } from "./eras.ts";
 import { bytesMaxDefault, Store } from "./history/store.ts";
+import type { Routes } from "./http-server.ts";
+import { OwnLog, type OwnLogOptions } from "./own-log.ts";
 import type { SchemaLoader } from "./payloads.ts";
 import { EraQueries } from "./queries/era-queries.ts";
 import { ConsoleRecorder, type RecordOptions } from "./recorder.ts";
 import { type LogOptions, RecordingLoader, type Seam } from "./recording-loader.ts";
 import { joinedEvents, seamOf } from "./seam.ts";
-import type { Backend } from "./serve.ts";
 
 interface NetworkOptions {
   /** A hidden, passive plexus with its transports. The caller closes it. */
@@ -25,7 +27,12 @@ interface NetworkOptions {
   /** Why the transports cannot send. That does not prevent recording. */
   readonly muteReason: string | undefined;
   readonly allowsRemoteWrites: boolean;
-  readonly record: RecordOptions;
+  /** Undefined if the process has a log of its own. */
+  readonly record: RecordOptions | undefined;
+  /** Also gets the events of the console's monitor. */
+  readonly onEvent?: ((event: MonitorEvent) => void) | undefined;
+  /** True if a message goes through all transports. */
+  readonly isBridge?: boolean | undefined;
   readonly readSchema: SchemaLoader;
   /** Sentences about the transports that fail now. */
   readonly troubles: () => readonly string[];
@@ -36,53 +43,85 @@ const remoteReason =
 
 const offlineReason = "this console shows a recording, and is on no network";
 
+const tokenReason = "this token is read-only";
+
 /** At least one of `network` and `log` is present. */
 export interface BackendOptions {
   readonly network?: NetworkOptions | undefined;
   readonly log?: LogOptions | undefined;
+  /** With `network`, in place of `log`. */
+  readonly ownLog?: (OwnLogOptions & { readonly problem: () => string | undefined }) | undefined;
   readonly historyBytesMax: number | undefined;
+}
+
+export interface Backend extends Routes {
+  readonly readOnlyReason: string | undefined;
+  /** Close the connections first. */
+  close(): Promise<void>;
 }
 
 export function createBackend(options: BackendOptions, isLocal: boolean): Backend {
   const { historyBytesMax: bytesMax = bytesMaxDefault } = options;
   // A log takes the rest.
-  const shares = options.log && { messages: 0.2, series: 0.15 };
+  const shares = (options.log ?? options.ownLog) && { messages: 0.2, series: 0.15 };
   const live =
     options.network && observe(options.network, new Store({ bytesMax, shares }), isLocal);
-  const log = options.log && new RecordingLoader(options.log, bytesMax, live?.seam);
+  const givenLog = options.log && new RecordingLoader(options.log, bytesMax, live?.seam);
+  const clock = live && (() => live.monitor.nowMs);
+  const own = options.ownLog && clock && new OwnLog(options.ownLog, live.eras, clock, bytesMax);
+  const logNow = (): RecordingLoader | undefined => givenLog ?? own?.loader;
+  const use = <T>(work: () => Promise<T>): Promise<T> => own?.use(work) ?? work();
   const readOnlyReason = live === undefined ? offlineReason : live.readOnlyReason;
   const queries = new EraQueries({
     live: live?.eras,
-    log,
+    get log() {
+      return logNow();
+    },
     network: live?.monitor.network,
     ownId: live?.monitor.id,
-    clock: live && (() => live.monitor.nowMs),
+    clock,
     urls: options.network?.urls,
-    places: [...(options.log?.names ?? []), ...(options.network?.places ?? [])],
+    places: [...((options.log ?? options.ownLog)?.names ?? []), ...(options.network?.places ?? [])],
     troubles: options.network?.troubles ?? (() => []),
     readOnlyReason,
   });
+  const full: Handlers = {
+    ...queries.handlers,
+    async status(query) {
+      const fileProblem = options.ownLog?.problem() ?? own?.problem;
+      const status = await queries.handlers.status(query);
+      return { ...status, ...live?.status(), ...(fileProblem !== undefined && { fileProblem }) };
+    },
+    ...(live?.commands ?? refusalsOf(offlineReason)),
+  };
+  const refused = { readOnlyReason: tokenReason, recordRefusal: tokenReason };
+  const readOnly: Handlers = {
+    ...queries.handlers,
+    status: async (query) => ({ ...(await full.status(query)), ...refused }),
+    ...refusalsOf(tokenReason),
+  };
+  const downloads = new Downloads({
+    span() {
+      const { firstMs, nowMs } = queries.span;
+      return {
+        fromMs: Math.min(firstMs || Infinity, logNow()?.span.fromMs ?? firstMs),
+        toMs: nowMs,
+      };
+    },
+    events: (span, topics) => joinedEvents(logNow(), live?.eras.all ?? [], span, topics),
+  });
   return {
     readOnlyReason,
-    handlers: {
-      ...queries.handlers,
-      status: async (query) => ({ ...(await queries.handlers.status(query)), ...live?.status() }),
-      ...(live?.commands ?? {
-        ...refusedCommands(offlineReason),
-        ...refusedRecordCommands(offlineReason),
-      }),
-    },
-    downloadSource: {
-      span() {
-        const { firstMs, nowMs } = queries.span;
-        return { fromMs: Math.min(firstMs || Infinity, log?.span.fromMs ?? firstMs), toMs: nowMs };
-      },
-      events: (span, topics) => joinedEvents(log, live?.eras.all ?? [], span, topics),
-    },
+    call: (call, access) => use(() => runCall(access === "full" ? full : readOnly, call)),
+    download: (request, signal, send) => use(() => downloads.run(request, signal, send)),
     async close() {
-      await Promise.all([live?.close(), log?.close()]);
+      await Promise.all([live?.close(), givenLog?.close(), own?.close(), downloads.settled()]);
     },
   };
+}
+
+function refusalsOf(reason: string): Handlers<keyof Commands | keyof RecordCommands> {
+  return { ...refusedCommands(reason), ...refusedRecordCommands(reason) };
 }
 
 interface Observer {
@@ -96,20 +135,25 @@ interface Observer {
 }
 
 function observe(options: NetworkOptions, store: Store, isLocal: boolean): Observer {
-  const { plexus, places, readSchema } = options;
-  const recordRefusal =
+  const { plexus, places, readSchema, record, onEvent } = options;
+  const writeRefusal =
     options.readOnlyReason ?? (isLocal || options.allowsRemoteWrites ? undefined : remoteReason);
-  const readOnlyReason = options.readOnlyReason ?? options.muteReason ?? recordRefusal;
+  const recordRefusal = writeRefusal ?? (record ? undefined : "plexo serve records with --log");
+  const readOnlyReason = options.readOnlyReason ?? options.muteReason ?? writeRefusal;
+  const transportCount = options.isBridge ? 1 : places.length;
   const eras = new Eras(store);
-  const recorder = new ConsoleRecorder(
-    () => eras.current,
-    () => monitor.nowMs,
-    options.record,
-  );
+  const recorder =
+    record &&
+    new ConsoleRecorder(
+      () => eras.current,
+      () => monitor.nowMs,
+      record,
+    );
   const monitor: Monitor = new Monitor(plexus, {
     onEvent(event) {
+      onEvent?.(event);
       eras.add(event);
-      recorder.add(event);
+      recorder?.add(event);
     },
   });
   return {
@@ -119,17 +163,19 @@ function observe(options: NetworkOptions, store: Store, isLocal: boolean): Obser
     readOnlyReason,
     commands: {
       ...(readOnlyReason === undefined
-        ? createCommands({ plexus, monitor, readSchema, transportCount: places.length })
+        ? createCommands({ plexus, monitor, readSchema, transportCount })
         : refusedCommands(readOnlyReason)),
-      ...(recordRefusal === undefined ? recorder.commands : refusedRecordCommands(recordRefusal)),
+      ...(recorder && !recordRefusal
+        ? recorder.commands
+        : refusedRecordCommands(recordRefusal ?? "")),
     },
     status: () => ({
       ...(recordRefusal !== undefined && { recordRefusal }),
-      ...(recorder.status !== undefined && { recorder: recorder.status }),
+      ...(recorder?.status !== undefined && { recorder: recorder.status }),
     }),
     async close() {
       await monitor.close();
-      await recorder.stop();
+      await recorder?.stop();
     },
   };
 }

@@ -25,16 +25,10 @@ export class Eras {
   }
 
   add(event: MonitorEvent): void {
-    const before = this.#current;
     const { timeMs } = event;
-    const lastMs = before.lastMs ?? timeMs;
+    const lastMs = this.#current.lastMs ?? timeMs;
     if (timeMs < lastMs - disorderMsMax || timeMs > lastMs + stepMsMax) {
-      this.next(lastMs);
-      // The programs, types and kept values carry over.
-      for (const each of before.events(lastMs + 0.001, lastMs + 0.001)) {
-        const since = each.kind === "status" && { sinceMs: timeMs };
-        this.#current.add({ ...each, timeMs, ...since });
-      }
+      this.#continue(timeMs, lastMs, true);
     }
     this.#current.add(event);
   }
@@ -44,6 +38,24 @@ export class Eras {
     if (this.#current.lastMs === undefined) return;
     this.#current.close(endMs);
     this.#current = this.#begin();
+  }
+
+  /** Begins a new history at `timeMs`, and drops all but the one before it. */
+  renew(timeMs: number): void {
+    for (const history of this.all.splice(0, this.all.length - 1)) history.release();
+    const { lastMs } = this.#current;
+    if (lastMs !== undefined && timeMs > lastMs) this.#continue(timeMs, timeMs, false);
+  }
+
+  /** Ends the current history. The programs, types and kept values carry over. */
+  #continue(timeMs: number, endMs: number, hasStepped: boolean): void {
+    const before = this.#current;
+    const afterMs = (before.lastMs ?? endMs) + 0.001;
+    this.next(endMs);
+    for (const each of before.events(afterMs, afterMs)) {
+      const since = hasStepped && each.kind === "status" && { sinceMs: timeMs };
+      this.#current.add({ ...each, timeMs, ...since });
+    }
   }
 
   #begin(): History {

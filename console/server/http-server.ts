@@ -2,24 +2,34 @@
 import { Buffer } from "node:buffer";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import {
+  createServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerResponse,
+} from "node:http";
 import { pipeline } from "node:stream/promises";
 import { UsageError } from "plexo";
 import type { Result } from "../api.ts";
 import type { PageFile } from "./page-files.ts";
-import type { RequestGuard } from "./request-guard.ts";
+import type { Access, RequestGuard } from "./request-guard.ts";
 
-export interface HttpServerOptions {
+export interface HandlerOptions {
   readonly guard: RequestGuard;
   readonly files: ReadonlyMap<string, PageFile>;
+  readonly backend: Routes;
+}
+
+export interface Routes {
   /** Runs one call, which is not validated yet. */
-  readonly call: (call: unknown) => Promise<Result>;
+  call(call: unknown, access: Access): Promise<Result>;
   /** Makes the file of a request, which is not validated yet. The file exists while `send` runs. */
-  readonly download: (
+  download(
     request: unknown,
     signal: AbortSignal,
     send: (download: Download) => Promise<void>,
-  ) => Promise<void>;
+  ): Promise<void>;
 }
 
 export interface Download {
@@ -70,9 +80,16 @@ export class HttpError extends Error {
   }
 }
 
-export function createHttpServer(options: HttpServerOptions): Server {
-  const limits = { requestTimeout: requestMsMax, connectionsCheckingInterval: 5_000 };
-  const server = createServer(limits, (request, response) => {
+export function createHttpServer(): Server {
+  const server = createServer({ requestTimeout: requestMsMax, connectionsCheckingInterval: 5_000 });
+  server.maxConnections = connectionsMax;
+  // A connection that never sends a byte, or never reads, must not keep its slot.
+  server.timeout = 2 * requestMsMax;
+  return server;
+}
+
+export function createHandler(options: HandlerOptions): RequestListener {
+  return (request, response) => {
     handle(request, response, options).catch((error: unknown) => {
       // The client sees that the body is shorter than announced.
       if (response.headersSent) return void response.destroy();
@@ -83,11 +100,7 @@ export function createHttpServer(options: HttpServerOptions): Server {
         error instanceof HttpError ? error.status : error instanceof UsageError ? 400 : 500;
       respond(response, status, { contentType: "text/plain; charset=utf-8", body });
     });
-  });
-  server.maxConnections = connectionsMax;
-  // A connection that never sends a byte, or never reads, must not keep its slot.
-  server.timeout = 2 * requestMsMax;
-  return server;
+  };
 }
 
 function respond(response: ServerResponse, status: number, { contentType, body }: PageFile): void {
@@ -104,7 +117,7 @@ function respond(response: ServerResponse, status: number, { contentType, body }
 async function handle(
   request: IncomingMessage,
   response: ServerResponse,
-  { guard, files, call, download }: HttpServerOptions,
+  { guard, files, backend }: HandlerOptions,
 ): Promise<void> {
   const { method, headers, url = "" } = request;
   const refusal = guard.refusalOf(headers);
@@ -117,7 +130,8 @@ async function handle(
     return respond(response, 200, file);
   }
   if (method !== "POST") throw new HttpError(405, "use POST");
-  if (!guard.hasToken(headers)) {
+  const access = guard.accessOf(headers);
+  if (access === undefined) {
     throw new HttpError(
       401,
       "the token is missing or wrong; open the URL that the console printed",
@@ -129,13 +143,13 @@ async function handle(
   if (path === "/download") {
     // The connection is idle while a large file is written.
     request.socket.setTimeout(0);
-    return await download(body, closed.signal, (file) => sendFile(response, file));
+    return await backend.download(body, closed.signal, (file) => sendFile(response, file));
   }
   const results: Result[] = [];
   for (const each of callsIn(body)) {
     // A client that has gone would not learn the outcome of further commands.
     if (request.socket.destroyed) break;
-    results.push(await call(each));
+    results.push(await backend.call(each, access));
   }
   respond(response, 200, { contentType: "application/json", body: JSON.stringify(results) });
 }

@@ -5,14 +5,26 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 
-export class RequestGuard {
-  readonly token: string = randomBytes(24).toString("base64url");
-  readonly #digest = digestOf(`Bearer ${this.token}`);
-  readonly #names: ReadonlySet<string>;
+export interface Tokens {
+  /** Default: a random one. */
+  readonly token?: string | undefined;
+  /** Its holder cannot send or record. */
+  readonly readToken?: string | undefined;
+}
 
-  /** @param names The host names under which the console may be reached, besides `localhost`. */
-  constructor(names: readonly string[]) {
-    this.#names = new Set(["localhost", ...names].map((name) => name.toLowerCase()));
+export type Access = "full" | "read-only";
+
+export class RequestGuard {
+  readonly token: string;
+  readonly #digests: readonly (readonly [Access, Uint8Array])[];
+  readonly #names: ReadonlySet<string> | undefined;
+
+  /** @param names The host names under which the console may be reached, besides `localhost`. Default: any. */
+  constructor({ token, readToken }: Tokens, names?: readonly string[]) {
+    this.token = token ?? randomBytes(24).toString("base64url");
+    const full = ["full", digestOf(`Bearer ${this.token}`)] as const;
+    this.#digests = readToken ? [full, ["read-only", digestOf(`Bearer ${readToken}`)]] : [full];
+    this.#names = names && new Set(["localhost", ...names].map((name) => name.toLowerCase()));
   }
 
   /** @returns Why a request with these headers is forbidden; undefined if it is not. */
@@ -21,17 +33,20 @@ export class RequestGuard {
     // Any port is allowed, because a tunnel may change it. An address cannot be rebound.
     const name = host.replace(/:\d+$/, "");
     const isAddress = /^(?:\d+\.\d+\.\d+\.\d+|\[[\da-f:.]+\])$/.test(name);
-    if (!isAddress && !this.#names.has(name)) {
+    if (!isAddress && this.#names?.has(name) === false) {
       return "the console does not have this host name; use its address, or give the name to --host";
     }
-    if (origin !== undefined && origin !== `http://${host}`) {
+    // The scheme is unknown behind a proxy that ends TLS.
+    if (origin !== undefined && origin !== `http://${host}` && origin !== `https://${host}`) {
       return "only the console's own page may send requests to it";
     }
     return undefined;
   }
 
-  hasToken({ authorization = "" }: IncomingHttpHeaders): boolean {
-    return timingSafeEqual(digestOf(authorization), this.#digest);
+  /** @returns Undefined if the token is missing or wrong. */
+  accessOf({ authorization = "" }: IncomingHttpHeaders): Access | undefined {
+    const given = digestOf(authorization);
+    return this.#digests.find(([, digest]) => timingSafeEqual(given, digest))?.[0];
   }
 }
 

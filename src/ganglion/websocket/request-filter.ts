@@ -25,7 +25,11 @@ export class RequestFilter {
     this.#origins = origins && new Set(origins.map(checkOrigin));
     const implied = [...(this.#origins ?? [])].map((origin) => new URL(origin).hostname);
     this.#hosts = new Set(
-      hosts?.map(checkHost) ?? ["localhost", bindHost?.toLowerCase() ?? "localhost", ...implied],
+      hosts?.map((host) => (host === "*" && isProtected ? host : checkHost(host))) ?? [
+        "localhost",
+        bindHost?.toLowerCase() ?? "localhost",
+        ...implied,
+      ],
     );
     this.#allowsAddresses = hosts === undefined;
     this.#isProtected = isProtected;
@@ -36,7 +40,8 @@ export class RequestFilter {
     const host = headers.host?.toLowerCase() ?? "";
     const name = host.replace(/:\d+$/, "");
     const isAddress = /^(?:\d+\.\d+\.\d+\.\d+|\[[\da-f:.]+\])$/.test(name);
-    if (!this.#hosts.has(host) && !this.#hosts.has(name) && !(isAddress && this.#allowsAddresses)) {
+    const isListed = [host, name, "*"].some((each) => this.#hosts.has(each));
+    if (!isListed && !(isAddress && this.#allowsAddresses)) {
       return `the host ${host} is not in the server's option hosts`;
     }
     const { origin } = headers;

@@ -44,7 +44,8 @@ export interface WebSocketServerOptions<User = unknown> extends GanglionOptions 
   readonly origins?: readonly string[] | undefined;
   /**
    * The names by which clients may address the server (the header `Host`), with or without a port.
-   * Default: `localhost`, IP addresses, and the hosts in `bind` and `origins`.
+   * Default: `localhost`, IP addresses, and the hosts in `bind` and `origins`. With `token` or
+   * `authorize`, `*` allows any.
    */
   readonly hosts?: readonly string[] | undefined;
   /** A secret that every client must present. With `authorize`, both must accept the client. */

@@ -40,3 +40,20 @@ export function sizeParser(kilobytesMin: number): (text: string) => number {
     throw new InvalidArgumentError(`Give a size such as 500MB or 2GiB, at least ${kilobytesMin}kB`);
   };
 }
+
+export function parsePort(text: string): number {
+  if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError("Give a port from 1 to 65535, or 0 for any free one");
+}
+
+/** Node would take an empty host for all interfaces. */
+export function parseHost(text: string): string {
+  const host = text.replace(/^\[(.*)\]$/, "$1");
+  if (/^(?:[\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i.test(host)) return host;
+  throw new InvalidArgumentError("Give an address or a name without a port, such as 0.0.0.0");
+}
+
+/** Collects the values of a repeatable option. */
+export function append(value: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, value];
+}

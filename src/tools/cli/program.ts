@@ -18,6 +18,7 @@ import { addRecord } from "./commands/record/command.ts";
 import { addRepair } from "./commands/repair/command.ts";
 import { type Need, needOption, schema } from "./commands/schema.ts";
 import { send } from "./commands/send/send.ts";
+import { addServe } from "./commands/serve/command.ts";
 import { addWhy } from "./commands/why/command.ts";
 import { parseDuration, parsePositiveDuration, parseTimeout } from "./duration.ts";
 import { reportFailure } from "./failure.ts";
@@ -132,6 +133,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
     });
   addAsk(program, shell, finish);
   addAnswer(program, shell, finish);
+  addServe(program, shell, finish);
   addBridge(program, shell, finish);
   addListCommands(program, shell, finish);
   addPlay(program, shell, finish);

@@ -1,6 +1,8 @@
 /** Publishes posted values, and makes requests on behalf of HTTP clients. It never retries. */
+
 import { setImmediate as nextTick } from "node:timers/promises";
 import { keyInField } from "../../core/neuron.ts";
+import type { Talk } from "../../core/talk.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { AnswerError } from "../../util/errors.ts";
@@ -26,7 +28,8 @@ export class Sender {
   readonly #limits: Limits;
   /** The messages that are not flushed yet, also those whose clients have given up. */
   #unflushedCount = 0;
-  #batch: Batch | undefined;
+  /** By whether it leaves out the disconnected transports. */
+  readonly #batches = new Map<boolean, Batch>();
 
   constructor(plexus: Plexus, catalog: Catalog, limits: Limits) {
     this.#plexus = plexus;
@@ -58,12 +61,17 @@ export class Sender {
     const limitMs = Math.min(this.#limits.staleAfterMs, kept?.staleAfterMs ?? Infinity);
     const staleAfterMs = limitMs < Number.MAX_SAFE_INTEGER ? limitMs : undefined;
     this.#unflushedCount += 1;
-    const batch = (this.#batch ??= this.#startBatch());
-    await batch.add(() =>
+    const skipped = this.#skippedFor(topic);
+    for (const name of skipped ?? [])
+      warnings.push(`${name} is disconnected, so its subscribers get this late, or never`);
+    const send = (): Promise<void> =>
       isKept
         ? this.#catalog.monitor.send(topic, payload, { key, kept: { staleAfterMs } })
-        : this.#plexus.transmitRaw(topic, payload),
-    );
+        : this.#plexus.transmitRaw(topic, payload);
+    const isPartial = skipped !== undefined;
+    const batch = this.#batches.get(isPartial) ?? this.#startBatch(isPartial);
+    // A refusal is immediate, while the full queue of a disconnected transport makes a sender wait.
+    await batch.add(isPartial ? () => Promise.race([send(), nextTick()]) : send);
     return JSON.stringify({ topic, kept: isKept, key, warnings });
   }
 
@@ -100,12 +108,30 @@ export class Sender {
     throw new Problem(502, "unreadable", `the reply is no value of ${replyTopic}`);
   }
 
-  #startBatch(): Batch {
+  /**
+   * One disconnected transport must not hold up a message that has a receiver on another.
+   * @returns The disconnected transports of the topic; undefined to wait for all transports.
+   */
+  #skippedFor(topic: string): readonly string[] | undefined {
+    const all = this.#plexus.internals.host.ganglia();
+    if (!all.some(isDown)) return undefined;
+    const carriers = all.filter(({ ganglion }) => ganglion.external && ganglion.capable(topic));
+    const down = carriers.filter(isDown);
+    const isReached = carriers.some((each) => !isDown(each) && each.receivers(topic) !== 0);
+    return isReached || down.length === 0 ? down.map(({ ganglion }) => ganglion.name) : undefined;
+  }
+
+  #flushConnected(): Promise<unknown> {
+    const connected = this.#plexus.internals.host.ganglia().filter((each) => !isDown(each));
+    return Promise.all(connected.map(({ ganglion }) => ganglion.flush()));
+  }
+
+  #startBatch(isPartial: boolean): Batch {
     const sends: Promise<void>[] = [];
-    const begun = nextTick().then(() => (this.#batch = undefined));
+    const begun = nextTick().then(() => this.#batches.delete(isPartial));
     const flushed = begun
       .then(() => Promise.allSettled(sends))
-      .then(() => this.#plexus.flush())
+      .then(() => (isPartial ? this.#flushConnected() : this.#plexus.flush()))
       .finally(() => (this.#unflushedCount -= sends.length));
     let timer: ClockTimer;
     const text = "the message has not left the gateway within 10 s; it may still be delivered";
@@ -113,14 +139,20 @@ export class Sender {
       timer = systemClock.startTimer(flushMsMax, () => reject(new Problem(504, "timed-out", text)));
     });
     const ended = Promise.race([flushed, late]).finally(() => timer.cancel());
-    return {
+    const batch: Batch = {
       add(send) {
         const sending = begun.then(send);
         sends.push(sending);
         return Promise.all([sending, ended]);
       },
     };
+    this.#batches.set(isPartial, batch);
+    return batch;
   }
+}
+
+function isDown({ control }: { readonly control?: Talk | undefined }): boolean {
+  return control?.isDisconnected === true || control?.isOpening === true;
 }
 
 /** An older version of a schema would leave out the fields that it does not know. */

@@ -1,7 +1,4 @@
 /** Serves an HTTP gateway at a URL such as `http://127.0.0.1:8080?bind`. */
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
 import { hasLogin, parseAuthority, schemeOf, urlError } from "../../ganglion/url.ts";
 import {
   asDuration,
@@ -13,12 +10,12 @@ import {
 } from "../../ganglion/url-parameters.ts";
 import { readToken } from "../../ganglion/websocket/open-url.ts";
 import { isLoopback } from "../../ganglion/websocket/request-filter.ts";
-import { allHosts, formatAddress } from "../../io/address.ts";
-import { readPemFile, readSecretFile } from "../../io/key-file.ts";
+import { allHosts } from "../../io/address.ts";
+import { readSecretFile } from "../../io/key-file.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
-import { TransportError, UsageError } from "../../util/errors.ts";
-import { because } from "../../util/text/failure-reason.ts";
+import { UsageError } from "../../util/errors.ts";
 import { HttpGateway } from "./gateway.ts";
+import { listenHttp } from "./listen.ts";
 import type { HttpGatewayOptions } from "./options.ts";
 
 /** What `serveHttp` resolves with. */
@@ -43,13 +40,6 @@ const parameters = {
   requestsPerSecondMax: asNumber,
   clientsMax: asNumber,
   seriesMax: asNumber,
-};
-
-/** A client has this long to send its request. */
-const timeouts = {
-  requestTimeout: 30_000,
-  headersTimeout: 10_000,
-  connectionsCheckingInterval: 5_000,
 };
 
 /**
@@ -93,29 +83,15 @@ export async function serveHttp(
       url,
       `other machines can reach ${host}, so it needs a token; add &tokenFile=FILE`,
     );
-  const tls = cert && key && { cert: await readPemFile(cert), key: await readSecretFile(key) };
-  const server = tls
-    ? (await import("node:https")).createServer({ ...timeouts, ...tls })
-    : createServer(timeouts);
   const gateway = new HttpGateway(plexus, all, host);
-  server.maxConnections = 4 * Math.max(1_024, all.clientsMax ?? 0);
-  try {
-    await once(
-      server
-        .on("request", gateway.handle)
-        .listen(address.port, host === allHosts ? undefined : host),
-      "listening",
-    );
-  } catch (cause) {
+  const listening = listenHttp({ host, port: address.port, cert, key }, gateway.handle);
+  const { server, origin } = await listening.catch(async (cause: unknown) => {
     await gateway.close();
-    throw new TransportError(because(`cannot listen on ${formatAddress(address)}`, cause), {
-      cause,
-    });
-  }
-  // "as": it listens on TCP.
-  const { port } = server.address() as AddressInfo;
+    throw cause;
+  });
+  server.maxConnections = Math.max(server.maxConnections, 4 * (all.clientsMax ?? 0));
   return {
-    url: `${scheme}://${formatAddress({ host, port })}`,
+    url: origin,
     async close() {
       const closed = new Promise((resolve) => server.close(resolve));
       await gateway.close();
@@ -126,7 +102,7 @@ export async function serveHttp(
 }
 
 /** @throws {UsageError} (rejects) */
-async function readPublishTokens(path: string): Promise<Record<string, string>> {
+export async function readPublishTokens(path: string): Promise<Record<string, string>> {
   const lines = (await readSecretFile(path)).trim().split(/\s*\n\s*/);
   const tokens = new Map(
     lines

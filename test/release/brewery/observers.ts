@@ -56,10 +56,13 @@ export async function pollConsole(program: Program): Promise<void> {
 /** Reads the state once a second, and makes a request every other second, as a script would. */
 export async function pollGateway(program: Program): Promise<void> {
   const { run, history, output } = program;
-  const [, origin] = /between (http:\S+)/.exec(output) ?? [];
+  const [, origin, token] = /(http:\/\/[\d.:]+)(?:\/#token=(\S+)| and)/.exec(output) ?? [];
+  const headers = { authorization: `Bearer ${token}` };
   const last = new Map<string, Reports["shown"]>();
   const read = async (topic: string): Promise<void> => {
-    const { entries = [] } = (await (await fetch(`${origin}/state/${topic}`)).json()) as {
+    const { entries = [] } = (await (
+      await fetch(`${origin}/state/${topic}`, { headers })
+    ).json()) as {
       entries?: GatewayEntry[];
     };
     const listed = new Set<string>();
@@ -79,7 +82,7 @@ export async function pollGateway(program: Program): Promise<void> {
     history.add("asked", run, { type: "Dose", serial });
     const body = JSON.stringify({ tank: "A", serial, value: 1 });
     const url = `${origin}/ask/dev.brewery.Dose.json?timeout=2s`;
-    const reply = (await fetch(url, { method: "POST", body })
+    const reply = (await fetch(url, { method: "POST", headers, body })
       .then((response) => response.json())
       .catch(() => ({ reason: "gone" }))) as { reason?: string; serial?: string };
     const reason = reply.reason === "unknown-topic" ? "nobody" : reply.reason;

@@ -34,15 +34,33 @@ export interface Place {
 
 const controller = { versions: ["wide", "narrow"], hasStore: true };
 const tank = { versions: ["plain", "jams", "psi", "released"] };
+/** `plexo serve` takes turns with each of the commands that it combines. */
+const serve = [plexo, "serve", "--port", "0"];
+const bridge = [plexo, "bridge"];
 const tools = ["ls", "why dev.brewery.SetPoint.json", "echo > --kept --for 3s"];
 
 export const valueMaxOf: Readonly<Record<string, number>> = { narrow: 30 };
 
 export const places: Readonly<Record<string, Place>> = {
-  bridge: { network: "cellar", args: ({ urls }) => [plexo, "bridge", urls.cellar, urls.office] },
+  bridge: {
+    network: "cellar",
+    versions: ["serve", "bridge"],
+    args: ({ version, urls }) => [
+      ...(version === "serve" ? serve : bridge),
+      urls.cellar,
+      urls.office,
+    ],
+  },
   "device-bridge": {
     network: "cellar",
-    args: ({ url, urls }) => [plexo, "bridge", urls.devices, url, "--topic", "plexo.devices.>"],
+    versions: ["serve", "bridge"],
+    args: ({ version, url, urls }) => [
+      ...(version === "serve" ? serve : bridge),
+      urls.devices,
+      url,
+      "--topic",
+      "plexo.devices.>",
+    ],
   },
   "controller-a": { ...controller, network: "cellar" },
   "controller-b": controller,
@@ -57,18 +75,28 @@ export const places: Readonly<Record<string, Place>> = {
   "job-a": { network: "cellar", isGuest: true },
   "job-b": { network: "office", isGuest: true },
   logger: {
-    args: ({ url, path }) => [plexo, "record", ">", "-o", path, "--via", url],
-    isUp: ({ run }) => existsSync(run.path),
+    versions: ["record", "serve"],
+    args: ({ version, url, path }) =>
+      version === "serve"
+        ? [...serve, url, "--log", path, "--max-size", "1GB"]
+        : [plexo, "record", ">", "-o", path, "--via", url],
+    isUp: ({ run, output }) => existsSync(run.path) || output.includes("#token="),
     observe: readRecording,
   },
   console: {
-    args: ({ url }) => [plexo, "console", "--no-open", "--port", "0", "--via", url],
+    versions: ["serve", "console"],
+    args: ({ version, url, path }) =>
+      version === "serve"
+        ? [...serve, url, "--log", path, "--max-size", "1GB"]
+        : [plexo, "console", "--no-open", "--port", "0", "--via", url],
     isUp: ({ output }) => output.includes("#token="),
     observe: pollConsole,
   },
   gateway: {
-    args: ({ url }) => [plexo, "bridge", "http://127.0.0.1:0?bind", url],
-    isUp: ({ output }) => output.includes("between http:"),
+    versions: ["serve", "bridge"],
+    args: ({ version, url }) =>
+      version === "serve" ? [...serve, url] : [...bridge, "http://127.0.0.1:0?bind", url],
+    isUp: ({ output }) => /between http:|#token=/.test(output),
     observe: pollGateway,
   },
   tool: {

@@ -47,6 +47,10 @@ export async function startConsole(
   await Promise.race([command.stdout.hasLines(1), command.exitCode]);
   const [url] = command.stdout.lines;
   if (url === undefined) throw new Error(`the console has ended: ${String(command.stderr)}`);
+  return consoleAt(url, command);
+}
+
+export function consoleAt(url: string, command: RunningCommand): RunningConsole {
   const { origin, hash } = new URL(url);
   const token = new URLSearchParams(hash.slice(1)).get("token") ?? "";
   return {

@@ -104,6 +104,14 @@ export function checkCanSend(url: string): void {
   if (why !== undefined) throw new UsageError(why, { details: { url } });
 }
 
+/** @throws {UsageError} if a URL is repeated. */
+export function checkDistinct(urls: readonly string[]): void {
+  const repeated = urls.find((url, index) => urls.indexOf(url) !== index);
+  if (repeated !== undefined) {
+    throw new UsageError(`${withLoginHidden(repeated)} is given twice; name each network once`);
+  }
+}
+
 /** Hides the credentials in a URL, because printed text may end up in a log. */
 export function withLoginHidden(url: string): string {
   return url.replace(/:\/\/.*@/, "://LOGIN@");

@@ -68,6 +68,10 @@ export class PartWriter {
     this.#packer = settings.isLogger ? new Packer(settings, destination) : undefined;
   }
 
+  get isDiskFull(): boolean {
+    return this.#retryMs !== undefined;
+  }
+
   get byteCount(): number {
     const savedBytes = this.#packer?.savedBytes ?? 0;
     return this.#finishedBytes - savedBytes + (this.#part?.file.byteCount ?? 0);

@@ -45,6 +45,8 @@ export interface Recorder extends AsyncDisposable {
 
 /** A recorder that you feed with the events of your own `Monitor`. */
 export interface EventRecorder extends Recorder {
+  /** True while a recorder with parts waits for room on the disk, and loses its events. */
+  readonly isDiskFull: boolean;
   /**
    * Records an event, and copies its payload. After `close()` or a failure it does nothing.
    * @returns A promise while the disk is behind; it never rejects. If you do not wait for it, messages
@@ -129,6 +131,10 @@ class QueuedRecorder implements EventRecorder {
   get status(): RecorderStatus {
     const { path, messageCount, lostCount, byteCount, partCount } = this.#writer;
     return { path, messageCount, lostCount, byteCount, partCount };
+  }
+
+  get isDiskFull(): boolean {
+    return this.#writer.isDiskFull;
   }
 
   write(event: MonitorEvent): Wait {

@@ -1,18 +1,18 @@
 /** `plexo bridge`: forwards messages between transports until it is interrupted. */
 
 import type { Counts } from "plexo";
-import { type Ganglion, type OpenOptions, Plexus, UsageError } from "plexo";
+import { type Ganglion, Plexus, UsageError } from "plexo";
 import type { HttpGatewayServer } from "plexo/http";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import { describeTransports } from "../../connect/listen.ts";
-import { joinAll, withLoginHidden } from "../../connect/via.ts";
+import { checkDistinct, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { countText } from "../../output/quantity.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, Interruption, interrupted, report, type Shell } from "../../shell.ts";
 import { answerClients } from "./answer.ts";
 import { exposureWarning } from "./exposure.ts";
-import { loadRoutes } from "./routes-module.ts";
+import { keptByBridge, loadRoutesFor } from "./routes-module.ts";
 
 export interface BridgeOptions {
   /** The topics and patterns to forward. */
@@ -26,8 +26,6 @@ export interface BridgeOptions {
   readonly quiet: boolean;
 }
 
-/** The bridge keeps the values of all devices: as many as a subscriber holds of one type. */
-const kept = { keysMax: 100_000, bytesMax: 128 * 1024 * 1024 };
 const statusMs = 1_000;
 
 /**
@@ -44,13 +42,10 @@ export async function bridge(
   const brokerUrl = urls.find((url) => /^mqtts?:/i.test(url));
   const discovers = /[?&]discover(?!=false(?:&|$))(?:[=&]|$)/.test(brokerUrl ?? "");
   checkUrls(urls, discovers || routesFile !== undefined);
-  if (routesFile !== undefined && brokerUrl === undefined) {
-    throw new UsageError("--routes is for MQTT devices; add a URL such as mqtt://127.0.0.1");
-  }
-  const routes = routesFile === undefined ? undefined : await loadRoutes(routesFile);
+  const routesFor = await loadRoutesFor(urls, routesFile);
   const screen = shell.stdout.isTTY === true && !quiet ? new Screen(shell) : undefined;
   const shown = screen?.canReplace ? { ...shell, stderr: screen.stderr } : shell;
-  const plexus = new Plexus({ name, kept });
+  const plexus = new Plexus({ name, kept: keptByBridge });
   const stopReports = reportIncidents(plexus, shown, { quiet, isBridge: true });
   let timer: NodeJS.Timeout | undefined;
   let status: BridgeStatus | undefined;
@@ -62,13 +57,11 @@ export async function bridge(
     if (exposure !== undefined) report(shown, exposure);
     const ganglia: Ganglion[] = [];
     for (const url of transportUrls) {
-      // "as": only an MQTT transport has the option `routes`.
-      const own = url === brokerUrl && routes ? ({ routes } as OpenOptions) : {};
       ganglia.push(
         ...(await joinAll(
           plexus,
           [url],
-          { relevant: topics, ignored, ...own },
+          { relevant: topics, ignored, ...routesFor(url) },
           shell.interruption,
         )),
       );
@@ -112,10 +105,7 @@ function checkUrls(urls: readonly string[], hasDevices: boolean): void {
         "one MQTT URL is enough with ?discover or --routes",
     );
   }
-  const repeated = urls.find((url, index) => urls.indexOf(url) !== index);
-  if (repeated !== undefined) {
-    throw new UsageError(`${withLoginHidden(repeated)} is given twice; name each network once`);
-  }
+  checkDistinct(urls);
 }
 
 /** What each transport of a bridge receives, sends and drops. */

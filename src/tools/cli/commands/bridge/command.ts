@@ -1,7 +1,7 @@
 /** The command line of `plexo bridge`. */
 import type { Command } from "commander";
 import { bridgeHelp } from "../../help.ts";
-import { quietOption } from "../../options.ts";
+import { append, quietOption } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
 
 interface BridgeFlags {
@@ -19,10 +19,6 @@ export function addBridge(
   shell: Shell,
   finish: (exitCode: number) => void,
 ): void {
-  const append = (value: string, earlier: readonly string[] = []): readonly string[] => [
-    ...earlier,
-    value,
-  ];
   program
     .command("bridge")
     .summary("forward messages between transports")

@@ -14,13 +14,24 @@ const namesKey = (url: string): boolean => key.test(url) && !isServer(url);
 const hasTls = (url: string): boolean =>
   /^\s*(?:mqtts|wss|https):|[?&](?:ca=|tls(?!=false|=0))/i.test(url);
 
+function hasKeyIn(env: Shell["env"]): (url: string) => boolean {
+  return (url) =>
+    namesKey(url) || (Boolean(env["PLEXO_KEY"]) && traitsOf(url.trim()).takesSharedKey === true);
+}
+
+/** The URLs that would undo the key of another one. A login over TLS is as good as a key. */
+export function openUrlsBesideKey(urls: readonly string[], env: Shell["env"]): readonly string[] {
+  const hasKey = hasKeyIn(env);
+  if (!urls.some(hasKey)) return [];
+  return urls.filter((url) => !hasKey(url) && !isLocal(url) && !(login.test(url) && hasTls(url)));
+}
+
 /** The warning for a bridge that forwards all topics between these URLs, if it needs one. */
 export function exposureWarning(
   urls: readonly string[],
   env: Shell["env"] = {},
 ): string | undefined {
-  const hasKey = (url: string): boolean =>
-    namesKey(url) || (Boolean(env["PLEXO_KEY"]) && traitsOf(url.trim()).takesSharedKey === true);
+  const hasKey = hasKeyIn(env);
   const others = urls.filter((url) => !hasKey(url) && !isLocal(url));
   const keyed = urls.find(hasKey);
   const guarded = keyed ?? urls.find((url) => login.test(url));
@@ -38,6 +49,6 @@ export function exposureWarning(
   );
 }
 
-function placeOf(url: string): string {
+export function placeOf(url: string): string {
   return withLoginHidden(url).replace(/\?.*/s, "");
 }

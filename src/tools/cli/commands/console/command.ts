@@ -1,7 +1,7 @@
 /** The command line of `plexo console`. */
-import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Command, Option } from "commander";
 import { UsageError } from "plexo";
-import { parseCount, quietOption, viaOption } from "../../options.ts";
+import { parseCount, parseHost, parsePort, quietOption, viaOption } from "../../options.ts";
 import type { Shell } from "../../shell.ts";
 import { parseTimePoint, timePointHelp } from "../../time-span.ts";
 import { type ConsoleFlags, portDefault, recordMbDefault } from "./flags.ts";
@@ -10,8 +10,9 @@ const liveFlags = ["allowRemoteWrites", "recordDir", "recordMb"];
 const fileFlags = ["from", "to"];
 
 const help = `
-The URL contains a token that is new at each start. Its holder can read
-everything, and can send messages and requests unless the console is read-only.
+The URL contains a token, which is new at each start unless --token-file keeps
+it. Its holder can read everything, and can send messages and requests unless
+the console is read-only.
 The connection is not encrypted: from another machine, prefer an SSH tunnel to
 --host. BROWSER names the program that opens the page.
 The console forwards nothing between its transports. Given the URL of a program
@@ -48,6 +49,7 @@ export function addConsole(
       parsePort,
     )
     .option("--host <address>", "the address to listen on", parseHost, "127.0.0.1")
+    .option("--token-file <file>", "keep the token in this file; created if missing")
     .option("--no-open", "do not open a browser")
     .option("--read-only", "refuse to send and to record")
     .addOption(
@@ -96,16 +98,4 @@ function refuseOtherFlags(command: Command, hasFiles: boolean, hasVia: boolean):
     ? "does not apply to a recording without --via"
     : "needs the file of a recording";
   throw new UsageError(`${given.long} ${why}`);
-}
-
-function parsePort(text: string): number {
-  if (/^\d+$/.test(text) && Number(text) <= 65_535) return Number(text);
-  throw new InvalidArgumentError("Give a port from 1 to 65535, or 0 for any free one");
-}
-
-/** Node would take an empty host for all interfaces. */
-function parseHost(text: string): string {
-  const host = text.replace(/^\[(.*)\]$/, "$1");
-  if (/^(?:[\w.-]+|[\da-f]*:[\da-f]*:[\da-f:.]*)$/i.test(host)) return host;
-  throw new InvalidArgumentError("Give an address or a name without a port, such as 0.0.0.0");
 }

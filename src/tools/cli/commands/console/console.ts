@@ -59,7 +59,7 @@ export async function runConsole(
       readSchema,
       troubles: () => [...troubles.current, ...(seen.nodes.length === 0 ? hints : [])],
     };
-    const running = await startConsole({ ...serverOptionsOf(flags), network, log });
+    const running = await startConsole({ ...(await serverOptionsOf(flags)), network, log });
     await serveUntilInterrupted(running, flags, shell);
     return exitCodes.done;
   } finally {

@@ -7,6 +7,7 @@ export interface ConsoleFlags {
   readonly via?: readonly string[];
   readonly port?: number;
   readonly host: string;
+  readonly tokenFile?: string;
   readonly open: boolean;
   readonly readOnly?: boolean;
   readonly allowRemoteWrites?: boolean;
@@ -23,8 +24,11 @@ export const recordMbDefault = 1024;
 /** How many ports are tried if none is given. */
 const portsMax = 100;
 
-export function serverOptionsOf({ host, port, historyMb }: ConsoleFlags): ServerOptions {
+export async function serverOptionsOf(flags: ConsoleFlags): Promise<ServerOptions> {
+  const { host, port, historyMb, tokenFile } = flags;
+  const { obtainToken } = await import("../../connect/token-file.ts");
   return {
+    token: tokenFile === undefined ? undefined : await obtainToken(tokenFile),
     host,
     port: port ?? portDefault,
     portCount: port === undefined ? portsMax : 1,

@@ -1,4 +1,5 @@
 /** What `plexo console` does once its server runs. */
+import { printLoginUrl } from "../../connect/token-file.ts";
 import { interrupted, report, type Shell } from "../../shell.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import { openBrowser } from "./open-browser.ts";
@@ -7,10 +8,10 @@ import type { RunningConsole } from "./server-module.ts";
 /** Prints the URL, opens it, and closes the server when the user interrupts the command. */
 export async function serveUntilInterrupted(
   running: RunningConsole,
-  { host, open }: ConsoleFlags,
+  { host, open, tokenFile }: ConsoleFlags,
   shell: Shell,
 ): Promise<void> {
-  shell.stdout.write(`${running.url}\n`);
+  printLoginUrl(running.url, tokenFile, shell);
   if (!running.isLoopback) {
     report(shell, `other machines can reach this port of ${host}, and HTTP is not encrypted`);
   }

@@ -2,11 +2,14 @@
  * Loads the console's server. It is a program of its own, built from console/server, so its types are
  * repeated here; a test in test/unit/types compares the two.
  */
+import type { RequestListener } from "node:http";
 import type { Plexus } from "plexo";
+import type { MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
 import type { readSchema } from "../../payload/schema-reader.ts";
 
 export interface ServerOptions {
+  readonly token: string | undefined;
   readonly host: string;
   readonly port: number;
   readonly portCount: number;
@@ -27,11 +30,15 @@ export interface NetworkOptions {
   readonly readOnlyReason: string | undefined;
   readonly muteReason: string | undefined;
   readonly allowsRemoteWrites: boolean;
-  readonly record: {
-    readonly folder: string;
-    readonly bytesMax: number;
-    readonly onEnd: (status: { readonly path: string; readonly error?: string }) => void;
-  };
+  readonly record:
+    | {
+        readonly folder: string;
+        readonly bytesMax: number;
+        readonly onEnd: (status: { readonly path: string; readonly error?: string }) => void;
+      }
+    | undefined;
+  readonly onEvent?: (event: MonitorEvent) => void;
+  readonly isBridge?: boolean;
   readonly readSchema: typeof readSchema;
   readonly troubles: () => readonly string[];
 }
@@ -43,7 +50,24 @@ export interface LogOptions {
   readonly span: { readonly fromMs?: number; readonly toMs?: number };
 }
 
+export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
+  readonly problem: () => string | undefined;
+}
+
+export interface MountedConsole {
+  serves(path: string): boolean;
+  readonly handle: RequestListener;
+  close(): Promise<void>;
+}
+
 export interface ServerModule {
+  readonly mountConsole: (options: {
+    readonly token: string;
+    readonly readToken: string | undefined;
+    readonly network: NetworkOptions;
+    readonly ownLog: OwnLogOptions | undefined;
+    readonly historyBytesMax: number;
+  }) => Promise<MountedConsole>;
   readonly startConsole: (
     options: ServerOptions & {
       readonly network?: NetworkOptions | undefined;

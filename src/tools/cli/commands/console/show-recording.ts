@@ -27,7 +27,7 @@ export async function showRecording(
     if (flags.via?.length)
       return await (await import("./console.ts")).runConsole(flags, shell, log);
     const { startConsole } = await loadServer();
-    const running = await startConsole({ ...serverOptionsOf(flags), log });
+    const running = await startConsole({ ...(await serverOptionsOf(flags)), log });
     await serveUntilInterrupted(running, flags, shell);
     return exitCodes.done;
   } finally {

@@ -1,0 +1,98 @@
+/**
+ * The log that the console's own process writes. It is read only while a page is open. From time to time it
+ * takes over from the live history, which would otherwise be thinned, and lack messages that the log has.
+ */
+
+import type { Eras } from "./eras.ts";
+import { reasonOf } from "./history/decoding.ts";
+import { type LogOptions, RecordingLoader } from "./recording-loader.ts";
+import { seamOf } from "./seam.ts";
+
+export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
+  /** How often the log takes over. Default: 6 hours. */
+  readonly renewMs?: number | undefined;
+}
+
+const idleMs = 15 * 60_000;
+const checkMs = 60_000;
+
+export class OwnLog {
+  /** Undefined while no page needs it, and if the log has nothing before the live history. */
+  loader: RecordingLoader | undefined;
+  /** Why the log cannot be read. */
+  problem: string | undefined;
+  readonly #options: OwnLogOptions;
+  readonly #live: Eras;
+  readonly #clock: () => number;
+  readonly #bytesMax: number;
+  readonly #timer: NodeJS.Timeout;
+  readonly #stop = new AbortController();
+  #seamMs: number;
+  #opening: Promise<void> | undefined;
+  #userCount = 0;
+  #usedMs = 0;
+  #renewedMs = performance.now();
+
+  constructor(options: OwnLogOptions, live: Eras, clock: () => number, bytesMax: number) {
+    const { renewMs = 6 * 3_600_000 } = options;
+    this.#options = options;
+    this.#live = live;
+    this.#clock = clock;
+    this.#bytesMax = bytesMax;
+    this.#seamMs = clock();
+    this.#timer = setInterval(() => this.#check(renewMs), Math.min(checkMs, renewMs)).unref();
+  }
+
+  /** Opens the log if necessary, and changes no history until `work` has ended. */
+  async use<T>(work: () => Promise<T>): Promise<T> {
+    this.#userCount += 1;
+    try {
+      await (this.#opening ??= this.#open());
+      return await work();
+    } finally {
+      this.#userCount -= 1;
+      this.#usedMs = performance.now();
+    }
+  }
+
+  async close(): Promise<void> {
+    clearInterval(this.#timer);
+    this.#stop.abort();
+    await this.#opening;
+    await this.#unload();
+  }
+
+  async #open(): Promise<void> {
+    const live = this.#live;
+    try {
+      // A recording holds no file open between reads, so it needs no closing.
+      const recording = await this.#options.reopen(this.#stop.signal);
+      const seam = seamOf(() => live.all[0] ?? live.current, this.#seamMs);
+      const { firstMs, messageCount } = recording.info;
+      if (messageCount === 0 || firstMs >= seam.timeMs) return;
+      const options = { ...this.#options, recording, span: {} };
+      this.loader = new RecordingLoader(options, this.#bytesMax, seam);
+    } catch (error) {
+      this.problem = `It cannot be read: ${reasonOf(error)}.`;
+    }
+  }
+
+  #check(renewMs: number): void {
+    if (this.#userCount > 0) return;
+    const nowMs = performance.now();
+    const isDue = nowMs >= this.#renewedMs + renewMs;
+    if (isDue || this.problem !== undefined || nowMs > this.#usedMs + idleMs) void this.#unload();
+    if (!isDue) return;
+    this.#renewedMs = nowMs;
+    // The last period stays, so the log has long been flushed up to the seam.
+    const { firstMs } = this.#live.current;
+    if (firstMs !== undefined && this.#live.all.length > 1) this.#seamMs = firstMs;
+    this.#live.renew(this.#clock());
+  }
+
+  async #unload(): Promise<void> {
+    const { loader } = this;
+    this.loader = this.problem = this.#opening = undefined;
+    await loader?.close();
+  }
+}

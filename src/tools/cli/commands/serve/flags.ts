@@ -1,0 +1,25 @@
+/** The options of `plexo serve`, in the form that commander returns. */
+
+export interface ServeFlags {
+  readonly log?: string;
+  readonly maxSize?: number;
+  readonly flushEvery?: number;
+  readonly historyMb: number;
+  readonly host: string;
+  readonly port: number;
+  readonly tokenFile?: string;
+  readonly readTokenFile?: string;
+  readonly publishTokenFile?: string;
+  readonly publishByGet?: readonly string[];
+  readonly staleAfter?: number;
+  readonly cert?: string;
+  readonly key?: string;
+  readonly origin?: readonly string[];
+  readonly topic?: readonly string[];
+  readonly ignore?: readonly string[];
+  readonly answer?: readonly string[];
+  readonly routes?: string;
+  readonly name: string;
+  readonly printUnit?: boolean;
+  readonly quiet?: boolean;
+}

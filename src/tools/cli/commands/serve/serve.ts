@@ -1,0 +1,173 @@
+/** `plexo serve`: a bridge, a log, the console, the HTTP gateway and a WebSocket server in one process. */
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
+import { Plexus, UsageError } from "plexo";
+import { HttpGateway } from "plexo/http";
+import { WebSocketServerGanglion, type WebSocketServerOptions } from "plexo/websocket/server";
+import { isLoopback } from "../../../../ganglion/websocket/request-filter.ts";
+import { isSameSecret } from "../../../../io/websocket-listener.ts";
+import { tokenOf } from "../../../http/access.ts";
+import { listenHttp } from "../../../http/listen.ts";
+import { Problem } from "../../../http/problem.ts";
+import { printLoginUrl } from "../../connect/token-file.ts";
+import { withLoginHidden } from "../../connect/via.ts";
+import { reportIncidents } from "../../output/incidents.ts";
+import { readSchema } from "../../payload/schema-reader.ts";
+import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
+import { keptByBridge } from "../bridge/routes-module.ts";
+import { loadServer, type MountedConsole } from "../console/server-module.ts";
+import { authorizerOf, readTokens, type Tokens } from "./access.ts";
+import type { ServeFlags } from "./flags.ts";
+import { Log } from "./log.ts";
+import { joinTransports, type Transport } from "./transports.ts";
+
+/** What `/health` reports on. */
+type Part = Pick<Transport, "name" | "problem">;
+
+/**
+ * Runs until the user or the system interrupts the command, which is a normal exit.
+ * @throws {UsageError} if an argument is wrong. @throws {StoreError} if the log cannot be opened.
+ * @throws {TransportError} if the port or a transport cannot be opened, or a broker refuses the login.
+ */
+export async function serve(
+  urls: readonly string[],
+  flags: ServeFlags,
+  shell: Shell,
+): Promise<number> {
+  const { host, port, cert, key, name, ignore: ignored, quiet = false } = flags;
+  const tokens = await readTokens(flags);
+  // Requests wait until all parts exist.
+  let start: (route: RequestListener) => void = () => {};
+  const started = new Promise<RequestListener>((resolve) => (start = resolve));
+  // First, so that a second copy ends before it doubles any command.
+  const { server, origin } = await listenHttp({ host, port, cert, key }, (request, response) => {
+    void started.then((route) => route(request, response));
+  });
+  const plexus = new Plexus({ name, kept: keptByBridge });
+  const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
+  let log: Log | undefined;
+  let page: MountedConsole | undefined;
+  try {
+    await plexus.adapt(">");
+    if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
+    const transports = await joinTransports(plexus, urls, flags, shell);
+    page = await mountConsole(plexus, { urls, transports, tokens, log }, flags);
+    // A page of another site has no token, so the host name need not be checked.
+    const access = {
+      authorize: authorizerOf(tokens),
+      hosts: ["*"],
+      origins: flags.origin,
+      ignored,
+    };
+    const { publishByGet, staleAfter: staleAfterMs } = flags;
+    const { publishTokens } = tokens;
+    const gateway = new HttpGateway(plexus, {
+      ...access,
+      publishTokens,
+      publishByGet,
+      staleAfterMs,
+    });
+    const parts: Part[] = [...transports, ...(log ? [{ name: "log", problem: log.problem }] : [])];
+    if (serveWebSockets(plexus, server, access))
+      parts.push({ name: "websocket", problem: () => undefined });
+    else if (!quiet)
+      report(shell, "WebSocket clients cannot connect; for them, run: npm install ws");
+    start((request, response) => {
+      const [path = ""] = request.url?.split("?") ?? [];
+      if (path === "/health") respondWithHealth(request, response, parts, tokens);
+      else (page?.serves(path) ? page : gateway).handle(request, response);
+    });
+    const local = origin.replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, "//127.0.0.1:");
+    printLoginUrl(`${local}/#token=${encodeURIComponent(tokens.token)}`, flags.tokenFile, shell);
+    if (!isLoopback(host) && cert === undefined)
+      report(
+        shell,
+        "other machines can reach this port, and tokens are not encrypted without --cert",
+      );
+    const stopped = interrupted(shell.interruption);
+    await Promise.race([
+      stopped,
+      Promise.all([stopped, ...transports.map(({ opened }) => opened)]),
+    ]);
+    return exitCodes.done;
+  } finally {
+    server.close();
+    server.closeAllConnections();
+    // This sends the fallbacks of relays, and also closes the gateway and the WebSocket server.
+    await plexus.close().finally(stopReports);
+    await page?.close();
+    await log?.close();
+  }
+}
+
+interface Observed {
+  readonly urls: readonly string[];
+  readonly transports: readonly Transport[];
+  readonly tokens: Tokens;
+  readonly log: Log | undefined;
+}
+
+/** The console and the log share one observer, which sees the bridge as any other program would. */
+async function mountConsole(
+  bridge: Plexus,
+  { urls, transports, tokens, log }: Observed,
+  { historyMb }: ServeFlags,
+): Promise<MountedConsole> {
+  const server = await loadServer();
+  const plexus = new Plexus({ name: "console", visibility: "hidden" });
+  bridge.infuse(plexus);
+  return await server.mountConsole({
+    ...tokens,
+    historyBytesMax: historyMb * 2 ** 20,
+    ownLog: log,
+    network: {
+      plexus,
+      places: transports.map(({ name }) => name),
+      urls: urls.map(withLoginHidden),
+      readOnlyReason: undefined,
+      muteReason: undefined,
+      allowsRemoteWrites: true,
+      isBridge: true,
+      record: undefined,
+      onEvent: (event) => log?.write(event),
+      readSchema,
+      troubles: () =>
+        transports.flatMap((each) => (each.problem() ? `${each.name}: ${each.problem()}` : [])),
+    },
+  });
+}
+
+/** @returns False if the package `ws` is not installed. */
+function serveWebSockets(
+  plexus: Plexus,
+  server: Server,
+  options: WebSocketServerOptions<never>,
+): boolean {
+  try {
+    plexus.infuse(new WebSocketServerGanglion({ ...options, server }));
+    return true;
+  } catch (cause) {
+    if (cause instanceof UsageError && cause.details["package"] === "ws") return false;
+    throw cause;
+  }
+}
+
+function respondWithHealth(
+  request: IncomingMessage,
+  response: ServerResponse,
+  watched: readonly Part[],
+  { token, readToken }: Tokens,
+): void {
+  const given = tokenOf(request, undefined) ?? "";
+  if (![token, readToken].some((each) => each !== undefined && isSameSecret(each, given))) {
+    const { json } = new Problem(401, "unauthorized", 'send "Authorization: Bearer TOKEN"');
+    const headers = { "content-type": "application/problem+json", "www-authenticate": "Bearer" };
+    return void response.writeHead(401, headers).end(json);
+  }
+  const parts = watched.map((part) => {
+    const problem = part.problem();
+    return { name: part.name, isOk: problem === undefined, problem };
+  });
+  const isOk = parts.every((part) => part.isOk);
+  const headers = { "content-type": "application/json", "cache-control": "no-store" };
+  response.writeHead(isOk ? 200 : 503, headers).end(`${JSON.stringify({ isOk, parts })}\n`);
+}

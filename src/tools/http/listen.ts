@@ -1,0 +1,44 @@
+/** Starts an HTTP or HTTPS server with limits that suit the gateway. */
+import { once } from "node:events";
+import { createServer, type RequestListener, type Server } from "node:http";
+import type { AddressInfo } from "node:net";
+import { allHosts, formatAddress, type TcpAddress } from "../../io/address.ts";
+import { readPemFile, readSecretFile } from "../../io/key-file.ts";
+import { TransportError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+
+export interface HttpAddress extends TcpAddress {
+  /** The files for TLS. */
+  readonly cert: string | undefined;
+  readonly key: string | undefined;
+}
+
+/** A client has this long to send its request. */
+const timeouts = {
+  requestTimeout: 30_000,
+  headersTimeout: 10_000,
+  connectionsCheckingInterval: 5_000,
+};
+
+/** @throws {TransportError} (rejects) if the address or the certificate cannot be used. */
+export async function listenHttp(
+  { host, port, cert, key }: HttpAddress,
+  handle: RequestListener,
+): Promise<{ readonly server: Server; readonly origin: string }> {
+  const tls = cert && key && { cert: await readPemFile(cert), key: await readSecretFile(key) };
+  try {
+    const server = tls
+      ? (await import("node:https")).createServer({ ...timeouts, ...tls }, handle)
+      : createServer(timeouts, handle);
+    server.maxConnections = 4_096;
+    await once(server.listen(port, host === allHosts ? undefined : host), "listening");
+    // A failure to accept one connection, as when descriptors run out, must not end the process.
+    server.on("error", () => {});
+    // "as": it listens on TCP.
+    const address = formatAddress({ host, port: (server.address() as AddressInfo).port });
+    return { server, origin: `${tls ? "https" : "http"}://${address}` };
+  } catch (cause) {
+    const what = `cannot listen on ${formatAddress({ host, port })}`;
+    throw new TransportError(because(what, cause), { cause });
+  }
+}

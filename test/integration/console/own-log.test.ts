@@ -1,0 +1,78 @@
+/** The console of `plexo serve`, whose log takes over from the live history: here every 300 ms. */
+import { readFile } from "node:fs/promises";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Neuron, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { createRecorder, openRecording } from "plexo/record";
+import { expect, onTestFinished, test } from "vitest";
+import * as z from "zod";
+import { createBackend } from "../../../console/server/backend.ts";
+import { level, namespace } from "../../support/console/brewery.ts";
+import { makeFolder } from "../../support/console/running-serve.ts";
+
+const schema = z.object({ n: z.number() });
+
+test.for([true, false])("each message is shown and downloaded once; kept: %s", async (keep) => {
+  const Count = new Neuron("Count", namespace, jsonCodec(schema), { keep });
+  const path = makeFolder()("log.mcap");
+  const recorder = await createRecorder({ path, totalBytesMax: 1e9, flushMs: 100 });
+  const [sender, plexus] = [new Plexus({ name: "sender" }), new Plexus({ visibility: "hidden" })];
+  sender.infuse(plexus);
+  let openCount = 0;
+  const backend = createBackend(
+    {
+      historyBytesMax: 2 ** 24,
+      network: {
+        plexus,
+        places: [],
+        troubles: () => [],
+        onEvent: (event) => void recorder.write(event),
+      } as never,
+      ownLog: {
+        names: [],
+        renewMs: 300,
+        problem: () => undefined,
+        reopen: () => (openCount++, openRecording(path)),
+      },
+    },
+    true,
+  );
+  onTestFinished(async () => {
+    await Promise.all([backend.close(), sender.close()]);
+    await recorder.close();
+  });
+  const call = async (name: string, input: object) =>
+    (await backend.call({ name, input }, "full")).output;
+  await sender.transmit(level, 7);
+  const numbers = Array.from({ length: 60 }, (_, index) => index);
+  for (const n of numbers) {
+    await sender.transmit(Count, { n });
+    await sleep(30);
+  }
+  expect(openCount).toBe(0);
+
+  const downloaded = async () => {
+    let text = "";
+    const request = { format: "csv", topic: Count.name };
+    await backend.download(request, new AbortController().signal, async (file) => {
+      text = await readFile(file.path, "utf8");
+    });
+    return text
+      .trim()
+      .split("\n")
+      .slice(1)
+      .map((line) => Number(/(\d+)\D*$/.exec(line)?.[1]));
+  };
+  await expect.poll(downloaded).toEqual(numbers);
+  const listed = async () =>
+    (await call("messages", { topic: Count.name, limit: 99 })).messages.map(
+      ({ content }) => JSON.parse(content.json).n,
+    );
+  await expect.poll(listed).toEqual(numbers.toReversed());
+  const plot = () => call("plot", { topic: Count.name, field: "n", bucketCount: 100 });
+  await expect.poll(async () => (await plot()).lines.length).toBe(1);
+  const { entries } = await call("values", { topic: level.name, limit: 1 });
+  expect(entries).toMatchObject([{ content: { json: "7" } }]);
+  expect(entries[0].stale).toBeUndefined();
+  expect(openCount).toBeGreaterThan(0);
+});
