@@ -6,6 +6,7 @@ import { setTimeout } from "node:timers/promises";
 import { logTopic, makeLog, sensorCount } from "../history/make-log.ts";
 import type { Text } from "../results-file.ts";
 import { RunningConsole, type Settings, until } from "./running-console.ts";
+import { measureServe } from "./serve.ts";
 import { type Row, tableOf, timeRow, titles, whole } from "./table.ts";
 
 const hourMs = 3_600_000;
@@ -19,7 +20,10 @@ export async function monthOfReadings({ isQuick }: Pick<Settings, "isQuick">): P
     const count = await makeLog({ path, days: isQuick ? 3 : 30 });
     return {
       title: titles.month,
-      text: tableOf(`a log of ${whole(count)} readings`, await measureLog(path)),
+      text: tableOf(`a log of ${whole(count)} readings`, [
+        ...(await measureLog(path)),
+        ...(await measureServe(path, isQuick ? 2_000 : 30_000)),
+      ]),
     };
   } finally {
     await rm(folder, { recursive: true });

@@ -29,8 +29,12 @@ export class RunningConsole implements Disposable {
     return RunningConsole.startWith("--via", via);
   }
 
-  static async startWith(...given: readonly string[]): Promise<RunningConsole> {
-    const args = [command, "console", ...given, "--port", "0", "--no-open"];
+  static startWith(...given: readonly string[]): Promise<RunningConsole> {
+    return RunningConsole.run("console", ...given, "--no-open");
+  }
+
+  static async run(...given: readonly string[]): Promise<RunningConsole> {
+    const args = [command, ...given, "--port", "0"];
     const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "inherit"] });
     endWithUs(child);
     for await (const line of createInterface(child.stdout)) {

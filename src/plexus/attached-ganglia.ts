@@ -5,6 +5,7 @@ import { type Counts, countsOf, type Stats, sumOf } from "../core/stats.ts";
 import { isPattern, type TopicPattern } from "../core/topic.ts";
 import { isSameList } from "../util/collections/same-list.ts";
 import { AttachedGanglion } from "./attached-ganglion.ts";
+import { isReserved } from "./control/reserved-topics.ts";
 import { type Holder, Interest } from "./interest.ts";
 import type { Segment } from "./loops/segment.ts";
 import { Routes } from "./routes.ts";
@@ -131,6 +132,8 @@ export class AttachedGanglia {
 
   /** A bridge subscribes to every known topic that two external ganglia can carry. */
   bridgeTopic(topic: string): void {
+    // Only control messages carry these, and MQTT would refuse the subscription.
+    if (isReserved(topic)) return;
     const capable = this.external.filter(({ ganglion }) => ganglion.capable(topic));
     this.setInterest(topic, bridge, capable.length >= 2);
   }

@@ -18,6 +18,8 @@ export class AttachedGanglion {
   network: Segment;
   /** Its network while it shares a segment with no other ganglion. */
   readonly ownNetwork: Segment;
+  /** False if forwarding to other ganglia must go on while this one has no connection to its server. */
+  isAwaitedOffline = true;
   #attachment: Attachment | undefined;
   readonly #junction: Junction;
   readonly #wanted = new Set<TopicPattern>();
@@ -181,7 +183,13 @@ export class AttachedGanglion {
       },
     );
     void settled.then(() => impulse.receipt?.release());
+    if (!this.isAwaitedOffline && this.isOffline) return undefined;
     return this.#stalled || this.receivers(impulse.topic) === 0 ? undefined : settled;
+  }
+
+  /** True while it opens, or has no connection to its server. */
+  get isOffline(): boolean {
+    return this.control?.isDisconnected === true || this.control?.isOpening === true;
   }
 
   /** @throws also if the message cannot be encoded; the echo guard needs its bytes. */

@@ -1,5 +1,6 @@
 /** The gateway's view of the network: its types, their kept values, and their messages. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { keyInField, type Neuron } from "../../core/neuron.ts";
 import type { Staleness, State, StateEntry } from "../../core/state.ts";
 import { isTopic, TopicSet } from "../../core/topic.ts";
@@ -25,6 +26,8 @@ export interface KeptEntry {
 const topicsMax = 10_000;
 /** Programs describe themselves within this time after a renewal. */
 const renewalMs = 300;
+/** The first is after a WebSocket server has stopped waiting for its earlier clients. */
+const recheckDelaysMs = [6_500, 60_000];
 
 export class Catalog {
   readonly monitor: Monitor;
@@ -44,6 +47,9 @@ export class Catalog {
   /** The values that an earlier limit has expired. A strict subscriber's restart must not end an alarm. */
   readonly #expired = new WeakMap<Uint8Array, Staleness>();
   readonly #onNewState: (topic: string) => void;
+  /** The topics that a later check has found complete. */
+  readonly #completed = new Set<string>();
+  #isClosed = false;
   #isReady = false;
   #renewal: Promise<void> | undefined;
 
@@ -111,6 +117,11 @@ export class Catalog {
     );
   }
 
+  /** Whether all programs have sent their kept values of the topic. */
+  async isComplete(topic: string, state: State<Uint8Array>): Promise<boolean> {
+    return (await state.ready).isComplete || this.#completed.has(topic);
+  }
+
   async read(topic: string, entry: StateEntry<Uint8Array>): Promise<KeptEntry> {
     const type = this.#types.get(topic);
     const stale = entry.stale ?? this.#expired.get(entry.value);
@@ -120,6 +131,7 @@ export class Catalog {
   }
 
   async close(): Promise<void> {
+    this.#isClosed = true;
     await Promise.all([this.monitor.close(), this.#subscriber.close()]);
   }
 
@@ -191,8 +203,30 @@ export class Catalog {
       this.#onNewState(topic);
       old?.close();
     };
-    if (last === undefined) adopt();
-    else state.ready.then(adopt, () => {});
+    if (last !== undefined) return void state.ready.then(adopt, () => {});
+    adopt();
+    // Only closing rejects.
+    this.#checkCompleteness(type, state).catch(() => {});
+  }
+
+  /** A state is ready only once, which may be while a server or a publisher is still starting. */
+  async #checkCompleteness(type: ServedType, state: State<Uint8Array>): Promise<void> {
+    if ((await state.ready).isComplete) return;
+    for (const delayMs of recheckDelaysMs) {
+      await sleep(delayMs, undefined, { ref: false });
+      if (this.#isClosed) return;
+      const probe = new Plexus({ name: "http gateway", visibility: "hidden" });
+      try {
+        this.#plexus.infuse(probe);
+        const fresh = probe.state(neuronOf(type));
+        const { isComplete } = await fresh.ready;
+        const served = this.states.get(type.topic);
+        if (isComplete && [...fresh.keys()].every((key) => served?.entry(key) !== undefined))
+          return void this.#completed.add(type.topic);
+      } finally {
+        await probe.close();
+      }
+    }
   }
 
   /** Marks a posted value as stale, because its type has changed its meaning. */

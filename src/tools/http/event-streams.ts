@@ -71,7 +71,8 @@ export class EventStreams {
   }
 
   async open({ topic }: ServedType, response: ServerResponse, seesCalls: boolean): Promise<void> {
-    const { isComplete = true } = (await this.#catalog.states.get(topic)?.ready) ?? {};
+    const state = this.#catalog.states.get(topic);
+    const isComplete = state === undefined || (await this.#catalog.isComplete(topic, state));
     if (response.destroyed) return;
     const stream = new EventStream(response, seesCalls, (count) => this.#fellBehind(topic, count));
     const streams = this.#byTopic.get(topic) ?? new Set();

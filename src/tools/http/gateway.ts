@@ -272,7 +272,7 @@ export class HttpGateway implements AsyncDisposable {
         "not-kept",
         `${topic} has no kept values; GET /events/${topic} has its messages`,
       );
-    const { isComplete } = await state.ready;
+    const isComplete = await this.#catalog.isComplete(topic, state);
     const keys = key === undefined ? [...state.keys()].sort() : [key];
     const entries = keys.flatMap((each) => state.entry(each) ?? []);
     const all = await Promise.all(entries.map((entry) => this.#catalog.read(topic, entry)));

@@ -2,7 +2,6 @@
 
 import { setImmediate as nextTick } from "node:timers/promises";
 import { keyInField } from "../../core/neuron.ts";
-import type { Talk } from "../../core/talk.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { AnswerError } from "../../util/errors.ts";
@@ -114,15 +113,15 @@ export class Sender {
    */
   #skippedFor(topic: string): readonly string[] | undefined {
     const all = this.#plexus.internals.host.ganglia();
-    if (!all.some(isDown)) return undefined;
+    if (!all.some(({ isOffline }) => isOffline)) return undefined;
     const carriers = all.filter(({ ganglion }) => ganglion.external && ganglion.capable(topic));
-    const down = carriers.filter(isDown);
-    const isReached = carriers.some((each) => !isDown(each) && each.receivers(topic) !== 0);
+    const down = carriers.filter(({ isOffline }) => isOffline);
+    const isReached = carriers.some((each) => !each.isOffline && each.receivers(topic) !== 0);
     return isReached || down.length === 0 ? down.map(({ ganglion }) => ganglion.name) : undefined;
   }
 
   #flushConnected(): Promise<unknown> {
-    const connected = this.#plexus.internals.host.ganglia().filter((each) => !isDown(each));
+    const connected = this.#plexus.internals.host.ganglia().filter((each) => !each.isOffline);
     return Promise.all(connected.map(({ ganglion }) => ganglion.flush()));
   }
 
@@ -149,10 +148,6 @@ export class Sender {
     this.#batches.set(isPartial, batch);
     return batch;
   }
-}
-
-function isDown({ control }: { readonly control?: Talk | undefined }): boolean {
-  return control?.isDisconnected === true || control?.isOpening === true;
 }
 
 /** An older version of a schema would leave out the fields that it does not know. */

@@ -157,6 +157,15 @@ test("every route but the page's files needs a token, and the second token only 
     expect(String(served.command.stdout) + String(served.command.stderr)).not.toContain(token);
 });
 
+test("a state that was incomplete at the start becomes complete", { tags: "long" }, async () => {
+  const { via, program } = await openNetwork();
+  await (await program("cellar")).transmit(level, 7);
+  const served = await startServe([via]);
+  await expect
+    .poll(() => served.json(`/state/${level.name}`), { timeout: 30_000 })
+    .toMatchObject({ isComplete: true, entries: [{ value: 7 }] });
+});
+
 test("any host name works, but no page of another site", async () => {
   const served = await startServe([(await openNetwork()).via]);
   const statusOf = (path: string, origin: string) =>

@@ -54,4 +54,5 @@ test("all other parts work without the broker, and health tells", async () => {
     entries: [{ isStale: true }],
   });
   expect(await served.stop()).toBe(0);
+  expect(String(served.command.stderr)).not.toContain("subscription failed");
 });

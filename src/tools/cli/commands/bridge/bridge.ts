@@ -66,6 +66,8 @@ export async function bridge(
         )),
       );
     }
+    // With a third place, an outage of one must not stop the other two.
+    for (const each of plexus.internals.host.ganglia()) each.isAwaitedOffline = urls.length <= 2;
     await answerClients(plexus, options.answered);
     for (const url of urls.filter(isHttp)) {
       const { serveHttp } = await import("plexo/http");

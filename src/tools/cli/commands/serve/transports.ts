@@ -63,6 +63,7 @@ function watch(plexus: Plexus, ganglion: Ganglion, url: string): Transport {
     () => {},
   );
   const attached = plexus.internals.host.ganglia().find((each) => each.ganglion === ganglion);
+  if (attached !== undefined) attached.isAwaitedOffline = false;
   return {
     get name() {
       return describeTransports([ganglion], [url]);
