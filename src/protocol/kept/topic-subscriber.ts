@@ -291,8 +291,9 @@ export class TopicSubscriber<T> {
       this.#routeProbe.handleFollowAck(message, nowMs);
     }
     const sender = this.#senders.get(message.from);
-    if (sender?.transitTime !== undefined && followNumber >= this.#clockProbe.number)
-      sender.transitTime.probedMs = this.#clockProbe.atMs;
+    // Another sender may have caused the probe, before this one's first heartbeat.
+    if (sender !== undefined && followNumber >= this.#clockProbe.number)
+      (sender.transitTime ??= new TransitTime()).probedMs = this.#clockProbe.atMs;
     if (sender?.probe !== undefined && followNumber >= sender.probe.number) {
       sender.sentAfterMs = sender.probe.atMs;
       sender.probe = undefined;

@@ -30,6 +30,7 @@ test.each([
   [1_001_861, "an answer to an earlier question made a follower ready"],
   [31_025_825, "a repeated question overtook the first one, and asked nothing"],
   [30_042_000, "a value came back that was withdrawn, in what its sender had told before"],
+  [1982069524, "a probe for one wrong clock was lost on a second sender"],
 ])("seed %i passes, which has found that %s", (seed) => {
   expect(runSchedule(seed, emptyTally())?.message).toBeUndefined();
 });

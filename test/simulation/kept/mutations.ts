@@ -76,11 +76,11 @@ export const keptMutations: readonly Mutation[] = [
     broken: "!isOpening",
   }),
   mutation("no-renewal", "a follower renews its lease", "topic-protocol.js", {
-    code: "renewalMs;\n            this.#sendFollow();",
-    broken: "renewalMs;",
+    code: "#scheduleRenewal(nowMs);\n            this.#sendFollow();",
+    broken: "#scheduleRenewal(nowMs);",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-protocol.js", {
-    code: "this.#channels.filter((to) => relays(from.channel, to))",
+    code: "this.#senderChannels.filter((to) => to.carries(topic) && relays(from.channel, to))",
     broken: "[]",
   }),
   mutation(
