@@ -6,9 +6,9 @@
 # first seven addresses of the network in the order below; PlexoRecord is a part of the last.
 #
 # The first six structs are those of the Python package plexo 1.0.0, where each has a file of its
-# own; they have the ids that they have there. What is marked as ours was appended: to the original
+# own; they have the ids that they have there. What is marked as ours was appended: to pyplexo
 # it does not exist, and a field of it that is 0 or empty is left out from the end of a struct, so
-# that a message which says no more than the original could has the original's bytes. A field that is
+# that a message which says no more than pyplexo could has pyplexo's bytes. A field that is
 # absent is 0 or empty.
 #
 # `multicastIp` is a packed address, 4 or 16 bytes in network byte order, and null, not empty, where
@@ -59,7 +59,7 @@ struct PlexoPreparation @0xa1bbbb8016d750ff {
 struct PlexoPromise @0xe7dce8fd041514f0 {
   # File 0xb8641e621253ede2. A vote in phase 1.
   #
-  # The original sends it with the topic and to the group of proposals. There it is known by its
+  # pyplexo sends it with the topic and to the group of proposals. There it is known by its
   # data section of four words, which no proposal has.
   instanceId @0 :UInt64;
   proposalId @1 :UInt64;

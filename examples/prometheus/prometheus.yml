@@ -1,4 +1,4 @@
-# Scrapes the HTTP gateway, and sends alerts to Alertmanager. See docs/metrics.md, "Alarms".
+# Scrapes plexo serve, and sends alerts to Alertmanager. See docs/metrics.md, "Alarms".
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -7,9 +7,9 @@ rule_files: [rules.yml]
 
 scrape_configs:
   - job_name: plexo
-    # The gateway's tokenFile. The path is relative to this file.
+    # Its --read-token-file. The path is relative to this file.
     authorization: { credentials_file: plexo.token }
-    static_configs: [{ targets: ["127.0.0.1:8080"] }]
+    static_configs: [{ targets: ["127.0.0.1:5590"] }]
 
 alerting:
   alertmanagers:

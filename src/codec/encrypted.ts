@@ -7,7 +7,7 @@
  * nonce with a probability of 2^-33, so you need not count messages.
  *
  * It hides the content and detects changes. It does not hide that a message is sent, by whom, its
- * length and its type, and it does not prevent replays of recorded messages. docs/wrapping.md has
+ * length and its type, and it does not prevent replays of recorded messages. docs/security.md has
  * more.
  */
 import type { Codec } from "./codec.ts";

@@ -21,9 +21,7 @@ function sequencesOf(lines: readonly string[]): readonly string[] {
 
 test.each([
   ["deployment", "sensor.ts", "ts"],
-  ["deployment", "logger.ts", "ts"],
   ["deployment", "sensor.service", "ini"],
-  ["deployment", "Dockerfile", "dockerfile"],
   ["deployment", "compose.yaml", "yaml"],
 ])("the page on %s shows %s verbatim", (page, file, language) => {
   const text = readFileSync(`examples/${page}/${file}`, "utf8").replace(/^\/\*\*.*\n/, "");

@@ -66,7 +66,7 @@ export async function openSite() {
   }).listen(Number(webhook.split(":")[1]), "127.0.0.1");
   onTestFinished(() => server.close().closeAllConnections());
 
-  const addresses: Record<string, string> = { 8080: gateway, 9093: alertmanager, 5001: webhook };
+  const addresses: Record<string, string> = { 5590: gateway, 9093: alertmanager, 5001: webhook };
   for (const name of ["prometheus.yml", "rules.yml", "alertmanager.yml"]) {
     const text = readFileSync(join("examples/prometheus", name), "utf8")
       .replace(/\b\d+[sm]\b/g, (duration) => shorter[duration])

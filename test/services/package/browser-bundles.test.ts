@@ -8,7 +8,7 @@ import * as vite from "vite";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EmptyProject } from "./empty-project.ts";
 
-/** Minified and gzipped bytes. docs/page-size.md says what they consist of. */
+/** Minified and gzipped bytes. docs/web-pages.md says what they consist of. */
 const bytesMax = { types: 15_500, first: 64_500, all: 116_000 };
 
 const types = `

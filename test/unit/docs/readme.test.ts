@@ -16,26 +16,27 @@ test.each(["shared", "subscriber", "publisher"])(
 );
 
 test.each([
-  ["simulation", "simulated-network"],
-  ["security", "keys"],
-  ["one-to-many", "anywhere"],
   ["epgm", "epgm"],
+  ["binary-formats", "delivery"],
 ])("the page on %s shows the example that the tests run", (page, name) => {
   const example = textOf(`examples/${name}.ts`);
   const program = example.slice(example.indexOf("import"));
   expect(textOf(`docs/${page}.md`)).toContain(`\`\`\`ts\n${program}\`\`\``);
 });
 
-test("the page on Cap'n Proto shows the neurons of the example that the tests run", () => {
-  const example = textOf("examples/podping/types.ts");
-  const program = example.slice(example.indexOf("import"));
-  expect(textOf("docs/capnp.md")).toContain(`\`\`\`ts\n${program}\`\`\``);
-});
-
-test("the page on classes shows the example that the tests run", () => {
-  const example = textOf("examples/delivery.ts");
-  const program = example.slice(example.indexOf("import"));
-  expect(textOf("docs/classes.md")).toContain(`\`\`\`ts\n${program}\`\`\``);
+test("the manual stays short", () => {
+  const wordsIn = (paths: Iterable<string>) =>
+    [...paths].reduce((sum, path) => sum + textOf(path).trim().split(/\s+/).length, 0);
+  const index = /^## Guides\n(.*?)^## /ms.exec(textOf("docs/README.md"))[1];
+  const guides = new Set([...index.matchAll(/\]\((.*?)\)/g)].map(([, name]) => `docs/${name}`));
+  const pages = readdirSync("docs", { encoding: "utf8", recursive: true })
+    .filter((path) => path.endsWith(".md"))
+    .map((path) => `docs/${path}`);
+  const others = ["README", "ARCHITECTURE", "CONTRIBUTING", "CHANGELOG", "bench/RESULTS"];
+  expect(guides.size).toBeGreaterThan(10);
+  expect(wordsIn(["README.md"])).toBeLessThanOrEqual(1_300);
+  expect(wordsIn(guides)).toBeLessThanOrEqual(30_000);
+  expect(wordsIn([...pages, ...others.map((name) => `${name}.md`)])).toBeLessThan(80_000);
 });
 
 test("the reference has a row for every entry point of the package", () => {
