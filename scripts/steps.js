@@ -176,6 +176,7 @@ export const releaseStages = [
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
     alarms: "the example alerts of Prometheus fire at a webhook, and resolve",
+    "raspberry-pi": "the guide's brewery works on two hosts, through failures and a power cut",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
   }).map(([name, proves]) => ({
@@ -206,8 +207,8 @@ export const releaseStages = [
   {
     name: "brewery",
     proves: "fresh values are true and requests run at most once, while an operator disturbs all",
-    command: `node build/test/release/brewery/main.js --seed ${seed} --minutes 5`,
-    minutesMax: 30,
+    command: `node build/test/release/brewery/main.js --seed ${seed} --minutes 30`,
+    minutesMax: 45,
   },
   {
     name: "soak",

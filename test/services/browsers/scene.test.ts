@@ -1,24 +1,23 @@
-/** The README's brewery, from the packed package: its commands and its controller, with mosquitto and Chromium. */
+/** docs/raspberry-pi.md from the packed package, on one machine, with mosquitto and Chromium. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
 import process from "node:process";
 import { readXlsx } from "hucre/xlsx";
 import { expect, onTestFinished, test } from "vitest";
-import { tsc } from "../../../scripts/compiler.js";
 import { openNetwork } from "../../support/console/network.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
+import { freePort } from "../../support/free-port.ts";
 import { startHouse } from "../mqtt/house.ts";
 import { EmptyProject } from "../package/empty-project.ts";
 import { textOf } from "./console/fixture.ts";
 import { expectText, expectTexts, openType, sizes } from "./console/page-steps.ts";
 import { press } from "./console/panels.ts";
-import { useBrowser } from "./harness.ts";
+import { screenshot, useBrowser } from "./harness.ts";
 
 const browser = useBrowser("chromium");
 const patience = { timeout: 120_000, interval: 50 };
-const readme = readFileSync("README.md", "utf8");
-const scene = /^## From sensors to a spreadsheet\n.*?^## /ms.exec(readme)?.[0] ?? "";
+const scene = readFileSync("docs/raspberry-pi.md", "utf8");
 const { devices } = JSON.parse(readFileSync("test/golden/mqtt-devices.json", "utf8"));
 const samples = devices
   .filter(({ name }) => ["Zigbee2MQTT, thermometer", "ESPHome, sensor"].includes(name))
@@ -34,12 +33,11 @@ function startCommand(
   { begin, via, adapt }: { begin: string; via: string; adapt: (text: string) => string },
 ) {
   const line = scene.split("\n").find((each) => each.startsWith(begin));
-  if (line === undefined) throw new Error(`the README's scene has no command "${begin}"`);
-  const words = line.split(" ").map((word) => adapt(word.replaceAll('"', "")));
+  if (line === undefined) throw new Error(`the guide has no command "${begin}"`);
+  const words = adapt(line).replaceAll('"', "").split(" ");
   // Without npx in between, a signal reaches the command itself.
   const args =
     words[0] === "npx" ? [`node_modules/.bin/${words[1]}`, ...words.slice(2)] : words.slice(1);
-  if (words[2] === "console") args.push("--no-open", "--port", "0");
   const env = { ...process.env, PLEXO_VIA: via, TZ: "Europe/Berlin" };
   const child = spawn(process.execPath, args, { cwd: project.folder, env });
   endWithUs(child);
@@ -58,22 +56,30 @@ function startCommand(
 test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, async () => {
   const project = await EmptyProject.withPlexo();
   onTestFinished(() => project[Symbol.asyncDispose]());
-  await project.link(["zod", "mqtt", "@types/node"]);
+  await project.link(["zod", "mqtt"]);
   const { broker, send } = await startHouse();
   const { via } = await openNetwork();
+  const port = await freePort();
   const adapt = (text: string) =>
-    text.replace("mqtt://127.0.0.1", broker.url).replace("multicast://", via);
+    text
+      .replace("mqtt://127.0.0.1", broker.url)
+      .replace("mesh://", via)
+      .replace("--flush-every 1m --host 0.0.0.0", `--port ${port}`);
   const start = (begin: string) => startCommand(project, { begin, via, adapt });
-  await project.write("tsconfig.json", blockOf(readFileSync("docs/install.md", "utf8"), "json"));
-  await project.write("controller.ts", adapt(blockOf(scene, "ts")));
-  await project.node(tsc);
+  await project.write("thermostat.mjs", adapt(blockOf(scene, "js")));
 
-  start("npx plexo bridge");
-  const server = start("npx plexo console");
-  const recorder = start("npx plexo record");
-  let controller = start("node controller.js");
-  await expect.poll(server.output, patience).toMatch(/http:\S+\s/);
-  const tab = await browser.open(/http:\S+/.exec(server.output())?.[0] ?? "");
+  let server = start("npx plexo serve");
+  let controller = start("node thermostat.mjs");
+  await expect.poll(server.output, patience).toContain("npm install ws");
+  const origin = `http://127.0.0.1:${port}/`;
+  const expectedErrors = /ERR_CONNECTION|ERR_EMPTY_RESPONSE|ERR_INCOMPLETE/;
+  const logIn = async (file: string) => {
+    const page = await browser.open(origin, { expectedErrors });
+    await page.locator(".token input").fill(readFileSync(project.path(file), "utf8").trim());
+    await press(page, ".token .go");
+    return page;
+  };
+  const tab = await logIn("admin.token");
   await tab.setViewport(sizes.desktop);
 
   for (const { topic, payload, retain } of samples) await send(topic, payload, retain);
@@ -93,18 +99,18 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
   ]);
 
   await openType(tab, "dev.brewery.Adjust.json");
-  await expectText(tab, "#send", /Ask.*Goes to controller\./);
+  await expectText(tab, "#send", /Ask.*Goes to thermostat\./);
   await tab.$eval('#send [name="/celsius"]', (input) => (input.focus(), input.select()));
   await tab.keyboard.type("12.5");
   await press(tab, "#send .go");
-  await expectText(tab, "#send .outcome", /12\.5.*controller replied/);
+  await expectText(tab, "#send .outcome", /12\.5.*thermostat replied/);
   await openType(tab, "dev.brewery.SetPoint.json");
   await expectText(tab, ".card:not(.is-stale)", /12\.5 ?°C/);
 
   await controller.stop("SIGKILL");
   expect(controller.output().match(/^set-point.*/gm)).toEqual(["set-point: 12.5 °C"]);
   await expectText(tab, ".card.is-stale", "12.5");
-  controller = start("node controller.js");
+  controller = start("node thermostat.mjs");
   await expectText(tab, ".card:not(.is-stale)", /12\.5 ?°C/);
 
   await send("zigbee2mqtt/cellar/availability", { state: "offline" }, true);
@@ -132,6 +138,24 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
         expect.arrayContaining([hour, "stale: marked"]),
       ]),
     );
-  expect(await recorder.stop("SIGINT")).toBe(0);
+
+  // A wall tablet cannot send, and stays logged in when the server and its browser restart.
+  const tablet = await logIn("read.token");
+  await openType(tablet, "dev.brewery.Adjust.json");
+  await expectText(tablet, "#send", /read-only/);
+  expect(await server.stop("SIGINT")).toBe(0);
+  await expectText(tablet, ".notices", /connection to the console is lost/);
+  server = start("npx plexo serve");
+  await expect.poll(() => textOf(tablet, ".notices"), patience).not.toMatch(/is lost|token/);
+  const restarted = await browser.open(origin, { beside: tablet, expectedErrors });
+  await restarted.setViewport(sizes.desktop);
+  await openType(restarted, "dev.brewery.SetPoint.json");
+  await expectText(restarted, ".card:not(.is-stale)", /12\.5 ?°C/);
+  await openType(restarted, "plexo.devices.Reading.json");
+  await expect
+    .poll(() => restarted.$$eval(".plot-label", (all) => all.length), patience)
+    .toBeGreaterThan(1);
+  await screenshot(restarted, "serve-tablet");
+  expect(await restarted.browserContext().cookies()).toEqual([]);
   expect(controller.output()).not.toContain("set-point");
 });

@@ -1,4 +1,4 @@
-/** The README's thermostat and bridge as real processes: the relay goes off whenever one of them cannot know better. */
+/** The thermostat and the server of docs/raspberry-pi.md as real processes: the relay goes off whenever one of them cannot know better. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -13,11 +13,9 @@ import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus } from "../../support/wired.ts";
 import { connectDevices, startHouse } from "./house.ts";
 
-const scene = /^## From sensors to a spreadsheet\n.*?^## /ms.exec(
-  readFileSync("README.md", "utf8"),
-);
-const program = /^```ts\n(.*?)^```/ms.exec(scene[0])[1];
-const bridgeLine = /^npx plexo (bridge .*)$/m.exec(scene[0])[1];
+const page = readFileSync("docs/raspberry-pi.md", "utf8");
+const program = /^```js\n(.*?)^```/ms.exec(page)[1];
+const deviceUrl = /^npx plexo serve "(.*?)"/m.exec(page)[1];
 const [thermometer, relay] = ["thermometer", "relay"].map(
   (name) => new RegExp(`const ${name} = "(.*)"`).exec(program)[1],
 );
@@ -52,7 +50,7 @@ async function startCellar() {
   // Within the repository, where the program finds its packages.
   const folder = mkdtempSync(resolve("build", "thermostat-"));
   const url = `mqtt://127.0.0.1:${link.address.port}`;
-  writeFileSync(join(folder, "controller.mjs"), program.replace("multicast://", url));
+  writeFileSync(join(folder, "controller.mjs"), program.replace("mesh://", url));
   const tank: { celsius?: number } = { celsius: 14 };
   const timer = setInterval(() => {
     if (tank.celsius !== undefined) void house.send("tank", `${tank.celsius}`).catch(() => {});
@@ -83,8 +81,8 @@ async function startCellar() {
 test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, async () => {
   const { broker, link, tank, folder, startController, adjust, expectRelay, expectHeld } =
     await startCellar();
-  const line = bridgeLine.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
-  const args = line.replace(" multicast://", "").replaceAll('"', "").split(" ");
+  const url = deviceUrl.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
+  const args = ["serve", url, "--port", "0"];
   const bridge = start(folder, [resolve("dist/cli/main.js"), ...args]);
   let controller = startController();
   await expectRelay("OFF");

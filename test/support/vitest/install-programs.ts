@@ -57,7 +57,7 @@ export default async function installPrograms(project: TestProject): Promise<() 
       if (!(error instanceof MissingPeer)) throw error;
     });
   }
-  if (!isSelected("package/", "browsers/scene.")) return async () => {};
+  if (!isSelected("package/", "browsers/scene.", "raspberry-pi/")) return async () => {};
   const folder = await setUpPackedProject();
   project.provide("packedProject", folder);
   return () => rm(folder, { recursive: true, force: true });
@@ -74,7 +74,7 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }
-  if (isSelected("alarms")) await setUpAlerting();
+  if (isSelected("alarms", "raspberry-pi/")) await setUpAlerting();
   if (isSelected("spreadsheets")) await setUpLibreOffice();
   if (isSelected("browsers")) await installBrowser("chromium");
   if (isSelected("browsers/firefox")) await installBrowser("firefox");

@@ -1,0 +1,208 @@
+/** docs/raspberry-pi.md as it is written, from the packed package, on two hosts with Wi-Fi between them. Only durations are shorter. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { copyFileSync, readFileSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+import process from "node:process";
+import { Reading } from "plexo/mqtt";
+import { createRecorder } from "plexo/record";
+import { expect, onTestFailed, onTestFinished, test } from "vitest";
+import { EmptyProject } from "../../services/package/empty-project.ts";
+import { endWithUs } from "../../support/end-with-us.ts";
+import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
+import { setUpOpenApi } from "../../support/set-up/openapi.ts";
+import { setUpAlerting } from "../../support/set-up/prometheus.ts";
+import { Site } from "../mesh/site.ts";
+
+const page = readFileSync("docs/raspberry-pi.md", "utf8");
+const blockOf = (language: string) =>
+  new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)[1];
+const commandOf = (begin: string) => page.split("\n").find((line) => line.startsWith(begin));
+const shortened = (text: string) =>
+  text.replace(/\b(?:15|30)s\b/g, "1s").replace(/\b[15]m\b/g, "3s");
+const [thermometer, relay] = ["thermometer", "relay"].map(
+  (name) => new RegExp(`const ${name} = "(.*)"`).exec(page)[1],
+);
+const hourMs = 3_600_000;
+
+/** What an earlier run has left: a reading for each hour of the last week. */
+async function writeLastWeek(path: string) {
+  const recorder = await createRecorder({ path, totalBytesMax: 1e9 });
+  const [sender, topic, startMs] = ["00000000000000a1", Reading.name, Date.now() - 168 * hourMs];
+  const { notation, text } = Reading.codec.schema;
+  const kept = { hasKeys: true, keyField: "entity", isDurable: false, keyCount: 1 };
+  const value = { entity: thermometer, name: "tank", platform: "sensor", value: 7.5, unit: "°C" };
+  const message = { kind: "message", role: "message", topic, sender, key: thermometer };
+  const events = [
+    {
+      kind: "program",
+      timeMs: startMs,
+      id: sender,
+      name: "plexo serve",
+      host: "pi",
+      status: "running",
+    },
+    { kind: "type", timeMs: startMs, topic, sender, schema: { notation, text }, kept },
+    ...Array.from({ length: 168 }, (_, sequence) => ({
+      ...{ ...message, sequence, timeMs: startMs + sequence * hourMs },
+      payload: Buffer.from(JSON.stringify(value)),
+    })),
+  ];
+  for (const event of events) await recorder.write(event);
+  await recorder.close();
+}
+
+test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
+  const site = await Site.open(context, { near: ["pi", "laptop"] });
+  await site.makeWireless(300, 0.1);
+  const [mosquitto, alerting, { python }] = [
+    await setUpMosquitto(),
+    await setUpAlerting(),
+    await setUpOpenApi(),
+  ];
+  const projects = { pi: await EmptyProject.withPlexo(), laptop: await EmptyProject.withPlexo() };
+  for (const project of Object.values(projects))
+    onTestFinished(() => project[Symbol.asyncDispose]());
+  const { pi, laptop } = projects;
+  await pi.link(["zod", "mqtt", "ws"]);
+  const address = site.lan.host("pi").address;
+  const sh = (host: keyof typeof projects, script: string) =>
+    site.sh(
+      host,
+      `cd ${projects[host].folder}; export NO_PROXY="*" PLEXO_KEY=$PWD/brewery.key; ${script}`,
+    );
+
+  /** Starts a program on the Pi. */
+  const start = (command: readonly string[], env = {}) => {
+    const [file, ...args] = site.lan.host("pi").command(command as [string]);
+    const child = spawn(file, args, { cwd: pi.folder, env: { PATH: process.env.PATH, ...env } });
+    endWithUs(child);
+    const ended = once(child, "close");
+    const running = { child, output: "", kill: () => (child.kill("SIGKILL"), ended) };
+    for (const stream of [child.stdout, child.stderr])
+      stream.on("data", (text) => (running.output += text));
+    onTestFailed(() => console.log(command.join(" "), running.output.slice(-3_000)));
+    onTestFinished(running.kill);
+    return running;
+  };
+  /** Runs a unit's command with its environment, as systemd would. */
+  const startUnit = (name: string) => {
+    const unit = readFileSync(pi.path(name), "utf8");
+    const setting = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(unit)[1];
+    expect(setting("WorkingDirectory")).toBe(pi.folder);
+    return start(["sh", "-c", `exec env ${setting("Environment")} ${setting("ExecStart")}`]);
+  };
+  const startBroker = () => start([mosquitto.file], mosquitto.env);
+
+  await sh("pi", commandOf("npx plexo keygen"));
+  await writeLastWeek(pi.path("log.mcap"));
+  await pi.write("thermostat.mjs", blockOf("js"));
+  await sh(
+    "pi",
+    `${shortened(commandOf("npx plexo serve").replace("=15m", "=4s"))} --print-unit > plexo.service`,
+  );
+  const unit = blockOf("ini").replaceAll("/home/pi/brewery", pi.folder);
+  await pi.write("thermostat.service", unit.replace("/usr/bin/node", process.execPath));
+  expect(
+    await sh(
+      "pi",
+      "! command -v systemd-analyze >/dev/null || systemd-analyze verify ./plexo.service ./thermostat.service 2>&1",
+    ),
+  ).toBe("");
+
+  const devices = start([
+    process.execPath,
+    resolve("build/test/release/raspberry-pi/devices.js"),
+    thermometer,
+    relay,
+  ]);
+  /** Waits until the last line about `what` has this word. */
+  const expectLast = async (what: string, word: string) => {
+    const lines = () => devices.output.match(new RegExp(`(?<=^${what} ).*`, "gm"));
+    await expect.poll(() => lines()?.at(-1)).toBe(word);
+  };
+  let [server, thermostat] = [startUnit("plexo.service"), startUnit("thermostat.service")];
+  await expect.poll(() => server.output).toContain("no connection yet");
+  let broker = startBroker();
+  await expectLast("chiller", "OFF");
+
+  // The laptop finds the Pi, but only with the key.
+  await site.sh(
+    "laptop",
+    `cp -p ${pi.path("brewery.key")} ${pi.path("read.token")} ${laptop.folder}`,
+  );
+  await expect
+    .poll(() => sh("laptop", commandOf("npx plexo nodes")))
+    .toMatch(/^(?=.*plexo serve)(?=.*thermostat)/s);
+  expect(await sh("laptop", `PLEXO_KEY= ${commandOf("npx plexo nodes")} || true`)).not.toContain(
+    "thermostat",
+  );
+  expect(await sh("laptop", commandOf("npx plexo ask"))).toContain('"celsius":9');
+  await expectLast("chiller", "ON");
+
+  await laptop.write("script.py", blockOf("python").replace("raspberrypi.local", address));
+  await sh("laptop", "npx plexo types --format openapi --via mesh:// > openapi.json");
+  await sh(
+    "laptop",
+    `PATH=${dirname(python)}:$PATH openapi-python-client generate --path openapi.json --meta none`,
+  );
+  const setPoints = () => sh("laptop", `${python} script.py`).then((text) => text.trim());
+  expect(await setPoints()).toBe("[9]");
+
+  for (const name of ["prometheus.yml", "alertmanager.yml"])
+    await pi.write(name, shortened(readFileSync(`examples/prometheus/${name}`, "utf8")));
+  await pi.write("rules.yml", shortened(blockOf("yaml")));
+  copyFileSync(pi.path("read.token"), pi.path("plexo.token"));
+  start([
+    ...alerting.alertmanager,
+    "--config.file=alertmanager.yml",
+    "--cluster.listen-address=",
+    "--storage.path=.",
+  ]);
+  start([
+    alerting.prometheus,
+    "--config.file=prometheus.yml",
+    "--storage.tsdb.path=data",
+    "--rules.alert.resend-delay=1s",
+  ]);
+  devices.child.stdin.write("15\n");
+  await expectLast("TooWarm", "firing");
+  expect(devices.output).not.toMatch(/ThermometerSilent|ThermostatDown/);
+
+  devices.child.stdin.write("dead\n");
+  await expectLast("chiller", "OFF");
+  await expectLast("ThermometerSilent", "firing");
+  devices.child.stdin.write("12\n");
+  await expectLast("chiller", "ON");
+  await expectLast("ThermometerSilent", "resolved");
+
+  await thermostat.kill();
+  await expectLast("chiller", "OFF");
+  await expectLast("ThermostatDown", "firing");
+  expect(await setPoints()).toBe("[]");
+  thermostat = startUnit("thermostat.service");
+  await expectLast("chiller", "ON");
+
+  // A power cut, after which the thermometer is slow to report.
+  devices.child.stdin.write("dead\n");
+  await Promise.all([server, thermostat, broker].map((each) => each.kill()));
+  [thermostat, server, broker] = [
+    startUnit("thermostat.service"),
+    startUnit("plexo.service"),
+    startBroker(),
+  ];
+  await expectLast("chiller", "OFF");
+  await expect.poll(setPoints).toBe("[9]");
+  devices.child.stdin.write("11\n");
+  await expectLast("chiller", "ON");
+  for (const alert of ["ThermometerSilent", "ThermostatDown", "TooWarm"])
+    await expectLast(alert, "resolved");
+
+  const input = { topic: Reading.name, field: "value", spanMs: 169 * hourMs, bucketCount: 10_000 };
+  await laptop.write("query.json", JSON.stringify([{ name: "plot", input }]));
+  const curl = `curl -sf -H "Authorization: Bearer $(cat read.token)" -d @query.json ${address}:5590/api`;
+  const plotted = async () =>
+    JSON.parse(await sh("laptop", curl))[0].output.lines.flatMap(({ values }) => values);
+  await expect.poll(plotted).toEqual(expect.arrayContaining([7.5, 15, 11]));
+  expect(await sh("pi", `${commandOf("npx plexo export")} 2>&1`)).toContain("temperatures.xlsx");
+});
