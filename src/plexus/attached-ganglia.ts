@@ -173,7 +173,8 @@ export class AttachedGanglia {
   asksFor(topic: string): boolean {
     return this.#interest.some(topic, (holder, target) => {
       if (holder === this.#parent) return this.#parent.asksFor?.(topic) ?? true;
-      return holder !== bridge && (holder !== adapted || target !== ">");
+      if (target !== ">") return holder !== bridge;
+      return holder !== adapted && !this.#all.some(({ isOfPureBridge }) => isOfPureBridge);
     });
   }
 

@@ -20,6 +20,8 @@ export class AttachedGanglion {
   readonly ownNetwork: Segment;
   /** False if forwarding to other ganglia must go on while this one has no connection to its server. */
   isAwaitedOffline = true;
+  /** True in a program whose subscriptions to `>` all serve a bridge, such as those of its gateway and log. */
+  isOfPureBridge = false;
   #attachment: Attachment | undefined;
   readonly #junction: Junction;
   readonly #wanted = new Set<TopicPattern>();

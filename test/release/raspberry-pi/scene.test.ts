@@ -167,7 +167,12 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   ]);
   devices.child.stdin.write("15\n");
   await expectLast("TooWarm", "firing");
-  expect(devices.output).not.toMatch(/ThermometerSilent|ThermostatDown/);
+
+  // With the short durations, the others may fire before Prometheus has found its target.
+  await expect
+    .poll(() => sh("pi", "curl -sf 127.0.0.1:9090/api/v1/alerts"))
+    .not.toMatch(/Silent|Down/);
+  devices.output = "";
 
   devices.child.stdin.write("dead\n");
   await expectLast("chiller", "OFF");

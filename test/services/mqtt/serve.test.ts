@@ -56,3 +56,22 @@ test("all other parts work without the broker, and health tells", async () => {
   expect(await served.stop()).toBe(0);
   expect(String(served.command.stderr)).not.toContain("subscription failed");
 });
+
+test("the topics of devices stay on the broker, and --topic admits a plain client", async () => {
+  const { broker, send } = await startHouse();
+  const { via, program } = await openNetwork();
+  await send("koji/status", "online", true);
+  const plain = await startServe([broker.url, via]);
+  await startBrewery(await program("cellar"));
+  await expect
+    .poll(() => send("dev/other/Note/json", "1").then(() => String(plain.command.stderr)))
+    .toContain('--topic "dev.other.Note.json"');
+  expect(JSON.stringify(await plain.call("tree", { search: "" }))).not.toMatch(/koji|Note/);
+  await plain.stop();
+
+  const named = await startServe([broker.url, via, "--topic", "dev.>"]);
+  const listed = () => named.call("messages", { topic: "dev.other.Note.json", limit: 1 });
+  await expect
+    .poll(() => send("dev/other/Note/json", "2").then(listed))
+    .toMatchObject({ messages: [{ content: { json: "2" } }] });
+});

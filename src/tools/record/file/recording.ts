@@ -67,7 +67,7 @@ export async function openRecording(
     const paths = isFile ? [name] : partPaths.sort();
     for (const path of paths) {
       // Opening a complete part blocks.
-      if (parts.length % 64 === 63) await nextImmediate();
+      if (parts.length % 4 === 3) await nextImmediate();
       options.signal?.throwIfAborted();
       const maySkip = options.span !== undefined && !options.verify && path !== paths.at(-1);
       const outline = maySkip && (await Part.outline(path, zstd));

@@ -66,8 +66,11 @@ export async function bridge(
         )),
       );
     }
-    // With a third place, an outage of one must not stop the other two.
-    for (const each of plexus.internals.host.ganglia()) each.isAwaitedOffline = urls.length <= 2;
+    for (const each of plexus.internals.host.ganglia()) {
+      // With a third place, an outage of one must not stop the other two.
+      each.isAwaitedOffline = urls.length <= 2;
+      each.isOfPureBridge = transportUrls.length < urls.length;
+    }
     await answerClients(plexus, options.answered);
     for (const url of urls.filter(isHttp)) {
       const { serveHttp } = await import("plexo/http");

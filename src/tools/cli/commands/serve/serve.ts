@@ -47,7 +47,6 @@ export async function serve(
   let log: Log | undefined;
   let page: MountedConsole | undefined;
   try {
-    await plexus.adapt(">");
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
     const transports = await joinTransports(plexus, urls, flags, shell);
     page = await mountConsole(plexus, { urls, transports, tokens, log }, flags);

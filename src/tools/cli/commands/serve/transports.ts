@@ -37,6 +37,7 @@ export async function joinTransports(
   if (exposure !== undefined) report(shell, exposure);
   for (const url of flags.quiet ? [] : limited)
     report(shell, `${placeOf(url)} carries only ${relevant.join(", ")}; --topic adds others`);
+  for (const topic of [">", ...(flags.topic ?? [])]) await plexus.adapt(topic);
   const transports: Transport[] = [];
   for (const url of urls) {
     // "as": only brokers get the option `waitForServer`.
@@ -63,7 +64,7 @@ function watch(plexus: Plexus, ganglion: Ganglion, url: string): Transport {
     () => {},
   );
   const attached = plexus.internals.host.ganglia().find((each) => each.ganglion === ganglion);
-  if (attached !== undefined) attached.isAwaitedOffline = false;
+  Object.assign(attached ?? {}, { isAwaitedOffline: false, isOfPureBridge: true });
   return {
     get name() {
       return describeTransports([ganglion], [url]);
