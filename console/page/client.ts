@@ -109,7 +109,7 @@ export async function fetchDownload(
   request: DownloadRequest,
   abort: AbortSignal,
 ): Promise<{ name: string; content: Blob; notes: readonly string[] }> {
-  const response = await send("/download", request, abort);
+  const response = await send("download", request, abort);
   if (!response.ok) throw new Error(await response.text());
   const { headers } = response;
   const name = /filename="(.*)"/.exec(headers.get("content-disposition") ?? "")?.[1] ?? "plexo";
@@ -190,7 +190,7 @@ async function send(path: string, body: unknown, abort?: AbortSignal): Promise<R
 }
 
 async function post(calls: readonly unknown[], abort?: AbortSignal): Promise<readonly Result[]> {
-  const response = await send("/api", calls, abort);
+  const response = await send("api", calls, abort);
   if (!response.ok) {
     const error = `${response.status} ${await response.text()}`;
     return calls.map(() => ({ error }));

@@ -50,7 +50,7 @@ export interface BackendOptions {
   readonly network?: NetworkOptions | undefined;
   readonly log?: LogOptions | undefined;
   /** With `network`, in place of `log`. */
-  readonly ownLog?: (OwnLogOptions & { readonly problem: () => string | undefined }) | undefined;
+  readonly ownLog?: OwnLogOptions | undefined;
   readonly historyBytesMax: number | undefined;
 }
 

@@ -9,6 +9,8 @@ import { type LogOptions, RecordingLoader } from "./recording-loader.ts";
 import { seamOf } from "./seam.ts";
 
 export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
+  /** Why the log loses events now. */
+  readonly problem: () => string | undefined;
   /** How often the log takes over. Default: 6 hours. */
   readonly renewMs?: number | undefined;
 }
@@ -29,6 +31,8 @@ export class OwnLog {
   readonly #stop = new AbortController();
   #seamMs: number;
   #opening: Promise<void> | undefined;
+  /** True once the live history may have messages that the log lacks. It then stays. */
+  #hasGap = false;
   #userCount = 0;
   #usedMs = 0;
   #renewedMs = performance.now();
@@ -78,9 +82,10 @@ export class OwnLog {
   }
 
   #check(renewMs: number): void {
+    this.#hasGap ||= this.#options.problem() !== undefined;
     if (this.#userCount > 0) return;
     const nowMs = performance.now();
-    const isDue = nowMs >= this.#renewedMs + renewMs;
+    const isDue = !this.#hasGap && nowMs >= this.#renewedMs + renewMs;
     if (isDue || this.problem !== undefined || nowMs > this.#usedMs + idleMs) void this.#unload();
     if (!isDue) return;
     this.#renewedMs = nowMs;

@@ -27,7 +27,7 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     ?stream=NAME                 stores messages, and delivers stored ones
     ?waitForServer               waits for a server that is not running yet`,
   async make(url, options) {
-    const { options: ofUrl, isTlsOff } = readNatsUrl(url);
+    const { options: ofUrl, isTlsOff, passwordFile } = readNatsUrl(url);
     checkOptions<OpenNatsOptions>("openGanglion", options, natsLimitTable);
     const { NatsGanglion } = await import("../nats.ts");
     if (isTlsOff && options.tls !== undefined) {
@@ -36,10 +36,16 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     // Merge, because a URL can set only some of the TLS options.
     const tls = ofUrl.tls && { tls: { ...options.tls, ...ofUrl.tls } };
     const stream = ofUrl.stream && { stream: { ...options.stream, ...ofUrl.stream } };
-    return new NatsGanglion({ ...options, ...ofUrl, ...tls, ...stream });
+    const login = passwordFile !== undefined && { password: await readPassword(passwordFile) };
+    return new NatsGanglion({ ...options, ...ofUrl, ...tls, ...stream, ...login });
   },
   hasSubjects: true,
 };
+
+async function readPassword(path: string): Promise<string> {
+  const { readSecretFile } = await import("../../io/key-file.ts");
+  return (await readSecretFile(path)).replace(/^\uFEFF|\r?\n$/g, "");
+}
 
 /** Only `false` and `0` turn it off, so that a mistake never weakens a connection. */
 const asTls: Reader<boolean> = (text, name) => {
@@ -55,6 +61,8 @@ const parameters = {
   inbox: asText,
   credentials: asFile,
   nkey: asFile,
+  user: asText,
+  passwordFile: asFile,
   ca: asFile,
   tls: asTls,
   waitForServer: asFlag,
@@ -70,6 +78,7 @@ interface NatsUrl {
   readonly options: NatsOptions;
   /** True for `tls=false`, which does not require TLS. */
   readonly isTlsOff: boolean;
+  readonly passwordFile?: string;
 }
 
 /** Parses without `URL`, which would take a comma-separated list of servers for one host. */
@@ -80,11 +89,11 @@ export function readNatsUrl(url: string): NatsUrl {
   if (place.includes("@")) {
     throw urlError(
       url,
-      "it has credentials in it, where they would be seen in logs; name a file (?credentials=FILE), or " +
-        "give user and password as options",
+      "it has credentials in it, where they would be seen in logs; write ?credentials=FILE or " +
+        "?user=NAME&passwordFile=FILE, or give user and password as options",
     );
   }
-  const values = readParameters(url, new URLSearchParams(query), parameters);
+  const { passwordFile, ...values } = readParameters(url, new URLSearchParams(query), parameters);
   const { inbox, credentials, nkey, ca, tls, stream, service, from, domain, ...others } = values;
   if (tls === false && ca !== undefined) {
     throw urlError(url, "it has tls=false, but ca requires TLS; remove one of them");
@@ -102,5 +111,5 @@ export function readNatsUrl(url: string): NatsUrl {
     stream:
       stream === undefined ? undefined : withoutUndefined({ name: stream, service, from, domain }),
   });
-  return { options, isTlsOff: tls === false };
+  return { options, isTlsOff: tls === false, ...withoutUndefined({ passwordFile }) };
 }

@@ -43,6 +43,8 @@ type Route = (call: Call) => Promise<readonly [number, string, string?] | void>;
  * ```
  */
 export class HttpGateway implements AsyncDisposable {
+  /** @internal Further families for `/metrics`. */
+  otherMetrics = (): string => "";
   readonly #plexus: Plexus;
   readonly #options: HttpGatewayOptions;
   readonly #limits: Limits;
@@ -321,7 +323,11 @@ export class HttpGateway implements AsyncDisposable {
       ([status, count]): Sample => [{ status: `${status}` }, count],
     );
     const responses = textOf("plexo_http_responses", "counter", "Responses of the gateway", counts);
-    return [200, values + responses + openMetrics(this.#plexus), openMetricsContentType];
+    return [
+      200,
+      values + responses + this.otherMetrics() + openMetrics(this.#plexus),
+      openMetricsContentType,
+    ];
   }
 }
 

@@ -38,7 +38,10 @@ export async function listenHttp(
     const address = formatAddress({ host, port: (server.address() as AddressInfo).port });
     return { server, origin: `${tls ? "https" : "http"}://${address}` };
   } catch (cause) {
-    const what = `cannot listen on ${formatAddress({ host, port })}`;
+    const isOfTls = tls && !(cause instanceof Error && "syscall" in cause);
+    const what = isOfTls
+      ? `${cert} and ${key} are not a certificate and its key, in PEM`
+      : `cannot listen on ${formatAddress({ host, port })}`;
     throw new TransportError(because(what, cause), { cause });
   }
 }

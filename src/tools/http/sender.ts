@@ -117,7 +117,9 @@ export class Sender {
     const carriers = all.filter(({ ganglion }) => ganglion.external && ganglion.capable(topic));
     const down = carriers.filter(({ isOffline }) => isOffline);
     const isReached = carriers.some((each) => !each.isOffline && each.receivers(topic) !== 0);
-    return isReached || down.length === 0 ? down.map(({ ganglion }) => ganglion.name) : undefined;
+    return isReached || down.every(({ isAwaitedOffline }) => !isAwaitedOffline)
+      ? down.map(({ ganglion }) => ganglion.name)
+      : undefined;
   }
 
   #flushConnected(): Promise<unknown> {

@@ -1,7 +1,9 @@
 /** `plexo serve` with real processes, and transports without a broker. */
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { request } from "node:http";
+import { get } from "node:https";
 import { resolve } from "node:path";
 import process from "node:process";
 import { Neuron, NoAnswerError, openGanglion, Plexus, Question } from "plexo";
@@ -10,6 +12,7 @@ import { Network } from "plexo/network";
 import { openRecording } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
+import { makeCertificates } from "../../services/nats/certificates.ts";
 import { level, namespace, ping, startBrewery, valve } from "../../support/console/brewery.ts";
 import { openNetwork, startProgram } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
@@ -259,6 +262,9 @@ test("a full disk stops only the log, also at the start", { tags: "long" }, asyn
   ]);
   expect((await served.call("status", {})).fileProblem).toContain("disk is full");
   expect(String(served.command.stderr)).toContain("is full");
+  expect(await (await served.request("/metrics")).text()).toContain(
+    'plexo_serve_part_ok{part="log"} 0',
+  );
 
   rmSync(file("disk/other"));
   await expect
@@ -266,6 +272,37 @@ test("a full disk stops only the log, also at the start", { tags: "long" }, asyn
     .toMatchObject({ isOk: true });
   expect(await served.stop()).toBe(0);
   expect(await levelsIn(file("disk/log.mcap"))).toContain(2);
+});
+
+test("the log goes on after its parts are deleted", { tags: "long" }, async (context) => {
+  needs("Linux", context);
+  const [{ via, program }, file] = [await openNetwork(), makeFolder()];
+  const served = await startServe([via, "--log", file("log.mcap"), "--max-size", "1GB"]);
+  const cellar = await program("cellar");
+  await cellar.transmit(level, 1);
+  await expect.poll(() => levelsIn(file("log.mcap"))).toEqual([1]);
+  rmSync(file("log.part-000001.mcap"));
+  await expect
+    .poll(() => cellar.transmit(level, 2).then(() => levelsIn(file("log.mcap"))))
+    .toContain(2);
+  expect(await served.stop()).toBe(0);
+  expect(served.command.stderr.lines).toEqual([expect.stringContaining("was deleted or moved")]);
+});
+
+test("it serves TLS, and names files that do not fit", async () => {
+  const { via } = await openNetwork();
+  using certificates = makeCertificates();
+  const { certFile: cert, keyFile: key } = certificates.addressed;
+  const ca = readFileSync(certificates.caFile, "utf8");
+  const { origin, socketUrl, token } = await startServe([via, "--cert", cert, "--key", key]);
+  const options = { ca, headers: { authorization: `Bearer ${token}` } };
+  const [response] = await once(get(`${origin}/health`, options), "response");
+  expect(response.resume().statusCode).toBe(200);
+  await using socket = await openGanglion(socketUrl as "wss://", { token, ca });
+  expect(socket.status.getSnapshot().state).toBe("connected");
+  const swapped = spawnServe([via, "--cert", key, "--key", key]);
+  expect(await swapped.exitCode).toBe(1);
+  expect(String(swapped.stderr)).toContain("are not a certificate and its key");
 });
 
 test("a second copy ends before it joins the network", async () => {
@@ -280,6 +317,10 @@ test.for([
   ["--log log.mcap", "--log needs a limit"],
   ["--max-size 1GB", "need --log"],
   ["--cert a.pem", "both --cert and --key"],
+  ["--cert  --key ", "both --cert and --key"],
+  ["--publish-by-get a.B.json", "needs --publish-token-file"],
+  ["bogus:// --print-unit --token-file NEW", "unknown scheme"],
+  ["mqtt://a:secret@127.0.0.1 --print-unit --token-file NEW", "mqtt://LOGIN@"],
   ["http://127.0.0.1:0?bind", "gateway of its own"],
   ["--print-unit", "needs --token-file"],
   ["--topic a..b", "a..b"],

@@ -12,7 +12,11 @@ import { makeFolder } from "../../support/console/running-serve.ts";
 
 const schema = z.object({ n: z.number() });
 
-test.for([true, false])("each message is shown and downloaded once; kept: %s", async (keep) => {
+test.for([
+  { keep: true, isFull: false },
+  { keep: false, isFull: false },
+  { keep: true, isFull: true },
+])("each message is shown and downloaded once: %o", async ({ keep, isFull }) => {
   const Count = new Neuron("Count", namespace, jsonCodec(schema), { keep });
   const path = makeFolder()("log.mcap");
   const recorder = await createRecorder({ path, totalBytesMax: 1e9, flushMs: 100 });
@@ -26,12 +30,12 @@ test.for([true, false])("each message is shown and downloaded once; kept: %s", a
         plexus,
         places: [],
         troubles: () => [],
-        onEvent: (event) => void recorder.write(event),
+        onEvent: (event) => isFull || recorder.write(event),
       } as never,
       ownLog: {
         names: [],
         renewMs: 300,
-        problem: () => undefined,
+        problem: () => (isFull ? "The disk is full." : undefined),
         reopen: () => (openCount++, openRecording(path)),
       },
     },

@@ -109,10 +109,14 @@ function livingValues(): Values {
 /** Returns a reactant that reports an older value of a sender and key after a newer one. */
 function inOrder(what: string, stepMin: 0 | 1): (thing: Thing) => void {
   const last = new Map<string, number>();
+  const lastSenders = new Map<Thing["key"], string>();
   return ({ sender, key, serial: number }) => {
+    // The current value comes again after an outdated one of another sender.
+    const mayRepeat = lastSenders.get(key) !== sender;
+    lastSenders.set(key, sender);
     const row = `${sender} ${key}`;
     const before = last.get(row) ?? 0;
-    if (number < before + stepMin) {
+    if (number < before + (mayRepeat ? 0 : stepMin)) {
       tell({ event: "fault", message: `${name}: ${what} got ${number} of ${row} after ${before}` });
     }
     last.set(row, Math.max(before, number));

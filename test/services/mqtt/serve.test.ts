@@ -1,6 +1,8 @@
 /** `plexo serve` with a broker that starts later, and one that stops. */
+import { Neuron } from "plexo";
+import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
-import { level, ping, startBrewery, valve } from "../../support/console/brewery.ts";
+import { level, namespace, ping, startBrewery, valve } from "../../support/console/brewery.ts";
 import { openNetwork } from "../../support/console/network.ts";
 import { startServe } from "../../support/console/running-serve.ts";
 import { connectDevices, startHouse } from "./house.ts";
@@ -15,6 +17,8 @@ test("all other parts work without the broker, and health tells", async () => {
   const state = panel.state(level);
   const problems = async () =>
     (await served.json("/health")).parts.flatMap(({ problem }) => problem ?? []);
+  const Note = new Neuron("Note", namespace, jsonCodec(), { keep: true });
+  await panel.transmit(Note, 0);
   const worksWithout = async (problem: string) => {
     await expect.poll(problems).toEqual([problem]);
     await brewery.seenBy(served);
@@ -24,6 +28,8 @@ test("all other parts work without the broker, and health tells", async () => {
       entries: [{ value: 7, isStale: false }],
     });
     expect(await served.json(`/ask/${ping.name}`, 1)).toBe(2);
+    // Only the log and the console subscribe to this one.
+    expect((await served.request(`/topics/${Note.name}`, 1)).status).toBe(202);
     const post = () => served.json(`/topics/${valve.name}`, { percent: 1 });
     // More than the queue for the broker holds.
     for (let count = 0; count < 1_100; count++)

@@ -1,6 +1,7 @@
 /** Writes events into one file after another, each of which can be read alone. */
 
 import { systemClock } from "../../../io/clock.ts";
+import { fileExists } from "../../../io/large-file.ts";
 import { freeBytesBeside, sizeOf } from "../../../io/part-files.ts";
 import { StoreError } from "../../../util/errors.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
@@ -54,6 +55,7 @@ export class PartWriter {
   /** Messages that a full disk has cost, and that no part counts yet. */
   #unrecordedCount = 0;
   #lastMs = 0;
+  #checkedMs = 0;
   #finishedBytes = 0;
   /** True if events were left out since the last part, so that the moment may contain news. */
   #hasSkipped = false;
@@ -87,12 +89,24 @@ export class PartWriter {
   write(event: MonitorEvent): Wait {
     const part = this.#part;
     this.#lastMs = event.timeMs;
+    if (part !== undefined && Math.abs(event.timeMs - this.#checkedMs) > retryMs)
+      void this.#check(part);
     if (part !== undefined && fits(part, event)) return this.#append(part, event);
     if (systemClock.nowMs() < (this.#retryMs ?? 0)) return this.#lose(event);
     // The payload is valid only during this call.
     return this.#writeLater(
       event.kind === "message" ? { ...event, payload: new Uint8Array(event.payload) } : event,
     );
+  }
+
+  /** A logger must not go on writing into a part that somebody has deleted. */
+  async #check(part: Part): Promise<void> {
+    this.#checkedMs = this.#lastMs;
+    if (!this.#settings.isLogger || (await fileExists(part.path))) return;
+    if (part !== this.#part || !(Number(part.endMs) > Number.NEGATIVE_INFINITY)) return;
+    this.#settings.onWarning(`${part.path} was deleted or moved; recording goes on in a new part`);
+    part.endMs = Number.NEGATIVE_INFINITY;
+    this.#hasSkipped = true;
   }
 
   /** Writes only what the event leaves behind, at the start of the next part. */

@@ -1,7 +1,9 @@
 /** The command line of `plexo serve`. */
 import type { Command } from "commander";
 import { UsageError } from "plexo";
-import { checkDistinct } from "../../connect/via.ts";
+import { checkPattern } from "../../../../core/topic.ts";
+import { openable } from "../../../../ganglion/openable.ts";
+import { checkDistinct, withLoginHidden } from "../../connect/via.ts";
 import { parsePositiveDuration } from "../../duration.ts";
 import {
   append,
@@ -71,6 +73,8 @@ export function addServe(program: Command, shell: Shell, finish: (exitCode: numb
 /** @throws {UsageError} */
 function check(urls: readonly string[], flags: ServeFlags): void {
   checkDistinct(urls);
+  for (const pattern of [flags.topic, flags.ignore, flags.answer].flatMap((each) => each ?? []))
+    checkPattern(pattern);
   const { log, maxSize, flushEvery = 500, cert, key, tokenFile, printUnit } = flags;
   const problems = [
     urls.some((url) => /^\s*https?:/i.test(url)) &&
@@ -78,9 +82,21 @@ function check(urls: readonly string[], flags: ServeFlags): void {
     log !== undefined && maxSize === undefined && "--log needs a limit, such as --max-size 20GB",
     !log && (maxSize ?? flags.flushEvery) && "--max-size and --flush-every need --log FILE",
     (flushEvery < 100 || flushEvery > 3_600_000) && "--flush-every takes a time from 0.1s to 1h",
-    (cert === undefined) !== (key === undefined) && "TLS needs both --cert and --key",
+    (cert ?? key) !== undefined && !(cert && key) && "TLS needs files for both --cert and --key",
+    flags.publishByGet && !flags.publishTokenFile && "--publish-by-get needs --publish-token-file",
     printUnit && !tokenFile && "a service needs --token-file, or each restart changes its token",
   ];
   const problem = problems.find((each) => typeof each === "string");
   if (problem !== undefined) throw new UsageError(problem);
+  // A unit is printed without opening them. Everybody can read it.
+  const wrong = urls.find((url) => !isOpenable(url) || /:\/\/[^/?]*@/.test(url));
+  if (printUnit && wrong !== undefined)
+    throw new UsageError(
+      `${withLoginHidden(wrong)} has an unknown scheme, or a login in place of its file`,
+    );
+}
+
+function isOpenable(url: string): boolean {
+  const scheme = url.trim().toLowerCase().split(":")[0];
+  return openable.some(({ schemes }) => schemes.some((each) => each === scheme));
 }

@@ -8,6 +8,7 @@ import { isSameSecret } from "../../../../io/websocket-listener.ts";
 import { tokenOf } from "../../../http/access.ts";
 import { listenHttp } from "../../../http/listen.ts";
 import { Problem } from "../../../http/problem.ts";
+import { type Sample, textOf } from "../../../metric-text.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
@@ -70,6 +71,10 @@ export async function serve(
       parts.push({ name: "websocket", problem: () => undefined });
     else if (!quiet)
       report(shell, "WebSocket clients cannot connect; for them, run: npm install ws");
+    gateway.otherMetrics = () => {
+      const samples = parts.map((part): Sample => [{ part: part.name }, part.problem() ? 0 : 1]);
+      return textOf("plexo_serve_part_ok", "gauge", "Whether a part of plexo serve works", samples);
+    };
     start((request, response) => {
       const [path = ""] = request.url?.split("?") ?? [];
       if (path === "/health") respondWithHealth(request, response, parts, tokens);
@@ -92,9 +97,12 @@ export async function serve(
     server.close();
     server.closeAllConnections();
     // This sends the fallbacks of relays, and also closes the gateway and the WebSocket server.
-    await plexus.close().finally(stopReports);
-    await page?.close();
-    await log?.close();
+    try {
+      await plexus.close().finally(stopReports);
+    } finally {
+      await page?.close();
+      await log?.close();
+    }
   }
 }
 

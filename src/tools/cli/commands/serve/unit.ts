@@ -35,6 +35,7 @@ export async function printUnit(args: readonly string[], shell: Shell): Promise<
     ...(keyFile ? [`Environment=${quoted(`PLEXO_KEY=${resolve(keyFile)}`)}`] : []),
     "NoNewPrivileges=yes",
     "Restart=always",
+    "RestartPreventExitStatus=2",
     "RestartSec=2",
     "TimeoutStopSec=30",
     "",
