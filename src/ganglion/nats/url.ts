@@ -78,7 +78,7 @@ interface NatsUrl {
   readonly options: NatsOptions;
   /** True for `tls=false`, which does not require TLS. */
   readonly isTlsOff: boolean;
-  readonly passwordFile?: string;
+  readonly passwordFile?: string | undefined;
 }
 
 /** Parses without `URL`, which would take a comma-separated list of servers for one host. */

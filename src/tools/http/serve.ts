@@ -60,7 +60,7 @@ export async function serveHttp(
   if (!/^https?:\/\/[^/?#]*\/?(?:\?|$)/i.test(url))
     throw urlError(url, "write it as http://127.0.0.1:8080?bind");
   const { address, query } = parseAuthority(url, scheme === "https" ? 443 : 80);
-  const { host = allHosts } = address;
+  const { host = allHosts, port = 0 } = address;
   const { bind, tokenFile, publishTokenFile, cert, key, staleAfter, ...others } = readParameters(
     url,
     query,
@@ -84,7 +84,7 @@ export async function serveHttp(
       `other machines can reach ${host}, so it needs a token; add &tokenFile=FILE`,
     );
   const gateway = new HttpGateway(plexus, all, host);
-  const listening = listenHttp({ host, port: address.port, cert, key }, gateway.handle);
+  const listening = listenHttp({ host, port, cert, key }, gateway.handle);
   const { server, origin } = await listening.catch(async (cause: unknown) => {
     await gateway.close();
     throw cause;

@@ -1,5 +1,5 @@
 /** The transports that `plexo serve` bridges: what each carries, and whether it works. */
-import type { Ganglion, OpenOptions, Plexus } from "plexo";
+import type { OpenOptions, Plexus } from "plexo";
 import { makeGanglion } from "../../../../ganglion/open.ts";
 import { describeTransports } from "../../connect/listen.ts";
 import { report, type Shell } from "../../shell.ts";
@@ -55,7 +55,11 @@ export async function joinTransports(
   return transports;
 }
 
-function watch(plexus: Plexus, ganglion: Ganglion, url: string): Transport {
+function watch(
+  plexus: Plexus,
+  ganglion: Awaited<ReturnType<typeof makeGanglion>>,
+  url: string,
+): Transport {
   const opened = Promise.resolve(ganglion.opened);
   let isOpen = false;
   // The caller reports the failure.
