@@ -40,7 +40,8 @@ export async function measureServe(path: string, idleMs: number): Promise<readon
   const report = () => devices.publish(`tank/${count++ % sensorCount}`, `${performance.now()}`);
   let timer = setInterval(report, 10_000 / sensorCount);
   try {
-    await setTimeout(idleMs / 2);
+    // The start, and the compiler's first work, are over by then.
+    await setTimeout(2 * idleMs);
     const cpuMs = server.cpuMs;
     await setTimeout(idleMs);
     const [share, idleBytes] = [(server.cpuMs - cpuMs) / idleMs, server.residentBytes];

@@ -1,5 +1,6 @@
 /** Generates the log of a brewery, as `plexo record --part-time 1h` leaves it. */
-import { readFile } from "node:fs/promises";
+import { cp, mkdir, readFile, rename, rm, stat } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
 import { createRecorder, openRecording, repairRecording } from "plexo/record";
 
 export const logTopic = "dev.brewery.Temperature.json";
@@ -9,10 +10,6 @@ export interface LogOptions {
   /** The name of the recording, such as `log.mcap`. */
   readonly path: string;
   readonly days: number;
-  /** The time between two readings of one sensor. Default: 10 s. */
-  readonly intervalMs?: number;
-  /** Default: now. */
-  readonly endMs?: number;
 }
 
 const properties = { tank: { type: "string" }, celsius: { type: "number", unit: "°C" } };
@@ -22,13 +19,29 @@ const schema = {
 };
 const kept = { hasKeys: true, keyField: "tank", isDurable: false, keyCount: 1 };
 const dayMs = 86_400_000;
+/** The time between two readings of one sensor. */
+const intervalMs = 10_000;
 
 /**
- * Each sensor is a program with one tank. Its readings drift around a set-point, and follow the day.
+ * Writing a month takes minutes, so a log is reused for three hours. `path` must end in `log.mcap`.
  * @returns The number of readings.
  */
-export async function makeLog(options: LogOptions): Promise<number> {
-  const { path, days, intervalMs = 10_000, endMs = Date.now() } = options;
+export async function makeLog({ path, days }: LogOptions): Promise<number> {
+  const cached = resolve(".cache/bench", `log-${days}d`);
+  const madeMs = (await stat(cached).catch(() => undefined))?.mtimeMs ?? 0;
+  if (Date.now() - madeMs > 3 * 3_600_000) {
+    const unfinished = `${cached}.new`;
+    for (const each of [cached, unfinished]) await rm(each, { recursive: true, force: true });
+    await mkdir(unfinished, { recursive: true });
+    await writeLog(join(unfinished, "log.mcap"), days);
+    await rename(unfinished, cached);
+  }
+  await cp(cached, dirname(path), { recursive: true });
+  return Math.floor((days * dayMs) / intervalMs) * sensorCount;
+}
+
+/** Each sensor is a program with one tank. Its readings drift around a set-point, and follow the day. */
+async function writeLog(path: string, days: number): Promise<void> {
   let seed = 1;
   const random = (): number => (seed = (seed * 48_271) % 2_147_483_647) / 2_147_483_647;
   const hex = (): string => Math.floor(2 ** 32 * random()).toString(16);
@@ -40,7 +53,7 @@ export async function makeLog(options: LogOptions): Promise<number> {
     drift: 0,
   }));
   const recorder = await createRecorder({ path, partMs: 3_600_000 });
-  const startMs = endMs - days * dayMs;
+  const startMs = Date.now() - days * dayMs;
   const topic = logTopic;
   for (const { id, tank } of sensors) {
     const [timeMs, name] = [startMs, `probe-${tank}`];
@@ -77,5 +90,4 @@ export async function makeLog(options: LogOptions): Promise<number> {
     const isUnpacked = (await readFile(part)).subarray(0, 128).includes("unpacked");
     if (isUnpacked) await repairRecording(part, part, { overwrite: true });
   }
-  return rounds * sensorCount;
 }
