@@ -110,7 +110,8 @@ export class KeptTopic {
     }
     if (key !== "") this.#hasHadKey = true;
     else if (label !== undefined && this.#awaitsKeys) return isNew;
-    const metadata = { key, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
+    const { version } = impulse;
+    const metadata = { key, version, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
     if (isNew)
       this.#owner.subscriber.record(this.#neuron, label, metadata, key ? impulse.bytes : undefined);
     return isNew;

@@ -52,7 +52,9 @@ test.each(["react", "vue", "svelte"])("the page in %s", async (framework) => {
   await page.locator("input").fill("99");
   await page.click("button");
   await expect.poll(texts("output")).toEqual([expect.stringContaining("choose 0 to 30 °C")]);
-  await page.locator("input").fill("15");
+  // `fill` empties the field without an event, so a render in between would bring back 99.
+  await page.$eval("input", (input) => (input.focus(), input.select()));
+  await page.keyboard.type("15");
   await page.click("button");
   await expect.poll(texts("output")).toEqual(["Tank B is set to 15 °C."]);
   await expect.poll(setPoints).toEqual(["12 °C", "15 °C", "4 °C"]);
