@@ -130,10 +130,10 @@ test("plexo-multicast: the programs find each other in any order, and again afte
   const third = start("plexo-multicast", "third", url);
   await Promise.all([first.prints("from third"), third.prints("from first")]);
   for (const each of [first, third]) each.kill("SIGINT");
-  for (const each of [first, third]) {
-    await each.ended;
-    expect(each.complaints).toBe("");
-  }
+  await Promise.all([first.ended, third.ended]);
+  // The first reports the crash if the restart has taken some seconds.
+  expect(first.complaints).toMatch(/^(?:.*has fallen silent.*\n.*--trace-warnings.*\n)?$/);
+  expect(third.complaints).toBe("");
 });
 
 test("a panel that is started later shows how the doors are, each change, and what is outdated", async () => {

@@ -37,7 +37,7 @@ Examples:
 export function addServe(program: Command, shell: Shell, finish: (exitCode: number) => void): void {
   program
     .command("serve")
-    .summary("run a bridge, a log, the console and HTTP")
+    .summary("run a bridge, log, console and HTTP")
     .description("Bridge the URLs, record them, and serve the console, HTTP and WebSocket clients.")
     .argument("<url...>", "the transports")
     .option("--log <file>", "record into the parts of this file")
