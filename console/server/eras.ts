@@ -42,9 +42,14 @@ export class Eras {
 
   /** Begins a new history at `timeMs`, and drops all but the one before it. */
   renew(timeMs: number): void {
-    for (const history of this.all.splice(0, this.all.length - 1)) history.release();
+    this.dropEarlier();
     const { lastMs } = this.#current;
     if (lastMs !== undefined && timeMs > lastMs) this.#continue(timeMs, timeMs, false);
+  }
+
+  /** Keeps only the current history. */
+  dropEarlier(): void {
+    for (const history of this.all.splice(0, this.all.length - 1)) history.release();
   }
 
   /** Ends the current history. The programs, types and kept values carry over. */

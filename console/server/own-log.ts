@@ -16,7 +16,10 @@ export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
 }
 
 const idleMs = 15 * 60_000;
-const checkMs = 60_000;
+const retryMs = 60_000;
+const checkMs = 2_000;
+/** A larger change between the two clocks is a step. */
+const stepMsMin = 2_000;
 
 export class OwnLog {
   /** Undefined while no page needs it, and if the log has nothing before the live history. */
@@ -30,11 +33,14 @@ export class OwnLog {
   readonly #timer: NodeJS.Timeout;
   readonly #stop = new AbortController();
   #seamMs: number;
+  /** The events' clock minus the monotonic one, when the seam was chosen. */
+  #offsetMs: number;
   #opening: Promise<void> | undefined;
   /** True once the live history may have messages that the log lacks. It then stays. */
   #hasGap = false;
   #userCount = 0;
   #usedMs = 0;
+  #retryAtMs = Number.POSITIVE_INFINITY;
   #renewedMs = performance.now();
 
   constructor(options: OwnLogOptions, live: Eras, clock: () => number, bytesMax: number) {
@@ -44,6 +50,7 @@ export class OwnLog {
     this.#clock = clock;
     this.#bytesMax = bytesMax;
     this.#seamMs = clock();
+    this.#offsetMs = this.#seamMs - performance.now();
     this.#timer = setInterval(() => this.#check(renewMs), Math.min(checkMs, renewMs)).unref();
   }
 
@@ -78,6 +85,7 @@ export class OwnLog {
       this.loader = new RecordingLoader(options, this.#bytesMax, seam);
     } catch (error) {
       this.problem = `It cannot be read: ${reasonOf(error)}.`;
+      this.#retryAtMs = performance.now() + retryMs;
     }
   }
 
@@ -85,19 +93,31 @@ export class OwnLog {
     this.#hasGap ||= this.#options.problem() !== undefined;
     if (this.#userCount > 0) return;
     const nowMs = performance.now();
-    const isDue = !this.#hasGap && nowMs >= this.#renewedMs + renewMs;
-    if (isDue || this.problem !== undefined || nowMs > this.#usedMs + idleMs) void this.#unload();
-    if (!isDue) return;
-    this.#renewedMs = nowMs;
-    // The last period stays, so the log has long been flushed up to the seam.
-    const { firstMs } = this.#live.current;
-    if (firstMs !== undefined && this.#live.all.length > 1) this.#seamMs = firstMs;
-    this.#live.renew(this.#clock());
+    const hasStepped = Math.abs(this.#clock() - nowMs - this.#offsetMs) > stepMsMin;
+    if (!this.#hasGap && (hasStepped || nowMs >= this.#renewedMs + renewMs))
+      this.#renew(hasStepped);
+    else if (nowMs > Math.min(this.#usedMs + idleMs, this.#retryAtMs)) void this.#unload();
+  }
+
+  /**
+   * The last period normally stays live, so the log has long been flushed up to the seam.
+   * @param hasStepped A machine without a clock battery starts in the past, where the seam hides the log.
+   */
+  #renew(hasStepped: boolean): void {
+    const [live, timeMs] = [this.#live, this.#clock()];
+    void this.#unload();
+    this.#renewedMs = performance.now();
+    this.#offsetMs = timeMs - this.#renewedMs;
+    if (hasStepped) this.#seamMs = timeMs;
+    else if (live.all.length > 1) this.#seamMs = live.current.firstMs ?? this.#seamMs;
+    live.renew(timeMs);
+    if (hasStepped) live.dropEarlier();
   }
 
   async #unload(): Promise<void> {
     const { loader } = this;
     this.loader = this.problem = this.#opening = undefined;
+    this.#retryAtMs = Number.POSITIVE_INFINITY;
     await loader?.close();
   }
 }

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { createRecorder, openRecording } from "plexo/record";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { createBackend } from "../../../console/server/backend.ts";
 import { level, namespace } from "../../support/console/brewery.ts";
@@ -79,4 +79,39 @@ test.for([
   expect(entries).toMatchObject([{ content: { json: "7" } }]);
   expect(entries[0].stale).toBeUndefined();
   expect(openCount).toBeGreaterThan(0);
+});
+
+test("the log appears when a clock that was behind at the start is set", async () => {
+  const Count = new Neuron("Count", namespace, jsonCodec(schema));
+  const path = makeFolder()("log.mcap");
+  const recorder = await createRecorder({ path, totalBytesMax: 1e9, flushMs: 100 });
+  const message = { kind: "message", role: "message", topic: Count.name, sequence: 0 } as const;
+  const payload = Buffer.from('{"n":1}');
+  await recorder.write({
+    ...message,
+    payload,
+    sender: "00000000000000a1",
+    timeMs: Date.now() - 3_600_000,
+  });
+  await expect.poll(async () => (await openRecording(path)).info.messageCount).toBe(1);
+  const realNow = Date.now.bind(Date);
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => realNow() - 86_400_000);
+  const plexus = new Plexus({ visibility: "hidden" });
+  const backend = createBackend(
+    {
+      historyBytesMax: 2 ** 24,
+      network: { plexus, places: [], troubles: () => [] } as never,
+      ownLog: { names: [], problem: () => undefined, reopen: () => openRecording(path) },
+    },
+    true,
+  );
+  onTestFinished(async () => {
+    clock.mockRestore();
+    await Promise.all([backend.close(), plexus.close(), recorder.close()]);
+  });
+  const call = { name: "messages", input: { topic: Count.name, limit: 9 } };
+  const listed = async () => (await backend.call(call, "full")).output.messages;
+  expect(await listed()).toEqual([]);
+  clock.mockRestore();
+  await expect.poll(listed).toMatchObject([{ content: { json: '{"n":1}' } }]);
 });
