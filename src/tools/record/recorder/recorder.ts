@@ -46,7 +46,7 @@ export interface Recorder extends AsyncDisposable {
 /** A recorder that you feed with the events of your own `Monitor`. */
 export interface EventRecorder extends Recorder {
   /** True while a recorder with parts waits for room on the disk, and loses its events. */
-  readonly isDiskFull: boolean;
+  readonly isDiskFull?: boolean;
   /**
    * Records an event, and copies its payload. After `close()` or a failure it does nothing.
    * @returns A promise while the disk is behind; it never rejects. If you do not wait for it, messages
