@@ -371,5 +371,6 @@ test("--print-unit quotes the arguments for systemd, and creates nothing", async
   const verified = spawnSync("systemd-analyze", ["verify", file("plexo.service")], {
     encoding: "utf8",
   });
-  if (verified.error === undefined) expect([verified.status, verified.stderr]).toEqual([0, ""]);
+  context.skip(verified.error !== undefined, "the rest needs systemd-analyze");
+  expect([verified.status, verified.stderr]).toEqual([0, ""]);
 });

@@ -99,7 +99,7 @@ export class PartWriter {
     );
   }
 
-  /** A logger must not go on writing into a part that somebody has deleted. */
+  /** A logger must not go on writing into a deleted part. */
   async #check(part: Part): Promise<void> {
     this.#checkedMs = this.#lastMs;
     if (!this.#settings.isLogger || (await fileExists(part.path))) return;

@@ -11,8 +11,8 @@ import { countText } from "../../output/quantity.ts";
 import { Screen } from "../../output/screen.ts";
 import { exitCodes, Interruption, interrupted, report, type Shell } from "../../shell.ts";
 import { answerClients } from "./answer.ts";
+import { keptByBridge, loadRoutesFor } from "./devices.ts";
 import { exposureWarning } from "./exposure.ts";
-import { keptByBridge, loadRoutesFor } from "./routes-module.ts";
 
 export interface BridgeOptions {
   /** The topics and patterns to forward. */

@@ -1,28 +1,22 @@
 /** `plexo serve`: a bridge, a log, the console, the HTTP gateway and a WebSocket server in one process. */
-import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
+import type { RequestListener, Server } from "node:http";
 import { Plexus, UsageError } from "plexo";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion, type WebSocketServerOptions } from "plexo/websocket/server";
 import { isLoopback } from "../../../../ganglion/websocket/request-filter.ts";
-import { isSameSecret } from "../../../../io/websocket-listener.ts";
-import { tokenOf } from "../../../http/access.ts";
 import { listenHttp } from "../../../http/listen.ts";
-import { Problem } from "../../../http/problem.ts";
-import { type Sample, textOf } from "../../../metric-text.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
-import { keptByBridge } from "../bridge/routes-module.ts";
+import { keptByBridge } from "../bridge/devices.ts";
 import { loadServer, type MountedConsole } from "../console/server-module.ts";
 import { authorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
+import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
 import { Log } from "./log.ts";
 import { joinTransports, type Transport } from "./transports.ts";
-
-/** What `/health` reports on. */
-type Part = Pick<Transport, "name" | "problem">;
 
 /**
  * Runs until the user or the system interrupts the command, which is a normal exit.
@@ -71,10 +65,7 @@ export async function serve(
       parts.push({ name: "websocket", problem: () => undefined });
     else if (!quiet)
       report(shell, "WebSocket clients cannot connect; for them, run: npm install ws");
-    gateway.otherMetrics = () => {
-      const samples = parts.map((part): Sample => [{ part: part.name }, part.problem() ? 0 : 1]);
-      return textOf("plexo_serve_part_ok", "gauge", "Whether a part of plexo serve works", samples);
-    };
+    gateway.otherMetrics = () => healthMetricsOf(parts);
     start((request, response) => {
       const [path = ""] = request.url?.split("?") ?? [];
       if (path === "/health") respondWithHealth(request, response, parts, tokens);
@@ -156,25 +147,4 @@ function serveWebSockets(
     if (cause instanceof UsageError && cause.details["package"] === "ws") return false;
     throw cause;
   }
-}
-
-function respondWithHealth(
-  request: IncomingMessage,
-  response: ServerResponse,
-  watched: readonly Part[],
-  { token, readToken }: Tokens,
-): void {
-  const given = tokenOf(request, undefined) ?? "";
-  if (![token, readToken].some((each) => each !== undefined && isSameSecret(each, given))) {
-    const { json } = new Problem(401, "unauthorized", 'send "Authorization: Bearer TOKEN"');
-    const headers = { "content-type": "application/problem+json", "www-authenticate": "Bearer" };
-    return void response.writeHead(401, headers).end(json);
-  }
-  const parts = watched.map((part) => {
-    const problem = part.problem();
-    return { name: part.name, isOk: problem === undefined, problem };
-  });
-  const isOk = parts.every((part) => part.isOk);
-  const headers = { "content-type": "application/json", "cache-control": "no-store" };
-  response.writeHead(isOk ? 200 : 503, headers).end(`${JSON.stringify({ isOk, parts })}\n`);
 }

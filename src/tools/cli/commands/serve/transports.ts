@@ -4,17 +4,14 @@ import { makeGanglion } from "../../../../ganglion/open.ts";
 import { describeTransports } from "../../connect/listen.ts";
 import { report, type Shell } from "../../shell.ts";
 import { answerClients } from "../bridge/answer.ts";
+import { loadRoutesFor } from "../bridge/devices.ts";
 import { exposureWarning, openUrlsBesideKey, placeOf } from "../bridge/exposure.ts";
-import { loadRoutesFor } from "../bridge/routes-module.ts";
 import type { ServeFlags } from "./flags.ts";
+import type { Part } from "./health.ts";
 
-export interface Transport {
-  /** Without credentials. */
-  readonly name: string;
+export interface Transport extends Part {
   /** Stays pending while it waits for its server. */
   readonly opened: Promise<unknown>;
-  /** Undefined while it works. */
-  problem(): string | undefined;
 }
 
 const deviceTopics = "plexo.devices.>";
@@ -68,7 +65,10 @@ function watch(
     () => {},
   );
   const attached = plexus.internals.host.ganglia().find((each) => each.ganglion === ganglion);
-  Object.assign(attached ?? {}, { isAwaitedOffline: false, isOfPureBridge: true });
+  if (attached !== undefined) {
+    attached.isAwaitedOffline = false;
+    attached.isOfPureBridge = true;
+  }
   return {
     get name() {
       return describeTransports([ganglion], [url]);

@@ -1,4 +1,4 @@
-/** Loads the module of `plexo bridge --routes`. */
+/** What a bridge needs for MQTT devices: room for their values, and the module of `--routes`. */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type OpenOptions, UsageError } from "plexo";
