@@ -283,10 +283,14 @@ export class MeshNetwork {
       socket.once("close", () => this.#sockets.delete(socket)),
       localAddress,
     );
+    // A destroyed socket closes a tick later. Until then, another limit must not count it again.
+    const reject = (cause: Error): void => {
+      if (shaking.delete(socket)) this.#owner.rejected(host, cause);
+    };
     const timer = systemClock.startTimer(handshakeTimeoutMs, () => {
       socket.destroy();
       const why = `its handshake took over ${handshakeTimeoutMs} ms`;
-      if (isIncoming) this.#owner.rejected(host, new TransportError(why));
+      if (isIncoming) reject(new TransportError(why));
     });
     for (const each of [socket, timer]) each.unref();
     // Behind a published port, the port that was dialled is not the one in the beacon.
@@ -308,7 +312,7 @@ export class MeshNetwork {
       return "absent";
     } catch (cause) {
       socket.destroy();
-      if (cause instanceof PeerError) this.#owner.rejected(host, cause);
+      if (cause instanceof PeerError) reject(cause);
       else if (!(cause instanceof TransportError)) throw cause;
       return "failed";
     } finally {

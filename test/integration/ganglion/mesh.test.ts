@@ -208,20 +208,40 @@ test("a port that is in use gives a clear error", async () => {
   );
 });
 
-test("malformed and unfinished handshakes are bounded and counted, and keep no member out", async () => {
-  const options = ownMesh();
-  const { mesh, got, incidents, seed } = await reader({ ...options, handshakeTimeoutMs: 1_000 });
-  const closed = numbers(200).map((each) => {
-    const socket = connect({ host, port: seed.port ?? 0 }).on("error", () => {});
-    socket.resume().write(randomBytes(Number(each) < 20 ? 100 : 10));
-    return new Promise((resolve) => socket.on("close", resolve));
-  });
+/** Sends zeros in place of a beacon. Ten are too few to be refused. */
+function badClient(port: number | undefined, byteCount = 10) {
+  const socket = connect({ host, port: port ?? 0 }).on("error", () => {});
+  socket.resume().write(new Uint8Array(byteCount));
+  const closed = new Promise((resolve) => socket.on("close", resolve));
+  const greeted = new Promise((resolve) => socket.once("data", resolve));
+  return { closed, accepted: Promise.race([greeted, closed]) };
+}
+
+test("unfinished handshakes are bounded, and keep no member out", async () => {
+  const options = { ...ownMesh(), discovery: false };
+  const { mesh, got, seed } = await reader({ ...options, handshakeTimeoutMs: 600_000 });
+  await Promise.all(numbers(200).map(() => badClient(seed.port).accepted));
+  expect(mesh.stats().dropped.malformed).toBe(200 - 128);
   const friend = await open({ ...options, peers: [seed] });
   await friend.mesh.ready(Text);
   await friend.mesh.transmit(Text, "hello");
-  await Promise.all([...closed, friend.mesh.flush()]);
+  await friend.mesh.flush();
   expect(got).toEqual(["hello"]);
-  expect(mesh.stats().dropped.malformed).toBe(200);
+});
+
+test("a bad handshake counts once, also if it times out while a new one needs its slot", async () => {
+  const handshakeTimeoutMs = 500;
+  const options = { ...ownMesh(), discovery: false, handshakeTimeoutMs };
+  const { mesh, incidents, seed } = await open(options);
+  const clients = numbers(200).map((_, index) => badClient(seed.port, index < 20 ? 100 : 10));
+  await Promise.all(clients.map(({ accepted }) => accepted));
+  await turn();
+  clients.push(badClient(seed.port));
+  await new Promise((resolve) => process.nextTick(resolve));
+  // After this pause, the timeouts and the last connection are due in the same tick.
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, handshakeTimeoutMs + 50);
+  await Promise.all(clients.map(({ closed }) => closed));
+  expect(mesh.stats().dropped.malformed).toBe(clients.length);
   expect(incidents.length).toBeLessThanOrEqual(20);
 });
 
