@@ -123,7 +123,9 @@ export class HttpGateway implements AsyncDisposable {
       if (method === "OPTIONS") return void response.writeHead(204).end();
     }
     const grant = await this.#access.grantOf(request, query.getAll("token").find(Boolean));
-    const route = this.#routes.get(`${method} ${path}`);
+    // Uptime monitors send HEAD. It must neither publish nor open a stream.
+    const isProbe = method === "HEAD" && (topic === undefined || first === "/state");
+    const route = this.#routes.get(`${isProbe ? "GET" : method} ${path}`);
     if (route === undefined) throw this.#noRoute(path, response);
     if (this.#isClosed) throw new Problem(503, "nobody", "the gateway has closed");
     const { clientsMax, requestsPerSecondMax } = this.#limits;

@@ -1,6 +1,12 @@
 /** Starts an HTTP or HTTPS server with limits that suit the gateway. */
 import { once } from "node:events";
-import { createServer, type RequestListener, type Server } from "node:http";
+import {
+  createServer,
+  IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerOptions,
+} from "node:http";
 import type { AddressInfo } from "node:net";
 import { allHosts, formatAddress, type TcpAddress } from "../../io/address.ts";
 import { readPemFile, readSecretFile } from "../../io/key-file.ts";
@@ -13,8 +19,29 @@ export interface HttpAddress extends TcpAddress {
   readonly key: string | undefined;
 }
 
-/** A client has this long to send its request. */
-const timeouts = {
+/**
+ * Node passes every upgrade to a WebSocket server on the same port. Java's client and `curl --http2`
+ * offer HTTP/2 with ordinary requests, and need an ordinary response. Node 20 has no option for that.
+ */
+class GatewayRequest extends IncomingMessage {
+  /** Only declared, because the base constructor sets it. */
+  declare private offersUpgrade: boolean;
+
+  get upgrade(): boolean {
+    return this.offersUpgrade && this.headers.upgrade?.toLowerCase() !== "h2c";
+  }
+
+  set upgrade(isOffered: boolean) {
+    this.offersUpgrade = isOffered;
+  }
+}
+
+const options: ServerOptions = {
+  IncomingMessage: GatewayRequest,
+  // A post is lost if its idle connection closes at that moment. Unlike Node's 5 s, this is no usual
+  // interval of a sensor, and most clients and proxies close first.
+  keepAliveTimeout: 135_000,
+  // A client has this long to send its request.
   requestTimeout: 30_000,
   headersTimeout: 10_000,
   connectionsCheckingInterval: 5_000,
@@ -28,8 +55,8 @@ export async function listenHttp(
   const tls = cert && key && { cert: await readPemFile(cert), key: await readSecretFile(key) };
   try {
     const server = tls
-      ? (await import("node:https")).createServer({ ...timeouts, ...tls }, handle)
-      : createServer(timeouts, handle);
+      ? (await import("node:https")).createServer({ ...options, ...tls }, handle)
+      : createServer(options, handle);
     server.maxConnections = 4_096;
     await once(server.listen(port, host === allHosts ? undefined : host), "listening");
     // A failure to accept one connection, as when descriptors run out, must not end the process.

@@ -108,6 +108,31 @@ test("the log and the console have what is posted, sent in the page, or publishe
   expect(await levelsIn(file("log.mcap"))).toEqual([1, 2, 3]);
 });
 
+test("clients that offer HTTP/2, as Java's does, or send HEAD get ordinary responses", async () => {
+  const { via, program } = await openNetwork();
+  const served = await startServe([via]);
+  const brewery = await startBrewery(await program("cellar"));
+  await brewery.seenBy(served);
+  const headers = {
+    authorization: `Bearer ${served.token}`,
+    connection: "Upgrade, HTTP2-Settings",
+    upgrade: "h2c",
+    "http2-settings": "",
+  };
+  const statusOf = async (method: string, path: string, body?: string) => {
+    const sent = request(served.origin + path, { method, headers }).end(body);
+    const [response] = await once(sent, "response");
+    return response.resume().statusCode;
+  };
+  expect(await statusOf("POST", `/topics/${valve.name}`, '{"percent":1}')).toBe(202);
+  await expect.poll(() => brewery.valves).toEqual([{ percent: 1 }]);
+  for (const method of ["GET", "HEAD"])
+    for (const path of ["/", "/health", "/metrics", `/state/${level.name}`])
+      expect(await statusOf(method, path), `${method} ${path}`).toBe(200);
+  for (const path of ["/topics", "/events"])
+    expect(await statusOf("HEAD", `${path}/${valve.name}?percent=2`)).toBe(405);
+});
+
 test("every route but the page's files needs a token, and the second token only reads", async () => {
   const [{ via, program }, file] = [await openNetwork(), makeFolder()];
   const served = await startServe([via, "--token-file", file("a"), "--read-token-file", file("b")]);
