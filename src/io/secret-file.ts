@@ -56,6 +56,8 @@ export async function createSecretFile(path: string, text: string): Promise<void
 async function writeWhole(file: FileHandle, text: string): Promise<void> {
   try {
     await file.writeFile(text);
+    // Otherwise a power cut can leave an empty file, with which a service never starts again.
+    await file.sync();
   } finally {
     // A network file system may report a full disk only on close.
     await file.close();
