@@ -58,7 +58,6 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   readonly queue: CallQueue<M>;
   readonly requestTopic: string;
   beat = 0;
-  readUntilMs: number = Number.NEGATIVE_INFINITY;
   confirmedMs: number = Number.NEGATIVE_INFINITY;
   /** The time since the last frame, advanced by each timer tick. */
   silentMs = 0;
@@ -73,7 +72,14 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   /** The smallest difference so far between a frame's arrival time and its `sentMs`. */
   #offsetMs = Number.POSITIVE_INFINITY;
   #offsetAtMs = 0;
-  /** How far `readUntilMs` was behind at the last frame with a time, and the ticks since then. */
+  /** When the newest frame would have arrived, had it been as fast as the fastest. */
+  #newestMs = Number.NEGATIVE_INFINITY;
+  #openedMs: number | undefined;
+  /** The offset is at least this, because no request was sent before the first `welcome`. */
+  #offsetMsMin = Number.NEGATIVE_INFINITY;
+  /** How long even the fastest frame may have waited, as when this process was paused for each. */
+  #doubtMs = Number.POSITIVE_INFINITY;
+  /** How far `#newestMs` was behind at the last frame with a time, and the ticks since then. */
   #lagMs = 0;
   #untimedMs = 0;
   /** When the link last returned after a stall, and the `beat` at that time. */
@@ -94,6 +100,10 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     return this.#skipped.size;
   }
 
+  get readUntilMs(): number {
+    return this.#newestMs - this.#doubtMs;
+  }
+
   get isSilent(): boolean {
     return this.#untimedMs >= overdueMs;
   }
@@ -104,6 +114,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
       case "request":
         return this.#request(frame, nowMs);
       case "hello":
+        this.#openedMs ??= nowMs;
         this.#observe(frame, nowMs);
         return this.#welcome();
       case "cancel":
@@ -166,6 +177,8 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   #request(frame: Request<M>, nowMs: number): void {
     const { id, message, timeoutMs } = frame;
     const delayMs = this.#observe(frame, nowMs);
+    this.#offsetMsMin = Math.max(this.#offsetMsMin, (this.#openedMs ?? nowMs) - frame.sentMs);
+    this.#doubtMs = Math.min(this.#doubtMs, Math.max(0, this.#offsetMs - this.#offsetMsMin));
     if (!this.#use(id)) return;
     const endsMs = nowMs + timeoutMs;
     const call = new SessionCall(this, id, message, endsMs - delayMs, endsMs);
@@ -184,13 +197,13 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     this.#offsetMs = Math.min(this.#offsetMs + driftMs, nowMs - sentMs);
     this.#offsetAtMs = nowMs;
     const earliestMs = sentMs + this.#offsetMs;
-    this.readUntilMs = Math.max(this.readUntilMs, earliestMs);
+    this.#newestMs = Math.max(this.#newestMs, earliestMs);
     if (endedBelow > this.#endedBelow) this.#forgetBelow(endedBelow);
     // A backlog or a slow link changes the lag gradually. A stall makes it jump.
-    const lagMs = nowMs - this.readUntilMs;
+    const lagMs = nowMs - this.#newestMs;
     if (lagMs > this.#lagMs + stallMs) this.#resumed(nowMs);
     this.#lagMs = lagMs;
-    this.#confirm(this.readUntilMs);
+    this.#confirm(this.#newestMs);
     this.#untimedMs = 0;
     return Math.max(0, nowMs - earliestMs);
   }
