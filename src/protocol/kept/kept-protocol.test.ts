@@ -33,6 +33,18 @@ test("a follower says again that it follows when the way to a sender is lost", (
   expect(protocol.drain().map(({ message }) => message?.kind)).not.toContain("follow");
 });
 
+test("a new peer gets a subscription with its present number, so that no route changes", () => {
+  const channel = channelTo("sender");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const lastFollow = () => protocol.drain().findLast(({ message }) => message?.kind === "follow");
+  protocol.peersChanged(0);
+  protocol.subscribe(topic, new SubscriberView(10, () => {}), 0);
+  const { number } = lastFollow().message;
+  channel.peers.add("bridge");
+  protocol.peersChanged(1);
+  expect(lastFollow()).toMatchObject({ route: { peer: "bridge" }, message: { number } });
+});
+
 test("who asks without end is answered now and then, and told only one thing at a time", () => {
   const channel = channelTo("follower");
   const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });

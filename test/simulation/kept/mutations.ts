@@ -58,15 +58,6 @@ export const keptMutations: readonly Mutation[] = [
     code: "(this.#follow ?? this.#beat)?.route",
     broken: "(this.#beat ?? this.#follow)?.route",
   }),
-  mutation(
-    "new-greeting",
-    "a greeting is no news to those who know the follower",
-    "topic-protocol.js",
-    {
-      code: "const number = this.#followNumber;",
-      broken: "const number = this.#owner.nextNumber();",
-    },
-  ),
   mutation("no-greeting", "a newcomer hears who follows", "kept-protocol.js", {
     code: "topic.peersJoined(channel, joined, nowMs);",
     broken: "{ }",
