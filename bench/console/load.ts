@@ -93,11 +93,10 @@ async function measureRun(
   const cpuShare = (server.cpuMs - cpuBeforeMs) / (performance.now() - startMs);
   // "as": `observeFrames` has set it.
   const { count, slowCount, longestTaskMs } = (await page.evaluate("benchFrames")) as Frames;
-  let lostCount = sentCount;
-  await until(async () => {
-    lostCount = sentCount - ((await countMessages(server)) - countBefore);
-    return lostCount <= 0;
-  }, 10_000);
+  // The sockets can hold a million messages, and a loss shows only with the next message of its type.
+  await settledCount(server);
+  const laterCount = await send(200);
+  const lostCount = sentCount + laterCount - ((await settledCount(server)) - countBefore);
   const status = await server.call("status", {});
   const rate = sentCount / (durationMs / 1_000);
   const percent = 100 * (1 - slowCount / count);
@@ -135,6 +134,15 @@ function memoryRow(what: string, bytes: readonly number[]): Row {
   const series = `${bytes.map((each) => whole(each / 1e6)).join(", ")} MB`;
   const isLevel = last <= middle + Math.max(0.1 * middle, 2e6);
   return [`${what}, in each fifth of the run`, series, "level", isLevel];
+}
+
+/** The number of messages, once it has stood for long enough that the console has counted all gaps. */
+async function settledCount(server: RunningConsole): Promise<number> {
+  for (let before = -1; ; await sleep(4_000)) {
+    const count = await countMessages(server);
+    if (count === before) return count;
+    before = count;
+  }
 }
 
 async function countMessages(server: RunningConsole): Promise<number> {
