@@ -9,7 +9,7 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { stringCodec } from "../../../src/codec/string.ts";
@@ -235,7 +235,7 @@ test("a bad handshake counts once, also if it times out while a new one needs it
   const { mesh, incidents, seed } = await open(options);
   const clients = numbers(200).map((_, index) => badClient(seed.port, index < 20 ? 100 : 10));
   await Promise.all(clients.map(({ accepted }) => accepted));
-  await turn();
+  await setImmediate();
   clients.push(badClient(seed.port));
   await new Promise((resolve) => process.nextTick(resolve));
   // After this pause, the timeouts and the last connection are due in the same tick.
