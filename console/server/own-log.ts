@@ -33,6 +33,8 @@ export class OwnLog {
   readonly #timer: NodeJS.Timeout;
   readonly #stop = new AbortController();
   #seamMs: number;
+  /** False while the seam is at the start of the process, or at a step of the clock. */
+  #isSeamRecorded = false;
   /** The events' clock minus the monotonic one, when the seam was chosen. */
   #offsetMs: number;
   #opening: Promise<void> | undefined;
@@ -82,7 +84,8 @@ export class OwnLog {
       const { firstMs, messageCount } = recording.info;
       if (messageCount === 0 || firstMs >= seam.timeMs) return;
       const options = { ...this.#options, recording, span: {} };
-      this.loader = new RecordingLoader(options, this.#bytesMax, seam);
+      const isRecorded = this.#isSeamRecorded;
+      this.loader = new RecordingLoader(options, this.#bytesMax, { ...seam, isRecorded });
     } catch (error) {
       this.problem = `It cannot be read: ${reasonOf(error)}.`;
       this.#retryAtMs = performance.now() + retryMs;
@@ -108,8 +111,8 @@ export class OwnLog {
     void this.#unload();
     this.#renewedMs = performance.now();
     this.#offsetMs = timeMs - this.#renewedMs;
-    if (hasStepped) this.#seamMs = timeMs;
-    else if (live.all.length > 1) this.#seamMs = live.current.firstMs ?? this.#seamMs;
+    const seamMs = hasStepped ? timeMs : live.all.length > 1 ? live.current.firstMs : undefined;
+    if (seamMs !== undefined) [this.#seamMs, this.#isSeamRecorded] = [seamMs, !hasStepped];
     live.renew(timeMs);
     if (hasStepped) live.dropEarlier();
   }

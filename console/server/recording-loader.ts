@@ -28,6 +28,8 @@ export interface Seam {
   readonly timeMs: number;
   /** Whether the console has received this event of the log itself. */
   readonly isLive: (event: MonitorEvent) => boolean;
+  /** True if the logger is known to have run until then, so that silence before it is no outage. */
+  readonly isRecorded?: boolean;
 }
 
 export interface Span {
@@ -78,7 +80,7 @@ export class RecordingLoader {
     this.#problems = new Set(problemsOf(recording.info));
     // A run in the future had a wrong clock, but the last run may have had one, too.
     const ends = periods.map((each) => each.lastMs).filter((each) => each <= Date.now());
-    const endMs = Math.max(lastMs, ...ends);
+    const endMs = Math.max(lastMs, ...ends, seam?.isRecorded ? seam.timeMs : lastMs);
     const latestMs = Math.max(endMs, ...periods.map((each) => each.lastMs));
     const isLate = (span.fromMs ?? 0) > endMs;
     const toMs = Math.min(

@@ -83,7 +83,7 @@ export async function* joinedEvents(
       const last = isSnapshot && event.sequence !== undefined ? logged.get(idOf(event)) : undefined;
       if (!(isSnapshot && last?.kind === "message" && last.sequence === event.sequence))
         yield event;
-      else if (isGap) yield statusOf(event);
+      else if (isGap && stream === streams[0]) yield statusOf(event);
     }
   }
   yield* late.reverse();

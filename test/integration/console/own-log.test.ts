@@ -7,6 +7,7 @@ import { createRecorder, openRecording } from "plexo/record";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { createBackend } from "../../../console/server/backend.ts";
+import { seamMs } from "../../../console/server/queries/pieces.ts";
 import { level, namespace } from "../../support/console/brewery.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 
@@ -16,7 +17,8 @@ test.for([
   { keep: true, isFull: false },
   { keep: false, isFull: false },
   { keep: true, isFull: true },
-])("each message is shown and downloaded once: %o", async ({ keep, isFull }) => {
+  { keep: true, isFull: false, quietMs: seamMs + 1_500 },
+])("each message is shown and downloaded once: %o", async ({ keep, isFull, quietMs = 0 }) => {
   const Count = new Neuron("Count", namespace, jsonCodec(schema), { keep });
   const path = makeFolder()("log.mcap");
   const recorder = await createRecorder({ path, totalBytesMax: 1e9, flushMs: 100 });
@@ -53,6 +55,7 @@ test.for([
     await sender.transmit(Count, { n });
     await sleep(30);
   }
+  await sleep(quietMs);
   expect(openCount).toBe(0);
 
   const downloaded = async () => {
