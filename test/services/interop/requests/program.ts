@@ -46,13 +46,6 @@ export class RequestProgram extends LineProgram<Line> {
     return this.until(`to have ${report} ${texts.length}, the last "${texts.at(-1)}"`, isDone);
   }
 
-  /** Resolves with the first of these requests that its handler starts. */
-  async executedOneOf(requests: readonly string[]): Promise<string> {
-    const find = () => this.reports.executed.find((each) => requests.includes(each));
-    await this.until(`to execute one of ${requests.join(", ")}`, () => find() !== undefined);
-    return find() ?? "";
-  }
-
   protected override take(line: Line): void {
     if (line.event === "done") this.#results.set(line.id, line.result);
     else if (line.event !== "incident") this.reports[line.event].push(line.text);

@@ -61,16 +61,18 @@ export class Workload {
     }
   }
 
-  /** Round-robin gives each responder one of the requests. */
+  /** Round-robin gives each responder one of the requests, unless one of them is stalled. */
   async #cancellation(): Promise<void> {
     const requests = numbered("hang", this.#responders.length);
     const results = Promise.all(requests.map((request) => this.#ask(request)));
-    const cancel = async (responder: RequestProgram): Promise<void> => {
-      const request = await responder.executedOneOf(requests);
+    const cancel = async (request: string): Promise<void> => {
+      const responder = await Promise.any(
+        this.#responders.map((each) => each.reported("executed", request).then(() => each)),
+      );
       await this.#requester.run({ cancel: request });
       await responder.reported("aborted", request);
     };
-    const [ends] = await Promise.all([results, ...this.#responders.map(cancel)]);
+    const [ends] = await Promise.all([results, ...requests.map(cancel)]);
     checkSame(
       "cancelled requests",
       ends,
