@@ -16,3 +16,12 @@ test("a posted value keeps its unit, however many other senders have come and go
   expect(await type.pin(entry, earlier)).toBe(true);
   expect((await type.decode(entry.value, "gateway")).leaves).toMatchObject([{ unit: "l" }]);
 });
+
+test("a sender that returns from an outage keeps its unit until its schema is back", async () => {
+  const type = new ServedType("dev.Pressure.json", "gateway");
+  type.update(usedIn("bar"));
+  type.senderDescribed("tank", usedIn("psi").schema);
+  type.senderDescribed("tank", undefined);
+  const { leaves } = await type.decode(new TextEncoder().encode("90.5"), "tank");
+  expect(leaves).toMatchObject([{ unit: "psi" }]);
+});

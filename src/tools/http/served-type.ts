@@ -85,8 +85,10 @@ export class ServedType {
       });
   }
 
+  /** A description may lack a schema that is still on its way, so the known one stays. */
   senderDescribed(sender: string, schema: SchemaText | undefined): void {
-    evictOldest(this.#senderSchemas.set(sender, schema), sendersMax);
+    const known = schema ?? this.#senderSchemas.get(sender);
+    evictOldest(this.#senderSchemas.set(sender, known), sendersMax);
   }
 
   /**
