@@ -45,6 +45,7 @@ export class TypeRequester implements RequestOwner {
   #isWatching = false;
   /** The `clockOffsetMs` of the last native request that got a reply. */
   #clockOffsetMs: number | undefined;
+  #nativeReplyMs = Number.NEGATIVE_INFINITY;
   /** The subscription to all replies, which only `match` and notes need. */
   #subscribed: Promise<void> | undefined;
   /** True once old responders are known to subscribe to the requests. */
@@ -200,9 +201,12 @@ export class TypeRequester implements RequestOwner {
       else await this.#selection.offersOfNewPeers(request);
     }
     const inboxes = request.collector.isProxied ? [] : await this.#openInboxes(this.#inboxes());
+    // An earlier native reply may have come from the responder that has left.
+    const lostMs = this.#parts.directory.lossOf(asked.name)?.atMs ?? Number.NEGATIVE_INFINITY;
     // The subscription of a bridge or logger hides that nobody takes a native request, so it cannot be retried.
-    const isDoubtful = !isMatched && inboxes.length > 0 && this.#clockOffsetMs === undefined;
-    const isFutile = isDoubtful && this.#selection.awaitsBridgedResponder;
+    const isDoubtful = !isMatched && inboxes.length > 0 && this.#nativeReplyMs <= lostMs;
+    const isFutile =
+      isDoubtful && this.#clockOffsetMs === undefined && this.#selection.awaitsBridgedResponder;
     if (isDoubtful && !isFutile) await this.#selection.successor(request);
     if (request.isOver) return;
     if (this.#selection.links.length > 0) return this.dispatch(request, systemClock.nowMs());
@@ -278,7 +282,10 @@ export class TypeRequester implements RequestOwner {
   }
 
   #inboxLegOf(request: PendingRequest, unanswered: InboxOwner["unanswered"]): InboxLeg {
-    const replied = (): void => void (this.#clockOffsetMs = request.clockOffsetMs ?? 0);
+    const replied = (): void => {
+      this.#clockOffsetMs = request.clockOffsetMs ?? 0;
+      this.#nativeReplyMs = systemClock.nowMs();
+    };
     return new InboxLeg(request, { replied, unanswered });
   }
 

@@ -152,21 +152,25 @@ test("the request of a NATS client does not run again behind a bridge", async ()
   expect(logged).toEqual(["request", "message"]);
 });
 
-test("a request waits for a restarting responder, although a logger subscribes", async () => {
-  const server = await startServer();
-  const [logger, first, second, requester] = await Promise.all(
-    [0, 1, 2, 3].map(() => join(server)),
-  );
-  await logger.react(Charge, () => {}).ready;
-  await first.answer(Pay, (request: string) => request).ready;
-  await discover(requester);
-  await first.close();
-  // Longer than the wait for a successor on other transports.
-  const reply = sleep(500).then(() => requester.ask(Pay, "during", { timeoutMs: 30_000 }));
-  await sleep(2_500);
-  second.answer(Pay, (request: string) => request);
-  expect(await reply).toBe("during");
-});
+test.for([false, true])(
+  "a request waits for a restarting responder beside a logger; after a native reply: %s",
+  async (isAfterNative) => {
+    const server = await startServer();
+    const [logger, first, second, requester] = await Promise.all(
+      [0, 1, 2, 3].map(() => join(server)),
+    );
+    await logger.react(Charge, () => {}).ready;
+    await first.answer(Pay, (request: string) => request).ready;
+    await discover(requester);
+    if (isAfterNative) await requester.ask(Pay, "native", { ...patient, subject: Charge.name });
+    await first.close();
+    // Longer than the wait for a successor on other transports.
+    const reply = sleep(500).then(() => requester.ask(Pay, "during", { timeoutMs: 30_000 }));
+    await sleep(2_500);
+    second.answer(Pay, (request: string) => request);
+    expect(await reply).toBe("during");
+  },
+);
 
 test("a request waits for a responder that has been away for an hour, although a logger subscribes", async () => {
   const server = await startServer();
