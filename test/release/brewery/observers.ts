@@ -105,7 +105,10 @@ export async function readRecording(program: Program): Promise<void> {
   try {
     const recording = await openRecording(run.path);
     const schemas = new Map<string, SchemaText>();
+    const marked = new Set<string>();
     for await (const event of recording.events()) {
+      if (event.kind === "status" && event.status === "marked")
+        marked.add(`${event.sender} ${event.key}`);
       if (event.kind === "type" && event.schema)
         schemas.set(event.topic + event.sender, event.schema);
       if (event.kind !== "loss") continue;
@@ -122,6 +125,9 @@ export async function readRecording(program: Program): Promise<void> {
       }
       const json = (await loadDecoder(event.topic, schema)).toJson(event.payload);
       const item = parseItem(event.topic, json, readFields(schema)?.at(["value"]).unit);
+      // Until its first report, a discovered sensor is listed as stale and without a value.
+      const isListing = event.role === "snapshot" && item.value === null;
+      if (isListing && marked.has(`${event.sender} ${event.key}`)) continue;
       history.add("recorded", run, { ...item, key: event.key ?? item.key }, run.upMs);
     }
     await recording.close();
