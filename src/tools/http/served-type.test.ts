@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { systemClock } from "../../io/clock.ts";
 import { ServedType } from "./served-type.ts";
 
 const usedIn = (unit) => {
@@ -24,4 +25,16 @@ test("a sender that returns from an outage keeps its unit until its schema is ba
   type.senderDescribed("tank", undefined);
   const { leaves } = await type.decode(new TextEncoder().encode("90.5"), "tank");
   expect(leaves).toMatchObject([{ unit: "psi" }]);
+});
+
+test("a new sender gets the subscribers' unit only once its own schema has had time to arrive", async () => {
+  const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(0);
+  const type = new ServedType("dev.Pressure.json", "gateway");
+  type.update(usedIn("bar"));
+  type.senderDescribed("tank", undefined);
+  const unit = async () => (await type.decode(Buffer.from("90.5"), "tank")).leaves[0].unit;
+  expect(await unit()).toBeUndefined();
+  clock.mockReturnValue(3_000);
+  expect(await unit()).toBe("bar");
+  clock.mockRestore();
 });

@@ -3,6 +3,7 @@ import { bytesCodec } from "../../codec/bytes.ts";
 import { isSameData } from "../../codec/json-schema/deep-equal.ts";
 import { Question } from "../../core/question.ts";
 import type { StateEntry } from "../../core/state.ts";
+import { systemClock } from "../../io/clock.ts";
 import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { rawNeuron } from "../monitor/raw-neuron.ts";
@@ -27,6 +28,8 @@ type Readers = Promise<readonly Format[]>;
 const formatsMax = 16;
 const sendersMax = 10_000;
 const errorsMax = 20;
+/** A schema may follow the rest of its description by this much. */
+const schemaDelayMs = 3_000;
 
 export class ServedType {
   readonly topic: string;
@@ -45,7 +48,8 @@ export class ServedType {
   readonly #formats = new Map<string, Promise<Format>>();
   /** The schema of each sender that has described itself. Its values outlive it. */
   readonly #senderSchemas = new Map<string, SchemaText | undefined>();
-
+  /** When each of them first did so. */
+  readonly #describedMs = new Map<string, number>();
   readonly #gatewayId: string;
 
   constructor(topic: string, gatewayId: string) {
@@ -87,6 +91,8 @@ export class ServedType {
 
   /** A description may lack a schema that is still on its way, so the known one stays. */
   senderDescribed(sender: string, schema: SchemaText | undefined): void {
+    if (!this.#describedMs.has(sender) && sender !== this.#gatewayId)
+      evictOldest(this.#describedMs.set(sender, systemClock.nowMs()), sendersMax);
     const known = schema ?? this.#senderSchemas.get(sender);
     evictOldest(this.#senderSchemas.set(sender, known), sendersMax);
   }
@@ -160,7 +166,8 @@ export class ServedType {
       const format = await this.formatOf(schema).catch(() => undefined);
       return format && this.#read(payload, format, false);
     }
-    const knowsUnits = this.#knows(sender);
+    const describedMs = this.#describedMs.get(sender ?? "") ?? -Infinity;
+    const knowsUnits = this.#knows(sender) && systemClock.nowMs() >= describedMs + schemaDelayMs;
     return await (this.#pinned.get(payload) ?? this.#decode(payload, this.readers(), knowsUnits));
   }
 
