@@ -95,6 +95,8 @@ export default defineConfig({
     execArgv: process.argv.includes("--pool=vmThreads")
       ? []
       : ["--always-sparkplug", "--max-semi-space-size=64"],
+    // A report has only the first line of a failure, which must not shorten a value to "[ Array(1) ]".
+    chaiConfig: { truncateThreshold: 1000 },
     restoreMocks: true,
     silent: "passed-only",
     reporters: [new BriefReporter(), caseReporter],

@@ -72,7 +72,8 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
   let controller = start("node thermostat.mjs");
   await expect.poll(server.output, patience).toContain("npm install ws");
   const origin = `http://127.0.0.1:${port}/`;
-  const expectedErrors = /ERR_CONNECTION|ERR_EMPTY_RESPONSE|ERR_INCOMPLETE/;
+  // The server restarts. Chromium's error code depends on how far a request had come.
+  const expectedErrors = /^Failed to load resource: net::ERR_/;
   const logIn = async (file: string) => {
     const page = await browser.open(origin, { expectedErrors });
     await page.locator(".token input").fill(readFileSync(project.path(file), "utf8").trim());
