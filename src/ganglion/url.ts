@@ -27,6 +27,8 @@ export interface UrlTraits {
   readonly whyCannotSend?: (url: string) => string | undefined;
   /** How long `plexo send` waits for receivers to describe themselves, if the default is too long. */
   readonly discoveryMs?: number;
+  /** How long a listening command waits for peers to close. A reset would lose its last acknowledgement. */
+  readonly closeHandshakeMs?: number;
   /** True if requests can go to NATS subjects, whose responders may not be plexo programs. */
   readonly hasSubjects?: boolean;
   /** True if a peer gets the messages of all topics, whether it has subscribed or not. */

@@ -34,6 +34,7 @@ export const webSocketUrls: GanglionUrls<
   make: async (url, options) => (await import("./open-url.ts")).openWebSocketUrl(url, options),
   worksInBrowsers: true,
   listenerOf,
+  closeHandshakeMs: 2_000,
   whyNothingSeen: "a server with authorize shows programs only to clients with seesNetwork",
   connectErrorOf: (ganglion) => {
     // "as": a server has no status.

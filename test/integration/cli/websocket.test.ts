@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { makeCertificates } from "../../services/nats/certificates.ts";
@@ -169,4 +170,20 @@ test.each([
   const { url } = (await serve({ authorize: () => ({}) })).ganglion;
   const { stdout, stderr } = await new TestShell().run(...args, "--via", url);
   expect(stdout + stderr).toContain("seesNetwork");
+});
+
+test("echo --count confirms its last message to a sender that is busy, and still writes", async () => {
+  const url = `ws://127.0.0.1:${await freePort()}`;
+  const echo = start("echo", Reading.name, "--count", "1", "--via", `${url}?bind`);
+  const ganglion = await openGanglion(`${url}?waitForServer`);
+  const sender = quietPlexus({ ganglia: [ganglion] });
+  await sender.ready(Reading, { receivers: 1, watchers: true });
+  await sender.transmit(Reading, 5);
+  await setImmediate();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300);
+  // Writing to a closed socket would reset it before the acknowledgement is read.
+  await sender.transmitRaw(Reading.name, new Uint8Array(200_000));
+  expect(await echo.exitCode).toBe(0);
+  await sender.close({ lingerMs: 0 });
+  expect(ganglion.stats().dropped.unconfirmed ?? 0).toBeLessThan(2);
 });

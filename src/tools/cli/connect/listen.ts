@@ -1,5 +1,6 @@
 /** Opens the transports of a command that only listens, and forwards nothing between them. */
 import { type Ganglion, type Plexus, UsageError } from "plexo";
+import { traitsOf } from "../../../ganglion/openable.ts";
 import { report, type Shell } from "../shell.ts";
 import { topicHint } from "./topic-hint.ts";
 import { asPassive, checkCanReceive, chooseVia, joinAll, withLoginHidden } from "./via.ts";
@@ -54,8 +55,10 @@ export function describeTransports(ganglia: readonly Ganglion[], via: readonly s
  */
 const lingerMs = 20;
 
-export async function closeListener(plexus: Plexus): Promise<void> {
-  await plexus.close({ lingerMs });
+/** @param via The URLs over which it has received messages, whose senders await a confirmation. */
+export async function closeListener(plexus: Plexus, via: readonly string[] = []): Promise<void> {
+  const handshakesMs = via.map((url) => traitsOf(url).closeHandshakeMs ?? 0);
+  await plexus.close({ lingerMs: Math.max(lingerMs, ...handshakesMs) });
 }
 
 /** Prints a hint for each topic that probably matches nothing. */

@@ -64,7 +64,7 @@ export async function runConsole(
     return exitCodes.done;
   } finally {
     stopReports();
-    await closeListener(plexus);
+    await closeListener(plexus, urls);
   }
 }
 

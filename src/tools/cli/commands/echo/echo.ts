@@ -119,7 +119,7 @@ export async function echo(
     clearTimeout(silence);
     stopMs = Number.NEGATIVE_INFINITY;
     stopReports();
-    await closeListener(plexus);
+    await closeListener(plexus, via);
   }
   await output.finish();
   checkCountReached(stopReason, received, options.count, shell.interruption);

@@ -93,7 +93,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
   } finally {
     for (const timer of timers) clearTimeout(timer);
     stopReports();
-    await closeListener(plexus);
+    await closeListener(plexus, via);
   }
   return exitCodes.done;
 }

@@ -125,7 +125,7 @@ class Session {
       this.#onOpened();
       process.off("SIGUSR2", save);
       stopReports();
-      await closeListener(this.#plexus);
+      await closeListener(this.#plexus, this.#urls);
       // If this fails, an error is already being thrown.
       await this.#recorder?.close().catch(() => {});
     }
