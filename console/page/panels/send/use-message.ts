@@ -115,14 +115,18 @@ function checkNow(json: string, schema: string | undefined): Problems | Promise<
       listening.abort();
       resolve(problems);
     };
+    let hasStarted = false;
     const giveUp = (): void => {
       running.terminate();
-      [worker, slowSchema] = [undefined, schema];
+      worker = undefined;
+      // A worker that could not be loaded, as in an outage, says nothing about the schema.
+      if (hasStarted) slowSchema = schema;
       finish(none);
     };
     let timer = setTimeout(giveUp, startMsMax);
     const onMessage = ({ data }: MessageEvent<Problems | "started">): void => {
       if (data !== "started") return finish(data);
+      hasStarted = true;
       clearTimeout(timer);
       timer = setTimeout(giveUp, checkMsMax);
     };

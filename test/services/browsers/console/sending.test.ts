@@ -1,10 +1,15 @@
 import { execFile } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { promisify } from "node:util";
 import { AnswerError, Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import type { Page } from "puppeteer-core";
 import { expect, test } from "vitest";
 import * as z from "zod";
+import { openNetwork } from "../../../support/console/network.ts";
+import { newFolder } from "../../../support/console/recordings.ts";
+import { startConsole } from "../../../support/console/running-console.ts";
+import { freePort } from "../../../support/free-port.ts";
 import { needs } from "../../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
 import { brewery, copiedBy, expectText, inspect, openView, press } from "./panels.ts";
@@ -183,6 +188,29 @@ test("a form survives a pause, and a pattern that takes forever", async () => {
   await fill(tab, '#send [name="/text"]', "Please check the temperature of fermentation tanks!");
   await pressControlEnter(tab);
   await expectText(tab, "#send .outcome").toMatch(/Sent|Failed: office does not accept/);
+});
+
+test("the form validates again after its first check fell into an outage", async () => {
+  const { program, via } = await openNetwork();
+  const tokenFile = `${newFolder()}/token`;
+  const args = ["--via", via, "--token-file", tokenFile];
+  const defaults = ["--port", String(await freePort()), "--no-open"];
+  const server = await startConsole(args, { defaults });
+  (await program("cooling")).react(Setpoint, () => {});
+  const url = `${server.origin}/#token=${readFileSync(tokenFile, "utf8").trim()}`;
+  const tab = await browser.open(url, { expectedErrors: /net::ERR_/ });
+  await tab.setViewport({ width: 1440, height: 900 });
+  await tab.waitForSelector(celsius);
+  await server.stop();
+  await fill(tab, celsius, "31");
+  await pressControlEnter(tab);
+  await expectText(tab, "#send .outcome").toContain("The connection failed");
+
+  await startConsole(args, { defaults });
+  await expectText(tab, ".notices").not.toContain("is lost");
+  await fill(tab, celsius, "32");
+  await pressControlEnter(tab);
+  await expectText(tab, "#send").toContain("Must be at most 30.");
 });
 
 test("the form shows the unit of a nullable number, and sends null", async () => {
