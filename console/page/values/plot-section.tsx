@@ -44,7 +44,7 @@ export function PlotSection({ detail, field }: Props): VNode {
       <div class="plot-head row">
         <Fields detail={detail} field={field} />
         <span class="plot-hint faint small clip roomy">
-          {field.description ?? "Drag in the plot to zoom."}
+          <span>{field.description ?? "Drag in the plot to zoom."}</span>
         </span>
         <CompareMenu detail={detail} field={field} />
         <SpanControls />
