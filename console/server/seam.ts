@@ -23,10 +23,13 @@ export function seamOf(live: () => History, timeMs: number): Seam {
     if (event.kind === "program") return event.timeMs >= timeMs && event.status !== "running";
     const source = sourceOf(event);
     if (source === undefined) return false;
+    const isLater = event.timeMs >= source.firstMs - jitterMs;
+    // Like a status, because without its status a snapshot would pass as fresh.
+    if (isLater && event.kind === "message" && event.role === "snapshot") return true;
     const sequence = event.kind === "message" ? event.sequence : undefined;
     if (sequence !== undefined && source.firstSequence !== undefined)
       return sequence >= source.firstSequence;
-    return event.timeMs >= source.firstMs - jitterMs;
+    return isLater;
   };
   return { timeMs, isLive };
 }

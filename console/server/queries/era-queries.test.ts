@@ -153,6 +153,32 @@ test.each([
   }
 });
 
+test.each([
+  ["stays stale", (atMs) => [statusAt(atMs + 1, "marked")], { stale: { reason: "marked" } }],
+  ["holds", () => [], { isHeld: true }],
+  ["changes", (atMs) => [reading(atMs + 9000, 8)], { values: [7, 8], isHeld: true }],
+])("a value that %s is one line if logger and console start together", async (_, later, line) => {
+  const seamMs = startMs + 60_000;
+  const atMs = seamMs + 100;
+  for (const lagMs of [-5, 0, 200]) {
+    const folder = newFolder();
+    const run = (fromMs) => [
+      described(fromMs),
+      reading(fromMs, 7, 7, "snapshot"),
+      ...later(fromMs),
+      described(fromMs + 20_000),
+    ];
+    await write(join(folder, "log.part-000001.mcap"), [
+      { ...reading(startMs, 0), topic: "a.Other.json" },
+    ]);
+    await write(join(folder, "log.part-000002.mcap"), run(atMs + lagMs));
+    const live = liveWith(run(atMs));
+    const { log, plot } = await open(join(folder, "log.mcap"), { live, seamMs });
+    await expect.poll(() => log.seam.all[0].endMs, patience).toBeLessThan(Infinity);
+    expect((await plot()).lines).toMatchObject([line]);
+  }
+});
+
 test("a kept number is drawn in steps", async () => {
   const live = liveWith([described(startMs), ...readings(startMs, 0, 3)]);
   const { handlers, plot } = await open(undefined, { live });
