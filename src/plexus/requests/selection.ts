@@ -21,8 +21,8 @@ const offersDelayMs = 250;
 /** A request waits this long for a lost responder to return, or for its successor. */
 const returnMs = 1_500;
 const recentMs = 5_000;
-/** For this long, a responder that was lost behind a bridge counts as restarting. */
-const restartMsMax = 60_000;
+/** For this long, a responder that was lost behind a bridge, or beside a native service, counts as restarting. */
+export const restartMsMax = 60_000;
 /** On a broker, a native service may take over, so the wait for a restart leaves it this much time. */
 const nativeReplyMs = 3_000;
 

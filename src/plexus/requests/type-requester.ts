@@ -19,7 +19,7 @@ import type { PendingRequest, RequestOwner } from "./pending-request.ts";
 import { noReplyError } from "./request-errors.ts";
 import { type Repeat, ResponderLeg } from "./responder-leg.ts";
 import type { ResponderLink } from "./responder-link.ts";
-import { Selection, type SelectionParts } from "./selection.ts";
+import { restartMsMax, Selection, type SelectionParts } from "./selection.ts";
 import type { TopicBindings } from "./topic-bindings.ts";
 
 export interface RequesterParts extends SelectionParts {
@@ -203,8 +203,11 @@ export class TypeRequester implements RequestOwner {
     const inboxes = request.collector.isProxied ? [] : await this.#openInboxes(this.#inboxes());
     // An earlier native reply may have come from the responder that has left.
     const lostMs = this.#parts.directory.lossOf(asked.name)?.atMs ?? Number.NEGATIVE_INFINITY;
+    const hasService =
+      this.#nativeReplyMs > lostMs ||
+      (this.#clockOffsetMs !== undefined && systemClock.nowMs() > lostMs + restartMsMax);
     // The subscription of a bridge or logger hides that nobody takes a native request, so it cannot be retried.
-    const isDoubtful = !isMatched && inboxes.length > 0 && this.#nativeReplyMs <= lostMs;
+    const isDoubtful = !isMatched && inboxes.length > 0 && !hasService;
     const isFutile =
       isDoubtful && this.#clockOffsetMs === undefined && this.#selection.awaitsBridgedResponder;
     if (isDoubtful && !isFutile) await this.#selection.successor(request);
