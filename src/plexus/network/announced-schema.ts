@@ -1,7 +1,7 @@
 /** Converts the schema of a codec into the form in which a plexus announces it. */
 
 import type { Schema } from "../../codec/schema.ts";
-import type { Neuron } from "../../core/neuron.ts";
+import type { AnnouncedCodec } from "./common-codecs.ts";
 import type { SchemaText } from "./description.ts";
 
 /** A longer text is not sent. */
@@ -10,7 +10,7 @@ const textLengthMax = 64 * 1024;
 const descriptorBytesMax = 192 * 1024;
 
 /** Undefined if the codec has no schema, has one that is too large, or is encrypted. */
-export function announcedSchemaOf(codec: Neuron["codec"] | undefined): SchemaText | undefined {
+export function announcedSchemaOf(codec: AnnouncedCodec | undefined): SchemaText | undefined {
   if (codec === undefined || codec.isSecret === true) return undefined;
   try {
     const schema: Partial<Schema> = codec.schema ?? {};

@@ -1,7 +1,8 @@
 /** Computes the rate and busy time of one type, and decides when its description is sent again. */
-import type { Neuron } from "../../core/neuron.ts";
+
 import type { Question } from "../../core/question.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
+import type { AnnouncedCodec } from "./common-codecs.ts";
 import { describeActivity } from "./describe-activity.ts";
 import type { KeptDescription, TypeDescription } from "./description.ts";
 
@@ -18,7 +19,7 @@ export interface TypeSample {
   /** 0 if no call of `ready` waits. */
   readonly awaitedCount: number;
   readonly answerTopic: string | undefined;
-  readonly codec: Neuron["codec"] | undefined;
+  readonly codec: AnnouncedCodec | undefined;
   /** Present if the plexus has a handler for requests of this type. */
   readonly question?: Question | undefined;
   /** Present if `topic` is a pattern. */
@@ -60,7 +61,7 @@ const keptMembers = ["hasKeys", "keyField", "isDurable", "staleAfterMs", "keyCou
 
 export class TypeStats {
   /** The codec whose schema was sent. */
-  codec: Neuron["codec"] | undefined;
+  codec: AnnouncedCodec | undefined;
   /** The question whose failure schema was sent with it. */
   question: Question | undefined;
   #announced: TypeSample | undefined;
