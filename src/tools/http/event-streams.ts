@@ -4,7 +4,7 @@ import type { StateEntry } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { background, type ClockTimer } from "../../io/clock.ts";
 import type { LossEvent, MessageEvent } from "../monitor/events.ts";
-import { type Catalog, entryJsonOf } from "./catalog.ts";
+import { type Catalog, entryJsonOf, type KeptEntry } from "./catalog.ts";
 import { type ServedType, valueJsonOf } from "./served-type.ts";
 
 /** A reader may be this far behind, besides the current values. */
@@ -15,6 +15,7 @@ const pingMs = 5_000;
 class EventStream {
   readonly seesCalls: boolean;
   changes: Subscription | undefined;
+  onPing: (() => void) | undefined;
   readonly #response: ServerResponse;
   readonly #fellBehind: (count: number) => void;
   /** Decoding is asynchronous, and the events keep their order. */
@@ -39,7 +40,7 @@ class EventStream {
   send(event: string | Promise<string>, isSnapshot = false): void {
     this.#tail = this.#tail.then(async () => {
       const [text, response] = [await event, this.#response];
-      if (response.destroyed || response.writableEnded) return;
+      if (text === "" || response.destroyed || response.writableEnded) return;
       if (isSnapshot) this.#bytesMax += 3 * text.length;
       this.#unsentCount += 1;
       if (response.writableLength <= this.#bytesMax)
@@ -55,6 +56,7 @@ class EventStream {
 
   #sendPing(): void {
     this.send(":\n\n");
+    this.onPing?.();
     this.#ping = background.startTimer(pingMs, () => this.#sendPing());
   }
 }
@@ -124,10 +126,28 @@ export class EventStreams {
     const state = this.#catalog.states.get(topic);
     if (state === undefined) return;
     stream.changes?.unsubscribe();
-    const textOf = async (given: StateEntry<Uint8Array>): Promise<string> => {
-      const { entry, decoded } = await this.#catalog.read(topic, given);
+    const type = this.#catalog.find(topic);
+    /** By key, the entries that were sent before their sender's schema was known. */
+    const provisional = new Map<string, Promise<KeptEntry>>();
+    const textOf = async (
+      given: StateEntry<Uint8Array>,
+      sent?: Promise<KeptEntry>,
+    ): Promise<string> => {
+      const isProvisional = type?.awaitsSchema(given.sender);
+      const reading = this.#catalog.read(topic, given);
+      if (isProvisional) provisional.set(given.key, reading);
+      else provisional.delete(given.key);
+      const { entry, decoded } = await reading;
+      if (sent && JSON.stringify((await sent).decoded) === JSON.stringify(decoded)) return "";
       if (decoded !== undefined) return eventOf("entry", entryJsonOf(entry, decoded));
       return eventOf("unreadable", JSON.stringify({ key: entry.key }));
+    };
+    stream.onPing = () => {
+      for (const [key, sent] of provisional) {
+        const entry = state.entry(key);
+        if (entry === undefined) provisional.delete(key);
+        else if (!type?.awaitsSchema(entry.sender)) stream.send(textOf(entry, sent));
+      }
     };
     for (const entry of state.entries()) stream.send(textOf(entry), true);
     stream.changes = state.on("change", (change) => {

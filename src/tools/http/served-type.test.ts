@@ -38,3 +38,14 @@ test("a new sender gets the subscribers' unit only once its own schema has had t
   expect(await unit()).toBe("bar");
   clock.mockRestore();
 });
+
+test("a change of the subscribers gives no unit to a sender whose schema is on its way", async () => {
+  const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(0);
+  const type = new ServedType("dev.Pressure.json", "gateway");
+  type.update(usedIn("bar"));
+  type.senderDescribed("tank", undefined);
+  const entry = { value: Buffer.from("90.5"), sender: "tank" };
+  await type.pin(entry, type.readers());
+  expect((await type.decode(entry.value, "tank")).leaves[0].unit).toBeUndefined();
+  clock.mockRestore();
+});

@@ -50,6 +50,8 @@ export class ServedType {
   readonly #senderSchemas = new Map<string, SchemaText | undefined>();
   /** When each of them first did so. */
   readonly #describedMs = new Map<string, number>();
+  /** The senders that have had a binary schema, and lack it now. They may be using several. */
+  readonly #undecodable = new Map<string, true>();
   readonly #gatewayId: string;
 
   constructor(topic: string, gatewayId: string) {
@@ -95,6 +97,16 @@ export class ServedType {
       evictOldest(this.#describedMs.set(sender, systemClock.nowMs()), sendersMax);
     const known = schema ?? this.#senderSchemas.get(sender);
     evictOldest(this.#senderSchemas.set(sender, known), sendersMax);
+    if (known === schema || known?.notation === "json-schema") this.#undecodable.delete(sender);
+    else evictOldest(this.#undecodable.set(sender, true), sendersMax);
+  }
+
+  /** True while a sender's values lack their units, or are unreadable, because its schema may still arrive. */
+  awaitsSchema(sender: string | undefined): boolean {
+    const id = sender ?? "";
+    if (this.#senderSchemas.get(id) !== undefined) return this.#undecodable.has(id);
+    const describedMs = this.#describedMs.get(id) ?? -Infinity;
+    return !this.#knows(sender) || systemClock.nowMs() < describedMs + schemaDelayMs;
   }
 
   /**
@@ -103,7 +115,7 @@ export class ServedType {
    */
   async pin({ value, sender }: StateEntry<Uint8Array>, earlier: Readers): Promise<boolean> {
     if (this.#senderSchemas.get(sender ?? "") !== undefined || !this.#knows(sender)) return false;
-    const pinned = this.#pinned.get(value) ?? this.#decode(value, earlier, true);
+    const pinned = this.#pinned.get(value) ?? this.#decode(value, earlier);
     this.#pinned.set(value, pinned);
     const meant = new Map((await pinned)?.leaves.map((leaf) => [leaf.name, leaf]));
     const differs = ({ name, value: read, unit }: Leaf): boolean => {
@@ -162,13 +174,15 @@ export class ServedType {
    */
   async decode(payload: Uint8Array, sender: string | undefined): Promise<Decoded | undefined> {
     const schema = this.#senderSchemas.get(sender ?? "");
+    const isWaiting = this.awaitsSchema(sender);
     if (schema !== undefined) {
+      if (isWaiting) return undefined;
       const format = await this.formatOf(schema).catch(() => undefined);
       return format && this.#read(payload, format, false);
     }
-    const describedMs = this.#describedMs.get(sender ?? "") ?? -Infinity;
-    const knowsUnits = this.#knows(sender) && systemClock.nowMs() >= describedMs + schemaDelayMs;
-    return await (this.#pinned.get(payload) ?? this.#decode(payload, this.readers(), knowsUnits));
+    const decoded = await (this.#pinned.get(payload) ?? this.#decode(payload, this.readers()));
+    if (decoded === undefined || !isWaiting) return decoded;
+    return { json: decoded.json, leaves: leavesOf(JSON.parse(decoded.json)) };
   }
 
   /** A sender whose description is still on its way may use another unit. */
@@ -176,17 +190,12 @@ export class ServedType {
     return sender === undefined || sender === this.#gatewayId || this.#senderSchemas.has(sender);
   }
 
-  async #decode(
-    payload: Uint8Array,
-    readers: Readers,
-    knowsUnits: boolean,
-  ): Promise<Decoded | undefined> {
+  async #decode(payload: Uint8Array, readers: Readers): Promise<Decoded | undefined> {
     const all = (await readers.catch(() => [])).flatMap(
       (format) => this.#read(payload, format, true) ?? [],
     );
     if (all[0] === undefined) return undefined;
     const { json, leaves } = all[0];
-    if (!knowsUnits) return { json, leaves: leavesOf(JSON.parse(json)) };
     const disputed = disputedIn(all.map((each) => each.leaves));
     return {
       json,

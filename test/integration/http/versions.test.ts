@@ -1,5 +1,6 @@
 /** A running gateway, while the programs around it change their types. */
 import { Neuron } from "plexo";
+import { capnpCodec } from "plexo/capnp";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
@@ -154,4 +155,43 @@ test("OpenAPI asks for the subscriber's unit, although a sender has another", as
   await expect.poll(entriesOf(site)).toMatchObject([{ units: { degrees: "degrees Fahrenheit" } }]);
   const { schemas } = (await site.call("/openapi.json")).json.components;
   expect(schemas.Temperature.properties.degrees.unit).toBe("°C");
+});
+
+test("a sender with two versions has only the units that they share", async () => {
+  const site = await openSite();
+  const litres = z.number().meta({ unit: "l" });
+  const send = (unit, degrees) =>
+    site.program.transmit(version({ keep: "tank" }, reading(unit).extend({ litres })), {
+      tank: "A",
+      degrees,
+      litres: 1,
+    });
+  const units = async () => (await entriesOf(site)())?.[0]?.units;
+  await send("°C", 10);
+  await expect.poll(units).toEqual({ degrees: "°C", litres: "l" });
+  await send("°F", 50);
+  await expect.poll(units).toEqual({ litres: "l" });
+});
+
+test("the value of a sender that gains a second binary schema is unreadable", async () => {
+  const site = await openSite();
+  const [older, newer] = ["celsius", "kelvin"].map((name) => {
+    const text = `struct Heat {  # 1 words, 0 pointers\n  ${name} :Int32;  # from bit 0\n}`;
+    return new Neuron("Heat", brewery, capnpCodec(text), { keep: true });
+  });
+  const state = async () => (await site.call(`/state/${older.name}`)).json;
+  await site.program.transmit(older, { celsius: 11 });
+  await expect.poll(state).toMatchObject({ entries: [{ value: { celsius: 11 } }] });
+  await site.program.transmit(newer, { kelvin: 284 });
+  await expect.poll(state).toMatchObject({ entries: [], unreadableKeys: [""] });
+});
+
+test("a stream gets the units of an unchanged value once they are known", async () => {
+  const site = await openSite();
+  site.program.state(Temperature);
+  await expect.poll(entriesOf(site)).toEqual([]);
+  const stream = await site.events(topic);
+  const schemaless = new Neuron("Temperature", brewery, jsonCodec(), { keep: "tank" });
+  await (await site.join("probe")).transmit(schemaless, { tank: "A", degrees: 1 });
+  await expect.poll(() => stream.at(-1)).toMatchObject(["entry", { units: { degrees: "°C" } }]);
 });
