@@ -154,6 +154,8 @@ export interface StateSource<T> {
   current(key: string): SourceEntry<T> | undefined;
   all(key: string): readonly SourceEntry<T>[];
   nameOf(sender: string | undefined): string | undefined;
+  /** Whether a sender has sent its close notice. That is known also after its values were replaced. */
+  hasClosed(sender: string): boolean;
   /**
    * Calls `changed` with each key whose values change.
    * @param includesExisting Whether to report the existing keys first.

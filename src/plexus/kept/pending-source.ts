@@ -78,6 +78,10 @@ export class PendingSource<T> implements StateSource<T> {
     return (this.#source ?? this.#own).nameOf(sender);
   }
 
+  hasClosed(sender: string): boolean {
+    return this.#source?.hasClosed(sender) === true;
+  }
+
   watch(changed: (key: string) => unknown): Subscription {
     if (this.#source !== undefined) return this.#source.watch(changed);
     let isOpen = true;

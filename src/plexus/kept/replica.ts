@@ -347,6 +347,7 @@ export class Replica {
         return (entry ? [...expiry.all(key), entry] : expiry.all(key)) as SourceEntry<T>[];
       },
       nameOf: (sender) => view.nameOf(sender),
+      hasClosed: (sender) => view.hasClosed(sender),
       watch: (changed, includesExisting) => {
         const subscription: Registration = new Registration(() => watchers.delete(subscription));
         watchers.set(subscription, changed);

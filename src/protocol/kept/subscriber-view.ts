@@ -399,6 +399,10 @@ export class SubscriberView<T> {
     if (name !== undefined) this.#senderNames.set(sender, name);
   }
 
+  hasClosed(sender: PlexusId): boolean {
+    return this.#staleSenders.get(sender)?.reason === "closed";
+  }
+
   /** The name of a sender, which is remembered as long as its values. */
   nameOf(sender: PlexusId | undefined): string | undefined {
     return this.#senderNames.get(sender);

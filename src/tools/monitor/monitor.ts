@@ -253,7 +253,7 @@ export class Monitor implements AsyncDisposable {
     const directory = { network, descriptions, programs, types };
     this.#directory = directory;
     const watch = descriptions.watch((key) => {
-      if (key === keyOf.node) programs.compare(descriptions.all(key));
+      if (key === keyOf.node) programs.compare(descriptions);
       else this.#described(key, directory);
     });
     void watch.ended.then(() => this.close());
@@ -380,7 +380,7 @@ export class Monitor implements AsyncDisposable {
     const descriptions = types.descriptionsOf(topic);
     // A program describes its types before itself, but its name should be known first.
     if (!programs.hasAll(descriptions.keys())) {
-      programs.compare(source.all(keyOf.node));
+      programs.compare(source);
     }
     types.compare(topic, descriptions);
     this.#kept.described(topic, descriptions);

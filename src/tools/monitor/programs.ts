@@ -1,7 +1,7 @@
 /** Reports the programs that appear and go. */
 
-import type { SourceEntry } from "../../core/state.ts";
-import type { Description, NodeDescription } from "../../plexus/network/description.ts";
+import type { StateSource } from "../../core/state.ts";
+import { type Description, keyOf, type NodeDescription } from "../../plexus/network/description.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { ProgramEvent } from "./events.ts";
 
@@ -23,10 +23,9 @@ export class Programs {
     return true;
   }
 
-  /** @param entries The descriptions of all nodes. */
-  compare(entries: readonly SourceEntry<Description>[]): void {
+  compare(source: StateSource<Description>): void {
     const gone = new Map(this.#online);
-    for (const { value: node, sender: id, stale } of entries) {
+    for (const { value: node, sender: id, stale } of source.all(keyOf.node)) {
       if (node.kind !== "node" || id === undefined) continue;
       gone.delete(id);
       const wasReported = this.#reported.has(node);
@@ -40,9 +39,10 @@ export class Programs {
         this.#report(id, node, stale.reason === "closed" ? "closed" : "silent");
       }
     }
+    // Any newer description replaces a stale one, perhaps before it was seen here.
     for (const [id, node] of gone) {
       this.#online.delete(id);
-      this.#report(id, node, "silent");
+      this.#report(id, node, source.hasClosed(id) ? "closed" : "silent");
     }
   }
 

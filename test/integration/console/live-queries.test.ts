@@ -73,8 +73,7 @@ test("a misspelt subscriber is in the tree, the graph and the findings, until it
     .poll(() => queries.why({ topic }))
     .toContainEqual(expect.objectContaining({ cause: "other-name" }));
 
-  // Without its close notice the panel would count as silent, and its types would stay.
-  await panel.close({ lingerMs: 60_000 });
+  await panel.close();
   await expect.poll(() => queries.tree({ search: "" }).types).toMatchObject([{ topic }]);
 });
 
