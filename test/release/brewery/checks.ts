@@ -145,9 +145,14 @@ export const checks: Record<string, (truth: Truth, expect: Expect) => void> = {
         );
       });
       // A stall may fall between the responder's decision and the handler's report. A pause is no excuse.
-      const troubles = late ? truth.troublesOf(["machine", late.run.place], endMs, late.atMs) : [];
-      const isStalled = troubles.length > 0 && troubles.every(({ cause }) => cause === "stall");
-      expect(!late || isStalled, asked, text);
+      const isStalled = (...places: string[]) => {
+        const troubles = late ? truth.troublesOf(places, endMs, late.atMs) : [];
+        return troubles.length > 0 && troubles.every(({ cause }) => cause === "stall");
+      };
+      // The backlog of a bridge that is short of CPU time delays a cancellation as a slow link does.
+      const isInBacklog =
+        outcome === "cancelled" && late?.run.network !== asked.run.network && isStalled("bridge");
+      expect(!late || isStalled("machine", late.run.place) || isInBacklog, asked, text);
     }
   },
 
