@@ -66,8 +66,10 @@ export class Catalog {
       onlyMessages: true,
       onEvent: (event) => {
         if (event.kind === "message" || event.kind === "loss") onMessage(event);
-        else if (event.kind === "type" && event.sender !== undefined)
-          this.#obtain(event.topic)?.senderDescribed(event.sender, event.schema);
+        else if (event.kind === "type" && event.sender !== undefined) {
+          const hasChanged = this.#obtain(event.topic)?.senderDescribed(event.sender, event.schema);
+          if (hasChanged) onNewState(event.topic);
+        }
       },
     });
     for (const pattern of topics) this.#served.add(pattern);

@@ -89,7 +89,7 @@ export class EventStreams {
     stream.send(eventOf("ready", JSON.stringify({ isComplete })));
   }
 
-  /** The topic has become kept, or has got another limit. */
+  /** The topic has become kept, has got another limit, or a sender has changed its schema. */
   followAgain(topic: string): void {
     for (const stream of this.#byTopic.get(topic) ?? []) this.#follow(topic, stream);
   }

@@ -91,14 +91,20 @@ export class ServedType {
       });
   }
 
-  /** A description may lack a schema that is still on its way, so the known one stays. */
-  senderDescribed(sender: string, schema: SchemaText | undefined): void {
+  /**
+   * A description may lack a schema that is still on its way, so the known one stays.
+   * @returns True if values that were read by the sender's earlier schema must be read again.
+   */
+  senderDescribed(sender: string, schema: SchemaText | undefined): boolean {
     if (!this.#describedMs.has(sender) && sender !== this.#gatewayId)
       evictOldest(this.#describedMs.set(sender, systemClock.nowMs()), sendersMax);
-    const known = schema ?? this.#senderSchemas.get(sender);
+    const before = this.#senderSchemas.get(sender);
+    const known = schema ?? before;
     evictOldest(this.#senderSchemas.set(sender, known), sendersMax);
     if (known === schema || known?.notation === "json-schema") this.#undecodable.delete(sender);
     else evictOldest(this.#undecodable.set(sender, true), sendersMax);
+    if (before === undefined) return false;
+    return schema === undefined ? this.#undecodable.has(sender) : idOf(schema) !== idOf(before);
   }
 
   /** True while a sender's values lack their units, or are unreadable, because its schema may still arrive. */

@@ -169,8 +169,10 @@ test("a sender with two versions has only the units that they share", async () =
   const units = async () => (await entriesOf(site)())?.[0]?.units;
   await send("°C", 10);
   await expect.poll(units).toEqual({ degrees: "°C", litres: "l" });
+  const stream = await site.events(topic);
   await send("°F", 50);
   await expect.poll(units).toEqual({ litres: "l" });
+  await expect.poll(() => stream.at(-1)?.[1]?.units).toEqual({ litres: "l" });
 });
 
 test("the value of a sender that gains a second binary schema is unreadable", async () => {
@@ -182,8 +184,10 @@ test("the value of a sender that gains a second binary schema is unreadable", as
   const state = async () => (await site.call(`/state/${older.name}`)).json;
   await site.program.transmit(older, { celsius: 11 });
   await expect.poll(state).toMatchObject({ entries: [{ value: { celsius: 11 } }] });
+  const stream = await site.events(older.name);
   await site.program.transmit(newer, { kelvin: 284 });
   await expect.poll(state).toMatchObject({ entries: [], unreadableKeys: [""] });
+  await expect.poll(() => stream.at(-1)).toEqual(["unreadable", { key: "" }]);
 });
 
 test("a stream gets the units of an unchanged value once they are known", async () => {
