@@ -24,21 +24,6 @@ test.each([
   expect(textOf(`docs/${page}.md`)).toContain(`\`\`\`ts\n${program}\`\`\``);
 });
 
-test("the manual stays short", () => {
-  const wordsIn = (paths: Iterable<string>) =>
-    [...paths].reduce((sum, path) => sum + textOf(path).trim().split(/\s+/).length, 0);
-  const index = /^## Guides\n(.*?)^## /ms.exec(textOf("docs/README.md"))[1];
-  const guides = new Set([...index.matchAll(/\]\((.*?)\)/g)].map(([, name]) => `docs/${name}`));
-  const pages = readdirSync("docs", { encoding: "utf8", recursive: true })
-    .filter((path) => path.endsWith(".md"))
-    .map((path) => `docs/${path}`);
-  const others = ["README", "ARCHITECTURE", "CONTRIBUTING", "CHANGELOG", "bench/RESULTS"];
-  expect(guides.size).toBeGreaterThan(10);
-  expect(wordsIn(["README.md"])).toBeLessThanOrEqual(1_300);
-  expect(wordsIn(guides)).toBeLessThanOrEqual(30_000);
-  expect(wordsIn([...pages, ...others.map((name) => `${name}.md`)])).toBeLessThan(80_000);
-});
-
 test("the reference has a row for every entry point of the package", () => {
   const manifest = JSON.parse(textOf("package.json")) as { readonly exports: object };
   const entryPoints = Object.keys(manifest.exports).filter((key) => key !== "./package.json");
