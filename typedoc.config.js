@@ -21,6 +21,8 @@ export default {
   plugin: [nameModules],
   tsconfig: "src/tsconfig.build.json",
   out: "build/api",
+  // The check `types` reports type errors, with a much faster compiler.
+  skipErrorChecking: true,
   disableSources: true,
   excludeInternal: true,
   excludePrivate: true,

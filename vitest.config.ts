@@ -6,6 +6,8 @@ import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config
 import { BriefReporter } from "./scripts/brief-reporter.js";
 import { caseReporter } from "./scripts/case-reporter.js";
 import { entryPoints, sourceOf } from "./scripts/entry-points.js";
+import { moduleCacheKey } from "./scripts/module-cache-key.js";
+import { fileTimesReporter } from "./scripts/step-times.js";
 
 // A test imports "plexo" as users do and gets src: of what the package exports, what it is built from.
 const alias = entryPoints.map(({ specifier, name }) => ({
@@ -70,6 +72,7 @@ const projects: NonNullable<TestProjectInlineConfiguration["test"]>[] = [
 
 export default defineConfig({
   resolve: { alias },
+  plugins: [moduleCacheKey],
   test: {
     // One project after the other, so that no computation runs beside tests that depend on real time.
     projects: projects.map((test, groupOrder) => ({
@@ -90,6 +93,8 @@ export default defineConfig({
     // Files share a worker and the modules that it has loaded. With a new worker for each file, half of
     // the time goes to loading.
     isolate: false,
+    // Later runs reuse the compiled modules. The cache is in node_modules, so `npm ci` empties it.
+    experimental: { fsModuleCache: true },
     // Most code runs only a few times here. V8 compiles it at its first call then, which is cheaper than to
     // interpret it, and collects young objects less often. Threads do not take these flags.
     execArgv: process.argv.includes("--pool=vmThreads")
@@ -99,6 +104,6 @@ export default defineConfig({
     chaiConfig: { truncateThreshold: 1000 },
     restoreMocks: true,
     silent: "passed-only",
-    reporters: [new BriefReporter(), caseReporter],
+    reporters: [new BriefReporter(), caseReporter, fileTimesReporter],
   },
 });

@@ -2,6 +2,7 @@
  * `node scripts/run-steps.js ci|release [STEP…]`: runs the steps of `steps.js`, each once. After a single
  * name, further arguments go to that step's command. After a failure the next step runs nevertheless.
  *
+ * After each step it prints the wall time, the CPU time and the slowest test files.
  * The last line counts the tests and checks that the steps report. A step without a report counts as one.
  */
 import { execSync } from "node:child_process";
@@ -10,6 +11,7 @@ import { resolve } from "node:path";
 import process from "node:process";
 import { runInGroup } from "./process-group.js";
 import { casesOf, readReport } from "./reports.js";
+import { readCpuSeconds, readSlowestFiles } from "./step-times.js";
 import { ciStages, releaseStages } from "./steps.js";
 
 /** @typedef {import("./steps.js").Step} Step */
@@ -47,8 +49,9 @@ for (const stage of stages) {
 }
 
 console.log(`\n=== all steps, ${secondsSince(startedMs)} s`);
-for (const { name, seconds, cases } of results) {
-  console.log(`${name.padEnd(18)}${seconds.padStart(7)} s  ${totalsOf(cases)}`);
+for (const { name, seconds, cpuSeconds, cases } of results) {
+  const times = `${seconds.padStart(7)} s ${cpuSeconds.padStart(7)} s CPU`;
+  console.log(`${name.padEnd(18)}${times}  ${totalsOf(cases)}`);
 }
 const all = results.flatMap(({ cases }) => cases);
 for (const { name, ok, detail } of all) if (!ok) console.log(`failed: ${name}: ${detail}`);
@@ -61,19 +64,40 @@ process.exitCode = all.every(({ ok }) => ok) ? 0 : 1;
  */
 async function run({ name, proves, command: own, minutesMax, hasReport = true }, isAlone) {
   const command = [own, ...options.map(quoted)].join(" ");
-  const [report, log] = [`${folder}/${name}.json`, `${folder}/${name}.log`];
-  // The report of an older run must not be taken for that of this one.
-  rmSync(report, { force: true });
+  const report = `${folder}/${name}.json`;
+  const log = `${folder}/${name}.log`;
+  const cpuTimes = `${folder}/${name}.cpu.txt`;
+  const fileTimes = `${folder}/${name}.files.ndjson`;
+  // The results of an older run must not be taken for those of this one.
+  for (const path of [report, cpuTimes, fileTimes]) rmSync(path, { force: true });
   console.log(`\n=== ${name}: ${command}\n=== if it passes, ${proves}`);
   const stepStartedMs = performance.now();
-  const reporting = `export CASE_REPORT=${quoted(report)}; ${command}`;
+  const reporting = [
+    `export CASE_REPORT=${quoted(report)} FILE_TIMES=${quoted(fileTimes)}`,
+    // In a subshell, the command can exit or set a trap without affecting `times`.
+    `(${command})`,
+    "status=$?",
+    `times >${quoted(cpuTimes)}`,
+    "exit $status",
+  ].join("; ");
   const line = isAlone ? reporting : `{ ${reporting}; } >${quoted(log)} 2>&1`;
   const problem = await runInGroup(line, minutesMax * 60_000);
   const seconds = secondsSince(stepStartedMs);
   if (!isAlone) console.log(`\n=== the output of ${name}:\n${readFileSync(log, "utf8")}`);
-  console.log(`=== ${name}: ${problem ?? "done"}, ${seconds} s`);
+  const cpuSeconds = readCpuSeconds(cpuTimes)?.toFixed(1) ?? "?";
+  console.log(`=== ${name}: ${problem ?? "done"}, ${seconds} s, ${cpuSeconds} s CPU`);
+  printSlowestFiles(fileTimes);
   const read = hasReport ? () => readReport(report) : undefined;
-  return { name, seconds, cases: casesOf({ name, problem, read }) };
+  return { name, seconds, cpuSeconds, cases: casesOf({ name, problem, read }) };
+}
+
+/** @param {string} fileTimes The path of a step's FILE_TIMES. */
+function printSlowestFiles(fileTimes) {
+  const files = readSlowestFiles(fileTimes);
+  if (files.length > 0) console.log("=== its slowest test files:");
+  for (const { name, durationMs } of files) {
+    console.log(`${(durationMs / 1000).toFixed(1).padStart(7)} s  ${name}`);
+  }
 }
 
 /** @param {string} word */
