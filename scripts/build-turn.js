@@ -1,5 +1,13 @@
-/** Build turn: ensures that only one process at a time builds in this checkout. */
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+/** Build turn: ensures that only one process at a time builds or installs in this checkout. */
+import {
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 
@@ -8,10 +16,11 @@ const holder = ".cache/building.txt";
 const ownId = String(process.pid);
 const lookMs = 100;
 /**
- * No build takes longer. After that time the id may belong to another process, above all in a
- * container.
+ * The holder renews the file's time, since an installation can take any time. The id in an older file
+ * may belong to another process, above all in a container.
  */
-const buildMsMax = 300_000;
+const ageMsMax = 300_000;
+const renewalIntervalMs = 10_000;
 
 /**
  * Resolves when no other process builds here. From then on others wait until this process has ended.
@@ -25,6 +34,8 @@ export async function takeBuildTurn(waits) {
     hasTold = true;
     await setTimeout(lookMs);
   }
+  const renew = () => ifThere(() => utimesSync(holder, new Date(), new Date()));
+  setInterval(renew, renewalIntervalMs).unref();
   process.once("exit", () =>
     ifThere(() => {
       if (readFileSync(holder, "utf8") === ownId) rmSync(holder);
@@ -54,7 +65,7 @@ function claim() {
 
 /** @param {string} id */
 function isBuilding(id) {
-  if (id === ownId || Date.now() - statSync(holder).mtimeMs > buildMsMax) return false;
+  if (id === ownId || Date.now() - statSync(holder).mtimeMs > ageMsMax) return false;
   try {
     // While the file is being written it is empty. Its id then reads as 0, which is this process group.
     process.kill(Number(id), 0);

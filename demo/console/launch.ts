@@ -6,7 +6,8 @@ import { parseArgs } from "node:util";
 import { interruption } from "../launch/interruption.ts";
 import { usualVia } from "../launch/meeting.ts";
 
-const usage = `Usage: node build/demo/main.js --console [options]
+const usage = `Usage: npm start "--" [options]
+       node build/demo/main.js --console [options]
 
 Starts a simulated brewery, and shows it in a browser until Ctrl-C.
 
@@ -49,6 +50,7 @@ export async function runBrewery(args: readonly string[]): Promise<number> {
   });
 
   console.log(`A brewery of ${names.length} programs runs on this machine. Ctrl-C ends it.`);
+  if (!options["no-console"]) console.log("If no browser opens, use the console's URL below.");
   const shed = children.get("shed");
   const killShed = (): void => {
     if (shed?.kill("SIGKILL")) console.log('Killed "shed": the values of tank D become stale.');
