@@ -211,6 +211,12 @@ export const releaseStages = [
     minutesMax: 45,
   },
   {
+    name: "brewery-bugs",
+    proves: "the brewery test finds each of the bugs that are planted in a copy of the package",
+    command: `node build/test/release/brewery/planted.js --seed ${seed}`,
+    minutesMax: 30,
+  },
+  {
     name: "soak",
     proves: "memory does not grow with messages and reconnects",
     command: "npm run bench -- soak --quick",

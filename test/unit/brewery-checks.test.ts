@@ -1,7 +1,9 @@
 /** Each check of the brewery test passes a right history, and fails one that differs in one fact. */
 import { expect, test } from "vitest";
-import { checks, runCheck } from "../release/brewery/checks.ts";
-import { History } from "../release/brewery/history.ts";
+import { runCheck } from "../release/brewery/checks/check.ts";
+import { checks } from "../release/brewery/checks.ts";
+import { absentItem, History } from "../release/brewery/history.ts";
+import { plantedBugs, plantedFile } from "../release/brewery/planted-bugs.ts";
 import { truthOf } from "../release/brewery/truth.ts";
 
 /** A sender has sent the value 1, which a reader shows. Times are in seconds, and end at 60. */
@@ -30,7 +32,7 @@ function scene() {
   };
   const ask = (outcome: string, at: number, ...starts: number[]) => {
     bySender("answers", 0, { type: "Q" });
-    byReader("asked", 10, { type: "Q", serial: "q" });
+    byReader("asked", 10, { type: "Q", serial: "q", timeoutMs: 15_000 });
     byReader("ended", at, { serial: "q", outcome });
     for (const start of starts) bySender("ran", start, { serial: "q" });
   };
@@ -38,9 +40,16 @@ function scene() {
     const row = { sender: "sender", timeMs: at * 1_000, originMs: 0, isSnapshot: false };
     byReader("exported", 0, { ...item(value), ...row, ...more });
   };
+  const withdraw = (at: number) => {
+    const facts = { isWithdrawal: true, withdraws: "1", clockMs: at * 1_000 };
+    bySender("sent", at, { ...item(0), ...facts });
+    bySender("settled", at, { serial: "0" });
+  };
+  const watch = (at: number) => byReader("watches", at, { type: "T", view: "T", reader: "state" });
   send(1, 1);
   show(1, 1);
-  return { history, sender, item, bySender, byReader, send, show, ask, exportRow };
+  const acts = { send, show, ask, exportRow, withdraw, watch };
+  return { history, sender, reader, item, bySender, byReader, ...acts };
 }
 
 type Story = (it: ReturnType<typeof scene>, isWrong: boolean) => void;
@@ -67,7 +76,7 @@ const stories: Record<string, Story> = {
     history.trouble(isWrong ? "another place" : "reader", "stall", 3_000, 15_000);
   },
   "a value is stale when its sender has gone"({ sender, show }, isWrong) {
-    sender.exitMs = 10_000;
+    Object.assign(sender, { endMs: 10_000, exitMs: 10_000 });
     show(isWrong ? 30 : 14, 1, { isFresh: false });
   },
   "staleAfterMs takes effect, or an incident names it"({ send, show, byReader }, isWrong) {
@@ -97,9 +106,10 @@ const stories: Record<string, Story> = {
     ask("timed-out", 25);
     history.trouble("sender", "fault", 9_000, isWrong ? 11_000 : 20_000);
   },
-  "a message arrives once, or is counted as lost"({ byReader }, isWrong) {
+  "a message arrives once, or is counted as lost"({ byReader, send }, isWrong) {
     byReader("subscribes", 0, { type: "T" });
-    byReader("incident", 2, { message: "dropped", lostCount: isWrong ? 0 : 1 });
+    send(2, 2);
+    byReader("incident", 2, { message: "dropped", lostCount: isWrong ? 1 : 2 });
   },
   "a recording has the schema of each sender"({ byReader, item }, isWrong) {
     if (isWrong) byReader("undecoded", 1, { serial: "1" });
@@ -136,8 +146,49 @@ const stories: Record<string, Story> = {
       max: 2,
     });
   },
-  "all readers converge"({ show }, isWrong) {
-    show(59, 1, { isFresh: !isWrong });
+  "a restarted program has the values that it has stored"({ sender, reader, byReader }, isWrong) {
+    Object.assign(sender, { store: "folder" });
+    Object.assign(reader, { store: "folder", startMs: 10_000 });
+    byReader("restored", 11, { serials: isWrong ? [] : ["1"] });
+  },
+  "a reader on a calm path shows the current value as fresh"({ watch, show }, isWrong) {
+    watch(0);
+    show(20.5, 1, { isFresh: !isWrong });
+    show(21, 1);
+  },
+  "a reader on a calm path shows the unit"({ watch, show }, isWrong) {
+    watch(0);
+    show(20.5, 1, { unit: isWrong ? undefined : "°C" });
+    show(21, 1);
+  },
+  "a withdrawn value is gone"({ watch, withdraw, show }, isWrong) {
+    watch(0);
+    withdraw(10);
+    show(10, 1, { isFresh: false });
+    show(isWrong ? 15 : 11, 1, { ...absentItem("T", "A"), isFresh: false });
+  },
+  "every reader ends with every key, and all agree"({ watch, byReader }, isWrong) {
+    watch(0);
+    if (isWrong) byReader("watches", 0, { type: "T", view: "empty", reader: "state" });
+  },
+  "a valid value is accepted on a calm path"({ reader, watch, send }, isWrong) {
+    reader.place = "panel-a";
+    watch(0);
+    send(2, 2, isWrong ? "503 busy" : undefined);
+  },
+  "a recording has each message and withdrawal of a calm path, or counts it as lost"(it, isWrong) {
+    it.byReader("records", 0, { types: ["T"], command: "plexo record" });
+    it.byReader("recorded", 1, it.item(1));
+    it.withdraw(10);
+    if (!isWrong) it.byReader("recordedWithdrawal", 10, { serial: "1" });
+  },
+  "a request on a calm path gets its reply"({ history, ask }, isWrong) {
+    ask("timed-out", 25, 10);
+    history.trouble(isWrong ? "another place" : "sender", "stall", 12_000, 13_000);
+  },
+  "a command prints what is on a calm path"({ reader, byReader }, isWrong) {
+    reader.endMs = 5_000;
+    byReader("printed", 5, { output: isWrong ? "" : "T", wanted: "T", source: "sender" });
   },
   "the relay is off while its thermostat or thermometer is gone"({ history, bySender }, isWrong) {
     bySender("switched", 5, { isOn: true });
@@ -147,7 +198,7 @@ const stories: Record<string, Story> = {
   "the relay is on again when all is well"({ bySender }, isWrong) {
     bySender("switched", 50, { isOn: !isWrong });
   },
-  "no program crashes or hangs"({ bySender }, isWrong) {
+  "every version runs, and no program crashes or hangs"({ bySender }, isWrong) {
     if (isWrong) bySender("broke", 5, { message: "ended (1)" });
   },
 };
@@ -156,7 +207,18 @@ test.each(Object.keys(checks))("the brewery test notices unless %s", (name) => {
   const counts = [false, true].map((isWrong) => {
     const it = scene();
     stories[name](it, isWrong);
-    return runCheck(name, truthOf(it.history, 60_000)).findings.length;
+    return runCheck(checks[name], truthOf(it.history, 60_000)).findings.length;
   });
   expect(counts).toEqual([0, 1]);
+});
+
+test.each(Object.keys(checks))("a run in which nothing happens does not show that %s", (name) => {
+  const history = new History();
+  const { findings, shortfalls } = runCheck(checks[name], truthOf(history, 60_000));
+  expect(findings.length + shortfalls.length).toBeGreaterThan(0);
+});
+
+test.each(plantedBugs)("the planted bug $name fits the built package, and names a check", (bug) => {
+  expect(() => plantedFile(bug, "dist")).not.toThrow();
+  expect(Object.keys(checks)).toContain(bug.check);
 });

@@ -7,6 +7,7 @@ export const nowMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_
 export interface Run {
   readonly name: string;
   readonly place: string;
+  readonly version?: string;
   readonly network: string;
   /** The places of the servers and bridges through which it reaches its network. */
   readonly needs: readonly string[];
@@ -33,6 +34,19 @@ type Cause = "down" | "fault" | "stall";
 /** A value, with a unique `serial`. It has no `unit` if its reader shows none. */
 export type Item = { type: string; key: string; serial: string; value: unknown; unit?: string };
 
+/** What a view shows for a key that it no longer has. */
+export function absentItem(type: string, key: string): Item {
+  return { type, key, serial: "", value: undefined };
+}
+
+/** The type of `dev.brewery.Valve.json` is `Valve`. */
+export function typeOfTopic(topic: string): string {
+  return topic.split(".")[2];
+}
+
+/** The age at which the adapter and the panels let a reading expire. */
+export const readingLimitMs = 3_000;
+
 /** A thermometer sends no serial, but it never has the same temperature twice. */
 export function readingItem({ entity, value, unit = "" }: DeviceReading): Item {
   return { type: "Reading", key: entity, serial: `${entity}/${value}`, value, unit };
@@ -47,12 +61,25 @@ export const intervalMs = 10_000;
 export interface Reports {
   /**
    * Precedes `transmit`; for a device, the truth has changed. `clockMs` is the sender's wall clock.
-   * `isUnusable`: the value is too large, or the readers' schema lacks it.
+   * A withdrawal is a change without a value.
    */
-  sent: Item & { clockMs: number; isUnusable?: boolean; isSilent?: boolean };
-  /** `transmit` has resolved, or rejected with `error`. */
+  sent: Item & {
+    clockMs: number;
+    /** The value is too large, or the readers' schema lacks it. */
+    isUnusable?: boolean;
+    /** Its unit or field numbers are not those of the typed readers. */
+    hasOtherMeaning?: boolean;
+    /** The device has not reported it. */
+    isSilent?: boolean;
+    isWithdrawal?: boolean;
+    /** The serial of the withdrawn value, if this run has sent it. */
+    withdraws?: string;
+  };
+  /** `transmit` or the post has succeeded, or was refused with `error`. */
   settled: { serial: string; error?: string };
-  /** A view shows this entry until its next report for the key. `limitMs` is its `staleAfterMs`; `why` is the stale reason. */
+  /** From now on, the view must show the type's state. `reader` is the kind of view. */
+  watches: { type: string; view: string; reader: string };
+  /** A view shows this entry, or an `absentItem`, until its next report for the key. `limitMs` is its `staleAfterMs`; `why` is the stale reason. */
   shown: Item & {
     view: string;
     isFresh: boolean;
@@ -65,17 +92,25 @@ export interface Reports {
   subscribes: { type: string };
   answers: { type: string };
   serves: { type: string };
+  /** The values that the program has found in its store. */
+  restored: { serials: string[] };
   received: Item;
-  asked: { type: string; serial: string };
+  asked: { type: string; serial: string; timeoutMs: number };
   ran: { serial: string };
   /** `outcome` is `replied`, `wrong-reply`, `cancelled`, `error` or the reason of a `NoAnswerError`. */
   ended: { serial: string; outcome: string };
   /** The chiller's relay has got a command. */
   switched: { isOn: boolean };
-  incident: { message: string; lostCount: number };
+  incident: { message: string; lostCount: number; type?: string };
+  /** A command has ended. The program at the place `source` should have made it print `wanted`. */
+  printed: { output: string; wanted: string; source: string };
+  /** The run writes a recording of these types. */
+  records: { types: readonly string[]; command: string };
   /** A message in the run's recording, with or without its sender's schema. */
   recorded: Item;
   undecoded: { serial: string };
+  /** The recording says that the value with this serial was withdrawn. */
+  recordedWithdrawal: { serial: string };
   /** A row of the recording's export. `originMs` is the true time of day at `atMs` 0. */
   exported: Item & Row & { isSnapshot: boolean; originMs: number };
   /** A row of its export with `--every`. */
@@ -90,6 +125,8 @@ export type Kind = keyof Reports;
 export type Report<K extends Kind> = Reports[K] & { readonly run: Run; readonly atMs: number };
 
 export class History {
+  /** Those of the cellar and the office. */
+  readonly transports: string[] = [];
   readonly runs: Run[] = [];
   readonly troubles: Trouble[] = [];
   readonly reports: Partial<Record<Kind, { run: Run; atMs: number }[]>> = {};

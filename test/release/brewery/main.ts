@@ -4,11 +4,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Random } from "plexo/testing";
 import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
-import { checks, type Finding, knownCases, runCheck } from "./checks.ts";
+import { type Finding, runCheck } from "./checks/check.ts";
+import { checks, knownCases } from "./checks.ts";
 import { nowMs } from "./history.ts";
+import { script } from "./observers/gateway.ts";
 import { act, log, round } from "./operator.ts";
 import { close, devices, folder, history, networkOf, open, programs, transports } from "./site.ts";
+import { tour } from "./tour.ts";
 import { groupBy, recoveryMs, truthOf } from "./truth.ts";
+import { roleOf } from "./versions.ts";
 
 const text = { type: "string" } as const;
 const options = parseArgs({
@@ -25,6 +29,8 @@ const bySeed = [
 ];
 const [cellar, office] = options.transports?.split(",") ?? bySeed;
 if (!transports[cellar] || !transports[office]) throw new Error(`choose two of ${names.join()}`);
+if (cellar === "mesh" && office === "mesh")
+  throw new Error("plexo 0.3 needs a network without a mesh");
 const title = `--seed ${seed} --transports ${cellar},${office}`;
 const startMs = nowMs();
 const timed = (atMs: number, line: string) => `${((atMs - startMs) / 1_000).toFixed(2)} s ${line}`;
@@ -34,16 +40,12 @@ console.log(title);
 await open(cellar, office, random);
 const inOffice = [...networkOf.keys()].filter((place) => networkOf.get(place) === "office");
 console.log(timed(nowMs(), `all are up; in the office: ${inOffice.join(", ")}`));
-// Every run checks exports after these.
-const forLogger = ["set back the clock of", "set forward the clock of", "kill"];
+await tour(random);
 for (const stopMs = nowMs() + Number(options.minutes ?? 3) * 60_000; nowMs() < stopMs; ) {
   // Most promises apply only after all have recovered. A guest then finds a calm network.
   await sleep(recoveryMs + 2_000);
   const guest = random.pick(["visitor-a", "visitor-b", "job-a", "job-b"]);
   await Promise.all([act("run", guest, random.uint32()), sleep(4_000)]);
-  for (const name of forLogger.splice(0, forLogger.length > 2 ? 2 : 1)) {
-    await act(name, "logger", random.uint32());
-  }
   await round(random);
 }
 const endMs = await rest();
@@ -58,9 +60,9 @@ console.log(
   `the programs were stalled for ${Math.round((100 * stalledMs) / livedMs)} % of their time`,
 );
 const isPassed = results.every(({ ok }) => ok);
-console.log(
-  timed(endMs, `${isPassed ? "passed" : "FAILED"} after ${log.length} actions: ${title}`),
-);
+const hasFailed = results.some(({ detail }) => detail.startsWith("FAILED"));
+const outcome = outcomeOf(hasFailed, !isPassed);
+console.log(timed(endMs, `${outcome} after ${log.length} actions: ${title}`));
 if (options.log !== undefined) {
   writeFileSync(options.log, wholeLog().join("\n"));
   cpSync(folder, `${options.log}.files`, { recursive: true, filter: (path) => !/lock/.test(path) });
@@ -72,30 +74,42 @@ process.exit(isPassed ? 0 : 1);
 async function rest(): Promise<number> {
   const restMs = await sleep(recoveryMs).then(nowMs);
   devices.isResting = true;
+  script.isResting = true;
   for (const { child } of programs.values()) child.send({ isResting: true }, () => {});
   for (;;) {
     const now = truthOf(history, await sleep(3_000).then(nowMs));
     const running = history.runs.flatMap((run) => (run.endMs === Infinity ? run.place : []));
     const isOver = now.calmMs(running, restMs, now.endMs) > 15_000 || now.endMs > restMs + 120_000;
-    if (isOver || runCheck("all readers converge", now).findings.length === 0) return now.endMs;
+    const { findings } = runCheck(checks["every reader ends with every key, and all agree"], now);
+    if (isOver || findings.length === 0) return now.endMs;
   }
 }
 
 /** Prints the result of a check, and the first finding of each kind with the last actions. */
 function judge(name: string): CaseResult {
-  const { findings, count: caseCount } = runCheck(name, truth);
-  const knownAs = (at: Finding) => Object.keys(knownCases).find((each) => knownCases[each](at));
+  const { findings, count: caseCount, shortfalls } = runCheck(checks[name], truth);
+  const knownAs = (at: Finding) =>
+    knownCases.find((each) => each.check === name && each.matches(at, truth))?.name;
   const textOf = (at: Finding) => timed(at.atMs, `${at.run.name} ${at.text}`);
   const failure = findings.find((each) => !knownAs(each));
-  console.log(`${failure ? "FAILED" : "passed"}  ${name} (${caseCount} cases)`);
-  const kindOf = (at: Finding) => knownAs(at) ?? `${at.type} ${at.run.place === "console"}`;
+  const word = outcomeOf(failure !== undefined, shortfalls.length > 0);
+  console.log(`${word}  ${name} (${caseCount} cases)`);
+  for (const shortfall of shortfalls) console.log(`    only ${shortfall}`);
+  const kindOf = (at: Finding) => knownAs(at) ?? `${at.type} ${roleOf(at.run.place)}`;
   for (const [first, ...more] of groupBy(findings, kindOf).values()) {
     const known = knownAs(first);
     console.log(`    ${known ? `known, ${known}: ` : ""}${textOf(first)}; ${more.length} more`);
     const before = known ? [] : log.filter(({ atMs }) => atMs < first.atMs + 1_000).slice(-5);
     for (const action of before) console.log(`        ${timed(action.atMs, action.text)}`);
   }
-  return { name, ok: !failure, detail: failure ? `${title}: ${textOf(failure)}` : "" };
+  if (word === "passed") return { name, ok: true, detail: "" };
+  const reason = failure ? textOf(failure) : `only ${shortfalls.join(", ")}`;
+  return { name, ok: false, detail: `${word} with ${title}: ${reason}` };
+}
+
+function outcomeOf(hasFinding: boolean, lacksCases: boolean): string {
+  if (hasFinding) return "FAILED";
+  return lacksCases ? "INCONCLUSIVE" : "passed";
 }
 
 function wholeLog(): string[] {

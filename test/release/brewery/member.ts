@@ -4,11 +4,21 @@ import { Neuron, NoAnswerError, openGanglion, Plexus } from "plexo";
 import * as mqtt from "plexo/mqtt";
 import { fileStore } from "plexo/store";
 import { Random } from "plexo/testing";
-import { type Item, type Kind, nowMs, type Reports, readingItem } from "./history.ts";
+import {
+  absentItem,
+  type Item,
+  type Kind,
+  nowMs,
+  type Reports,
+  readingItem,
+  readingLimitMs,
+  typeOfTopic,
+} from "./history.ts";
 import { host } from "./host.ts";
 import type { Launch } from "./places.ts";
 import type { Message } from "./types.ts";
 import * as types from "./types.ts";
+import { roleOf } from "./versions.ts";
 
 // plexo 0.3 has no `FailSafe`, so a named import would fail there.
 const { FailSafe, Reading, SetFlag } = mqtt;
@@ -17,8 +27,9 @@ const random = new Random(seed);
 let serialCount = 0;
 const ganglia = [await openGanglion(url)];
 const plexus = new Plexus({ name, ganglia, store: store ? fileStore(store) : undefined });
-plexus.on("incident", ({ kind, message, count = 1 }) => {
-  report("incident", { message, lostCount: kind === "dropped" ? count : 0 });
+plexus.on("incident", ({ kind, message, topic, count = 1 }) => {
+  const type = topic && typeOfTopic(topic);
+  report("incident", { message, type, lostCount: kind === "dropped" ? count : 0 });
 });
 const terminated = new Promise((resolve) => process.once("SIGTERM", resolve));
 const keepAlive = setInterval(() => {}, 60_000);
@@ -33,7 +44,7 @@ const roles: Record<string, () => Promise<unknown>> = {
   visitor,
   job,
 };
-await roles[place.replace(/-.*/, "")]();
+await roles[roleOf(place)]();
 host.isResting = true;
 await plexus.close();
 clearInterval(keepAlive);
@@ -41,38 +52,66 @@ clearInterval(keepAlive);
 /** Keeps the set-points in its store. The second controller uses that type only in a handler. */
 function controller() {
   const SetPoint = types.setPointUpTo(valueMax);
+  const sendSetPoint = (key: string, value: number, note?: string) => {
+    const facts = { unit: "°C", isUnusable: note !== undefined };
+    return send(SetPoint, { tank: key, value: Math.min(value, valueMax ?? 99), note }, facts);
+  };
+  if (place === "controller-a") {
+    const restored = [...plexus.state(SetPoint).entries()];
+    report("restored", { serials: restored.map(({ value }) => value.serial) });
+  }
   if (place !== "controller-b") {
-    void watch(SetPoint);
+    void watch(SetPoint, { unit: "°C" });
     report("serves", { type: "SetPoint" });
   }
+  let adjustCount = 0;
+  let trial: string | undefined;
   handle(types.Adjust, async ({ tank: key, value }) => {
+    adjustCount += 1;
     // No transport of the brewery carries a message with this note.
-    const note = random.onceIn(8) ? "x".repeat(100_000) : undefined;
-    const facts = { unit: "°C", isUnusable: note !== undefined };
-    await send(SetPoint, { tank: key, value: Math.min(value, valueMax ?? 99), note }, facts);
+    await sendSetPoint(key, value, adjustCount % 8 === 3 ? "x".repeat(100_000) : undefined);
     report("serves", { type: "SetPoint" });
+    // After a restart, only the store has this value.
+    if (name.endsWith("#1") && adjustCount === 1) await sendSetPoint(`${place}-first`, 12);
+    if (place !== "controller-b") return;
+    if (adjustCount % 4 === 1) await withdraw(SetPoint, "trial", trial);
+    if (adjustCount % 4 === 3) trial = await sendSetPoint("trial", value);
   });
   handle(types.Dose);
   if (place === "controller-a") handle(types.Rinse);
   return terminated;
 }
 
-/** The version `jams` has a valve position that the readers lack. */
-function tank() {
+/**
+ * The version `jams` has a valve position that the readers lack, `psi` has another unit, and `moved` has
+ * other field numbers.
+ */
+async function tank() {
   const own = { tank: place.slice(-1).toUpperCase() };
-  const positions: [string, ...string[]] = ["open", "closed"];
-  if (version === "jams") positions.push("jammed");
+  const positions = version === "jams" ? ["open", "closed", "jammed"] : ["open", "closed"];
   const unit = version === "psi" ? "psi" : "bar";
   const [Valve, Pressure] = [types.valveWith(positions), types.pressureIn(unit)];
-  const reading = () => ({ ...own, value: random.below(200) / 2 });
-  repeat(6_000, () => {
-    const value = random.pick(positions);
+  const reading = () => ({ ...own, value: (1 + random.below(200)) / 2 });
+  // A jam lasts, so that a reader that ignores it shows the old position for too long.
+  const cycle = version === "jams" ? ["open", "jammed", "jammed", "jammed"] : positions;
+  repeat(3_000, (count) => {
+    const value = cycle[count % cycle.length];
     return send(Valve, { ...own, value }, { isUnusable: value === "jammed" });
   });
-  repeat(3_000, () => send(Pressure, reading(), { unit }));
+  const drain = `${own.tank}-drain`;
+  let drainSerial: string | undefined;
+  repeat(4_000, async (count) => {
+    if (count % 4 === 0) drainSerial = await send(Valve, { tank: drain, value: "open" });
+    if (count % 4 === 1) await withdraw(Valve, drain, drainSerial);
+  });
+  repeat(3_000, () => send(Pressure, reading(), { unit, hasOtherMeaning: unit !== "bar" }));
   repeat(600, () => send(types.Bubble, reading()));
   // plexo 0.3 does not call the `encode` of a zod codec.
-  if (version !== "released") repeat(4_000, () => send(types.Level, reading()));
+  if (version === "released") return terminated;
+  repeat(4_000, () => send(types.Level, reading()));
+  const Heat = await types.heat(version === "moved");
+  const heat = () => ({ ...reading(), $typeName: "dev.brewery.Heat", target: 200 });
+  repeat(3_000, () => send(Heat, heat(), { hasOtherMeaning: version === "moved" }));
   return terminated;
 }
 
@@ -91,19 +130,29 @@ function thermostat() {
   return terminated.then(() => clearInterval(timer));
 }
 
-/** Reads all state once. */
-function visitor() {
-  const Valve = types.valveWith(["open", "closed"]);
-  const own = [types.setPointUpTo(), Valve, types.pressureIn("bar"), types.Level] as Neuron[];
-  return Promise.all([...own, Reading].map((neuron) => watch(neuron)));
+/** Reads all state once. A typed reader takes each value to be in the unit of its own schema. */
+async function visitor() {
+  const Heat = await types.heat();
+  return Promise.all([
+    watch(types.setPointUpTo(), { unit: "°C" }),
+    watch(types.valveWith(["open", "closed"])),
+    watch(types.pressureIn("bar"), { unit: "bar" }),
+    watch(types.gravity(), { unit: "°P" }),
+    watch(types.Level),
+    watch(Heat),
+    watch(Reading),
+  ]);
 }
 
 /** Shows all state, and sends requests. */
 function panel() {
   void visitor();
   const { typeName, namespace, codec } = Reading;
-  const options = { keep: ({ entity }: { entity: string }) => entity, staleAfterMs: 3_000 };
-  void watch(new Neuron(typeName, namespace, codec, options), options.staleAfterMs);
+  const options = {
+    keep: ({ entity }: { entity: string }) => entity,
+    staleAfterMs: readingLimitMs,
+  };
+  void watch(new Neuron(typeName, namespace, codec, options), { limitMs: options.staleAfterMs });
   plexus.react(types.Bubble, (message) => report("received", itemOf("Bubble", message)));
   report("subscribes", { type: "Bubble" });
   repeat(6_000, () => ask(types.Adjust));
@@ -121,7 +170,10 @@ async function job() {
   const Sample = new Neuron("Sample", types.brewery, codec);
   // Over pub/sub, the logger must connect first.
   if (url.startsWith("pubsub:")) await sleep(5_000);
-  for (const value of [1, 2, 3]) await sleep(300, await send(Sample, { tank: "A", value }));
+  for (const value of [1, 2, 3]) {
+    await send(Sample, { tank: "A", value });
+    await sleep(300);
+  }
 }
 
 function report<K extends Kind>(kind: K, fields: Reports[K]): void {
@@ -129,10 +181,11 @@ function report<K extends Kind>(kind: K, fields: Reports[K]): void {
 }
 
 /** Calls `act` now, and then about every `periodMs` until the brewery rests. */
-function repeat(periodMs: number, act: () => unknown): void {
+function repeat(periodMs: number, act: (count: number) => unknown, count = 0): void {
   if (host.isResting) return;
-  act();
-  setTimeout(repeat, random.between(periodMs / 2, periodMs * 1.5), periodMs, act).unref();
+  act(count);
+  const waitMs = random.between(periodMs / 2, periodMs * 1.5);
+  setTimeout(() => repeat(periodMs, act, count + 1), waitMs).unref();
 }
 
 function itemOf(type: string, message: unknown): Item {
@@ -140,19 +193,39 @@ function itemOf(type: string, message: unknown): Item {
   return type === "Reading" ? readingItem(message as never) : { type, key, serial, value };
 }
 
+/** @returns The serial of the value. */
 async function send<T>(neuron: Neuron<T>, content: Omit<T, "serial">, facts = {}) {
   const serial = `${name}/${++serialCount}`;
   const message = { ...content, serial } as T;
   report("sent", { ...itemOf(neuron.typeName, message), ...facts, clockMs: Date.now() });
   const sending = plexus.transmit(neuron, message).then(() => undefined, String);
   report("settled", { serial, error: await sending });
+  return serial;
+}
+
+/** @param withdraws The serial of the key's value, if this run has sent one. */
+async function withdraw<T>(neuron: Neuron<T>, key: string, withdraws: string | undefined) {
+  const serial = `${name}/${++serialCount}`;
+  const item = { type: neuron.typeName, key, serial, value: undefined };
+  report("sent", { ...item, isWithdrawal: true, withdraws, clockMs: Date.now() });
+  plexus.withdraw(neuron, key);
+  // Only then is the deletion of a durable value on disk. Without that, it stays unconfirmed.
+  const isFlushed = await plexus.flush().then(
+    () => true,
+    () => false,
+  );
+  if (isFlushed) report("settled", { serial });
 }
 
 /** Opens a state, and reports all that it shows. Resolves when it is ready. */
-async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
+async function watch<T>(
+  neuron: Neuron<T>,
+  { unit, limitMs }: { unit?: string; limitMs?: number } = {},
+) {
   const type = neuron.typeName;
   const view = limitMs === undefined ? type : `${type} with staleAfterMs`;
   const [openedMs, state] = [nowMs(), plexus.state(neuron)];
+  report("watches", { type, view, reader: "state" });
   const last = new Map<string, unknown>();
   const look = (): void => {
     for (const key of new Set([...state.keys(), ...last.keys()])) {
@@ -161,7 +234,7 @@ async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
       last.set(key, entry);
       const facts = { isFresh: entry?.isStale === false, senderName: entry?.senderName, limitMs };
       report("shown", {
-        ...itemOf(type, entry?.value ?? {}),
+        ...(entry ? { unit, ...itemOf(type, entry.value) } : absentItem(type, key)),
         ...facts,
         key,
         view,
@@ -169,6 +242,7 @@ async function watch<T>(neuron: Neuron<T>, limitMs?: number) {
       });
     }
   };
+  look();
   state.on("change", look);
   // A sender's name can arrive without a change.
   setInterval(look, 1_000).unref();
@@ -190,7 +264,7 @@ async function ask(question: typeof types.Dose) {
   const request = { tank: random.pick(["A", "B", "C"]), serial, value: random.below(60) };
   const timeoutMs = random.pick([1_000, 2_500, 15_000]);
   const signal = random.onceIn(3) ? AbortSignal.timeout(random.below(1_500)) : undefined;
-  report("asked", { type: question.asked.typeName, serial });
+  report("asked", { type: question.asked.typeName, serial, timeoutMs });
   const result: unknown = await plexus
     .ask(question, request, { timeoutMs, signal })
     .catch((error: unknown) => error);

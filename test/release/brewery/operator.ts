@@ -6,10 +6,12 @@ import { thermometers } from "./devices.ts";
 import { nowMs } from "./history.ts";
 import type { HostChange } from "./host.ts";
 import { places } from "./places.ts";
-import { devices, folder, history, programs, servers, start, stop } from "./site.ts";
+import { devices, folder, history, programs, servers, start, stop, versionsAt } from "./site.ts";
 
-/** `ms` is the duration of the disturbance. `note` adds a detail to the log. */
-type Turn = { target: string; random: Random; ms: number; note: (text: string) => void };
+/** What the caller of an action can choose instead of the seed. `ms` is the duration of the disturbance. */
+type Choices = { ms?: number; version?: string };
+/** `note` adds a detail to the log. */
+type Turn = Choices & { target: string; random: Random; ms: number; note: (text: string) => void };
 /** Its weight, its possible targets, and a function that resolves when the disturbance is over. */
 type Action = [weight: number, targets: () => string[], act: (turn: Turn) => Promise<unknown>];
 
@@ -17,12 +19,13 @@ const named = (pattern: RegExp) => () => Object.keys(places).filter((name) => pa
 /** Controllers count twice, since they have the stores and handle the requests. So does the thermostat. */
 const residents = () => [...named(/./)().filter((at) => !places[at].isGuest), ...controllers()];
 const controllers = named(/^(controller-.|thermostat)$/);
+const deployable = () => residents().filter((place) => versionsAt(place).length > 1);
 const brokers = () => [...servers.keys()];
 
 const actions: Readonly<Record<string, Action>> = {
   restart: [3, residents, (turn) => replace(turn, "SIGTERM")],
   kill: [3, residents, (turn) => replace(turn, "SIGKILL")],
-  deploy: [4, named(/^(controller|tank)-.$/), deploy],
+  deploy: [6, deployable, deploy],
   pause: [4, residents, pause],
   "cut the link of": [2, residents, (turn) => changeHost(turn, { isCut: true })],
   "delay the link of": [1, residents, (turn) => changeHost(turn, { delayMs: turn.ms / 4 })],
@@ -46,19 +49,24 @@ export async function round(random: Random): Promise<void> {
   for (let count = random.pick([3, 5, 8]); count > 0; count -= 1) {
     const name = pick(random, names);
     const target = pick(random, actions[name][1]());
-    pending.set(target, act(name, target, random.uint32(), pending.get(target)));
+    const seed = random.uint32();
+    const before = pending.get(target) ?? Promise.resolve();
+    pending.set(
+      target,
+      before.then(() => act(name, target, seed)),
+    );
     await sleep(random.between(500, 4_000));
   }
   await Promise.all(pending.values());
 }
 
 /** With a seed of its own, the timing of an action does not change later ones. */
-export async function act(name: string, target: string, seed: number, after?: Promise<void>) {
-  await after;
+export async function act(name: string, target: string, seed: number, choices: Choices = {}) {
   const [entry, random] = [{ atMs: nowMs(), text: `${name} ${target}` }, new Random(seed)];
   log.push(entry);
   const note = (text: string): void => void (entry.text += ` ${text}`);
-  await actions[name][2]({ target, random, ms: random.pick([500, 2_000, 5_000, 9_000]), note });
+  const ms = random.pick([500, 2_000, 5_000, 9_000]);
+  await actions[name][2]({ target, random, ms, note, ...choices });
   note(`(${((nowMs() - entry.atMs) / 1_000).toFixed(1)} s)`);
 }
 
@@ -71,8 +79,8 @@ async function replace(turn: Turn, signal: "SIGTERM" | "SIGKILL", version?: stri
 
 function deploy(turn: Turn) {
   const running = programs.get(turn.target)?.run.version;
-  const others = places[turn.target].versions?.filter((version) => version !== running);
-  return replace({ ...turn, ms: 0 }, "SIGTERM", pick(turn.random, others));
+  const others = versionsAt(turn.target).filter((version) => version !== running);
+  return replace({ ...turn, ms: 0 }, "SIGTERM", turn.version ?? pick(turn.random, others));
 }
 
 async function fault({ target, ms }: Turn, change: (isOn: boolean) => unknown, isPartial = false) {
@@ -120,13 +128,13 @@ async function startCopy({ target, random, ms, note }: Turn) {
 }
 
 /** Runs a guest until it ends. Half of the visitors have the delay of Wi-Fi, which is no excuse. */
-async function visit({ target, random, note }: Turn) {
+async function visit({ target, random, note, version }: Turn) {
   const delayMs = target.startsWith("visitor") ? random.pick([0, 300]) : 0;
-  const program = await start(target, random, pick(random, places[target].versions), delayMs);
+  const program = await start(target, random, version ?? pick(random, versionsAt(target)), delayMs);
   note(`→ ${program.run.name} ${program.run.version}${delayMs > 0 ? "on Wi-Fi" : ""}`.trim());
   await program.until("end");
 }
 
-function pick(random: Random, choices: readonly string[] = [""]): string {
+function pick(random: Random, choices: readonly string[]): string {
   return random.pick(choices as [string, ...string[]]);
 }

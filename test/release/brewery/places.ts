@@ -1,9 +1,12 @@
 /** Places: which programs the brewery has, and how each is started. */
 import { existsSync } from "node:fs";
-import { plexo } from "./exports.ts";
 import type { Run } from "./history.ts";
-import { pollConsole, pollGateway, readRecording } from "./observers.ts";
+import { pollConsole } from "./observers/console.ts";
+import { plexo } from "./observers/exports.ts";
+import { useGateway } from "./observers/gateway.ts";
+import { readRecording } from "./observers/recording.ts";
 import type { Program } from "./program.ts";
+import { versions } from "./versions.ts";
 
 export interface Launch extends Run {
   readonly version: string;
@@ -30,21 +33,27 @@ export interface Place {
   readonly isUp?: (program: Program) => boolean;
   /** Reports for a program that cannot, and resolves after its end. */
   readonly observe?: (program: Program) => Promise<void>;
+  /** Reports what the program has left. It runs when all have ended, so that it stalls none of them. */
+  readonly inspect?: (program: Program) => Promise<void>;
 }
 
-const controller = { versions: ["wide", "narrow"], hasStore: true };
-const tank = { versions: ["plain", "jams", "psi", "released"] };
+const controller = { versions: versions.controller, hasStore: true };
+const tank = { versions: versions.tank };
 /** `plexo serve` takes turns with each of the commands that it combines. */
 const serve = [plexo, "serve", "--port", "0"];
 const bridge = [plexo, "bridge"];
-const tools = ["ls", "why dev.brewery.SetPoint.json", "echo > --kept --for 3s"];
+const tools: Readonly<Record<string, readonly string[]>> = {
+  ls: ["ls"],
+  why: ["why", "dev.brewery.SetPoint.json"],
+  echo: ["echo", ">", "--kept", "--for", "3s"],
+};
 
 export const valueMaxOf: Readonly<Record<string, number>> = { narrow: 30 };
 
 export const places: Readonly<Record<string, Place>> = {
   bridge: {
     network: "cellar",
-    versions: ["serve", "bridge"],
+    versions: versions.bridge,
     args: ({ version, urls }) => [
       ...(version === "serve" ? serve : bridge),
       urls.cellar,
@@ -53,7 +62,7 @@ export const places: Readonly<Record<string, Place>> = {
   },
   "device-bridge": {
     network: "cellar",
-    versions: ["serve", "bridge"],
+    versions: versions["device-bridge"],
     args: ({ version, url, urls }) => [
       ...(version === "serve" ? serve : bridge),
       urls.devices,
@@ -75,37 +84,49 @@ export const places: Readonly<Record<string, Place>> = {
   "job-a": { network: "cellar", isGuest: true },
   "job-b": { network: "office", isGuest: true },
   logger: {
-    versions: ["record", "serve"],
+    versions: versions.logger,
     args: ({ version, url, path }) =>
       version === "serve"
         ? [...serve, url, "--log", path, "--max-size", "1GB"]
         : [plexo, "record", ">", "-o", path, "--via", url],
     isUp: ({ run, output }) => existsSync(run.path) || output.includes("#token="),
-    observe: readRecording,
+    inspect: readRecording,
   },
   console: {
-    versions: ["serve", "console"],
+    versions: versions.console,
     args: ({ version, url, path }) =>
       version === "serve"
         ? [...serve, url, "--log", path, "--max-size", "1GB"]
         : [plexo, "console", "--no-open", "--port", "0", "--via", url],
     isUp: ({ output }) => output.includes("#token="),
     observe: pollConsole,
+    inspect: async (program) => {
+      if (program.run.version === "serve") await readRecording(program);
+    },
   },
   gateway: {
-    versions: ["serve", "bridge"],
+    versions: versions.gateway,
     args: ({ version, url }) =>
       version === "serve" ? [...serve, url] : [...bridge, "http://127.0.0.1:0?bind", url],
     isUp: ({ output }) => /between http:|#token=/.test(output),
-    observe: pollGateway,
+    observe: useGateway,
   },
   tool: {
-    args: ({ version, url }) => [plexo, ...version.split(" "), "--via", url],
-    versions: tools,
+    args: ({ version, url }) => [plexo, ...tools[version], "--via", url],
+    versions: versions.tool,
     isGuest: true,
+    inspect: async ({ run, history, output }) => {
+      const wanted = run.version === "why" ? "controller-a" : "dev.brewery.SetPoint.json";
+      history.add("printed", run, { output, wanted, source: "controller-a" }, run.endMs);
+    },
   },
   "tool-for-devices": {
-    args: ({ urls }) => [plexo, ...tools[2].split(" "), "--via", urls.devices],
+    args: ({ urls }) => [plexo, ...tools.echo, "--via", urls.devices],
+    versions: versions["tool-for-devices"],
     isGuest: true,
+    inspect: async ({ run, history, output }) => {
+      const wanted = "thermometer-b";
+      history.add("printed", run, { output, wanted, source: wanted }, run.endMs);
+    },
   },
 };

@@ -12,7 +12,7 @@ import { ReleasedPackage } from "../../support/released-package.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../../support/set-up/nats-server.ts";
 import { startDevices } from "./devices.ts";
-import { History, nowMs, type Trouble } from "./history.ts";
+import { History, nowMs, readingLimitMs, type Trouble } from "./history.ts";
 import { type Place, places, valueMaxOf } from "./places.ts";
 import { Program } from "./program.ts";
 
@@ -29,6 +29,7 @@ type Wiring = { urlOf: (place: string) => string; needs: string[] };
 const wirings = new Map<string, Wiring>();
 const downs = new Map<string, Trouble>();
 const observers: Promise<void>[] = [];
+const started: Program[] = [];
 const bytesMax = 65_536;
 const limit = `messageBytesMax=${bytesMax}`;
 
@@ -92,10 +93,17 @@ export async function open(cellar: string, office: string, random: Random): Prom
     networkOf.set(place, network ?? random.pick(["cellar", "office"]));
     downs.set(place, history.trouble(place, "down"));
   }
+  history.transports.push(cellar, office);
   wirings.set("cellar", await transports[cellar]("cellar"));
   wirings.set("office", await transports[office]("office"));
   const residents = Object.keys(places).filter((place) => !places[place].isGuest);
   await Promise.all(residents.map((place) => start(place, random)));
+}
+
+/** The versions that a place can run. plexo 0.3 has no mesh. */
+export function versionsAt(place: string): readonly string[] {
+  const isInMesh = history.transports[networkOf.get(place) === "cellar" ? 0 : 1] === "mesh";
+  return (places[place].versions ?? [""]).filter((each) => each !== "released" || !isInMesh);
 }
 
 /** Resolves when the program is up. Without a `version`, it has that of its predecessor. */
@@ -107,11 +115,10 @@ export async function start(place: string, random: Random, version?: string, del
   const urls = {
     cellar,
     office,
-    devices: `${deviceBroker.url}?discover&staleAfter=3s&waitForServer`,
+    devices: `${deviceBroker.url}?discover&staleAfter=${readingLimitMs}ms&waitForServer`,
   };
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
-  // plexo 0.3 has no mesh, and its URLs have no size limit.
-  if (version === "released" && urls[network].startsWith("mesh:")) version = "plain";
+  // The URLs of plexo 0.3 have no size limit.
   if (version === "released") urls[network] = urls[network].replace(`&${limit}`, "");
   const run = {
     ...{ name, place, version, valueMax: valueMaxOf[version], seed: random.uint32() },
@@ -124,6 +131,7 @@ export async function start(place: string, random: Random, version?: string, del
   const program = new Program(history, run, command, delayMs);
   program.mayEnd = isGuest === true;
   programs.set(place, program);
+  started.push(program);
   await program.until("start", () => isUp?.(program) ?? program.output !== "");
   run.upMs = (downs.get(place) as Trouble).toMs = nowMs();
   downs.set(place, history.trouble(place, "down", Infinity));
@@ -145,4 +153,5 @@ export async function close(): Promise<void> {
   await Promise.all([...programs.keys()].map((place) => stop(place, "SIGTERM")));
   await Promise.all(observers);
   for (const server of servers.values()) await server[Symbol.asyncDispose]();
+  for (const program of started) await places[program.run.place].inspect?.(program);
 }

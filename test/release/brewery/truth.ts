@@ -8,6 +8,8 @@ export type Sent = Report<"sent">;
 /** An entry of a view, and when the view replaced it. */
 export type Showing = Report<"shown"> & { untilMs: number };
 
+type Holder = { run: Run; atMs: number };
+
 export function groupBy<T>(items: readonly T[], keyOf: (item: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>(items.map((item) => [keyOf(item), []]));
   for (const item of items) groups.get(keyOf(item))?.push(item);
@@ -37,7 +39,8 @@ export function truthOf(history: History, endMs: number) {
     .all("shown")
     .flatMap((each) => (each.atMs > endMs ? [] : { ...each, untilMs: endMs }));
   /** For each reader, view and key, the entries in their order. */
-  const views = [...groupBy(shown, ({ run, view, key }) => run.name + view + key).values()];
+  const viewsById = groupBy(shown, ({ run, view, key }) => run.name + view + key);
+  const views = [...viewsById.values()];
   for (const view of views) {
     for (const [index, each] of view.entries()) {
       each.untilMs = Math.min(endMs, each.run.endMs, view[index + 1]?.atMs ?? Infinity);
@@ -45,6 +48,13 @@ export function truthOf(history: History, endMs: number) {
   }
   const seenMs = new Map(shown.toReversed().map((at) => [at.run.name + at.serial, at.atMs]));
   const serving = history.all("serves");
+  const troublesByPlace = groupBy(history.troubles, ({ place }) => place);
+  const latest = new Map<Sent, boolean>();
+  const holders = new Map<Sent, Holder[]>();
+
+  function showingsOf({ run, view }: Report<"watches">, key: string): Showing[] {
+    return viewsById.get(run.name + view + key) ?? [];
+  }
 
   /** The error with which `transmit` rejected. After a `StoreError`, the message was sent. */
   function refusalOf({ serial }: Item): string | undefined {
@@ -71,8 +81,29 @@ export function truthOf(history: History, endMs: number) {
     return values.filter((each) => each.atMs < untilMs && isNewer(each, old) && isConfirmed(each));
   }
 
+  /** True if the value is newer than all that were sent before it. */
+  function isLatest(value: Sent): boolean {
+    const isOlder = (each: Sent) => each.atMs >= value.atMs || isNewer(value, each);
+    if (!latest.has(value))
+      latest.set(value, series.get(value.type + value.key)?.every(isOlder) ?? true);
+    return latest.get(value) === true;
+  }
+
+  /** True if the value is a withdrawal, or one has followed it up to a time. */
+  function mayBeWithdrawn(value: Sent, untilMs: number): boolean {
+    const values = series.get(value.type + value.key) ?? [];
+    return values.some(
+      ({ isWithdrawal, atMs }) => isWithdrawal && atMs >= value.atMs && atMs < untilMs,
+    );
+  }
+
   /** The runs that must serve a value, and from when: its sender, and those that have restored it. */
-  function holdersOf(value: Sent): { run: Run; atMs: number }[] {
+  function holdersOf(value: Sent): Holder[] {
+    if (!holders.has(value)) holders.set(value, findHolders(value));
+    return holders.get(value) ?? [];
+  }
+
+  function findHolders(value: Sent): Holder[] {
     const { store, place } = value.run;
     // The operator may replace the store of the copy.
     if (store === undefined || place === "controller-copy") return [value];
@@ -91,7 +122,9 @@ export function truthOf(history: History, endMs: number) {
 
   function troublesOf(places: readonly string[], fromMs: number, toMs: number): Trouble[] {
     const isNear = (each: Trouble) => each.fromMs < toMs && recoveredMs(each) > fromMs;
-    return history.troubles.filter((each) => isNear(each) && places.includes(each.place));
+    return [...new Set(places)].flatMap(
+      (place) => troublesByPlace.get(place)?.filter(isNear) ?? [],
+    );
   }
 
   /** The longest time within a span in which no place had trouble, or was recovering from it. */
@@ -111,10 +144,20 @@ export function truthOf(history: History, endMs: number) {
     return calmMs(places, upMs, Math.min(toMs, reader.endMs, ...senders.map((run) => run.endMs)));
   }
 
+  /** True if that holds for the whole span. */
+  function isConnected(
+    reader: Run,
+    senders: readonly Run[],
+    fromMs: number,
+    toMs: number,
+  ): boolean {
+    return connectedMs(reader, senders, fromMs, toMs) > toMs - fromMs - 1;
+  }
+
   return {
     ...{ history, endMs, sent, series, views, fresh: shown.filter(({ isFresh }) => isFresh) },
-    ...{ refusalOf, isConfirmed, isNewer, newerThan, holdersOf },
-    ...{ pathOf, troublesOf, calmMs, connectedMs },
+    ...{ refusalOf, isConfirmed, isNewer, isLatest, newerThan, mayBeWithdrawn, holdersOf },
+    ...{ showingsOf, pathOf, troublesOf, calmMs, connectedMs, isConnected },
   };
 }
 

@@ -21,7 +21,27 @@ export const pressureIn = (unit: string) => typeOf("Pressure", z.number().meta({
 
 const tenths = z.codec(z.number(), z.number(), { decode: (n) => n / 10, encode: (n) => n * 10 });
 export const Level = typeOf("Level", tenths, kept);
+/** Posted over HTTP. A function, because plexo 0.3 takes no field name for `keep`. */
+export const gravity = () => typeOf("Gravity", z.number().meta({ unit: "°P" }), { keep: "tank" });
 export const Bubble = typeOf("Bubble", z.number());
+
+/** With `hasMoved`, the fields `value` and `target` have exchanged their numbers. */
+export async function heat(hasMoved = false) {
+  const { messageSchema, protobufCodec } = await import("plexo/protobuf");
+  const fields = hasMoved ? ["target", "value"] : ["value", "target"];
+  const definition = [
+    "// dev.brewery.Heat\n",
+    'syntax = "proto3";\n',
+    "package dev.brewery;\n",
+    "message Heat {",
+    "  string tank = 1;",
+    "  string serial = 2;",
+    ...fields.map((field, index) => `  double ${field} = ${index + 3};`),
+    "}\n",
+  ].join("\n");
+  type Heat = Message & { $typeName: string; target: number };
+  return new Neuron("Heat", brewery, protobufCodec(messageSchema<Heat>(definition)), kept);
+}
 
 const questionOf = (name: string) =>
   new Question(typeOf(name, z.number()), typeOf(`${name}Done`, z.number()));

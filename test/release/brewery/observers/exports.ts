@@ -1,9 +1,9 @@
 /** Exports: runs `plexo export` on a logger's recording, and adds the rows to the history. */
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import { run as execute } from "../../support/set-up/process.ts";
-import { intervalMs, nowMs, readingItem } from "./history.ts";
-import type { Program } from "./program.ts";
+import { run as execute } from "../../../support/set-up/process.ts";
+import { intervalMs, nowMs, readingItem } from "../history.ts";
+import type { Program } from "../program.ts";
 
 export const plexo = fileURLToPath(new URL("./cli/main.js", import.meta.resolve("plexo")));
 /** The true time of day at 0 on the clock of the history. */

@@ -1,0 +1,135 @@
+/** Recordings and their exports have what was sent. */
+import { type Item, intervalMs, type Row, type Trouble } from "../history.ts";
+import { groupBy, type Sent } from "../truth.ts";
+import { type Checks, delayMs, describe, type Where } from "./check.ts";
+
+/** A logger notices a step of its clock within this time. */
+const stepMs = 1_500;
+
+export const recordingChecks: Checks = {
+  "a recording has the schema of each sender": {
+    casesMin: { all: 300 },
+    judge({ history, sent, troublesOf, pathOf }, expect) {
+      for (const item of history.all("recorded", "undecoded")) {
+        const [{ run }, value] = [item, sent.get(item.serial)];
+        if (!value || value.atMs < run.upMs) continue;
+        const path = [value.run.place, ...pathOf(run, value.run)];
+        // That the sender has just started or soon closes is no excuse.
+        const isExcuse = ({ place, cause }: Trouble) =>
+          place !== value.run.place || cause !== "down";
+        const isRight =
+          "value" in item || troublesOf(path, value.atMs, value.atMs + delayMs).some(isExcuse);
+        expect(isRight, { ...value, run }, `cannot decode ${describe(value)}`);
+      }
+    },
+  },
+
+  "a recording counts its gaps": {
+    casesMin: { all: 2 },
+    judge({ history, isConfirmed, calmMs }, expect) {
+      const types = new Set(history.all("subscribes").map(({ type }) => type));
+      const events = history
+        .all("sent")
+        .filter((each) => types.has(each.type) && isConfirmed(each));
+      const streams = [...groupBy(events, ({ run, type }) => run.name + type).values()];
+      for (const items of groupBy(
+        history.all("recorded", "undecoded"),
+        (at) => at.run.name,
+      ).values()) {
+        const [first] = items as [Where];
+        const [{ run }, serials] = [first, new Set(items.map(({ serial }) => serial))];
+        const has = ({ serial }: Sent) => serials.has(serial);
+        // A gap is counted two seconds after the message that ends it.
+        const endsGap = (at: Sent) => has(at) && calmMs([run.place], at.atMs, run.endMs) > delayMs;
+        const spans = streams.map((all) =>
+          all.slice(all.findIndex(has), all.findLastIndex(endsGap) + 1),
+        );
+        const missing = spans.flat().filter((each) => !has(each));
+        const incidents = history.all("incident").filter((each) => each.run === run);
+        const lostCount = incidents.reduce((sum, each) => sum + each.lostCount, 0);
+        const text = `lacks ${missing.length} messages from ${missing[0]?.serial} on, and counts ${lostCount}`;
+        expect(missing.length <= lostCount, { ...(missing[0] ?? first), run }, text);
+      }
+    },
+  },
+
+  "an export has each recorded message once": {
+    casesMin: { all: 300 },
+    judge({ history }, expect) {
+      const idOf = ({ run, serial }: Where & Item) => run.name + serial;
+      const rows = groupBy(history.all("exported"), idOf);
+      const undecoded = groupBy(history.all("undecoded"), ({ run, serial }) => run.name + serial);
+      for (const [id, items] of groupBy(history.all("recorded"), idOf)) {
+        const count = rows.get(id)?.length ?? 0;
+        // The export may read a message without its sender's schema, by that of a subscriber.
+        const countMax = items.length + (undecoded.get(id)?.length ?? 0);
+        const text = `has ${count} rows for ${items.length} of ${describe(items[0])}`;
+        if (items[0].value !== null)
+          expect(count >= items.length && count <= countMax, items[0], text);
+      }
+    },
+  },
+
+  "an exported row has its sender, and the time of the logger's clock": {
+    casesMin: { all: 200 },
+    judge(truth, expect) {
+      const { history, sent, calmMs, troublesOf, pathOf } = truth;
+      for (const row of history.all("exported")) {
+        const [{ run, sender }, value] = [row, sent.get(row.serial)];
+        // At rest, a device repeats its last value.
+        if (!value || row.isSnapshot || row.type === "Reading") continue;
+        const path = [value.run.place, ...pathOf(run, value.run)];
+        const steps = history.all("clockSet").filter((each) => each.run === run);
+        const isOnTime = [{ atMs: -Infinity, errorMs: 0 }, ...steps].some((step, index) => {
+          const atMs = row.timeMs - row.originMs - step.errorMs;
+          const slackMs = troublesOf([run.place], atMs, atMs).length > 0 ? Infinity : stepMs;
+          const untilMs = steps[index]?.atMs ?? Infinity;
+          if (atMs < step.atMs - stepMs || atMs > untilMs + slackMs) return false;
+          return atMs > value.atMs - stepMs && calmMs(path, value.atMs, atMs) <= delayMs;
+        });
+        const isNamed = sender === value.run.name || !history.runs.some((at) => at.name === sender);
+        const lateMs = Math.round(row.timeMs - row.originMs - value.atMs);
+        const text = `exports ${describe(value)} from ${sender}, ${lateMs} ms after it was sent`;
+        expect(isOnTime && isNamed, { ...value, run }, text);
+      }
+    },
+  },
+
+  "an exported mean is that of one sender, key, unit and interval": {
+    casesMin: { all: 50 },
+    judge({ history, sent }, expect) {
+      // Without intervals, a restarted bridge gets a number.
+      const seriesOf = ({ run, type, key, sender, unit }: Where & Row) =>
+        [run.name, type, key, sender.replace(/ #\d+$/, ""), unit].join(" ");
+      const idOf = (row: Where & Row) => `${seriesOf(row)} ${Math.floor(row.timeMs / intervalMs)}`;
+      const numbers = history.all("exported").filter(({ value }) => typeof value === "number");
+      const [series, sources] = [groupBy(numbers, seriesOf), groupBy(numbers, idOf)];
+      const means = groupBy(history.all("averaged"), idOf);
+      const trueValueOf = ({ serial }: Item) => Number(sent.get(serial)?.value);
+      for (const id of new Set([...sources.keys(), ...means.keys()])) {
+        const [all, rows] = [sources.get(id) ?? [], means.get(id) ?? []];
+        const messages = all.filter(({ isSnapshot }) => !isSnapshot);
+        // After a step of the clock, an interval can have several rows, and one may show a snapshot.
+        if (rows.length > 1 && messages.length < all.length) continue;
+        const values = all.map(trueValueOf);
+        // A snapshot counts if it has overtaken its message or stands alone, unless it is stale.
+        let choices = [messages.map(trueValueOf)];
+        for (const snapshot of all.filter(({ isSnapshot }) => isSnapshot))
+          choices = choices.flatMap((choice) => [choice, [...choice, trueValueOf(snapshot)]]);
+        const total = rows.reduce((sum, { count, mean = 0 }) => sum + count * mean, 0);
+        const isMeanRight = choices.some(
+          (choice) =>
+            rows.reduce((sum, { count }) => sum + count, 0) === choice.length &&
+            Math.abs(choice.reduce((sum, value) => sum + value, -total)) < 1e-6,
+        );
+        const areStatsRight = rows.every(({ min, max, weighted = min, ...row }) => {
+          const own = series.get(seriesOf(row))?.map(trueValueOf) ?? [];
+          return own.includes(min) && own.includes(max) && min <= weighted && weighted <= max;
+        });
+        const shown = rows.map((at) => [at.count, at.mean, at.weighted, at.min, at.max].join("/"));
+        const text = `exports ${shown.join()} for ${id}, whose values are ${values.join()}`;
+        expect(isMeanRight && areStatsRight, rows[0] ?? all[0], text);
+      }
+    },
+  },
+};

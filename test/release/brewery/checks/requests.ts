@@ -1,0 +1,109 @@
+/** A request runs at most once, and on a calm path it gets its reply. */
+import type { History, Report, Run } from "../history.ts";
+import { groupBy } from "../truth.ts";
+import { type Checks, delayMs, silenceMs } from "./check.ts";
+
+/** A request may start this long after its end, since the cancellation has to travel. */
+const cancelMs = 1_500;
+const linkDelayMsMax = 2_250;
+/** How long a reply may take on a calm path. Each hop can have a stall that is too short to notice. */
+const replyMs = 2_000;
+
+export const requestChecks: Checks = {
+  "a request runs at most once, and as its outcome says": {
+    casesMin: { all: 200 },
+    judge({ history }, expect) {
+      for (const { asked, starts, outcome, text } of requestsOf(history)) {
+        const countMax = ["nobody", "busy", "unheard"].includes(outcome) ? 0 : 1;
+        const isCountRight =
+          outcome === "replied" ? starts.length === 1 : starts.length <= countMax;
+        expect(isCountRight && outcome !== "wrong-reply", asked, text);
+      }
+    },
+  },
+
+  "a request does not start after it was cancelled or has timed out": {
+    casesMin: { all: 3 },
+    judge(truth, expect) {
+      for (const { asked, starts, outcome, endMs, text } of requestsOf(truth.history)) {
+        if (outcome !== "cancelled" && outcome !== "timed-out") continue;
+        const late = starts.find(({ atMs, run }) => {
+          // A responder cannot know of a cancellation that is still on its delayed link.
+          const isDelayed = truth
+            .troublesOf([run.place], endMs, atMs)
+            .some((each) => each.isPartial);
+          return (
+            atMs > endMs + cancelMs + (isDelayed && outcome === "cancelled" ? linkDelayMsMax : 0)
+          );
+        });
+        // A stall may fall between the responder's decision and the handler's report. A pause is no excuse.
+        const isStalled = (...places: string[]) => {
+          const troubles = late ? truth.troublesOf(places, endMs, late.atMs) : [];
+          return troubles.length > 0 && troubles.every(({ cause }) => cause === "stall");
+        };
+        // The backlog of a bridge that is short of CPU time delays a cancellation as a slow link does.
+        const isInBacklog =
+          outcome === "cancelled" && late?.run.network !== asked.run.network && isStalled("bridge");
+        expect(!late || isStalled("machine", late.run.place) || isInBacklog, asked, text);
+      }
+    },
+  },
+
+  "a request reaches a responder that is there": {
+    casesMin: { all: 200 },
+    judge({ history, connectedMs }, expect) {
+      // On a broker, a request goes to native services while the first bridge is still finding its peers.
+      const foundMs = (history.runs.find(({ place }) => place === "bridge")?.upMs ?? 0) + delayMs;
+      for (const { asked, starts, endMs, text } of requestsOf(history)) {
+        const isOnBroker = asked.run.needs.some((place) => /-(?:nats|mqtt)$/.test(place));
+        if (isOnBroker && asked.atMs < foundMs) continue;
+        const present = respondersOf(history, asked, endMs);
+        if (present.length === 0) continue;
+        const waitedMs = starts.length > 0 ? 0 : connectedMs(asked.run, present, asked.atMs, endMs);
+        expect(waitedMs <= delayMs, asked, text);
+      }
+    },
+  },
+
+  "a request on a calm path gets its reply": {
+    casesMin: { all: 30, "through the bridge": 5, "over HTTP": 3 },
+    judge({ history, isConnected }, expect) {
+      for (const { asked, outcome, endMs, text } of requestsOf(history)) {
+        const isImpatient = asked.timeoutMs < replyMs || outcome === "cancelled";
+        const responders = respondersOf(history, asked, endMs);
+        const untilMs = Math.max(endMs, asked.atMs + replyMs);
+        if (isImpatient || responders.length === 0) continue;
+        if (!isConnected(asked.run, responders, asked.atMs, untilMs)) continue;
+        const isBridged = responders.every(({ network }) => network !== asked.run.network);
+        const route = isBridged ? "through the bridge" : undefined;
+        expect(
+          outcome === "replied",
+          asked,
+          text,
+          asked.run.place === "gateway" ? "over HTTP" : route,
+        );
+      }
+    },
+  },
+};
+
+/** The request may have gone to any of these, also to one whose end has not been noticed yet. */
+function respondersOf(history: History, asked: Report<"asked">, endMs: number): Run[] {
+  const runs = history.all("answers").flatMap(({ type, run }) => (type === asked.type ? run : []));
+  return runs.filter(
+    (run) => run.startMs < endMs && (run.exitMs ?? Infinity) + silenceMs > asked.atMs,
+  );
+}
+
+function requestsOf(history: History) {
+  const allStarts = groupBy(history.all("ran"), ({ serial }) => serial);
+  const ends = new Map(history.all("ended").map((each) => [each.serial, each]));
+  return history.all("asked").map((asked) => {
+    const starts = allStarts.get(asked.serial) ?? [];
+    const { outcome = "open", atMs: endMs = asked.atMs } = ends.get(asked.serial) ?? {};
+    const after = ({ atMs }: { atMs: number }) => `after ${Math.round(atMs - asked.atMs)} ms`;
+    const where = starts.map((start) => `${start.run.name} ${after(start)}`).join(", ") || "nobody";
+    const text = `got "${outcome}" for ${asked.serial} ${after({ atMs: endMs })}; started by ${where}`;
+    return { asked, starts, outcome, endMs, text };
+  });
+}

@@ -1,0 +1,177 @@
+/** No reader shows a wrong value. */
+import { readingLimitMs } from "../history.ts";
+import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
+import { type Checks, delayMs, describe, silenceMs, type Where } from "./check.ts";
+
+export const valueChecks: Checks = {
+  "a value arrives as it was sent, with its key and unit": {
+    casesMin: { all: 1_000, Heat: 20, Gravity: 20, Sample: 3 },
+    judge({ history, fresh, sent }, expect) {
+      for (const item of [...fresh, ...history.all("received", "recorded", "exported")]) {
+        const real = sent.get(item.serial);
+        const isSame =
+          real?.type === item.type && real.key === item.key && real.value === item.value;
+        const text = `has ${describe(item)}, but the truth is ${describe(real)}`;
+        const hasItsUnit = item.unit === undefined || item.unit === real?.unit;
+        expect(isSame && hasItsUnit, item, text, item.type);
+      }
+    },
+  },
+
+  "a refused value never shows": {
+    casesMin: { all: 1 },
+    judge({ history, sent, refusalOf }, expect) {
+      const seen = new Map(
+        history.all("shown", "received", "recorded").map((at) => [at.serial, at]),
+      );
+      for (const value of sent.values()) {
+        const error = refusalOf(value);
+        if (error === undefined) continue;
+        const item = seen.get(value.serial);
+        expect(!item, item ?? value, `has ${describe(value)}, which was refused: ${error}`);
+      }
+    },
+  },
+
+  "a fresh value fits the schema of the program that serves it": {
+    casesMin: { all: 100 },
+    judge({ history, fresh }, expect) {
+      for (const shown of fresh) {
+        const sender = history.runs.find(({ name }) => name === shown.senderName);
+        const text = `shows ${describe(shown)} from ${sender?.name}, which allows ${sender?.valueMax}`;
+        if (sender) expect(fits(shown, sender), shown, text);
+      }
+    },
+  },
+
+  "an old value never replaces a newer one": {
+    casesMin: { all: 500, SetPoint: 50 },
+    judge({ views, sent, isConfirmed, isNewer }, expect) {
+      for (const view of views) {
+        let newest: Sent | undefined;
+        for (const shown of view) {
+          const value = sent.get(shown.serial);
+          if (!value || !isConfirmed(value)) continue;
+          const isOlder = newest !== undefined && isNewer(newest, value);
+          const text = `shows ${describe(value)} as fresh after the newer ${describe(newest)}`;
+          expect(!isOlder || !shown.isFresh, shown, text, shown.type);
+          if (!isOlder) newest = value;
+        }
+      }
+    },
+  },
+
+  "a fresh value is the current one": {
+    casesMin: { all: 100 },
+    judge(truth, expect) {
+      for (const [shown, value, text] of lastingLongerThan(delayMs, truth)) {
+        const isReachable = ({ run, atMs }: Where) =>
+          truth.connectedMs(shown.run, [run], Math.max(atMs, shown.atMs), shown.untilMs) > delayMs;
+        const newer = truth.newerThan(value, shown.untilMs);
+        const missed = newer.find((each) => truth.holdersOf(each).some(isReachable));
+        expect(!missed, shown, `${text}, despite ${describe(missed)}`);
+      }
+    },
+  },
+
+  "a value is stale when its sender has gone": {
+    casesMin: { all: 10, "without a successor": 2 },
+    judge(truth, expect) {
+      for (const [shown, value, text] of lastingLongerThan(0, truth)) {
+        const named = truth.history.runs.find(({ name }) => name === shown.senderName);
+        // A restored value has another sender than at first.
+        const sender = value.run.store === undefined ? value.run : named;
+        if (!sender || sender.endMs > shown.untilMs) continue;
+        const fromMs = Math.max(sender.exitMs ?? Infinity, shown.atMs);
+        const calmMs = truth.calmMs(truth.pathOf(shown.run, sender), fromMs, shown.untilMs);
+        const isReplaced = truth.newerThan(value, fromMs + silenceMs + delayMs).length > 0;
+        const kind = isReplaced ? undefined : "without a successor";
+        const isRight = calmMs <= silenceMs + delayMs;
+        expect(isRight, shown, `${text}, long after the end of ${sender.name}`, kind);
+      }
+    },
+  },
+
+  "staleAfterMs takes effect, or an incident names it": {
+    casesMin: { all: 50 },
+    judge(truth, expect) {
+      const warnings = truth.history
+        .all("incident")
+        .filter((at) => /staleAfterMs/.test(at.message));
+      for (const [shown, value, text] of lastingLongerThan(0, truth)) {
+        const { run, limitMs, atMs, untilMs } = shown;
+        if (limitMs === undefined || warnings.some((each) => each.run === run)) continue;
+        const isLate =
+          untilMs > atMs + limitMs && truth.calmMs([run.place], atMs + limitMs, untilMs) > 2_000;
+        // At rest, a device repeats its last value.
+        const isRight = !isLate || truth.newerThan(value, untilMs).length === 0;
+        expect(isRight, shown, `${text}, with a limit of ${limitMs} ms`);
+      }
+    },
+  },
+
+  "a value does not expire early": {
+    casesMin: { all: 1 },
+    judge({ views, sent }, expect) {
+      for (const shown of views.flat()) {
+        const ageMs = Math.round(shown.atMs - (sent.get(shown.serial)?.atMs ?? -Infinity));
+        const text = `shows ${describe(shown)} as expired ${ageMs} ms after it was sent`;
+        const limitMs = shown.limitMs ?? (shown.type === "Reading" ? readingLimitMs : Infinity);
+        if (shown.why === "expired") expect(ageMs > limitMs - 100, shown, text);
+      }
+    },
+  },
+
+  "a state that is called complete is complete": {
+    casesMin: { all: 4 },
+    // A broker cannot list its clients, and pub/sub cannot reach the guests that are not running.
+    isPossible: (transports) => !transports.some((name) => /nats|mqtt|pubsub/.test(name)),
+    judge(truth, expect) {
+      for (const ready of truth.history.all("ready").filter(({ isComplete }) => isComplete)) {
+        const { run: reader, type, keys, openedMs, atMs: readyMs } = ready;
+        const isReachable = ({ run, atMs }: Where) => {
+          const path = [
+            run.place,
+            ...truth.pathOf(reader, run).filter((at) => at !== reader.place),
+          ];
+          const isUp = atMs < openedMs && run.endMs > readyMs;
+          return isUp && truth.troublesOf(path, openedMs, readyMs).length === 0;
+        };
+        for (const values of truth.series.values()) {
+          const value = values.findLast(({ atMs }) => atMs < openedMs - delayMs);
+          if (value?.type !== type || value.isSilent || !truth.isConfirmed(value)) continue;
+          if (value.isUnusable || truth.mayBeWithdrawn(value, readyMs)) continue;
+          const text = `calls its state complete without ${describe(value)}`;
+          if (truth.holdersOf(value).some(isReachable))
+            expect(keys.includes(value.key), ready, text);
+        }
+      }
+    },
+  },
+
+  "a restarted program has the values that it has stored": {
+    casesMin: { all: 1 },
+    judge({ history, series, isConfirmed }, expect) {
+      for (const restored of history.all("restored")) {
+        const { run, serials } = restored;
+        for (const values of series.values()) {
+          const last = values.findLast(
+            (each) => each.run.store === run.store && each.atMs < run.startMs,
+          );
+          if (last === undefined || !isConfirmed(last) || !fits(last, run)) continue;
+          const found = values.find(({ serial }) => serials.includes(serial));
+          const text = `restores ${describe(found)} instead of ${describe(last)}`;
+          expect(found === (last.isWithdrawal ? undefined : last), restored, text);
+        }
+      }
+    },
+  },
+};
+
+function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, string]> {
+  for (const shown of truth.fresh) {
+    const [value, shownMs] = [truth.sent.get(shown.serial), Math.round(shown.untilMs - shown.atMs)];
+    if (value && shownMs > ms)
+      yield [shown, value, `shows ${describe(value)} as fresh for ${shownMs} ms`];
+  }
+}

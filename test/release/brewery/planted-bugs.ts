@@ -1,0 +1,59 @@
+/** Planted bugs: changes of the built package that the brewery test has to find. */
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Edit, edited } from "../../simulation/mutated-build.ts";
+
+export interface PlantedBug extends Omit<Edit, "file"> {
+  readonly name: string;
+  /** A check that must fail. */
+  readonly check: string;
+}
+
+const showsCurrentValue = "a reader on a calm path shows the current value as fresh";
+
+export const plantedBugs: readonly PlantedBug[] = [
+  {
+    name: "bridge-drops-replies",
+    check: "a request on a calm path gets its reply",
+    code: "#forward(frame, back, hopCount) {",
+    broken: '#forward(frame, back, hopCount) { if (frame.kind === "reply") return undefined;',
+  },
+  {
+    name: "state-route-fails",
+    check: showsCurrentValue,
+    code: "entries.map((entry) => this.#catalog.read(topic, entry))",
+    broken: 'entries.map(() => Promise.reject(new Error("planted")))',
+  },
+  {
+    name: "store-never-writes",
+    check: showsCurrentValue,
+    code: "put(topic, key, { payload, fields }, id) {",
+    broken: "put(topic, key, { payload, fields }, id) { return Promise.resolve();",
+  },
+  {
+    name: "order-by-arrival",
+    check: "an old value never replaces a newer one",
+    code: "function isLater(one, other) {",
+    broken: "function isLater(one, other) { return one.arrival > other.arrival;",
+  },
+  {
+    name: "unreadable-update-ignored",
+    check: "a fresh value is the current one",
+    code: "view.putUnreadable(key, arrival);",
+    broken: "",
+  },
+];
+
+/**
+ * The file in `dist` that the bug changes, with its new text. The bundler chooses the names of the files.
+ * @throws {Error} if the code to replace does not occur exactly once.
+ */
+export function plantedFile(bug: PlantedBug, dist: string): { path: string; text: string } {
+  const paths = readdirSync(dist, { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".js"))
+    .map((name) => join(dist, name))
+    .filter((path) => readFileSync(path, "utf8").includes(bug.code));
+  if (paths.length !== 1) throw new Error(`${bug.name}: ${paths.length} files have ${bug.code}`);
+  const [path] = paths as [string];
+  return { path, text: edited(bug.name, readFileSync(path, "utf8"), { ...bug, file: path }) };
+}

@@ -1,0 +1,58 @@
+/**
+ * Tour: the actions with which every run begins. They run each version of each program, and give each
+ * check its cases, whatever the seed chooses afterwards.
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Random } from "plexo/testing";
+import { act } from "./operator.ts";
+import { versionsAt } from "./site.ts";
+import { recoveryMs } from "./truth.ts";
+
+/** Long enough for a jammed valve and a withdrawal to be judged in every reader. */
+const calmMs = 18_000;
+/** Longer than any value may stay fresh, or any relay on, without its program. */
+const outageMs = 10_000;
+
+export async function tour(random: Random): Promise<void> {
+  const perform = (name: string, target: string, choices = {}) =>
+    act(name, target, random.uint32(), choices);
+  const tanks = random.chance(0.5) ? ["tank-a", "tank-b"] : ["tank-b", "tank-a"];
+  const [oldTank, newTank] = versionsAt(tanks[0]).includes("released") ? tanks : tanks.toReversed();
+
+  /** Lets all recover. One guest after the other then visits the calm brewery. */
+  async function calm(...guests: [place: string, version?: string][]): Promise<void> {
+    await sleep(recoveryMs + 1_000);
+    const lasting = sleep(calmMs);
+    for (const [place, version] of guests) await perform("run", place, { version });
+    await lasting;
+  }
+
+  await calm(["visitor-a"], ["job-a"], ["tool", "ls"], ["visitor-b"]);
+
+  await Promise.all([
+    perform("kill", "thermostat", { ms: outageMs }),
+    perform("kill", oldTank, { ms: outageMs }),
+    perform("pause", "controller-a", { ms: 5_000 }),
+    perform("deploy", newTank, { version: "moved" }),
+    perform("set back the clock of", "logger", { ms: 4_000 }).then(() =>
+      perform("set forward the clock of", "logger", { ms: 4_000 }),
+    ),
+  ]);
+  await perform("kill", "logger", { ms: 0 });
+  await perform("kill", "controller-a", { ms: 0 });
+  await perform("deploy", oldTank, { version: "jams" });
+  for (const place of ["bridge", "device-bridge", "logger", "console", "gateway"]) {
+    await perform("deploy", place);
+  }
+  await calm(["visitor-b"], ["tool", "why"], ["job-b"], ["visitor-a"]);
+
+  await Promise.all([
+    perform("silence", "thermometer-a", { ms: 5_000 }),
+    perform("deploy", oldTank, { version: "released" }),
+    perform("deploy", newTank, { version: "psi" }),
+    perform("deploy", "controller-b", { version: "narrow" }),
+    perform("restart", random.pick(["panel-a", "panel-b"]), { ms: 2_000 }),
+  ]);
+  await perform("run", "tool", { version: "echo" });
+  await perform("run", "tool-for-devices");
+}
