@@ -17,7 +17,7 @@ import { randomInt } from "node:crypto";
 /** `npm run …` in several steps at once would each check the build. */
 const vitest = "node node_modules/vitest/vitest.mjs run";
 /** Their long tests take half of the time of all. The release step `seeds` runs them. */
-const heaviest = "simulation/kept/|why/timing|ganglion/memory|conformance/text-formats|fuzz/fuzzer";
+const heaviest = "why/timing|ganglion/memory|conformance/text-formats|fuzz/fuzzer";
 /** vitest would import all files to find the tag. */
 const filesWithLongTests = `$(grep -rlE --include='*.test.ts' 'tags:.*"long"|@module-tag long' src console scripts test | grep -vE '${heaviest}')`;
 /** Each step is a session, and Linux may share the processors among sessions before it looks at `nice`. */
@@ -65,7 +65,7 @@ export const ciStages = [
   [
     {
       name: "demo",
-      proves: "the README's demo loses no message",
+      proves: "the demo loses no message",
       command: "npm run demo",
       minutesMax: 5,
       hasReport: false,
