@@ -85,3 +85,11 @@ test("it waits no longer for one whose line has gone", () => {
   call.channelClosed();
   expect(call.result(() => [], 2).isOver).toBe(true);
 });
+
+test("replies to probes do not prolong the wait for a silent plexus", () => {
+  const sync = new InitialSync(0);
+  const channels = [channelOf(["x", "silent"])];
+  for (const nowMs of [0, 500, 1_000, 2_000]) sync.handleFollowAck(here("x"), -1, nowMs);
+  expect(sync.result(() => channels, 2_499).isOver).toBe(false);
+  expect(sync.result(() => channels, 2_500)).toMatchObject({ isOver: true, missing: ["silent"] });
+});

@@ -34,6 +34,8 @@ export class InitialSync {
   /** The bridges that were still discovering their peers when they last replied. */
   readonly #discovering = new Set<PlexusId>();
   readonly #replied = new Set<string>();
+  /** The plexuses that have replied again, as they do to the one retry. */
+  readonly #repliedTwice = new Set<PlexusId>();
   readonly #others = new Set<string>();
   /**
    * The plexuses whose snapshots are incomplete, each with the number of its last change. A
@@ -69,7 +71,13 @@ export class InitialSync {
     upTo: number,
     nowMs: number,
   ): void {
-    this.#lastProgressMs = nowMs;
+    const isRepeat =
+      !this.#discovering.has(from) &&
+      names.every((name) => this.#replied.has(name)) &&
+      others.every((name) => this.#others.has(name));
+    // Further replies are to probes for ages or clocks, which may go on for seconds.
+    if (!isRepeat || !this.#repliedTwice.has(from)) this.#lastProgressMs = nowMs;
+    if (isRepeat) this.#repliedTwice.add(from);
     for (const name of names) this.#replied.add(name);
     for (const name of others) this.#others.add(name);
     if (hasUnreachable) this.#hasUnreachable = true;
