@@ -131,3 +131,92 @@ test("an older value takes over from a stale one only after a heartbeat of its s
   view.heartbeatReceived("crashed");
   expect(view.all("A").map(({ isStale }) => isStale)).toEqual([false, true]);
 });
+
+/** A value from a snapshot. Its version is its sender's clock, in microseconds. */
+const aged = (clockMs, keptAtMs) => ({
+  details: { version: clockMs * 1_000, keptAtMs, age: "exact" },
+});
+/** A value from a message, which proves no age. */
+const live = (clockMs, keptAtMs) => ({ details: { version: clockMs * 1_000, keptAtMs } });
+
+test("ages overrule the senders' ids between equal versions", () => {
+  const view = viewOf();
+  view.put(arrival("y", 0, aged(3_600_000, 1_000)));
+  view.put(arrival("x", 0, live(3_600_000, 30_000)));
+  expect(view.disputedOf("x")).toEqual([0]);
+  view.measured({ sender: "x", sequence: 0 }, 30_000, 30_000);
+  expect(view.current("a").value).toBe("x0");
+});
+
+test.each([
+  ["corrected", (view) => view.measured({ sender: "x", sequence: 0 }, 1_000, 1_000)],
+  ["withdrawn", (view) => view.withdraw("x", 0)],
+])("the newest value is current once a value with a wrong age is %s", (_, repair) => {
+  const view = viewOf();
+  view.put(arrival("z", 0, aged(3_000, 3_000)));
+  // Its snapshot has waited, so it seems to be the last, and the next value is placed behind it.
+  view.put(arrival("x", 0, aged(1_000, 5_000)));
+  view.put(arrival("y", 0, live(2_000, 6_000)));
+  repair(view);
+  expect(view.current("a").value).toBe("z0");
+});
+
+test("a value from a delayed snapshot is disputed when a newer unreadable one arrives", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, aged(1_000, 5_000)));
+  view.putUnreadable("a", arrival("y", 0, aged(2_000, 2_000)));
+  expect(view.disputedOf("x")).toEqual([0]);
+  view.measured({ sender: "x", sequence: 0 }, 1_000, 1_000);
+  expect(view.current("a").stale.reason).toBe("unreadable");
+});
+
+test("an older unreadable value from a delayed snapshot makes a value stale only until its age is known", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, aged(2_000, 2_000)));
+  view.putUnreadable("a", arrival("y", 0, aged(1_000, 5_000)));
+  expect(view.disputedOf("y")).toEqual([0]);
+  view.measured({ sender: "y", sequence: 0 }, 1_000, 1_000);
+  expect(view.current("a").isStale).toBe(false);
+  expect(view.disputedOf("y")).toEqual([]);
+});
+
+test("a newer unreadable value from a slow clock makes a value stale once its age is known", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, live(3_600_000, 1_000)));
+  view.putUnreadable("a", arrival("y", 0, live(2_000, 2_000)));
+  view.measured({ sender: "y", sequence: 0 }, 2_000, 2_000);
+  expect(view.current("a").stale.reason).toBe("unreadable");
+  view.prune("y", [], 1);
+  expect(view.disputedOf("y")).toEqual([]);
+});
+
+test("a value that a later unreadable one of its sender has overtaken is old, and its age is not requested", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, live(3_600_000, 1_000)));
+  view.putUnreadable("a", arrival("y", 1, live(2_001, 2_001)));
+  expect(view.put(arrival("y", 0, live(2_000, 2_002)))).toBe("old");
+  expect(view.disputedOf("y")).toEqual([1]);
+});
+
+test("the age of an overtaken unreadable value is not requested", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, live(3_600_000, 1_000)));
+  view.putUnreadable("a", arrival("y", 1, live(2_001, 2_001)));
+  view.putUnreadable("a", arrival("y", 0, live(2_000, 2_002)));
+  expect(view.disputedOf("y")).toEqual([1]);
+});
+
+test("a change is reported when an unreadable value replaces one that is already stale", () => {
+  const changes = [];
+  let wallClockMs = 1_000;
+  const view = new SubscriberView(
+    10,
+    (key) => changes.push(key),
+    () => wallClockMs,
+  );
+  view.put(arrival("x", 0, live(1_000, 1_000)));
+  view.mark("x", 0, 0);
+  wallClockMs = 2_000;
+  view.putUnreadable("a", arrival("y", 0, live(2_000, 2_000)));
+  expect(changes).toHaveLength(3);
+});

@@ -181,6 +181,7 @@ export class SubscriberView<T> {
     // Without ids, the value that arrives later is newer.
     const number = sequence ?? (before?.sequence ?? -1) + 1;
     if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= number) return "old";
+    if (sequence !== undefined && this.#hasLaterUnreadable(key, sender, sequence)) return "old";
     const stored = this.#storedValueOf(arrival, number, before);
     if (before !== undefined) this.#unlist(before);
     this.#evictReplaced(stored);
@@ -199,6 +200,12 @@ export class SubscriberView<T> {
     this.#dropUnreadable(key, sender, sequence ?? Number.POSITIVE_INFINITY);
     this.#changed(key);
     return "taken";
+  }
+
+  /** An overtaken value would be disputed for ever, because its sender no longer has its age. */
+  #hasLaterUnreadable(key: string, sender: PlexusId | undefined, sequence: number): boolean {
+    const unreadable = this.#unreadable.get(key);
+    return unreadable?.some((each) => each.sender === sender && each.sequence > sequence) === true;
   }
 
   #storedValueOf(arrival: Arrival<T>, sequence: number, before?: StoredValue<T>): StoredValue<T> {
@@ -261,13 +268,9 @@ export class SubscriberView<T> {
   /** Gives a value its place among those of its key. */
   #insert(stored: StoredValue<T>): void {
     const values = (this.#byKey.get(stored.key) ?? []).filter((each) => each !== stored);
-    for (const other of values) {
-      this.#noteDispute(stored, other);
-      this.#noteDispute(other, stored);
-    }
-    for (const other of this.#unreadable.get(stored.key) ?? []) this.#noteDispute(stored, other);
-    values.splice(values.findLastIndex((each) => isLater(stored, each)) + 1, 0, stored);
-    this.#setValues(stored.key, values);
+    this.#noteDisputes(stored, values);
+    this.#noteDisputes(stored, this.#unreadable.get(stored.key));
+    this.#setValues(stored.key, inOrder([...values, stored]));
   }
 
   /** @returns True if the staleness of a value has changed. */
@@ -283,6 +286,8 @@ export class SubscriberView<T> {
         each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
       const later = unreadable?.find((other) => isLater(other, each));
+      // A sender must learn that its value is replaced, even if that is already stale.
+      hasChanged ||= (later === undefined) !== (each.unreadableStale === undefined);
       if (later) each.unreadableStale ??= this.#since(whyUnusable(later.details), 0);
       else each.unreadableStale = undefined;
       hasChanged = updateStaleness(each) || hasChanged;
@@ -314,6 +319,14 @@ export class SubscriberView<T> {
     if (rest !== undefined) this.#setUnreadable(key, rest);
   }
 
+  #noteDisputes(stored: StoredValue<T>, others: readonly StoredValue<T>[] = []): void {
+    for (const other of others) {
+      if (other.sender === stored.sender) continue;
+      this.#noteDispute(stored, other);
+      this.#noteDispute(other, stored);
+    }
+  }
+
   #noteDispute(low: StoredValue<T>, high: StoredValue<T>): void {
     const canBeMeasured = low.measuredCount < measuredCountMax && hasTrueAge(low.details);
     if (canBeMeasured && contradicts(low, low.keptAtMs, high)) this.#disputed.add(low);
@@ -334,6 +347,12 @@ export class SubscriberView<T> {
   /** The numbers of a sender's messages whose ages must be requested. */
   disputedOf(sender: PlexusId): number[] {
     if (this.#disputed.size === 0) return [];
+    // An unreadable value may have been replaced or withdrawn since.
+    for (const each of this.#disputed) {
+      const isHeld =
+        this.all(each.key).includes(each) || this.#unreadable.get(each.key)?.includes(each);
+      if (!isHeld) this.#disputed.delete(each);
+    }
     return [...this.#disputed].flatMap((each) => (each.sender === sender ? each.sequence : []));
   }
 
@@ -355,11 +374,13 @@ export class SubscriberView<T> {
     }
     const before = this.#byKey.get(key)?.find((each) => each.sender === sender);
     if ((before?.sequence ?? this.#tombstoneOf(sender, key)) >= sequence) return;
+    if (this.#hasLaterUnreadable(key, sender, sequence)) return;
     // "as": only its timing is used.
     const timing = this.#storedValueOf({ ...arrival, key, value: undefined as T }, sequence);
     const known = this.#unreadable.get(key) ?? [];
     const others = known.filter((each) => each.sender !== sender || each.sequence > sequence);
     if (before !== undefined) this.#setOwnStale(before, whyUnusable(arrival.details), 0);
+    this.#noteDisputes(timing, this.#byKey.get(key));
     this.#setUnreadable(key, [...others, timing]);
     if (before === undefined || sender === undefined) return;
     // The old value stands in for the new one, so that it goes when that is withdrawn.
@@ -426,14 +447,14 @@ export class SubscriberView<T> {
     provenMs: number,
   ): ViewedValue<T> | undefined {
     const stored = this.#bySender.get(sender)?.get(sequence);
-    if (stored === undefined) return undefined;
-    stored.keptAtMs = Math.min(stored.keptAtMs, keptAtMs);
-    if (hasTrueAge(stored.details)) {
-      const boundMs = Math.max(stored.provenMs, this.#provenMsOf(stored, provenMs));
-      stored.provenMs = Math.min(boundMs, stored.keptAtMs);
+    for (const each of this.#unreadable.size > 0 ? [...this.#disputed] : []) {
+      if (each === stored || each.sender !== sender || each.sequence !== sequence) continue;
+      this.#correctAge(each, keptAtMs, provenMs);
+      this.#noteDisputes(each, this.#byKey.get(each.key));
+      this.#setUnreadable(each.key, this.#unreadable.get(each.key) ?? []);
     }
-    stored.measuredCount += 1;
-    this.#disputed.delete(stored);
+    if (stored === undefined) return undefined;
+    this.#correctAge(stored, keptAtMs, provenMs);
     const place = this.all(stored.key).indexOf(stored);
     const { stale } = stored;
     this.#insert(stored);
@@ -441,6 +462,16 @@ export class SubscriberView<T> {
     this.#evictReplaced(stored);
     this.#changed(stored.key);
     return stored;
+  }
+
+  #correctAge(stored: StoredValue<T>, keptAtMs: number, provenMs: number): void {
+    stored.keptAtMs = Math.min(stored.keptAtMs, keptAtMs);
+    if (hasTrueAge(stored.details)) {
+      const boundMs = Math.max(stored.provenMs, this.#provenMsOf(stored, provenMs));
+      stored.provenMs = Math.min(boundMs, stored.keptAtMs);
+    }
+    stored.measuredCount += 1;
+    this.#disputed.delete(stored);
   }
 
   #setOwnStale(stored: StoredValue<T>, reason: ViewedStaleness["reason"], agoMs: number): void {
@@ -650,7 +681,7 @@ export class SubscriberView<T> {
     this.#stale.delete(stored);
     const others = (this.#byKey.get(stored.key) ?? []).filter((each) => each !== stored);
     this.#disputed.delete(stored);
-    this.#setValues(stored.key, others);
+    this.#setValues(stored.key, inOrder(others));
     const ofSender = this.#bySender.get(stored.sender);
     ofSender?.delete(stored.sequence);
     if (ofSender?.size === 0) this.#bySender.delete(stored.sender);
@@ -662,6 +693,18 @@ export function currentOf<V extends { readonly isStale: boolean }>(
   values: readonly V[],
 ): V | undefined {
   return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
+}
+
+/**
+ * Puts each value behind the last one that it beats. All are placed anew, because a value with a wrong age
+ * may have drawn others behind it. Values that are already in order cost one comparison each.
+ */
+function inOrder<V extends Timing>(values: readonly V[]): readonly V[] {
+  if (values.length < 2) return values;
+  const ordered: V[] = [];
+  for (const value of values)
+    ordered.splice(ordered.findLastIndex((each) => isLater(value, each)) + 1, 0, value);
+  return ordered;
 }
 
 /** The age of a restored value depends on its sender's clock, and that of a replayed one is unknown. */

@@ -48,9 +48,11 @@ export function isLater(one: Timing, other: Timing): boolean {
   return one.origin === other.origin ? one.arrival > other.arrival : one.origin > other.origin;
 }
 
-/** Whether `low` has the lower version, but would be the later value if it was sent at `sentMs`. */
+/** Whether `low` loses by its version or origin, but would be the later value if it was sent at `sentMs`. */
 export function contradicts(low: Timing, sentMs: number, high: Timing): boolean {
   const behindMs = ((high.version ?? Number.NaN) - (low.version ?? Number.NaN)) / 1_000;
   const laterMs = sentMs - high.keptAtMs;
-  return behindMs > 0 && laterMs > 0 && behindMs + laterMs > skewMsMax;
+  // Senders that have seen the version of a fast clock all exceed it by one, however much later they send.
+  const isBehind = behindMs > 0 || (behindMs === 0 && low.origin < high.origin);
+  return isBehind && laterMs > 0 && behindMs + laterMs > skewMsMax;
 }
