@@ -12,16 +12,20 @@ const returnMs = 4_000;
 const renewalMs = 14_000;
 /** A neighbour that has just died may be waited for. */
 const readyMs = 4_000;
+/** Subscribers have requested disputed ages, and senders have marked their replaced values. */
+const agesMs = 4_000;
 const idleMs = 11_000;
 /** A follower counts as one for so long, if it does not say otherwise. */
 const leaseMs = 30_000;
 
 export function liveCalmly(world: World): void {
-  world.isCalm = true;
+  world.beginCalm();
   checkAll(world);
+  checkKeys(world);
   for (let left = 4; left > 0; left--) {
     takeStep(world);
     checkAll(world);
+    checkKeys(world);
   }
   checkTraffic(world);
   checkAll(world);
@@ -40,19 +44,19 @@ export function passBy(world: World): void {
 }
 
 function checkAll(world: World): void {
-  for (const follower of followersOf(world)) {
+  for (const follower of world.followers) {
     if (!follower.isReady) throw new Error(`${follower.id} is not ready`);
     world.truth.checkAll(follower, world.truth.reachedFrom(follower));
   }
 }
 
 function checkGhosts(world: World): void {
-  for (const each of followersOf(world))
-    world.truth.checkGhosts(each, world.truth.reachedFrom(each));
+  for (const each of world.followers) world.truth.checkGhosts(each, world.truth.reachedFrom(each));
 }
 
-function followersOf({ programs }: World): Program[] {
-  return programs.filter(({ view, isStopped }) => view !== undefined && !isStopped);
+function checkKeys(world: World): void {
+  world.run(agesMs);
+  world.truth.checkSettled(world.followers);
 }
 
 function takeStep(world: World): void {
@@ -62,7 +66,8 @@ function takeStep(world: World): void {
   const backMs = isBlind || (program?.ports.length ?? 0) > 1 ? renewalMs : returnMs;
   const step = random.below(8);
   if (program === undefined || step === 0) {
-    const started = world.start();
+    const predecessor = world.restartable.at(-1);
+    const started = predecessor === undefined ? world.start() : world.restart(predecessor);
     started.follow();
     world.run(backMs);
     return;
@@ -123,7 +128,7 @@ function takeStep(world: World): void {
 /** A follower that does not read takes nobody for gone. */
 function holdFor(world: World, program: Program): void {
   const [port, ...others] = program.ports;
-  if (program.view === undefined || port === undefined || others.length > 0) return;
+  if (program.subscriber === undefined || port === undefined || others.length > 0) return;
   world.note(`${program.id} does not read`);
   port.hold();
   world.run(10_000);

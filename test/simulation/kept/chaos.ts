@@ -1,4 +1,5 @@
 /** Chaos: a time in which programs do what they like, and everything goes wrong. */
+import type { Program } from "./program.ts";
 import type { World } from "./world.ts";
 
 /**
@@ -42,19 +43,32 @@ function keepTelling(world: World): void {
   }
 }
 
+function sendUnreadable(world: World, program: Program): void {
+  if (world.isOnlyTalk || program.traits.hasOlderSchema) return;
+  for (let left = 5; left > 0; left--) world.send(program, "payload");
+}
+
+function stepClock(world: World, program: Program): void {
+  if (world.hasWrongClocks) world.stepClock(program);
+}
+
 function act(world: World): void {
   const { random, programs } = world;
   const program = programs[random.below(programs.length)];
   if (program === undefined || (programs.length < world.programsMax && random.onceIn(8))) {
-    const started = world.start();
+    const predecessor = world.restartable[random.below(2 * world.restartable.length)];
+    const started = predecessor === undefined ? world.start() : world.restart(predecessor);
     if (random.chance(0.5)) started.follow();
     return;
   }
   const [first, ...others] = program.ports;
+  if (first === undefined) return;
   const port = random.pick([first, ...others]);
   const choice = random.below(100);
-  if (choice < 50)
+  if (choice < 44)
     for (let left = random.pick([1, 1, 5, 50]); left > 0; left--) world.send(program);
+  else if (choice < 48) sendUnreadable(world, program);
+  else if (choice < 50) stepClock(world, program);
   else if (choice < 58) world.withdraw(program);
   else if (choice < 62) world.markStale(program);
   else if (choice < 74) program.run(() => program.follow());

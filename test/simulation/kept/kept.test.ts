@@ -1,7 +1,28 @@
 /** Runs a few schedules, always the same ones. `npm run simulate kept` runs many different ones. */
 import { expect, test } from "vitest";
 import { emptyTally } from "../tally.ts";
+import { type CaseKind, caseKinds } from "./key-truth.ts";
 import { runSchedule } from "./run-schedule.ts";
+
+/** About half of what the five schedules judge, so that they cannot pass without testing a rule. */
+const casesMin: Record<CaseKind, number> = {
+  ready: 60,
+  "orders by version": 30_000,
+  "orders by sender": 3,
+  "orders by age": 500,
+  "orders at early subscribers": 30_000,
+  "orders at late subscribers": 8_000,
+  "orders of restored values": 4_000,
+  "replaced values": 19_000,
+  "unreadable values": 900,
+  "unreadable keys": 5,
+  "lost successors": 2,
+  "unproven values": 1,
+  "restarts of the older sender first": 1,
+  "restarts of the newer sender first": 1,
+  evictions: 6,
+  "clock steps": 2,
+};
 
 test("followers know what is kept, in 5 schedules", { tags: "long" }, () => {
   const tally = emptyTally();
@@ -11,7 +32,8 @@ test("followers know what is kept, in 5 schedules", { tags: "long" }, () => {
       expect.fail(`npm run simulate "--" kept --seed ${seed}\n${failure.message}`);
     }
   }
-  expect(tally.checks["ready"]).toBeGreaterThan(2);
+  const rareKinds = caseKinds.filter((kind) => (tally.checks[kind] ?? 0) < casesMin[kind]);
+  expect(rareKinds).toEqual([]);
 });
 
 test("running a seed again gives the same trace", { tags: "long" }, () => {
@@ -31,6 +53,6 @@ test.each([
   [31_025_825, "a repeated question overtook the first one, and asked nothing"],
   [30_042_000, "a value came back that was withdrawn, in what its sender had told before"],
   [1982069524, "a probe for one wrong clock was lost on a second sender"],
-])("seed %i passes, which has found that %s", (seed) => {
+])("seed %i passes, which has found that %s", { tags: "long" }, (seed) => {
   expect(runSchedule(seed, emptyTally())?.message).toBeUndefined();
 });

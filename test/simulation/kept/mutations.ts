@@ -105,6 +105,174 @@ export const keptMutations: readonly Mutation[] = [
       broken: "|| true",
     },
   ),
+  mutation("arrival-order", "the higher version wins, whichever arrives last", "version.js", {
+    code: "return one.version > other.version;",
+    broken: "return one.arrival > other.arrival;",
+  }),
+  mutation("tie-by-arrival", "the original sender decides between equal versions", "version.js", {
+    code: "one.origin > other.origin",
+    broken: "one.arrival > other.arrival",
+  }),
+  mutation("trusted-clocks", "ages overrule the versions of a wrong clock", "version.js", {
+    code: "behindMs + laterMs > skewMsMax",
+    broken: "false",
+  }),
+  mutation(
+    "no-age-request",
+    "a subscriber requests the age of a disputed value",
+    "topic-subscriber.js",
+    {
+      code: "if (this.view.disputedOf(id).length === 0)",
+      broken: "if (true)",
+    },
+  ),
+  mutation("ignored-age", "an age in a snapshot corrects the order", "subscriber-view.js", {
+    code: "stored.provenMs = Math.min(boundMs, stored.keptAtMs);",
+    broken: "",
+  }),
+  mutation(
+    "no-age-proof",
+    "the age of a durable value counts from an acknowledged probe",
+    "topic-subscriber.js",
+    {
+      code: "sender.sentAfterMs = sender.probe.atMs;",
+      broken: "",
+    },
+  ),
+  mutation("restored-age", "the age of a restored value overrules nothing", "subscriber-view.js", {
+    code: "details?.durableId === undefined && ",
+    broken: "",
+  }),
+  mutation(
+    "stale-is-current",
+    "a fresh reading is preferred to a later stale one",
+    "subscriber-view.js",
+    {
+      code: "values.findLast(({ isStale }) => !isStale) ?? ",
+      broken: "",
+    },
+  ),
+  mutation(
+    "older-durable-fresh",
+    "only the last durable value of a key is fresh",
+    "subscriber-view.js",
+    {
+      code: "(isDurable && each !== values.at(-1))",
+      broken: "false",
+    },
+  ),
+  mutation(
+    "unnoticed-store",
+    "values become durable when their sender turns out to have a store",
+    "topic-subscriber.js",
+    {
+      code: "this.view.setDurable(id);",
+      broken: "{ }",
+    },
+  ),
+  mutation(
+    "restored-beats-newer",
+    "a stale durable value gives way only to a later one",
+    "subscriber-view.js",
+    {
+      code: "!isDurable || isLater(stored, each)",
+      broken: "true",
+    },
+  ),
+  mutation(
+    "unnoticed-replacement",
+    "a sender learns that an unreadable value has replaced its own",
+    "subscriber-view.js",
+    {
+      code: " || (this.#unreadable.get(key) ?? []).some(isLaterKept)",
+      broken: "",
+    },
+  ),
+  mutation(
+    "kept-predecessor",
+    "a restarted sender evicts the values of its predecessor",
+    "topic-subscriber.js",
+    {
+      code: "this.view.evictSender(id, successor);",
+      broken: "{ }",
+    },
+  ),
+  mutation(
+    "revived-by-eviction",
+    "a value stays stale when the one that replaced it is evicted",
+    "subscriber-view.js",
+    {
+      code: "older.isOutdated ||= older.sender !== successor;",
+      broken: "{ }",
+    },
+  ),
+  mutation(
+    "unproven-successor",
+    "an older reading takes over only after a heartbeat of its sender",
+    "subscriber-view.js",
+    {
+      code: " || isUnproven",
+      broken: "",
+    },
+  ),
+  mutation(
+    "fresh-beside-unreadable",
+    "an unreadable value makes the older values of other senders stale",
+    "subscriber-view.js",
+    {
+      code: "unreadable?.find((other) => isLater(other, each))",
+      broken: "undefined",
+    },
+  ),
+  mutation(
+    "unreadable-for-ever",
+    "an unreadable value stops counting when it is withdrawn",
+    "subscriber-view.js",
+    {
+      code: "const rest = this.#unreadable",
+      broken: "return;\nconst rest = this.#unreadable",
+    },
+  ),
+  mutation(
+    "ignored-unreadable-key",
+    "a value with an unreadable key makes its sender's earlier values stale",
+    "subscriber-view.js",
+    {
+      code: "each.sequence >= sequence || each.ownStale !== undefined",
+      broken: "true",
+    },
+  ),
+  mutation(
+    "revived-by-unreadable-key",
+    "an unreadable key does not make older values current again",
+    "subscriber-view.js",
+    {
+      code: "this.#setUnreadable(each.key, [...(this.#unreadable.get(each.key) ?? []), each]);",
+      broken: "",
+    },
+  ),
+  mutation(
+    "clock-means-delay",
+    "a wrong clock does not make heartbeats count as late",
+    "transit-time.js",
+    {
+      code: "nowMs - this.probedMs",
+      broken: "Infinity",
+    },
+  ),
+  mutation("trusted-tie", "ages also overrule equal versions", "version.js", {
+    code: "behindMs === 0 && low.origin < high.origin",
+    broken: "false",
+  }),
+  mutation(
+    "unmeasured-unreadable",
+    "the age of an unreadable value can be disputed",
+    "subscriber-view.js",
+    {
+      code: "this.#noteDisputes(timing, this.#byKey.get(key));",
+      broken: "",
+    },
+  ),
 ];
 
 function mutation(

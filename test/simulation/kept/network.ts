@@ -17,6 +17,7 @@ export interface Message {
   readonly sequence: number;
   readonly key: string;
   readonly value: number;
+  readonly version: number | undefined;
   /** Who has had it, and passes it over when it comes again. */
   readonly reached: Set<Program>;
 }

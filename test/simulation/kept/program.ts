@@ -8,14 +8,23 @@ import {
   KeptProtocol,
   type ReadyOutput,
 } from "../../../src/protocol/kept/kept-protocol.ts";
-import { SubscriberView, type ValueDetails } from "../../../src/protocol/kept/subscriber-view.ts";
-import { CacheBudget, TopicCache } from "../../../src/protocol/kept/topic-cache.ts";
+import type { Clock } from "./clock.ts";
 import type { Message, Network, Packet, Port } from "./network.ts";
-import { contentOf } from "./payload.ts";
+import { Sender, type Store, topic } from "./sender.ts";
+import { Subscriber } from "./subscriber.ts";
+import type { ServedValue, Unreadable } from "./values.ts";
 import type { World } from "./world.ts";
 
-const topic = "dev.home.Door.json";
-const nothing = new Uint8Array();
+/** What a program has in common with its successor after a restart. */
+export interface Traits {
+  readonly networks: readonly Network[];
+  readonly clock: Clock;
+  readonly store: Store | undefined;
+  /** False if it learns only from the senders that their values are durable, as a tool does. */
+  readonly declaresDurable: boolean;
+  /** True if it cannot read some values of other programs. */
+  readonly hasOlderSchema: boolean;
+}
 
 /** All lines here are ports. */
 interface PortWay extends Route {
@@ -26,46 +35,45 @@ interface PortWay extends Route {
 export class Program {
   readonly id: string;
   readonly ports: readonly Port[];
-  /** What it keeps, by key. */
-  readonly kept = new Map<string, number>();
-  /** The keys whose values it has marked as stale. */
-  readonly marked = new Set<string>();
-  view: SubscriberView<number> | undefined;
+  readonly traits: Traits;
+  readonly sender: Sender;
+  subscriber: Subscriber | undefined;
   isReady = false;
   isRunning = true;
   /** For how long it has stood still, in all. */
   stillMs = 0;
   readonly #world: World;
   readonly #talk: KeptProtocol<number>;
-  readonly #shelf = new TopicCache(
-    topic,
-    new CacheBudget({ keysMax: 1_000, bytesMax: 10_000_000 }),
-    () => this.#nowMs,
-  );
-  /** For each sender and key the number of the last message that was taken. It must grow. */
-  readonly #taken = new Map<string, Map<string, number>>();
   #isKeeper = false;
   #wakeAtMs: number | undefined;
-  #sequence = 0;
   #stoppedMs: number | undefined;
   #waiting: (() => void)[] = [];
   /** What was said last, as it is on the wire: it often goes to many, one after the other. */
   #said: { readonly message: KeptMessage; readonly talk: KeptMessage | undefined } | undefined;
 
-  /** Runs while the program is stopped. Programs differ by up to two hours. */
-  readonly #wallClockMs = (): number =>
-    Math.floor(this.#world.nowMs) + (Number.parseInt(this.id.slice(-2), 16) % 3) * 3_600_000;
-
-  constructor(world: World, id: string, networks: readonly Network[]) {
+  constructor(world: World, id: string, traits: Traits) {
     this.#world = world;
     this.id = id;
+    this.traits = traits;
     this.#talk = new KeptProtocol({
       id,
       channels: () => this.ports,
-      wallClockMs: this.#wallClockMs,
+      wallClockMs: () => this.clock.nowMs,
     });
-    this.ports = networks.map((network) => network.join(this));
+    this.sender = new Sender(world, this, {
+      announce: (change) => this.#talk.announce(topic, change, this.#nowMs),
+      pushChanges: (after) => this.#talk.pushChanges(topic, after, this.#nowMs),
+    });
+    this.ports = traits.networks.map((network) => network.join(this));
     this.#talk.peersChanged(this.#nowMs);
+  }
+
+  get clock(): Clock {
+    return this.traits.clock;
+  }
+
+  get store(): Store | undefined {
+    return this.traits.store;
   }
 
   /** Its own clock, which stands still while it does. */
@@ -84,66 +92,67 @@ export class Program {
 
   // As a sender.
 
-  send(key: string, value: number): void {
-    const { latest } = this.#shelf;
-    const sequence = this.#sequence++;
-    const payload = this.#world.payloads.make(key, value);
-    this.#shelf.keep(key, { sequence, payload, fields: nothing });
-    this.kept.set(key, value);
-    this.marked.delete(key);
-    if (!this.#isKeeper) {
-      this.#isKeeper = true;
-      this.#talk.serve(topic, this.#shelf, this.#nowMs, !this.#world.isOnlyTalk);
-    }
+  send(key: string, unreadable?: Unreadable): ServedValue {
+    const { latest } = this.sender.cache;
+    const message = this.sender.keep(key, unreadable);
+    this.#serve();
     if (this.#world.isOnlyTalk) this.#talk.pushChanges(topic, latest, this.#nowMs);
     this.#settle();
-    if (this.#world.isOnlyTalk) return;
-    this.#spread({ sender: this.id, sequence, key, value, reached: new Set() }, undefined);
+    if (!this.#world.isOnlyTalk) this.#spread(message, undefined);
+    return this.#world.servedBy(this.id, message.sequence);
+  }
+
+  /** See `Sender.restore`. */
+  restore(refusedKey?: string): void {
+    this.sender.restore(refusedKey);
+    if (this.sender.served.size > 0) this.#serve();
+    this.#settle();
+  }
+
+  #serve(): void {
+    if (this.#isKeeper) return;
+    this.#isKeeper = true;
+    this.#talk.serve(topic, this.sender.cache, this.#nowMs, !this.#world.isOnlyTalk);
   }
 
   withdraw(key: string): void {
-    if (!this.#shelf.has(key)) return;
-    const { latest } = this.#shelf;
-    const withdrawn = this.#shelf.withdraw(key, this.#sequence++);
-    this.kept.delete(key);
-    if (this.#world.isOnlyTalk) this.#talk.pushChanges(topic, latest, this.#nowMs);
-    else if (withdrawn !== undefined) this.#talk.announce(topic, { withdrawn }, this.#nowMs);
+    this.sender.withdraw(key);
     this.#settle();
   }
 
   markStale(key: string): void {
-    const value = this.#shelf.byKey.get(key);
-    if (value === undefined || this.marked.has(key) || this.#world.isOnlyTalk) return;
-    this.#shelf.markStale(key, value, this.#sequence++);
-    this.marked.add(key);
-    this.#talk.announce(topic, { marked: value.sequence }, this.#nowMs);
+    this.sender.markStale(key);
     this.#settle();
   }
 
   // As a follower.
 
   follow(): void {
-    if (this.view !== undefined) return;
-    this.view = new SubscriberView<number>(10_000, () => {}, this.#wallClockMs);
-    this.view.nowMs = () => this.#world.nowMs;
+    if (this.subscriber !== undefined) return;
+    this.subscriber = new Subscriber(this.#world, this, this.#talk);
     this.#world.followed(this);
-    this.#talk.subscribe(topic, this.view, this.#nowMs);
+    this.#talk.subscribe(topic, this.subscriber.view, this.#nowMs);
     this.#settle();
   }
 
   unfollow(): void {
-    if (this.view === undefined) return;
-    this.view = undefined;
+    if (this.subscriber === undefined) return;
+    this.subscriber = undefined;
     this.isReady = false;
-    this.#taken.clear();
     this.#talk.unsubscribe(topic, this.#nowMs);
     this.#settle();
+  }
+
+  /** Undefined if this program can read the value. */
+  unreadablePartOf({ sent }: ServedValue): Unreadable | undefined {
+    return this.traits.hasOlderSchema ? sent.unreadable : undefined;
   }
 
   // Its life.
 
   /** Says goodbye and ends. */
   close(): void {
+    this.subscriber = undefined;
     this.#talk.close(this.#nowMs);
     this.#settle();
     this.#end(false);
@@ -192,10 +201,12 @@ export class Program {
     if (this.isStopped) this.#waiting.push(() => this.arrive(packet, port));
     else if (packet.kind === "message") this.#spread(packet.message, port);
     else {
-      this.#talk.receive(
-        { message: packet.talk, route: { channel: port, peer: packet.from } },
-        this.#nowMs,
-      );
+      const { talk: message } = packet;
+      this.#talk.receive({ message, route: { channel: port, peer: packet.from } }, this.#nowMs);
+      this.#performOutputs();
+      if (message.kind === "told" && message.to.includes(this.id)) {
+        this.subscriber?.snapshotReceived(message);
+      }
       this.#settle();
     }
   }
@@ -204,9 +215,7 @@ export class Program {
   #spread(message: Message, from: Port | undefined): void {
     if (message.reached.has(this)) return;
     message.reached.add(this);
-    if (this.view !== undefined && this.#talk.handleMessage(topic, message, this.#nowMs)) {
-      this.#take(message.sender, message.sequence, message.key, message.value);
-    }
+    this.subscriber?.messageReceived(message, this.#nowMs);
     this.#settle();
     const packet: Packet = { kind: "message", message };
     for (const port of this.ports) {
@@ -214,30 +223,17 @@ export class Program {
     }
   }
 
-  #take(
-    sender: string,
-    sequence: number,
-    key: string,
-    value: number,
-    details?: ValueDetails,
-  ): void {
-    const result = this.#talk.subscriberOf(topic)?.put(key, value, { sender, sequence }, details);
-    if (result !== "taken") return;
-    let ofSender = this.#taken.get(sender);
-    if (ofSender === undefined) this.#taken.set(sender, (ofSender = new Map<string, number>()));
-    const before = ofSender.get(key) ?? -1;
-    if (before > sequence) {
-      throw new Error(`${this.id} took message ${sequence} of ${sender} after ${before}`);
-    }
-    ofSender.set(key, sequence);
-  }
-
   // What the protocol wants.
 
-  #settle(): void {
+  #performOutputs(): void {
     for (let outputs = this.#talk.drain(); outputs.length > 0; outputs = this.#talk.drain()) {
       for (const output of outputs) this.#perform(output);
     }
+  }
+
+  #settle(): void {
+    do this.#performOutputs();
+    while (this.subscriber?.reportReplacedValues() === true);
     const { deadlineMs } = this.#talk;
     if (deadlineMs === undefined || deadlineMs === this.#wakeAtMs) return;
     this.#wakeAtMs = deadlineMs;
@@ -262,12 +258,9 @@ export class Program {
       case "tell":
         this.#tell(output.route, output.messages);
         break;
-      case "took": {
-        const { sender, value } = output;
-        const { key, number } = contentOf(value.payload);
-        this.#take(sender, value.sequence, key, number, { markedAgoMs: value.markedAgoMs });
+      case "took":
+        this.subscriber?.valueReceived(output.sender, output.value);
         break;
-      }
       case "ready":
         this.#becomeReady(output);
         break;

@@ -2,6 +2,7 @@
 import type { Failure, Tally } from "../tally.ts";
 import { liveCalmly, passBy } from "./calm.ts";
 import { liveInChaos } from "./chaos.ts";
+import { holdContests } from "./contests.ts";
 import { World } from "./world.ts";
 
 /** So often chaos and calm follow each other. */
@@ -16,6 +17,7 @@ export function runSchedule(
   tally.schedules += 1;
   const world = new World(seed, show);
   try {
+    holdContests(world);
     for (let round = 0; round < rounds; round++) {
       liveInChaos(world);
       liveCalmly(world);
@@ -27,6 +29,8 @@ export function runSchedule(
     const message = `${error.message}\n  ${world.trace}`;
     return { seed, guarantee: "kept values", message, afterSchedules: tally.schedules };
   } finally {
-    tally.checks["ready"] = (tally.checks["ready"] ?? 0) + world.truth.readyChecks;
+    for (const [kind, count] of world.truth.counts) {
+      tally.checks[kind] = (tally.checks[kind] ?? 0) + count;
+    }
   }
 }

@@ -3,10 +3,12 @@ import type { KeptMessage } from "../../../src/protocol/kept/control-messages.ts
 import type { ReadyOutput } from "../../../src/protocol/kept/kept-protocol.ts";
 import { Random } from "../../../src/testing/random.ts";
 import { EventQueue } from "../../../src/testing/sim/event-queue.ts";
+import { Clock } from "./clock.ts";
 import { Network, type NetworkKind, type Packet, type Port } from "./network.ts";
 import { Payloads } from "./payload.ts";
-import { Program } from "./program.ts";
+import { Program, type Traits } from "./program.ts";
 import { Truth } from "./truth.ts";
+import type { ServedValue, Unreadable } from "./values.ts";
 
 const keyCount = 50;
 const programsMax = 20;
@@ -17,14 +19,19 @@ export class World {
   nowMs = 0;
   readonly random: Random;
   readonly networks: readonly Network[];
-  readonly truth = new Truth();
+  readonly truth: Truth;
   /** Whether messages are turned into bytes and back, which takes longer. */
   readonly isEncoded: boolean;
   /** Whether changes are told to followers instead of sent as messages, as those of a network's picture are. */
   readonly isOnlyTalk: boolean;
+  /** Whether every program has a store. */
+  readonly isDurable: boolean;
+  readonly hasWrongClocks: boolean;
   readonly payloads: Payloads;
   readonly programsMax: number;
   programs: Program[] = [];
+  /** The programs that have ended, and whose stores no successor has opened. */
+  restartable: Program[] = [];
   /** True while nothing goes wrong, so that programs that become ready must know everything. */
   isCalm = false;
   /** How many messages of each kind were said. */
@@ -35,11 +42,13 @@ export class World {
     here: 0,
     ask: 0,
     told: 0,
+    letter: 0,
   };
   readonly #queue = new EventQueue<Port, Packet | (() => void)>();
   readonly #show: ((line: string) => void) | undefined;
   readonly #notes: string[] = [];
-  #programCount = 0;
+  /** Also those that have ended. */
+  readonly #programsById = new Map<string, Program>();
   #valueCount = 0;
 
   /** @param show Gets a line for each thing that happens. */
@@ -49,6 +58,9 @@ export class World {
     const { random } = this;
     this.isEncoded = random.onceIn(10);
     this.isOnlyTalk = seed % 5 === 4;
+    this.isDurable = seed % 5 === 1 || seed % 5 === 3;
+    this.hasWrongClocks = seed % 4 !== 2;
+    this.truth = new Truth(this.isDurable);
     this.payloads = new Payloads(random.pick([8, 8, 8, 5_000]));
     this.programsMax = random.pick([3, 5, 8, programsMax]);
     const count = random.pick([1, 1, 2, 3]);
@@ -81,19 +93,51 @@ export class World {
     this.nowMs = untilMs;
   }
 
+  beginCalm(): void {
+    this.isCalm = true;
+    this.truth.calmSinceMs = this.nowMs;
+  }
+
   // Programs.
 
-  start(): Program {
+  /** The subscribers that are not paused. */
+  get followers(): Program[] {
+    return this.programs.filter(({ subscriber, isStopped }) => subscriber && !isStopped);
+  }
+
+  start(traits: Partial<Traits> = {}): Program {
     const { random, networks } = this;
     const first = random.below(networks.length);
     const isBridge = random.chance(0.3);
-    const joined = networks.filter((_, index) => index === first || isBridge);
-    const id = (++this.#programCount).toString(16).padStart(16, "0");
+    const id = (this.#programsById.size + 1).toString(16).padStart(16, "0");
     this.truth.changeCount += 1;
-    const program = new Program(this, id, joined);
-    this.note(`${id} starts on ${joined.map((each) => networks.indexOf(each)).join(" and ")}`);
+    const program = new Program(this, id, {
+      networks: networks.filter((_, index) => index === first || isBridge),
+      clock: new Clock(this),
+      store: this.isDurable ? { id: `store of ${id}`, records: new Map() } : undefined,
+      declaresDurable: random.chance(0.5),
+      hasOlderSchema: random.chance(0.5),
+      ...traits,
+    });
+    const joined = program.traits.networks.map((each) => networks.indexOf(each)).join(" and ");
+    this.note(`${id} starts on ${joined}, with a clock error of ${program.clock.errorMs} ms`);
     this.programs.push(program);
+    this.#programsById.set(id, program);
     return program;
+  }
+
+  /** Starts the successor of a program that has ended. See `Sender.restore`. */
+  restart(predecessor: Program, refusedKey?: string): Program {
+    this.restartable = this.restartable.filter((each) => each !== predecessor);
+    const program = this.start(predecessor.traits);
+    this.note(`${program.id} restores the values of ${predecessor.id}`);
+    program.restore(refusedKey);
+    return program;
+  }
+
+  stepClock({ id, clock }: Program): void {
+    clock.step();
+    this.note(`the clock of ${id} steps to an error of ${clock.errorMs} ms`);
   }
 
   /** Ends a program, which says goodbye, or is killed. */
@@ -103,6 +147,7 @@ export class World {
     if (isSudden) program.crash();
     else program.close();
     this.programs = this.programs.filter((each) => each !== program);
+    if (program.store !== undefined) this.restartable.push(program);
   }
 
   stop(program: Program): void {
@@ -132,10 +177,19 @@ export class World {
     port.network.mend(port);
   }
 
-  send(program: Program): void {
+  send(program: Program, unreadable?: Unreadable): void {
     const key = `${this.random.below(keyCount)}`;
-    const value = this.#valueCount++;
-    program.run(() => program.send(key, value));
+    program.run(() => program.send(key, unreadable));
+  }
+
+  nextValueNumber(): number {
+    return this.#valueCount++;
+  }
+
+  servedBy(sender: string, sequence: number): ServedValue {
+    const served = this.#programsById.get(sender)?.sender.history.get(sequence);
+    if (served === undefined) throw new Error(`${sender} has sent no message ${sequence}`);
+    return served;
   }
 
   withdraw(program: Program): void {

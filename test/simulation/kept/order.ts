@@ -1,0 +1,55 @@
+/**
+ * Which of two values of a key a subscriber must take for the later one. It follows "Which value is the
+ * last" in docs/protocols/kept.md, from the true times, and shares no code with `version.ts`.
+ */
+import type { ServedValue } from "./values.ts";
+
+/** Clocks that differ by less count as right. */
+const skewMsMax = 500;
+/** In calm, a subscriber's estimate of a send time is wrong by less: a probe and a request, with their replies. */
+const ageErrorMsMax = 300;
+
+/** What decides: the version, the sender's id for equal versions, or the ages against the versions. */
+export type Basis = "version" | "tie" | "age";
+
+/** What a subscriber can know about ages. */
+export interface Viewpoint {
+  readonly subscribedMs: number;
+  /** Since then, no message has been lost or delayed. */
+  readonly calmSinceMs: number;
+}
+
+/** Why `one` must beat `other`; undefined if it must lose, or if the protocol promises neither. */
+export function whyLater(
+  one: ServedValue,
+  other: ServedValue,
+  viewpoint: Viewpoint,
+): Basis | undefined {
+  if (one.sent === other.sent) return one.sender > other.sender ? "tie" : undefined;
+  if (one.sent.version === undefined || other.sent.version === undefined) return undefined;
+  const aheadMs = (one.sent.version - other.sent.version) / 1_000;
+  if (aheadMs > 0 || (aheadMs === 0 && one.sent.origin > other.sent.origin)) {
+    if (mayOverrule(other, one, aheadMs)) return undefined;
+    return aheadMs > 0 ? "version" : "tie";
+  }
+  return mustOverrule(one, other, -aheadMs, viewpoint) ? "age" : undefined;
+}
+
+/** Whether the value with the lower version may seem to be the later one, by more than the tolerance. */
+function mayOverrule(low: ServedValue, high: ServedValue, behindMs: number): boolean {
+  // Only a subscriber that knew the value before the restart has its true age.
+  const laterMs = low.sent.sentMs - high.sent.sentMs + ageErrorMsMax;
+  return high.hasWrongAge || (laterMs > 0 && behindMs + laterMs > skewMsMax);
+}
+
+function mustOverrule(
+  low: ServedValue,
+  high: ServedValue,
+  behindMs: number,
+  { subscribedMs, calmSinceMs }: Viewpoint,
+): boolean {
+  if (low.isRestored || high.hasWrongAge) return false;
+  const hasTimelyAges = Math.max(subscribedMs, high.sent.sentMs) >= calmSinceMs;
+  const laterMs = low.sent.sentMs - high.sent.sentMs - ageErrorMsMax;
+  return hasTimelyAges && laterMs > 0 && behindMs + laterMs > skewMsMax;
+}
