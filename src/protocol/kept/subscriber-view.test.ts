@@ -220,3 +220,14 @@ test("a change is reported when an unreadable value replaces one that is already
   view.putUnreadable("a", arrival("y", 0, live(2_000, 2_000)));
   expect(changes).toHaveLength(3);
 });
+
+test("an unreadable value overrules a higher version only as far as its age is proven", () => {
+  const view = viewOf();
+  view.put(arrival("x", 0, aged(2_000, 2_000)));
+  const details = { ...aged(1_000, 5_000).details, provenMs: 900 };
+  view.putUnreadable("a", arrival("y", 0, { details }));
+  view.measured({ sender: "y", sequence: 0 }, 5_000, 900);
+  expect(view.needsProof("y")).toBe(true);
+  view.setStale("y", true);
+  expect(view.current("a").isStale).toBe(false);
+});

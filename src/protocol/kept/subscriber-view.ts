@@ -339,9 +339,13 @@ export class SubscriberView<T> {
 
   /** Whether the age of a sender's value needs proof; see `#provenMsOf`. */
   needsProof(sender: PlexusId): boolean {
-    return [...this.#disputed].some(
-      (each) => each.sender === sender && this.#byKey.get(each.key)?.some(isDurableValue),
-    );
+    return [...this.#disputed].some((each) => each.sender === sender && this.#needsProof(each));
+  }
+
+  /** Also for an unreadable value, which counts even when its sender can no longer correct its age. */
+  #needsProof(stored: StoredValue<T>): boolean {
+    const values = this.#byKey.get(stored.key) ?? [];
+    return stored.isDurable || values.some(isDurableValue) || !values.includes(stored);
   }
 
   /** The numbers of a sender's messages whose ages must be requested. */
@@ -377,6 +381,8 @@ export class SubscriberView<T> {
     if (this.#hasLaterUnreadable(key, sender, sequence)) return;
     // "as": only its timing is used.
     const timing = this.#storedValueOf({ ...arrival, key, value: undefined as T }, sequence);
+    // It outlives its sender, so an age from a snapshot that has waited might never be corrected.
+    timing.provenMs = Math.min(timing.provenMs, arrival.details?.provenMs ?? timing.provenMs);
     const known = this.#unreadable.get(key) ?? [];
     const others = known.filter((each) => each.sender !== sender || each.sequence > sequence);
     if (before !== undefined) this.#setOwnStale(before, whyUnusable(arrival.details), 0);
@@ -467,7 +473,10 @@ export class SubscriberView<T> {
   #correctAge(stored: StoredValue<T>, keptAtMs: number, provenMs: number): void {
     stored.keptAtMs = Math.min(stored.keptAtMs, keptAtMs);
     if (hasTrueAge(stored.details)) {
-      const boundMs = Math.max(stored.provenMs, this.#provenMsOf(stored, provenMs));
+      const boundMs = Math.max(
+        stored.provenMs,
+        this.#needsProof(stored) ? provenMs : stored.keptAtMs,
+      );
       stored.provenMs = Math.min(boundMs, stored.keptAtMs);
     }
     stored.measuredCount += 1;
