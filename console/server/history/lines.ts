@@ -66,6 +66,8 @@ export class Lines {
     }
     const source = new Source(line.key, sender, timeMs, this.#options.share);
     line.sources.push(source);
+    // The key may be back after all its values were withdrawn.
+    this.#options.onChange();
     return source;
   }
 

@@ -136,3 +136,14 @@ test("a rounded value comes with all its digits", () => {
   send(0, { latitude: 52.5200081234 });
   expect(entriesOf(queries)).toMatchObject([{ text: "52.52", exactText: "52.5200081234" }]);
 });
+
+test("a withdrawn key is back when another sender sends it", () => {
+  const { queries, send, status } = openHistory();
+  const keys = () => entriesOf(queries).map(({ key }) => key);
+  send(0, 1, { key: "A" });
+  send(0, 2, { key: "B", sender: "b" });
+  status(1000, "withdrawn", { key: "A" });
+  expect(keys()).toEqual(["B"]);
+  send(2000, 3, { key: "A", sender: "b" });
+  expect(keys()).toEqual(["A", "B"]);
+});
