@@ -67,11 +67,10 @@ class ReportingView extends SubscriberView<unknown> {
   /** A sender's name arrives after its first values. That changes entries, but is no `change` event. */
   renamed: (() => void) | undefined;
   senderLost: ((sender: string) => void) | undefined;
-  /** Descriptions and offers do not replace each other, so a missing one makes no other stale. */
-  ignoresGaps = false;
 
+  /** Descriptions and offers do not replace each other, so a missing one makes no other stale. */
   override setMissed(sender: string, change: number): void {
-    if (!this.ignoresGaps) super.setMissed(sender, change);
+    if (this.valuesCompete) super.setMissed(sender, change);
   }
 
   override setStale(sender: string, isStale: boolean, reason?: SenderStaleReason): void {
@@ -130,7 +129,7 @@ export class Replica {
     view.senderLost = (sender) => defer(() => this.stored.senderLost(sender));
     view.nowMs = () => systemClock.nowMs();
     view.isSame = isSame;
-    view.ignoresGaps = isReserved(neuron.name);
+    view.valuesCompete = !isReserved(neuron.name);
     this.view = view;
     this.stored = new ServerValues({
       ...owner,

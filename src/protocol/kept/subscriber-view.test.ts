@@ -231,3 +231,15 @@ test("an unreadable value overrules a higher version only as far as its age is p
   view.setStale("y", true);
   expect(view.current("a").isStale).toBe(false);
 });
+
+test("a sender's description stays fresh when a program with a later one closes", () => {
+  const view = viewOf();
+  view.valuesCompete = false;
+  view.heartbeatReceived("sender");
+  for (const [index, sender] of ["sender", "visitor"].entries()) {
+    const details = { keptAtMs: 1_000 * index };
+    view.put({ key: "A", value: index, sender, sequence: 0, isStale: false, details });
+  }
+  view.setStale("visitor", true, "closed");
+  expect(view.all("A").map(({ isStale }) => isStale)).toEqual([false, true]);
+});

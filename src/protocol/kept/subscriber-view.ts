@@ -100,6 +100,8 @@ const unreadableSendersMax = 8;
 export class SubscriberView<T> {
   /** The clock of `keptAtMs`. Unlike that of the protocol, it runs while the process is paused. */
   nowMs: () => number = () => 0;
+  /** False for descriptions and offers, of which each sender has its own. */
+  valuesCompete = true;
   /** Whether two senders have the same value. */
   isSame: (one: T, other: T) => boolean = Object.is;
   readonly #valuesMax: number;
@@ -575,7 +577,7 @@ export class SubscriberView<T> {
       const hasChanged = updateStaleness(stored) || isEvicted;
       const hasReplays = values.some(({ details }) => details?.isStored);
       const unproven = values
-        .slice(0, isStale ? Math.max(0, values.indexOf(stored)) : 0)
+        .slice(0, isStale && this.valuesCompete ? Math.max(0, values.indexOf(stored)) : 0)
         .filter(
           (each) =>
             !each.senderStale && (this.#heardAtMs.get(each.sender) ?? Infinity) < stored.keptAtMs,
