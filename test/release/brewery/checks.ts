@@ -1,5 +1,5 @@
 /** All checks, and what they are known to find. */
-import type { Checks, Finding } from "./checks/check.ts";
+import { type Checks, delayMs, type Finding } from "./checks/check.ts";
 import { messageChecks } from "./checks/messages.ts";
 import { programChecks } from "./checks/programs.ts";
 import { recordingChecks } from "./checks/recordings.ts";
@@ -37,6 +37,16 @@ export const knownCases: readonly KnownCase[] = [
     name: "a typed reader misreads a field that has moved",
     check: "a value arrives as it was sent, with its key and unit",
     matches: (finding, truth) => finding.type === "Heat" && isMisread(finding, truth),
+  },
+  {
+    name: "the gateway reads a value by the subscribers' schema until it has the sender's",
+    check: "a value arrives as it was sent, with its key and unit",
+    matches({ run, atMs, serial = "" }, { sent, isConnected }) {
+      const value = sent.get(serial);
+      const isMisreadHeat =
+        run.place === "gateway" && value?.type === "Heat" && value.hasOtherMeaning;
+      return isMisreadHeat === true && !isConnected(run, [value.run], atMs - delayMs, atMs);
+    },
   },
   {
     name: "the gateway announces no schema for a posted value",

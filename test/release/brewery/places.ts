@@ -34,7 +34,7 @@ export interface Place {
   /** Reports for a program that cannot, and resolves after its end. */
   readonly observe?: (program: Program) => Promise<void>;
   /** Reports what the program has left. It runs when all have ended, so that it stalls none of them. */
-  readonly inspect?: (program: Program) => Promise<void>;
+  readonly inspect?: (program: Program) => unknown;
 }
 
 const controller = { versions: versions.controller, hasStore: true };
@@ -115,7 +115,7 @@ export const places: Readonly<Record<string, Place>> = {
     args: ({ version, url }) => [plexo, ...tools[version], "--via", url],
     versions: versions.tool,
     isGuest: true,
-    inspect: async ({ run, history, output }) => {
+    inspect: ({ run, history, output }) => {
       const wanted = run.version === "why" ? "controller-a" : "dev.brewery.SetPoint.json";
       history.add("printed", run, { output, wanted, source: "controller-a" }, run.endMs);
     },
@@ -124,7 +124,7 @@ export const places: Readonly<Record<string, Place>> = {
     args: ({ urls }) => [plexo, ...tools.echo, "--via", urls.devices],
     versions: versions["tool-for-devices"],
     isGuest: true,
-    inspect: async ({ run, history, output }) => {
+    inspect: ({ run, history, output }) => {
       const wanted = "thermometer-b";
       history.add("printed", run, { output, wanted, source: wanted }, run.endMs);
     },

@@ -9,7 +9,7 @@ import { versionsAt } from "./site.ts";
 import { recoveryMs } from "./truth.ts";
 
 /** Long enough for a jammed valve and a withdrawal to be judged in every reader. */
-const calmMs = 18_000;
+const calmMs = 20_000;
 /** Longer than any value may stay fresh, or any relay on, without its program. */
 const outageMs = 10_000;
 
@@ -19,12 +19,10 @@ export async function tour(random: Random): Promise<void> {
   const tanks = random.chance(0.5) ? ["tank-a", "tank-b"] : ["tank-b", "tank-a"];
   const [oldTank, newTank] = versionsAt(tanks[0]).includes("released") ? tanks : tanks.toReversed();
 
-  /** Lets all recover. One guest after the other then visits the calm brewery. */
+  /** Lets all recover and work undisturbed. The guests come last, since each start takes CPU time. */
   async function calm(...guests: [place: string, version?: string][]): Promise<void> {
-    await sleep(recoveryMs + 1_000);
-    const lasting = sleep(calmMs);
+    await sleep(recoveryMs + calmMs);
     for (const [place, version] of guests) await perform("run", place, { version });
-    await lasting;
   }
 
   await calm(["visitor-a"], ["job-a"], ["tool", "ls"], ["visitor-b"]);
@@ -33,7 +31,6 @@ export async function tour(random: Random): Promise<void> {
     perform("kill", "thermostat", { ms: outageMs }),
     perform("kill", oldTank, { ms: outageMs }),
     perform("pause", "controller-a", { ms: 5_000 }),
-    perform("deploy", newTank, { version: "moved" }),
     perform("set back the clock of", "logger", { ms: 4_000 }).then(() =>
       perform("set forward the clock of", "logger", { ms: 4_000 }),
     ),
@@ -41,6 +38,7 @@ export async function tour(random: Random): Promise<void> {
   await perform("kill", "logger", { ms: 0 });
   await perform("kill", "controller-a", { ms: 0 });
   await perform("deploy", oldTank, { version: "jams" });
+  await perform("deploy", newTank, { version: "moved" });
   for (const place of ["bridge", "device-bridge", "logger", "console", "gateway"]) {
     await perform("deploy", place);
   }

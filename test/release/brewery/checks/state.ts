@@ -27,7 +27,10 @@ export const stateChecks: Checks = {
         if (values.some((value) => value.isWithdrawal || !canRead(view, value))) continue;
         const isCurrent = ({ isFresh, serial }: Showing): boolean =>
           isFresh && values.some((value) => value.serial === serial);
-        const wrong = showings.find((each) => !isCurrent(each));
+        // The news that a value has been replaced may overtake its successor.
+        const isBeingReplaced = ({ serial, atMs }: Showing): boolean =>
+          values.some((value, index) => value.serial === serial && values[index + 1]?.atMs < atMs);
+        const wrong = showings.find((each) => !isCurrent(each) && !isBeingReplaced(each));
         const hasEntry = showings[0]?.atMs <= fromMs;
         const text = `shows ${describeShown(wrong)} in ${view.view}, instead of ${describe(due)}`;
         const kind = due.run.endMs < fromMs ? "restored" : view.reader;
