@@ -243,3 +243,15 @@ test("a sender's description stays fresh when a program with a later one closes"
   view.setStale("visitor", true, "closed");
   expect(view.all("A").map(({ isStale }) => isStale)).toEqual([false, true]);
 });
+
+test("a durable value is not replaced by itself, as served from a copy of its store", () => {
+  const view = viewOf();
+  view.heartbeatReceived("original");
+  for (const [index, sender] of ["original", "copy"].entries()) {
+    const details = { keptAtMs: 1_000 + index, version: 7, isDurable: true, durableId: "first.3" };
+    view.put({ key: "A", value: 12, sender, sequence: 0, isStale: false, details });
+  }
+  expect(view.all("A").map((each) => view.isReplaced(each))).toEqual([false, false]);
+  view.setStale("copy", true, "closed");
+  expect(view.current("A")).toMatchObject({ sender: "original", isStale: false });
+});

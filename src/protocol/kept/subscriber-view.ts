@@ -284,7 +284,8 @@ export class SubscriberView<T> {
     for (const each of values) {
       const isOutranked = values.length > 1 && values.some((other) => this.#outranks(other, each));
       const isUnproven = this.#unproven.get(each.sender)?.has(each);
-      if (each.isOutdated || isOutranked || isUnproven || (isDurable && each !== values.at(-1)))
+      const hasSuccessor = isDurable && !isSameMessage(each, values.at(-1));
+      if (each.isOutdated || isOutranked || isUnproven || hasSuccessor)
         each.replacedStale ??= this.#since("replaced", 0);
       else each.replacedStale = undefined;
       const later = unreadable?.find((other) => isLater(other, each));
@@ -580,7 +581,9 @@ export class SubscriberView<T> {
         .slice(0, isStale && this.valuesCompete ? Math.max(0, values.indexOf(stored)) : 0)
         .filter(
           (each) =>
-            !each.senderStale && (this.#heardAtMs.get(each.sender) ?? Infinity) < stored.keptAtMs,
+            !each.senderStale &&
+            !isSameMessage(each, stored) &&
+            (this.#heardAtMs.get(each.sender) ?? Infinity) < stored.keptAtMs,
         );
       for (const each of unproven)
         this.#unproven.set(
@@ -721,6 +724,12 @@ function inOrder<V extends Timing>(values: readonly V[]): readonly V[] {
 /** The age of a restored value depends on its sender's clock, and that of a replayed one is unknown. */
 function hasTrueAge(details: ValueDetails | undefined): boolean {
   return details?.durableId === undefined && details?.isStored !== true;
+}
+
+/** Two senders serve the same message if one has started with a copy of the other's store. */
+function isSameMessage(one: Timing, other: Timing | undefined): boolean {
+  if (one === other) return true;
+  return one.version !== undefined && one.version === other?.version && one.origin === other.origin;
 }
 
 function rankOf({ version, details }: StoredValue<unknown>): number {

@@ -157,7 +157,7 @@ export const keptMutations: readonly Mutation[] = [
     "only the last durable value of a key is fresh",
     "subscriber-view.js",
     {
-      code: "(isDurable && each !== values.at(-1))",
+      code: "isDurable && !isSameMessage(each, values.at(-1))",
       broken: "false",
     },
   ),

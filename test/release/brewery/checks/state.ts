@@ -45,6 +45,9 @@ export const stateChecks: Checks = {
       for (const { view, showings, fromMs } of calmSpansOf(truth)) {
         for (const shown of showings) {
           if (!shown.isFresh || truth.sent.get(shown.serial)?.unit === undefined) continue;
+          // A program that has just restored the value may not have described itself yet.
+          const server = truth.history.runs.find(({ name }) => name === shown.senderName);
+          if (server && !truth.isConnected(view.run, [server], fromMs - delayMs, fromMs)) continue;
           const text = `shows ${describe(shown)} without a unit in ${view.view}`;
           expect(shown.unit !== undefined, { ...shown, atMs: fromMs }, text, view.reader);
         }

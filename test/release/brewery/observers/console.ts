@@ -3,7 +3,13 @@ import type { Program } from "../program.ts";
 import { itemOf, keptTopics } from "./topics.ts";
 import { type Entry, poll, View } from "./view.ts";
 
-type Card = { key: string; unit?: string; content: { json?: string }; stale?: { reason: string } };
+type Card = {
+  key: string;
+  senderName?: string;
+  unit?: string;
+  content: { json?: string };
+  stale?: { reason: string };
+};
 type Result = { output?: { entries: Card[] } };
 
 export async function pollConsole(program: Program): Promise<void> {
@@ -23,7 +29,7 @@ export async function pollConsole(program: Program): Promise<void> {
   });
 }
 
-function entryOf(topic: string, { key, unit, content, stale }: Card): Entry {
+function entryOf(topic: string, { key, senderName, unit, content, stale }: Card): Entry {
   const item = itemOf(topic, JSON.parse(content.json ?? "{}"), unit);
-  return { ...item, key, isFresh: !stale && "json" in content, why: stale?.reason };
+  return { ...item, key, senderName, isFresh: !stale && "json" in content, why: stale?.reason };
 }
