@@ -49,6 +49,13 @@ export const knownCases: readonly KnownCase[] = [
     },
   },
   {
+    name: "an export reads a value by the subscribers' schema if the sender's is not recorded",
+    check: "a value arrives as it was sent, with its key and unit",
+    matches: ({ run, serial = "" }, { history, sent }) =>
+      sent.get(serial)?.hasOtherMeaning === true &&
+      history.all("undecoded").some((each) => each.run === run && each.serial === serial),
+  },
+  {
     name: "the gateway announces no schema for a posted value",
     check: "a reader on a calm path shows the unit",
     matches: (finding, truth) => finding.run.place === "console" && isPosted(finding, truth),

@@ -4,12 +4,15 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Random } from "plexo/testing";
+import { nowMs } from "./history.ts";
 import { act } from "./operator.ts";
-import { versionsAt } from "./site.ts";
-import { recoveryMs } from "./truth.ts";
+import { history, versionsAt } from "./site.ts";
+import { truthOf } from "./truth.ts";
 
 /** Long enough for a jammed valve and a withdrawal to be judged in every reader. */
 const calmMs = 20_000;
+/** On a machine that is overloaded for longer, the run becomes inconclusive. */
+const patienceMs = 90_000;
 /** Longer than any value may stay fresh, or any relay on, without its program. */
 const outageMs = 10_000;
 
@@ -21,7 +24,7 @@ export async function tour(random: Random): Promise<void> {
 
   /** Lets all recover and work undisturbed. The guests come last, since each start takes CPU time. */
   async function calm(...guests: [place: string, version?: string][]): Promise<void> {
-    await sleep(recoveryMs + calmMs);
+    await untilCalm();
     for (const [place, version] of guests) await perform("run", place, { version });
   }
 
@@ -53,4 +56,15 @@ export async function tour(random: Random): Promise<void> {
   ]);
   await perform("run", "tool", { version: "echo" });
   await perform("run", "tool-for-devices");
+}
+
+/** Waits until all programs have been calm for `calmMs`. Each stall prolongs that. */
+async function untilCalm(): Promise<void> {
+  const endMs = nowMs() + patienceMs;
+  for (let totalMs = 0; totalMs < calmMs && nowMs() < endMs; ) {
+    const fromMs = nowMs();
+    await sleep(1_000);
+    const running = history.runs.flatMap((run) => (run.endMs === Infinity ? run.place : []));
+    totalMs += truthOf(history, nowMs()).calmMs(["machine", ...running], fromMs, nowMs());
+  }
 }

@@ -97,7 +97,7 @@ export const recordingChecks: Checks = {
 
   "an exported mean is that of one sender, key, unit and interval": {
     casesMin: { all: 50 },
-    judge({ history, sent }, expect) {
+    judge({ history }, expect) {
       // Without intervals, a restarted bridge gets a number.
       const seriesOf = ({ run, type, key, sender, unit }: Where & Row) =>
         [run.name, type, key, sender.replace(/ #\d+$/, ""), unit].join(" ");
@@ -105,17 +105,18 @@ export const recordingChecks: Checks = {
       const numbers = history.all("exported").filter(({ value }) => typeof value === "number");
       const [series, sources] = [groupBy(numbers, seriesOf), groupBy(numbers, idOf)];
       const means = groupBy(history.all("averaged"), idOf);
-      const trueValueOf = ({ serial }: Item) => Number(sent.get(serial)?.value);
+      // Another check compares these rows with the truth.
+      const numberOf = ({ value }: Item) => Number(value);
       for (const id of new Set([...sources.keys(), ...means.keys()])) {
         const [all, rows] = [sources.get(id) ?? [], means.get(id) ?? []];
         const messages = all.filter(({ isSnapshot }) => !isSnapshot);
         // After a step of the clock, an interval can have several rows, and one may show a snapshot.
         if (rows.length > 1 && messages.length < all.length) continue;
-        const values = all.map(trueValueOf);
+        const values = all.map(numberOf);
         // A snapshot counts if it has overtaken its message or stands alone, unless it is stale.
-        let choices = [messages.map(trueValueOf)];
+        let choices = [messages.map(numberOf)];
         for (const snapshot of all.filter(({ isSnapshot }) => isSnapshot))
-          choices = choices.flatMap((choice) => [choice, [...choice, trueValueOf(snapshot)]]);
+          choices = choices.flatMap((choice) => [choice, [...choice, numberOf(snapshot)]]);
         const total = rows.reduce((sum, { count, mean = 0 }) => sum + count * mean, 0);
         const isMeanRight = choices.some(
           (choice) =>
@@ -123,7 +124,7 @@ export const recordingChecks: Checks = {
             Math.abs(choice.reduce((sum, value) => sum + value, -total)) < 1e-6,
         );
         const areStatsRight = rows.every(({ min, max, weighted = min, ...row }) => {
-          const own = series.get(seriesOf(row))?.map(trueValueOf) ?? [];
+          const own = series.get(seriesOf(row))?.map(numberOf) ?? [];
           return own.includes(min) && own.includes(max) && min <= weighted && weighted <= max;
         });
         const shown = rows.map((at) => [at.count, at.mean, at.weighted, at.min, at.max].join("/"));
