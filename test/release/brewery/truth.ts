@@ -49,6 +49,7 @@ export function truthOf(history: History, endMs: number) {
   const seenMs = new Map(shown.toReversed().map((at) => [at.run.name + at.serial, at.atMs]));
   const serving = history.all("serves");
   const troublesByPlace = groupBy(history.troubles, ({ place }) => place);
+  const needsOf = new Map(history.runs.map(({ place, needs }) => [place, needs]));
   const latest = new Map<Sent, boolean>();
   const holders = new Map<Sent, Holder[]>();
 
@@ -117,7 +118,9 @@ export function truthOf(history: History, endMs: number) {
   /** The places that must work so that `reader` gets the messages of `sender`, without the sender's. */
   function pathOf(reader: Run, sender: Run): string[] {
     const bridge = reader.network === sender.network ? [] : ["bridge"];
-    return ["machine", reader.place, ...reader.needs, ...bridge, ...sender.needs];
+    // A device reaches the cellar through its bridge, which may need a server in turn.
+    const indirect = sender.needs.flatMap((place) => needsOf.get(place) ?? []);
+    return ["machine", reader.place, ...reader.needs, ...bridge, ...sender.needs, ...indirect];
   }
 
   function troublesOf(places: readonly string[], fromMs: number, toMs: number): Trouble[] {
