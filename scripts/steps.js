@@ -186,6 +186,12 @@ export const releaseStages = [
     minutesMax: 20,
   })),
   {
+    name: "workers",
+    proves: "no confirmed order is lost while workers and servers of a NATS cluster fail",
+    command: `TEST_SEED=${seed} ${vitest} --project release test/release/workers/`,
+    minutesMax: 20,
+  },
+  {
     name: "home-assistant",
     proves:
       "a real Home Assistant shows and commands announced types, and reads devices as plexo does",

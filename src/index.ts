@@ -89,6 +89,7 @@ export {
   NoAnswerError,
   type NoAnswerReason,
   PeerError,
+  PermanentError,
   PlexoError,
   type PlexoErrorCode,
   type PlexoErrorOptions,

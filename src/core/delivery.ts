@@ -1,5 +1,6 @@
 /** Delivery details and acknowledgement of messages from a persistent stream, such as JetStream. */
 import { TransportError } from "../util/errors.ts";
+import { because } from "../util/text/failure-reason.ts";
 import type { DropReason } from "./incident.ts";
 
 /** How a message from a stream was delivered. */
@@ -8,7 +9,7 @@ export interface Delivery {
    * The same for every attempt, so that a handler can detect a message it has already processed.
    */
   readonly messageId: string;
-  /** 1 for the first attempt. Higher if a reactant failed or never finished. */
+  /** 1 for the first attempt. Higher if a reactant failed, or its program crashed. */
   readonly attempt: number;
   /** The message's sequence number in the stream. */
   readonly sequence: number;
@@ -26,10 +27,56 @@ export interface Delivery {
 export interface Receipt {
   /** True if the message is being returned to the server. No further reactant may start on it. */
   readonly isRecalled: boolean;
-  hold(): void;
+  /** @param concurrency How many messages the holder can process at once, if it has a limit. */
+  hold(concurrency?: number): void;
   release(): void;
-  /** Records that a reactant failed, or that a queue had no room for the message. */
-  failed(cause: unknown): void;
+  /**
+   * Records that a reactant failed, or that a queue had no room for the message.
+   * @param isPermanent True if another attempt cannot succeed. A `PermanentError` says so too.
+   */
+  failed(cause: unknown, isPermanent?: boolean): void;
+}
+
+/**
+ * The kinds of subscribers, as bits. Where several programs share the messages of a topic, each kind
+ * gets its own copy of a message.
+ */
+export const roles = {
+  /** Gets this program's share of the messages, including those that the program has sent. */
+  handler: 1,
+  /** Gets every message, in each program. */
+  state: 2,
+  /** Gets the share of the messages of other programs, and all of this program at once. */
+  observer: 4,
+} as const;
+
+export type Role = (typeof roles)[keyof typeof roles];
+
+/** The roles for which a copy of a shared message is meant. */
+export const audiences: Readonly<Record<"sent" | "returned" | "share" | "broadcast", number>> = {
+  /** A message of this program, before the server has given it to one of the programs. */
+  sent: roles.state | roles.observer,
+  /** The same message, if the server gives it to this program. */
+  returned: roles.handler,
+  /** A message of another program, which the server has given only to this one. */
+  share: roles.handler | roles.observer,
+  /** The copy that each program gets for its states. */
+  broadcast: roles.state,
+};
+
+/** The error of a `transmit` that has waited for a stream in vain. */
+export function unconfirmedError(what: string, topic: string, cause?: unknown): TransportError {
+  const message = cause === undefined ? what : because(what, cause);
+  return new TransportError(message, { cause, details: { topic, isConfirmed: false } });
+}
+
+export function isUnconfirmed(cause: unknown): cause is TransportError {
+  return cause instanceof TransportError && cause.details["isConfirmed"] === false;
+}
+
+/** Identifies a job in an incident's message. */
+export function describeDelivery({ messageId, attempt }: Delivery): string {
+  return `message ${messageId}, attempt ${attempt}`;
 }
 
 /**

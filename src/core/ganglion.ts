@@ -19,8 +19,22 @@ import type { TopicPattern } from "./topic.ts";
 export interface TransmitOptions {
   /** Aborts the wait for room in a full queue. The message is then dropped and counted. */
   readonly signal?: AbortSignal | undefined;
-  /** How long to wait for room in a full queue, in milliseconds. Default: `sendTimeoutMs`. */
+  /**
+   * How long to wait for room in a full queue, and with `confirm: true` for the stream, in
+   * milliseconds. Default: `sendTimeoutMs`.
+   */
   readonly timeoutMs?: number | undefined;
+  /**
+   * With `true`, the call resolves only when a NATS stream has stored the message, and otherwise
+   * rejects. With `false`, it resolves when the message is queued. Default: it waits for the stream,
+   * without a timeout, while the plexus runs a job of a service.
+   */
+  readonly confirm?: boolean | undefined;
+  /**
+   * A NATS stream stores only the first message of a topic with this key within its duplicate
+   * window, by default two minutes. At most 256 characters.
+   */
+  readonly idempotencyKey?: string | undefined;
 }
 
 /**
@@ -119,8 +133,8 @@ export interface Ganglion extends AsyncDisposable {
    * In a generic function, annotate a neuron that you look up in a table, as in
    * `const neuron: Neuron<Events[Type]> = neurons[type]`.
    * @throws {CodecError} (rejects) if the value does not fit the codec.
-   * @throws {TransportError} (rejects) if a full queue refused the message, or the wait for room
-   *   timed out.
+   * @throws {TransportError} (rejects) if a full queue refused the message, the wait for room
+   *   timed out, or a stream did not confirm it.
    * @throws {UsageError | ClosedError} (rejects) if no ganglion carries the neuron, or after
    *   `close()`.
    */
@@ -162,7 +176,8 @@ export interface Ganglion extends AsyncDisposable {
    *
    * If this ganglion is inside a plexus, flush the outermost plexus: a ganglion does not know what
    * the enclosing plexus still has queued for it.
-   * @throws {TransportError} (rejects) if the transport fails, or a peer stops reading.
+   * @throws {TransportError} (rejects) if the transport fails, a peer stops reading, or a broker
+   *   has refused a message since the last `flush`.
    * @throws {ClosedError} (rejects) if `close` drops the pending messages.
    */
   flush(options?: FlushOptions): Promise<void>;
@@ -282,6 +297,9 @@ export interface Junction {
   asksFor?(topic: string): boolean;
 }
 
+/** Delivers every message of a topic to the states, until the subscription ends. */
+export type SubscribeState = (topic: string) => Subscription;
+
 /** The interface through which a plexus calls a ganglion that it contains. */
 export interface Attachment {
   /** Subscribes the plexus to a topic, or to all topics that match a pattern. */
@@ -330,8 +348,17 @@ export interface Attachment {
   refusalOf?(impulse: Impulse): Error | undefined;
   /** @internal Signals that the plexus has finished attaching, so that `senderFor` can be used. */
   joined?(): void;
-  /** @internal Returns a promise while the ganglion needs the closing plexus to stay open. */
-  drain?(endsMs: number): Wait;
+  /**
+   * @internal Returns a promise while the ganglion needs the closing plexus to stay open.
+   * @param isFixed False if `endsMs` is only the plexus's default, so that the ganglion's own applies.
+   */
+  drain?(endsMs: number, isFixed: boolean): Wait;
+  /** @internal How many jobs of a service are running. */
+  jobCount?(): number;
+  /** @internal True if a stream stores the messages of the topic, and confirms them. */
+  confirms?(topic: string): boolean;
+  /** @internal Present if the ganglion gets only a share of the messages. */
+  readonly subscribeState?: SubscribeState | undefined;
   /** Signals that `nodeId` or `watches` of the junction has changed. */
   identityChanged?(): void;
   /**

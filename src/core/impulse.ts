@@ -42,6 +42,8 @@ export interface ArrivalMetadata extends SenderMetadata {
   readonly isRequest?: boolean | undefined;
   /** @internal True if the message must not be forwarded to other processes. */
   readonly staysInProcess?: boolean | undefined;
+  /** @internal One of `audiences`, if the copy is not for all subscribers. */
+  readonly audience?: number | undefined;
   /** True if a stream stored the message before the subscription began. */
   readonly isReplayed?: boolean | undefined;
   /** True if it was waiting in a stream when this program began to read, as for a restarted service. */
@@ -274,6 +276,16 @@ export class Impulse<T = unknown> {
     this.state |= states.staysInProcess;
   }
 
+  /** @internal The `roles` of the subscribers that get the message; 0 for all. */
+  get audience(): number {
+    return this.state >> audienceShift;
+  }
+
+  /** @internal Limits the message to one of `audiences`. */
+  limitTo(audience: number): void {
+    this.state |= audience << audienceShift;
+  }
+
   /**
    * @internal True if the impulse holds the original value of a local sender, which suits any
    *   codec.
@@ -355,7 +367,7 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
     bytes: Uint8Array,
     metadata: ArrivalMetadata,
   ) {
-    super(address, source, label, bytes, undefined, 0);
+    super(address, source, label, bytes, undefined, (metadata.audience ?? 0) << audienceShift);
     this.#metadata = metadata;
   }
 
@@ -417,6 +429,9 @@ const states = {
   /** See `staysInProcess`. */
   staysInProcess: 16,
 } as const;
+
+/** The bits above the states hold the audience. */
+const audienceShift = 5;
 
 /** Accepts any byte array, such as the `Uint8ClampedArray` of an image. */
 function isBytes(value: unknown): boolean {

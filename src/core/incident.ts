@@ -5,6 +5,7 @@ import { nearestTopic } from "../util/checks/nearest-topic.ts";
 import { PlexoError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import { onOneLine } from "../util/text/one-line.ts";
+import type { Delivery } from "./delivery.ts";
 import { framesOfIncident, subjectOfIncident, textOfIncident } from "./incident-text.ts";
 import { isPattern, type SimilarTopic, similarTopic, type TopicPattern } from "./topic.ts";
 
@@ -114,6 +115,8 @@ interface IncidentBase {
   readonly remote?: string;
   /** How many messages, connections or failures the incident covers; 1 if absent. */
   readonly count?: number;
+  /** Identifies the message of a stream that has failed, is slow, or has become a dead letter. */
+  readonly delivery?: Delivery;
   readonly cause?: unknown;
 }
 
@@ -147,7 +150,8 @@ export interface OtherIncident extends IncidentBase {
     | "readings-doubled"
     | "readings-withheld"
     | "unprotected"
-    | "option-ignored";
+    | "option-ignored"
+    | "slow-handler";
   readonly reason?: undefined;
 }
 

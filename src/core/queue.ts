@@ -44,6 +44,10 @@ export const queueOptionTable: OptionTable<QueueOptions> = {
 export interface Patience {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
+  /** @internal See `TransmitOptions`. */
+  readonly confirm?: boolean | undefined;
+  /** @internal See `TransmitOptions`. */
+  readonly idempotencyKey?: string | undefined;
 }
 
 interface Waiter<T> {

@@ -64,7 +64,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     this.#several = undefined;
   }
 
-  abstract reactantFailed(cause: unknown): void;
+  abstract reactantFailed(cause: unknown, impulse?: Impulse): void;
   abstract dropped(reason: DropReason, count?: number, cause?: unknown): void;
   abstract unreadable(impulse: Impulse, cause: unknown): void;
 
@@ -83,6 +83,18 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     return this.transduceTo(sole, impulse, patience);
   }
 
+  /** Like `transduce`, for a message that may have an audience because it has been at a transport. */
+  transduceToAudience(impulse: Impulse, patience?: Patience): Wait {
+    const { audience } = impulse;
+    const { sole } = this;
+    if (audience === 0 || (sole !== undefined && (sole.role & audience) !== 0)) {
+      return this.transduce(impulse, patience);
+    }
+    if (this.hasReceptors) impulse.claim();
+    const receptors = this.receptors.filter(({ role }) => (role & audience) !== 0);
+    return this.transduceToAll(impulse, patience, receptors);
+  }
+
   private transduceTo(receptor: Receptor, impulse: Impulse, patience: Patience | undefined): Wait {
     const { neuron } = receptor;
     let input: unknown;
@@ -96,8 +108,11 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     return receptor.take(input, impulse, this, patience);
   }
 
-  private transduceToAll(impulse: Impulse, patience: Patience | undefined): Wait {
-    const receptors = this.receptors;
+  private transduceToAll(
+    impulse: Impulse,
+    patience: Patience | undefined,
+    receptors = this.receptors,
+  ): Wait {
     if (receptors.length > 0) impulse.claim();
     const { holdsSentValue, sentValue } = impulse;
     let wait: Wait;

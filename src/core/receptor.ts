@@ -9,7 +9,7 @@ import { ClosedError } from "../util/errors.ts";
 import { checkStackRoom } from "../util/waiting/stack-room.ts";
 import { isThenable } from "../util/waiting/thenable.ts";
 import type { Wait } from "../util/waiting/wait.ts";
-import { noRoomError, type Receipt } from "./delivery.ts";
+import { noRoomError, type Role, roles } from "./delivery.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
@@ -24,7 +24,7 @@ import { type Counters, countBy } from "./stats.ts";
 
 /** Records the outcome of deliveries. Implemented by the synapse that the message came through. */
 export interface DeliveryRecorder extends Counters {
-  reactantFailed(cause: unknown): void;
+  reactantFailed(cause: unknown, impulse?: Impulse): void;
   dropped(reason: DropReason, count?: number, cause?: unknown): void;
   /** A message could not be decoded, or could not be encoded for a raw reactant. */
   unreadable(impulse: Impulse, cause: unknown): void;
@@ -73,6 +73,7 @@ export class Receptor {
   #closed = false;
   /** How many of the promises that the reactant returned have settled. */
   settledCount = 0;
+  role: Role = roles.handler;
 
   constructor(
     neuron: Neuron | undefined,
@@ -104,8 +105,7 @@ export class Receptor {
     recorder.delivered += 1;
     try {
       const outcome = this.call(input as never, impulse as Impulse<never>);
-      if (outcome !== undefined && this.trackPromise(outcome, recorder, impulse.receipt))
-        return undefined;
+      if (outcome !== undefined && this.trackPromise(outcome, recorder, impulse)) return undefined;
     } catch (cause) {
       // Free the slot first, because the report also throws if the stack is exhausted.
       this.freeSlots += 1;
@@ -125,7 +125,7 @@ export class Receptor {
     // ones.
     this.freeSlots -= 1;
     try {
-      recorder.reactantFailed(cause);
+      recorder.reactantFailed(cause, impulse);
       impulse.receipt?.failed(cause);
     } finally {
       this.freeSlots += 1;
@@ -165,7 +165,7 @@ export class Receptor {
       },
     });
     recorder.queueDepth += 1;
-    impulse.receipt?.hold();
+    impulse.receipt?.hold(this.#concurrency);
     const byteCount = impulse.heldByteCount;
     const context = captureContext();
     return this.#queue.offer({ input, impulse, recorder, byteCount, context }, patience);
@@ -221,13 +221,10 @@ export class Receptor {
   }
 
   /** Tracks the promise that the reactant returned. Returns false if the result is not thenable. */
-  private trackPromise(
-    outcome: unknown,
-    recorder: DeliveryRecorder,
-    receipt: Receipt | undefined,
-  ): boolean {
+  private trackPromise(outcome: unknown, recorder: DeliveryRecorder, impulse: Impulse): boolean {
     if (!isThenable(outcome)) return false;
-    receipt?.hold();
+    const { receipt } = impulse;
+    receipt?.hold(this.#concurrency);
     // A foreign thenable might settle twice, or throw in `then`. A native promise does neither.
     new Promise((resolve) => resolve(outcome)).then(
       (result) => {
@@ -240,7 +237,7 @@ export class Receptor {
         this.#settled();
       },
       (cause: unknown) => {
-        recorder.reactantFailed(cause);
+        recorder.reactantFailed(cause, impulse);
         receipt?.failed(cause);
         receipt?.release();
         this.#settled();

@@ -1,6 +1,7 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 
 import { encoding, type Path } from "../util/encoding-context.ts";
+import { audiences, describeDelivery } from "./delivery.ts";
 import type { Ganglion } from "./ganglion.ts";
 import type { Impulse } from "./impulse.ts";
 import {
@@ -118,9 +119,12 @@ export class Synapse extends ReceptorSet {
   /**
    * Records the id of a received impulse, and returns whether it was seen before. A message that a
    * stream redelivers on purpose counts as new. A duplicate is counted as dropped.
-   * @param self The local origin. Own messages that come back are always duplicates.
+   * @param self The local origin. Own messages that come back are duplicates, unless they come for
+   *   subscribers that have not got them yet.
    */
   checkDuplicate(impulse: Impulse, label: Label, self: Origin): DuplicateVerdict {
+    const { audience } = impulse;
+    if (audience === audiences.returned || audience === audiences.broadcast) return "fresh";
     const isOwn = self.isOriginOf(label);
     const verdict = isOwn ? "duplicate" : this.#accept(label);
     if (verdict === "fresh" || (impulse.isRedelivered && !isOwn)) return "fresh";
@@ -179,13 +183,18 @@ export class Synapse extends ReceptorSet {
     this.#report(dropIncident(reason, count, cause, why));
   }
 
-  override reactantFailed(cause: unknown): void {
+  override reactantFailed(cause: unknown, impulse?: Impulse): void {
     this.rare.failed += 1;
-    this.#report(failureIncident("reactant-failed", "a reactant failed", cause));
+    const delivery = impulse?.delivery;
+    const what = `a reactant failed${delivery ? ` on ${describeDelivery(delivery)}` : ""}`;
+    this.#report({
+      ...failureIncident("reactant-failed", what, cause),
+      ...(delivery && { delivery }),
+    });
   }
 
   override unreadable(impulse: Impulse, cause: unknown): void {
-    impulse.receipt?.failed(cause);
+    impulse.receipt?.failed(cause, true);
     if (impulse.holdsSentValue) {
       this.rare.encodeErrors += 1;
       const what = "a message was not delivered to reactants that take its bytes";

@@ -18,7 +18,11 @@ import { UsageError } from "../util/errors.ts";
 const transmitOptionTable: OptionTable<TransmitOptions> = {
   signal: "an AbortSignal",
   timeoutMs: "a number",
+  confirm: "a boolean",
+  idempotencyKey: "a string",
 };
+
+const keyLengthMax = 256;
 
 export const adaptOptionTable: OptionTable<AdaptOptions> = { signal: "an AbortSignal" };
 
@@ -68,9 +72,18 @@ export function patienceOf(
   if (options === undefined) return defaults;
   checkOptions(call, options, transmitOptionTable);
   options.signal?.throwIfAborted();
-  const { timeoutMs, signal } = options;
-  if (timeoutMs === undefined) return { timeoutMs: defaults.timeoutMs, signal };
-  return { timeoutMs: checkMilliseconds("timeoutMs", timeoutMs), signal };
+  const { timeoutMs = defaults.timeoutMs, signal, confirm, idempotencyKey } = options;
+  if (timeoutMs !== undefined) checkMilliseconds("timeoutMs", timeoutMs);
+  if (idempotencyKey !== undefined) checkKey(idempotencyKey);
+  return { timeoutMs, signal, confirm, idempotencyKey };
+}
+
+/** An empty key is mostly a missing one, and would make all such messages duplicates. */
+function checkKey(key: string): void {
+  if (key !== "" && key.length <= keyLengthMax && !/\p{Surrogate}/u.test(key)) return;
+  throw new UsageError(
+    `idempotencyKey has ${key.length} characters; give well-formed text of 1 to ${keyLengthMax}`,
+  );
 }
 
 /** @throws {UsageError} */

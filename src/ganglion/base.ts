@@ -11,6 +11,7 @@ import type {
   Ganglion,
   Junction,
   ReadyOptions,
+  SubscribeState,
   TransmitArguments,
   TransmitOptions,
 } from "../core/ganglion.ts";
@@ -231,7 +232,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       const neuron = isNeuron ? first : this.synapses.neuronOfInstance(first);
       const synapse = this.obtainSynapse(neuron.name, neuron);
       const impulse = Impulse.ofValue(neuron, isNeuron ? second : first);
-      return this.launch(synapse, impulse, patienceOf("transmit", options, this.#patience));
+      return this.launch(synapse, impulse, this.#patienceFor("transmit", synapse, options));
     } catch (cause) {
       return this.failed(undefined, cause);
     }
@@ -246,10 +247,25 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       checkPayload(bytes);
       const synapse = this.#synapseToSend(target);
       const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes);
-      return this.launch(synapse, impulse, patienceOf("transmitRaw", options, this.#patience));
+      return this.launch(synapse, impulse, this.#patienceFor("transmitRaw", synapse, options));
     } catch (cause) {
       return this.failed(undefined, cause);
     }
+  }
+
+  /** @throws {UsageError} if the options are invalid, or need a stream that the topic lacks. */
+  #patienceFor(
+    call: "transmit" | "transmitRaw",
+    { topic }: S,
+    options?: TransmitOptions,
+  ): Patience {
+    const patience = patienceOf(call, options, this.#patience);
+    const needsStream = patience.confirm === true || patience.idempotencyKey !== undefined;
+    if (!needsStream || this.reachesStream(topic)) return patience;
+    const option = patience.confirm === true ? "confirm" : "idempotencyKey";
+    throw new UsageError(`${option} needs a NATS stream, but ${this.name} sends ${topic} to none`, {
+      details: { ganglion: this.name, topic },
+    });
   }
 
   #synapseToSend(target: Neuron | string): S {
@@ -389,7 +405,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
   async #close(options: CloseOptions): Promise<void> {
     this.#closingLingerMs = options.lingerMs ?? this.lingerMs;
     const endsMs = systemClock.nowMs() + this.#closingLingerMs;
-    const draining = this.drain(endsMs);
+    const draining = this.drain(endsMs, (options.lingerMs ?? this.#given.lingerMs) !== undefined);
     if (draining !== undefined) await draining;
     this.isClosing = true;
     this.synapses.forgetNeurons();
@@ -457,7 +473,23 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
    * @internal Called at the start of `close`.
    * @returns A promise while work in progress still needs the ganglion to be open.
    */
-  protected drain(_endsMs: number): Wait {
+  protected drain(_endsMs: number, _isFixed: boolean): Wait {
+    return undefined;
+  }
+  /** @internal See `Attachment.jobCount`. */
+  protected jobCount(): number {
+    return 0;
+  }
+  /** @internal See `Attachment.confirms`. */
+  protected confirms(_topic: string): boolean {
+    return false;
+  }
+  /** @internal True if a message that is transmitted on this ganglion goes to a stream. */
+  protected reachesStream(topic: string): boolean {
+    return this.#outermost.confirms(topic);
+  }
+  /** @internal See `Attachment.subscribeState`. Read once per `attach`. */
+  protected get subscribeState(): SubscribeState | undefined {
     return undefined;
   }
   /**
@@ -545,7 +577,14 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       forgetEntries: () => this.entriesForgotten(),
       refusalOf: (impulse) => (this.isClosing ? undefined : this.refusalOf(impulse)),
       joined: () => this.joined(),
-      drain: (endsMs) => this.drain(endsMs),
+      drain: (endsMs, isFixed) => {
+        const ownMs = isFixed ? undefined : this.#given.lingerMs;
+        if (ownMs === undefined) return this.drain(endsMs, isFixed);
+        return this.drain(systemClock.nowMs() + ownMs, true);
+      },
+      jobCount: () => this.jobCount(),
+      confirms: (topic) => this.confirms(topic),
+      subscribeState: this.subscribeState,
       identityChanged: () => this.identityChanged(),
       wantedByPeers: () => this.wantedByPeers(),
       isFiltered: !this.#filter.acceptsAll,
@@ -595,7 +634,16 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     this.junction?.readinessChanged(topic);
   }
 
+  get #outermost(): GanglionBase<S> {
+    return this.junction instanceof GanglionBase ? this.junction.#outermost : this;
+  }
+
   // Helpers for subclasses.
+
+  /** @internal How many jobs are running in the outermost plexus, from all its services. */
+  protected get runningJobCount(): number {
+    return this.#outermost.jobCount();
+  }
 
   /**
    * For a transport that learns its full address only when it opens. A name in the options takes

@@ -32,13 +32,13 @@ export class InprocGanglion extends GanglionBase<Synapse> {
     else if (this.junction === undefined) synapse.dropped("unclaimed");
     // Forward first, so that messages transmitted by local reactants cannot overtake this one.
     const forwarded = this.junction?.arrive(impulse, this, patience);
-    return joinWaits(synapse.transduce(impulse, patience), forwarded);
+    return joinWaits(synapse.transduceToAudience(impulse, patience), forwarded);
   }
 
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     const synapse = this.synapseForArrival(impulse.topic);
     if (typeof synapse === "string") return undefined;
-    return synapse.transduce(impulse, patience);
+    return synapse.transduceToAudience(impulse, patience);
   }
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {

@@ -9,6 +9,7 @@
  * stream stores kept values.
  */
 
+import type { SubscribeState } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { type DropReason, dropIncident, failureIncident } from "../core/incident.ts";
 import type { Requests } from "../core/native-requests.ts";
@@ -24,8 +25,9 @@ import type { Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import { type Arrival, withoutKeptMarks } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
+import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
-import { closeWithin } from "./linger.ts";
+import { closeWithin, handlersEndMs } from "./linger.ts";
 import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
@@ -79,7 +81,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #control: BrokeredControl;
   readonly #calls: NatsCallCarrier;
   readonly #replies: ReplyInbox;
-  readonly #hasStream: boolean;
+  /** The data plane, if it has a stream. */
+  readonly #stream: StreamDataPlane | undefined;
+  readonly #refusals = new Refusals();
   readonly #store: BucketStore | undefined;
   readonly #setup: ConnectionSetup;
   /** True after the first connection, or the first failed attempt. */
@@ -101,7 +105,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#traces = new OutgoingTraces(options.traceContext, (cause) =>
       this.#failed("a message goes without its trace: traceContext has failed", cause),
     );
-    this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
+    this.#outbox = new Outbox(
+      `send queue of ${this.name}`,
+      options.queue,
+      queueBytesMax,
+      (impulse, reason, cause) => this.#droppedFromQueue(impulse, reason, cause),
+    );
     this.#link = new NatsLink(linkOptions, {
       connected: () => void this.#setup.connected(),
       disconnected: (server, unconfirmedCount) => this.#disconnected(server, unconfirmedCount),
@@ -113,6 +122,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       },
     });
     this.#dataPlane = this.#makeDataPlane(options, linkOptions.sendHighWaterBytes);
+    this.#stream = this.#dataPlane instanceof StreamDataPlane ? this.#dataPlane : undefined;
     this.#setup = new ConnectionSetup(linkOptions, this.#link, this.#dataPlane, {
       isClosing: () => this.isClosing,
       usable: () => this.#connected(),
@@ -120,7 +130,6 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
     this.#store = this.#makeStore(options, queueBytesMax);
     this.#control = this.#makeControl();
-    this.#hasStream = options.stream !== undefined;
     this.#replies = new ReplyInbox(this.#link, inboxPrefix);
     this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
@@ -130,7 +139,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       subjects: this.#subjects,
       traces: this.#traces,
       replies: this.#replies,
-      hasStream: this.#hasStream,
+      hasStream: this.#stream !== undefined,
       hasGroup: options.group !== undefined,
       frameReceived: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
@@ -144,6 +153,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       called: (topic, payload, notes) => this.#calls.receive(topic, payload, notes),
       writable: () => this.#outbox.flush(),
       failed: (what, cause) => this.#failed(what, cause),
+      report: (incident) => this.report({ ganglion: this.name, ...incident }),
+      refused: (synapse, cause) => this.#refused(synapse, "refused", cause),
     };
     if (stream === undefined) {
       if (group !== undefined) checkTopicPart(group, "group");
@@ -152,25 +163,19 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (group !== undefined) {
       throw new UsageError("with a stream, work is shared by its service; leave out the group");
     }
-    const isJoined = (): boolean => this.junction !== undefined;
     return new StreamDataPlane({
       options: completeStreamOptions(stream),
       link: this.#link,
       subjects: this.#subjects,
       inbox: inboxPrefix,
       bytesMax,
-      owner: {
-        ...owner,
-        get deliversLocally() {
-          return isJoined();
-        },
-      },
+      owner,
     });
   }
 
   #makeStore({ stream, inboxPrefix }: NatsOptions, bytesMax: number): BucketStore | undefined {
-    const dataPlane = this.#dataPlane;
-    if (stream === undefined || !(dataPlane instanceof StreamDataPlane)) return undefined;
+    const dataPlane = this.#stream;
+    if (stream === undefined || dataPlane === undefined) return undefined;
     return new BucketStore({
       stream: { name: stream.name, domain: stream.domain },
       subjects: this.#subjects,
@@ -208,12 +213,17 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /**
    * Resolves when the server has received all earlier messages, and the stream and its bucket, if
-   * any, have stored or refused them. This does not mean that a subscriber received them. Messages
+   * any, have stored them. This does not mean that a subscriber received them. Messages
    * lost with an earlier connection do not fail the call; they are counted as `unconfirmed`.
-   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or cannot be made.
+   * @throws {TransportError} (rejects) if a message has been refused since the last flush, or the
+   *   connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
-  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
+    return this.#refusals.check(() => this.#sent(signal));
+  }
+
+  async #sent(signal: AbortSignal | undefined): Promise<void> {
     this.opening.check();
     await this.#outbox.passed(signal);
     try {
@@ -232,6 +242,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       await this.#link.close(Promise.resolve());
       // Close the outbox last: it accepts messages until then. "as": only errors are thrown here.
       this.#outbox.close(cause as Error);
+      this.#stream?.confirmations.failAll(cause as Error);
       await this.#store?.close(Promise.resolve());
       this.#attemptFinished();
       throw cause;
@@ -310,7 +321,36 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     patience: Patience | undefined,
   ): Wait {
     this.#traces.capture(impulse);
-    return this.#outbox.offer(synapse, impulse, patience);
+    this.#refusals.transmittedCount += 1;
+    const confirmed = this.#stream?.offered(impulse, patience, this.runningJobCount);
+    const queued = this.#outbox.offer(synapse, impulse, patience);
+    if (confirmed === undefined) return queued;
+    // If the queue drops the message, the confirmation fails too.
+    queued?.catch(() => {});
+    return confirmed;
+  }
+
+  #droppedFromQueue(impulse: Impulse, reason: DropReason, cause: unknown): void {
+    if (this.#stream === undefined) return;
+    const error = cause ?? new TransportError(`the send queue has dropped it as ${reason}`);
+    // With the policies that drop, `transmit` has resolved.
+    if (reason === "queue-full" && cause === undefined) this.#refusals.add(impulse.topic, error);
+    this.#stream.confirmations.settle(impulse, error);
+  }
+
+  #refused(synapse: NatsSynapse, reason: DropReason, cause: unknown): void {
+    this.#refusals.add(synapse.topic, cause);
+    synapse.dropped(reason, 1, cause);
+  }
+
+  /** @internal */
+  protected override jobCount(): number {
+    return this.#stream?.jobCount ?? 0;
+  }
+
+  /** @internal */
+  protected override confirms(topic: string): boolean {
+    return this.#stream !== undefined && this.capable(topic);
   }
 
   /** @internal For its outbox. */
@@ -325,7 +365,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       // The message was checked before it was queued, perhaps for a server with a higher limit.
       this.checkSize(synapse, length);
     } catch (cause) {
-      synapse.dropped("unsendable", 1, cause);
+      this.#refused(synapse, "unsendable", cause);
+      this.#stream?.confirmations.settle(impulse, cause);
       return;
     }
     const roomBytes =
@@ -340,6 +381,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     // Without its call mark, every responder would execute the copy of a request.
     if (!hasRoom && marks?.call !== undefined) {
       synapse.dropped("unsendable");
+      this.#stream?.confirmations.settle(impulse, new TransportError("it is too long"));
       return;
     }
     const reply = this.#replies.subjectFor(synapse.topic, impulse.label);
@@ -357,7 +399,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const topic = this.#subjects.topicIn(subject);
     const synapse = topic === undefined ? undefined : this.synapses.find(topic);
     if (synapse === undefined) this.#reportDenied(subject, cause);
-    else synapse.dropped("refused", 1, cause);
+    else this.#refused(synapse, "refused", cause);
   }
 
   /**
@@ -381,7 +423,11 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   protected override get requests(): Requests | undefined {
     const parts = { link: this.#link, subjects: this.#subjects, replies: this.#replies };
-    return requestsOf({ ...parts, dataPlane: this.#dataPlane, hasStream: this.#hasStream });
+    return requestsOf({
+      ...parts,
+      dataPlane: this.#dataPlane,
+      hasStream: this.#stream !== undefined,
+    });
   }
 
   protected override junctionChanged(): void {
@@ -390,6 +436,11 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   // Subscriptions.
+
+  /** @internal */
+  protected override get subscribeState(): SubscribeState | undefined {
+    return this.#dataPlane.subscribeState;
+  }
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
     if (wanted) this.#dataPlane.want(target);
@@ -461,8 +512,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
   }
 
+  /** @internal */
+  protected override drain(endsMs: number): Wait {
+    return this.#dataPlane.drain(handlersEndMs(endsMs));
+  }
+
   protected override async shut(endsMs: number): Promise<void> {
-    this.#dataPlane.recall();
     await closeWithin(endsMs, async (lingerOver) => {
       // A ganglion that never had a connection waits for one only if it has messages to send.
       if (this.#setup.isOpen || !this.#outbox.isEmpty || this.#store?.hasPending === true) {

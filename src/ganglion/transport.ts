@@ -90,6 +90,11 @@ export abstract class TransportGanglion<
     return this.#send(synapse, impulse, patience);
   }
 
+  /** @internal A message that is transmitted on a transport goes only there. */
+  protected override reachesStream(topic: string): boolean {
+    return this.confirms(topic);
+  }
+
   /** @internal */
   protected override refusalOf({ neuron, topic, bytes }: Impulse): Error | undefined {
     try {
@@ -223,7 +228,7 @@ export abstract class TransportGanglion<
       if (verdict === "duplicate") return undefined;
       if (verdict === "late") synapse.rare.late += 1;
     }
-    return synapse.transduce(impulse);
+    return synapse.transduceToAudience(impulse);
   }
 
   /**

@@ -1,6 +1,6 @@
 /** One ganglion that is attached to a plexus, with the plexus's subscriptions on it. */
 
-import type { Attachment, Ganglion, Junction } from "../core/ganglion.ts";
+import type { Attachment, Ganglion, Junction, SubscribeState } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import type { Requests } from "../core/native-requests.ts";
 import type { Patience } from "../core/queue.ts";
@@ -45,8 +45,23 @@ export class AttachedGanglion {
   }
 
   /** See `Attachment`. */
-  drain(endsMs: number): Wait {
-    return this.#attachment?.drain?.(endsMs);
+  drain(endsMs: number, isFixed: boolean): Wait {
+    return this.#attachment?.drain?.(endsMs, isFixed);
+  }
+
+  /** See `Attachment`. */
+  get jobCount(): number {
+    return this.#attachment?.jobCount?.() ?? 0;
+  }
+
+  /** See `Attachment`. */
+  confirms(topic: string): boolean {
+    return this.#attachment?.confirms?.(topic) ?? false;
+  }
+
+  /** See `Attachment`. */
+  get subscribeState(): SubscribeState | undefined {
+    return this.#attachment?.subscribeState;
   }
 
   /** Detaches the ganglion, without closing it. */

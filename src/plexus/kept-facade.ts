@@ -2,6 +2,7 @@
  * The kept values of a plexus, as far as they work without the protocol code: the last-value cache, and states
  * whose code is still loading.
  */
+import { isUnconfirmed, roles } from "../core/delivery.ts";
 import type { Ganglion } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import type { Replay } from "../core/local-sender.ts";
@@ -15,6 +16,7 @@ import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { checkRange } from "../util/checks/ranges.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
+import { StoreError } from "../util/errors.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, settleAll, type Wait } from "../util/waiting/wait.ts";
 import { isReserved } from "./control/reserved-topics.ts";
@@ -98,6 +100,9 @@ export class KeptFacade {
     const stored = this.keep(synapse, impulse);
     const sending = send();
     const sent = sending?.catch((cause: unknown) => {
+      // The value is kept, so this is no refusal, but the sender has waited for a stream.
+      if (isUnconfirmed(cause))
+        throw new StoreError(cause.message, { cause, details: cause.details });
       if (this.#host.isClosing() && stored === undefined) throw cause;
       // A queue reports its own drops.
       if (sending instanceof TrackedRejection) synapse.dropped("unsendable", 1, cause);
@@ -158,6 +163,7 @@ export class KeptFacade {
       return newest.admits(value, impulse) ? reactant(value, impulse) : undefined;
     };
     const receptor = new Receptor(neuron, call, options);
+    receptor.role = roles.state;
     const subscription = this.#host.addReceptor(neuron, receptor, options.signal);
     void this.#control.whenLoaded(({ kept }) => kept.replay(neuron, receptor, subscription));
     return subscription;
@@ -185,9 +191,11 @@ export class KeptFacade {
       evictOldest(early, earlyMax);
     };
     const missed = (impulse: Impulse): void => buffer(unreadable, impulse);
+    const receptor = new Receptor(neuron, buffer, {}, missed);
+    receptor.role = roles.observer;
     const buffering = isReserved(neuron.name)
       ? undefined
-      : this.#host.addReceptor(neuron, new Receptor(neuron, buffer, {}, missed));
+      : this.#host.addReceptor(neuron, receptor);
     const pending = this.#control
       .load()
       .then(({ kept }) => kept.sourceOf(neuron, early, staleAfterMs))

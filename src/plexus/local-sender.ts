@@ -1,9 +1,12 @@
 /** Lets a ganglion send values in the name of its plexus. */
+
+import { roles } from "../core/delivery.ts";
 import type { Ganglion, Junction } from "../core/ganglion.ts";
 import { Impulse } from "../core/impulse.ts";
 import { textOfOrigin } from "../core/impulse-id.ts";
 import type { LocalSender, Replay } from "../core/local-sender.ts";
 import type { Neuron } from "../core/neuron.ts";
+import type { Reactant } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
 import { UsageError } from "../util/errors.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -47,7 +50,7 @@ export function localSenderOf(
     observe<T>(neuron: Neuron<T>, observer: (value: T, sender: string) => void) {
       const call = (value: T, { label }: Impulse): void =>
         label && observer(value, textOfOrigin(label));
-      return host.addReceptor(neuron, new Receptor(neuron, call, {}));
+      return host.addReceptor(neuron, observerOf(neuron, call));
     },
     keepStored<T>(neuron: Neuron<T>, value: T, replay: Replay) {
       checkKept("keepStored", neuron);
@@ -60,7 +63,7 @@ export function localSenderOf(
       // A program that only watches, such as `plexo echo`, must not command a device a second time.
       const call = (value: T): unknown =>
         plexus.watches === undefined ? reactant(value) : undefined;
-      const receptor = new Receptor(neuron, call, {});
+      const receptor = observerOf(neuron, call);
       receptors.push(receptor);
       if (!neuron.isKept) taken.add(neuron.name);
       return host.addReceptor(neuron, receptor);
@@ -83,4 +86,11 @@ export function localSenderOf(
       return wait;
     },
   };
+}
+
+/** A command of this program goes to its device at once, and not as a job through a stream. */
+function observerOf<T>(neuron: Neuron<T>, call: Reactant<T>): Receptor {
+  const receptor = new Receptor(neuron, call, {});
+  receptor.role = roles.observer;
+  return receptor;
 }

@@ -39,6 +39,7 @@ import { AttachedGanglia } from "./attached-ganglia.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 import { ControlLoader } from "./control/loader.ts";
 import { Deduplicator } from "./deduplicator.ts";
+import { Forwarder } from "./forwarder.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
 import { completeKeptOptions } from "./kept/options.ts";
@@ -98,7 +99,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   readonly #introspection: Introspection;
   readonly #stamper: Stamper | undefined;
   readonly #watches: Watching | undefined;
-  readonly #forwardPatience: Patience;
+  readonly #forwarder: Forwarder;
   /** The `lingerMs` for all its ganglia; undefined if each uses its own. */
   readonly #lingerMsOfAll: number | undefined;
   /** True if `drain` has used some of the time to close. */
@@ -124,7 +125,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const stamps = options.traceContext !== undefined || options.timestamps;
     this.#stamper = stamps ? new Stamper(options, this.#host) : undefined;
     if (stamps || options.store !== undefined) this.#wrapConduct();
-    this.#forwardPatience = { timeoutMs: this.sendTimeoutMs };
+    this.#forwarder = new Forwarder(this.#host, this.#ganglia);
     this.#lingerMsOfAll = options.lingerMs;
     try {
       if (options.store !== undefined) {
@@ -342,8 +343,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     loopCheck?: LoopCheck,
   ): Wait {
     if (synapse.hasReceptors) impulse.claim();
-    const remote = this.#route(synapse, impulse, from, patience, loopCheck);
-    const local = synapse.transduce(impulse, patience);
+    const remote = this.#forwarder.route(synapse, impulse, from, patience, loopCheck);
+    const local = synapse.transduceToAudience(impulse, patience);
     if (remote !== "nobody") return joinWaits(local, remote);
     if (!impulse.isClaimed && !isCopy(impulse.call)) {
       if (from === undefined) {
@@ -420,50 +421,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const verdict = label && synapse.checkDuplicate(impulse, label, this.impulseOrigin);
     if (verdict === "duplicate") return undefined;
     return this.conductOut(synapse, impulse, this.junction, patience);
-  }
-
-  /** Passes a message to every network that can carry it, except the one that it came from. */
-  #route(
-    synapse: PlexusSynapse,
-    impulse: Impulse,
-    from: Ganglion | Junction | undefined,
-    patience: Patience | undefined,
-    loopCheck: LoopCheck | undefined,
-  ): Wait | "nobody" {
-    let wait: Wait;
-    let taken = false;
-    const { routes, topic } = synapse;
-    const ganglia = this.#ganglia.isSegmented
-      ? routes.onePerNetwork(topic, this.#ganglia.of(from)?.network)
-      : routes.ganglia;
-    for (const attached of ganglia) {
-      if (attached.ganglion === from) continue;
-      taken = true;
-      const { external } = attached.ganglion;
-      if (external) {
-        if (loopCheck?.mayForwardTo(attached.network) === false) {
-          synapse.dropped("loop");
-          continue;
-        }
-        if (impulse.label === undefined) {
-          impulse.label = this.impulseOrigin.label(synapse.sequence++);
-          if (impulse.source !== undefined) synapse.othersCount += 1;
-        }
-      }
-      const isOurs = impulse.source === undefined;
-      const each = isOurs
-        ? attached.transmit(impulse, patience, synapse)
-        : attached.forward(impulse, this.#forwardPatience, synapse);
-      if (each !== undefined) wait = joinWaits(wait, each);
-      // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
-      // is unclaimed.
-      if (external) impulse.claim();
-    }
-    if (this.junction !== undefined && this.junction !== from) {
-      taken = true;
-      wait = joinWaits(wait, this.junction.arrive(impulse, this, patience));
-    }
-    return taken ? wait : "nobody";
   }
 
   /**
@@ -634,12 +591,25 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     await this.#kept.settle([this.#kept.cache?.store?.flush(), ...flushes]);
   }
 
-  /** @internal Lets running request handlers and device commands finish, also in nested plexuses. */
-  protected override drain(endsMs: number): Wait {
+  /** @internal Lets running jobs, request handlers and device commands finish, also in nested plexuses. */
+  protected override drain(endsMs: number, isFixed: boolean): Wait {
     let wait = this.#requests.drain(endsMs);
-    for (const attached of this.allJoints) wait = joinWaits(wait, attached.drain(endsMs));
+    for (const attached of this.allJoints) wait = joinWaits(wait, attached.drain(endsMs, isFixed));
     this.#hasDrained ||= wait !== undefined;
     return wait;
+  }
+
+  /** @internal */
+  protected override jobCount(): number {
+    let count = 0;
+    for (const attached of this.#ganglia.all) count += attached.jobCount;
+    return count;
+  }
+
+  /** @internal */
+  protected override confirms(topic: string): boolean {
+    const ganglia = this.#forwarder.select(this.#ganglia.routesOf(topic), topic, undefined);
+    return this.capable(topic) && ganglia.some((attached) => attached.confirms(topic));
   }
 
   /** Ends all requests, and notifies the requesters of the handlers that still run. */

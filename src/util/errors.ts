@@ -11,6 +11,7 @@ export type PlexoErrorCode =
   | "PLEXO_CONSENSUS"
   | "PLEXO_STORE"
   | "PLEXO_CLOSED"
+  | "PLEXO_PERMANENT"
   | "PLEXO_ANSWER"
   | "PLEXO_NO_ANSWER";
 
@@ -86,6 +87,14 @@ export class StoreError extends PlexoError {
 export class ClosedError extends PlexoError {
   override readonly name: string = "ClosedError";
   readonly code = "PLEXO_CLOSED";
+}
+
+/**
+ * Throw this in the handler of a job if a retry cannot help. The job becomes a dead letter at once.
+ */
+export class PermanentError extends PlexoError {
+  override readonly name: string = "PermanentError";
+  readonly code = "PLEXO_PERMANENT";
 }
 
 /** Options of an `AnswerError`. */

@@ -228,7 +228,9 @@ export class CoreDataPlane implements DataPlane {
   }
 
   /** Does nothing: core NATS cannot redeliver, so all received messages are processed here. */
-  recall(): void {}
+  drain(): undefined {
+    return undefined;
+  }
 
   /** Does nothing: the link waits for messages in flight. */
   close(): Promise<number> {

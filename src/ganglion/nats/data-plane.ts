@@ -1,8 +1,10 @@
 /** The interface of a NATS data plane, which moves messages over core NATS or through a stream. */
 import type { NatsConnection } from "@nats-io/transport-node";
+import type { SubscribeState } from "../../core/ganglion.ts";
 import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
-import type { DropReason } from "../../core/incident.ts";
+import type { DropReason, Incident } from "../../core/incident.ts";
 import type { TopicPattern } from "../../core/topic.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { Marks } from "../brokered/marks.ts";
 import type { BrokeredSynapse } from "../brokered/synapse.ts";
 
@@ -49,8 +51,13 @@ export interface DataPlane {
   refusalOf?(target: TopicPattern): Error | undefined;
   /** Resolves when the server has everything sent before. Rejects if the connection breaks. */
   flushed(signal?: AbortSignal): Promise<void>;
-  /** Called when closing begins: starts no further message that another program can process. */
-  recall(): void;
+  /** See `Attachment.subscribeState`. */
+  readonly subscribeState?: SubscribeState | undefined;
+  /**
+   * Called when closing begins: takes no further message that another program can process.
+   * @returns A promise while handlers finish the ones that it has, at most until `endsMs`.
+   */
+  drain(endsMs: number): Wait;
   /**
    * Waits for messages in flight in both directions, at most until `lingerOver`.
    * @returns How many messages may not have arrived.
@@ -68,4 +75,7 @@ export interface DataPlaneOwner {
   writable(): void;
   /** Reports a failure that no caller can catch. */
   failed(what: string, cause: unknown): void;
+  report(incident: Incident): void;
+  /** The server will never have this message. */
+  refused(synapse: NatsSynapse, cause: unknown): void;
 }

@@ -1,5 +1,4 @@
 /** Writes and reads the headers of a NATS message: its id, trace context, send time and key. */
-import type { DeliveryInfo } from "@nats-io/jetstream";
 import type { Match, MsgHdrs, PublishOptions } from "@nats-io/transport-node";
 import type { Delivery } from "../../core/delivery.ts";
 import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
@@ -13,6 +12,7 @@ import {
   topicHashTextOf,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
+import { isCopy } from "../../protocol/requests/call-mark.ts";
 import {
   type Arrival,
   headersOf,
@@ -27,6 +27,12 @@ const utf8 = new TextEncoder();
  * line ending.
  */
 const messageIdLineByteCount = 13 + 32 + 1 + 2;
+/**
+ * A stream captures whole namespaces, but refuses a message that expects another stream. Requests and
+ * replies expect one that cannot exist, since no name has a dot. Subscribers get them all the same.
+ */
+const expectedStreamHeaderName = "Nats-Expected-Stream";
+const noStream = ".";
 const slabBytes = 256 * idBlockByteCount;
 
 /** Writes header blocks. Most contain only an id, and need no string or headers object. */
@@ -91,7 +97,9 @@ function textOf({ label, topicHash, marks, messageId, line }: Headers): string {
 }
 
 function linesOf(marks: Marks): string[] {
-  return headersOf(marks).map(([name, value]) => `${name}: ${value}`);
+  const lines = headersOf(marks).map(([name, value]) => `${name}: ${value}`);
+  if (isCopy(marks.call)) lines.push(`${expectedStreamHeaderName}: ${noStream}`);
+  return lines;
 }
 
 /** The length of the optional headers in bytes, including their names. */
@@ -107,6 +115,11 @@ export function messageIdOf(topic: string, label: Label): string {
   return `${idTextOf({ ...label, hops: 0 }).slice(0, -2)}.${topic}`;
 }
 
+/** A stream has one table of ids for all its subjects, so the id of a key includes the subject. */
+export function messageIdOfKey(subject: string, idempotencyKey: string): string {
+  return `key.${encodeURIComponent(idempotencyKey)}:${subject}`;
+}
+
 /** The length in bytes of the two id headers: one for plexo, one for the stream. */
 export function idHeadersByteCount(topic: string): number {
   // A character of a topic may take several bytes.
@@ -116,15 +129,20 @@ export function idHeadersByteCount(topic: string): number {
 /** Describes the delivery of a message from a stream to its reactants. */
 export function deliveryOf(
   headers: MsgHdrs | undefined,
-  info: Pick<DeliveryInfo, "stream" | "streamSequence" | "deliveryCount">,
+  info: {
+    readonly stream: string;
+    readonly streamSequence: number;
+    readonly deliveryCount: number;
+  },
   storedAt: Date,
   topicHash: number,
 ): Delivery {
   const id = headers?.get("Nats-Msg-Id") ?? "";
-  const isCopy = isCopied(headers, topicHash);
+  const hasCopiedHeaders = isCopied(headers, topicHash);
   // A client that copied the headers may have set its own id.
-  const hasOwnId = id !== "" && !(isCopy && /^(?:[0-9a-f]{32}|dead-letter)\./.test(id));
-  const cause = isCopy ? "" : headerIn(headers, "Plexo-Cause");
+  const hasOwnId =
+    id !== "" && !(hasCopiedHeaders && /^(?:[0-9a-f]{32}|dead-letter|key)\./.test(id));
+  const cause = hasCopiedHeaders ? "" : headerIn(headers, "Plexo-Cause");
   return {
     messageId: hasOwnId ? id : `${info.stream}.${info.streamSequence}`,
     attempt: info.deliveryCount,
@@ -144,9 +162,9 @@ interface WithHeaders {
  * @param reply The reply subject.
  */
 export function publishOptionsOf(headers: Uint8Array, reply?: string): PublishOptions {
-  const options = reply === undefined ? {} : { reply };
-  if (headers.length === 0) return options;
-  return { ...options, headers: { encode: () => headers } as unknown as MsgHdrs };
+  const options: PublishOptions = reply === undefined ? {} : { reply };
+  if (headers.length > 0) options.headers = { encode: () => headers } as unknown as MsgHdrs;
+  return options;
 }
 
 /** An incoming message, parsed by the client library or by `ShortMessageParser`. */
@@ -168,6 +186,11 @@ const anyCase = "insensitive" as Match;
  */
 export function headerIn(headers: MsgHdrs | undefined, name: string): string {
   return headers?.get(name, anyCase) ?? "";
+}
+
+/** True for a request or a reply that no stream has stored. */
+export function isUnstored(headers: MsgHdrs | undefined): boolean {
+  return headers?.get(expectedStreamHeaderName) === noStream;
 }
 
 /** Joins repeated `tracestate` headers into one list. Source: W3C Trace Context, 3.3. */

@@ -7,11 +7,8 @@
  *   closed.
  * - Telling a slow link from a silent one: a message that takes three heartbeats ends the connection.
  * - Sending and reading raw bytes: short messages are slower.
- * - Draining the messages in flight to a closing consumer: the server redelivers them after
- *   `ackWaitMs`.
  */
-import type { ConsumerMessages } from "@nats-io/jetstream";
-import type { NatsConnection, Subscription } from "@nats-io/transport-node";
+import type { NatsConnection } from "@nats-io/transport-node";
 import type { ReceivedMessage } from "./headers.ts";
 
 interface Handle {
@@ -107,19 +104,4 @@ export function interceptParser(
     callbackOf: (subscription) => subscriptions.get(subscription)?.callback,
   });
   parser.parse = (received) => reader.read(received);
-}
-
-/** Unrefs a consumer's heartbeat timer: only the connection should keep the process alive. */
-export function unrefConsumerTimer(messages: ConsumerMessages): void {
-  const { monitor } = messages as {
-    readonly monitor?: { readonly timer?: Partial<Handle> } | null;
-  };
-  // `timer` is 0 while there is none.
-  monitor?.timer?.unref?.();
-}
-
-/** Stops pulling messages for a consumer. Messages already sent are still received. */
-export function drain(messages: ConsumerMessages): void {
-  const { sub } = messages as { readonly sub?: Partial<Subscription> };
-  sub?.drain?.().catch(() => {});
 }

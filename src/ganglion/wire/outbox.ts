@@ -1,6 +1,7 @@
 /** The bounded send queue for one peer, used while the peer is absent or slow. */
 
 import type { Impulse } from "../../core/impulse.ts";
+import type { DropReason } from "../../core/incident.ts";
 import {
   BoundedQueue,
   completeQueueOptions,
@@ -62,16 +63,16 @@ export class Outbox<S extends WireSynapse> {
     what: string,
     options: QueueOptions | undefined,
     bytesMax: number,
-    dropped?: () => void,
+    dropped?: (impulse: Impulse, reason: DropReason, cause: unknown) => void,
   ) {
     this.#queue = new BoundedQueue<QueuedMessage<S>>({
       what,
       ...completeQueueOptions(options),
       bytes: { max: bytesMax, countOf: ({ impulse }) => impulse.bytes.length },
-      dropped: ({ synapse }, reason, cause) => {
+      dropped: ({ synapse, impulse }, reason, cause) => {
         synapse.queueDepth -= 1;
         synapse.dropped(reason, 1, cause);
-        dropped?.();
+        dropped?.(impulse, reason, cause);
       },
     });
   }

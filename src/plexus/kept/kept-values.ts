@@ -1,5 +1,6 @@
 /** Subscribes to kept topics, and maintains a replica of each from snapshots and live messages. */
 
+import { roles } from "../../core/delivery.ts";
 import { Impulse } from "../../core/impulse.ts";
 import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import {
@@ -32,6 +33,7 @@ import { unreadable } from "./pending-source.ts";
 import { idOfValue, Replica } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { SnapshotReplay } from "./snapshot-replay.ts";
+import { StateSubscriptions } from "./state-subscriptions.ts";
 
 /** A message that arrived while this code was loading. */
 export interface EarlyMessage {
@@ -57,6 +59,7 @@ export class KeptValues implements ControlHandler {
   readonly #router: ControlRouter;
   readonly #cache: LastValueCache;
   readonly #replicas = new Map<string, Replica>();
+  readonly #stateSubscriptions = new Map<Replica, StateSubscriptions>();
   /** By replica, the latest other neuron with keys that uses it, until its keys have differed. */
   readonly #otherNeurons = new WeakMap<Replica, Neuron>();
   #lastSender = { originHigh: 0, originLow: 0, text: "" };
@@ -117,24 +120,33 @@ export class KeptValues implements ControlHandler {
       },
       unused: () => {
         subscription?.unsubscribe();
+        this.#stateSubscriptions.get(replica)?.close();
+        this.#stateSubscriptions.delete(replica);
         this.#replicas.delete(topic);
         this.#router.unsubscribe(topic);
         replica.end(new ClosedError("the state was closed before it was ready"));
       },
     });
     // Subscribe before requesting the snapshot, to miss no update.
-    const receive = (value: unknown, impulse: Impulse): void =>
-      this.#messageReceived(replica, value, impulse);
-    const missed = (impulse: Impulse): void => this.#messageReceived(replica, unreadable, impulse);
-    const subscription = !isReserved(topic)
-      ? this.#host.addReceptor(neuron, new Receptor(neuron, receive, {}, missed))
-      : undefined;
-    if (subscription !== undefined) {
-      replica.inEffect = waitAtMost(inEffectMsMax, subscription.ready);
-    }
+    const subscription = isReserved(topic) ? undefined : this.#subscribe(replica);
     this.#replicas.set(topic, replica);
     this.#router.subscribe(topic, replica.view);
     return replica;
+  }
+
+  #subscribe(replica: Replica): Subscription {
+    const { neuron } = replica;
+    const receive = (value: unknown, impulse: Impulse): void =>
+      this.#messageReceived(replica, value, impulse);
+    const missed = (impulse: Impulse): void => this.#messageReceived(replica, unreadable, impulse);
+    const receptor = new Receptor(neuron, receive, {}, missed);
+    receptor.role = roles.state;
+    const subscription = this.#host.addReceptor(neuron, receptor);
+    const shared = new StateSubscriptions(this.#host, neuron.name);
+    this.#stateSubscriptions.set(replica, shared);
+    const inEffect = Promise.all([subscription.ready, shared.ready()]).then(() => {});
+    replica.inEffect = waitAtMost(inEffectMsMax, inEffect);
+    return subscription;
   }
 
   #addOtherNeuron(replica: Replica, neuron: Neuron): void {
@@ -281,6 +293,7 @@ export class KeptValues implements ControlHandler {
   }
 
   peersChanged(): void {
+    for (const each of this.#stateSubscriptions.values()) each.update();
     // A server that was unreachable before may be reachable now.
     for (const replica of this.#replicas.values()) void this.#readServers(replica);
   }

@@ -1,19 +1,22 @@
-/** Finds the servers that store the kept values of a plexus, also through nested plexuses. */
+/** Finds the transports and the servers of a kept topic, also through nested plexuses. */
 import type { ServerStore } from "../../core/server-store.ts";
+import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 
-export function serverStoresOf(host: PlexusHost, topic: string): ServerStore[] {
-  const stores: ServerStore[] = [];
+export function gangliaOf(host: PlexusHost, topic: string): AttachedGanglion[] {
+  const ganglia = new Set<AttachedGanglion>();
   const collect = (each: PlexusHost): void => {
     if (!each.plexus.capable(topic)) return;
-    for (const { control, ganglion } of each.ganglia()) {
-      const store = control?.store;
-      if (store && ganglion.capable(topic) && !stores.includes(store)) stores.push(store);
-    }
+    for (const attached of each.ganglia())
+      if (attached.ganglion.capable(topic)) ganglia.add(attached);
     for (const nested of each.nested()) collect(nested);
   };
   collect(host);
   const outermost = host.outermost();
   if (outermost !== host) collect(outermost);
-  return stores;
+  return [...ganglia];
+}
+
+export function serverStoresOf(host: PlexusHost, topic: string): ServerStore[] {
+  return gangliaOf(host, topic).flatMap(({ control }) => control?.store ?? []);
 }

@@ -16,6 +16,7 @@ import {
   timeoutMsDefault,
 } from "../../core/question.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
+import { handlersEndMs } from "../../ganglion/linger.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkFunction } from "../../util/checks/arguments.ts";
 import { checkOptions } from "../../util/checks/options.ts";
@@ -33,8 +34,6 @@ import type { EndpointHandle } from "./responder.ts";
 const concurrencyDefault = 100;
 const waitingMaxDefault = 1_000;
 
-/** At most this much of the time for closing is reserved for sending the last replies. */
-const sendingMsMax = 100;
 /** A request's timeout does not count this much time for loading the code. */
 const loadMsMax = 1_000;
 
@@ -199,8 +198,7 @@ export class RequestLoader {
   /** Accepts no new handlers, and lets the running ones finish. */
   drain(endsMs: number): Wait {
     this.#isDraining = true;
-    const sendingMs = Math.min(sendingMsMax, (endsMs - systemClock.nowMs()) / 10);
-    return this.service?.responder.drain(endsMs - sendingMs);
+    return this.service?.responder.drain(handlersEndMs(endsMs));
   }
 
   close(): void {

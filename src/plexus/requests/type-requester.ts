@@ -1,6 +1,7 @@
 /** Sends the requests of one type, and retries them where that is safe. */
 
 import { withCallMark } from "../../core/call-carrier.ts";
+import { roles } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Requests } from "../../core/native-requests.ts";
@@ -338,6 +339,7 @@ export class TypeRequester implements RequestOwner {
     const { answered } = this.#question;
     this.#parts.wholeTopics.bind(answered.name);
     const receptor = new Receptor(undefined, (_, impulse) => this.#published(impulse), {});
+    receptor.role = roles.observer;
     this.#subscribed = waitAtMost(
       inEffectMsMax,
       this.#parts.host.addReceptor(answered, receptor).ready,

@@ -1,5 +1,6 @@
 /** Reports everything that happens on a network as one stream of events. */
 
+import { roles } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { failureIncident } from "../../core/incident.ts";
 import { type DeliveryRecorder, Receptor } from "../../core/receptor.ts";
@@ -172,6 +173,7 @@ export class Monitor implements AsyncDisposable {
     try {
       for (const [index, pattern] of patterns.entries()) {
         const receptor = new DirectReceptor((impulse) => this.#received(impulse, index));
+        receptor.role = roles.observer;
         this.#subscriptions.push(plexus.subscribeReceptor(pattern, receptor));
       }
       this.#noticeTransports();

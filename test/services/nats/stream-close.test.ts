@@ -50,14 +50,15 @@ test("the next program gets the unfinished messages at once, in order", async ()
     throw new ClosedError("what it needs is closed");
   });
   await sendCounts(sender.ganglion, 5);
-  await underWay(5);
+  await underWay(1);
+  await until("it works on the first", () => first.ganglion.stats().delivered > 0);
   const closing = first.ganglion.close();
   gate.open();
   await closing;
   const got: unknown[] = [];
   await work((count, { delivery }: Impulse) => void got.push([count, delivery?.attempt]));
   await until("it has all", () => got.length >= 5);
-  expect(got).toEqual(numbers(5).map((count) => [count, 2]));
+  expect(got).toEqual(numbers(5).map((count) => [count, count === 0 ? 2 : 1]));
 });
 
 test("a closing program finishes the message it works on, and begins with no other", async () => {
@@ -69,7 +70,7 @@ test("a closing program finishes the message it works on, and begins with no oth
     return gate.opened;
   });
   await sendCounts(sender.ganglion, 5);
-  await underWay(5);
+  await underWay(1);
   await until("it works on the first", () => begun.length > 0);
   const closing = first.ganglion.close();
   gate.open();

@@ -39,7 +39,7 @@ test("a message that became too long while it waited is refused, and the next on
   await ganglion.flush();
   await ganglion.transmit(blobNeuron, new Uint8Array(5_000));
   await streams.update(name, { ...config, max_msgs: 2, max_bytes: 4_000 });
-  await ganglion.flush();
+  await expect(ganglion.flush()).rejects.toThrow(/refused since the last flush.*too long/);
   expect(ganglion.stats().dropped).toEqual({ refused: 1 });
   await ganglion.transmit(countNeuron, 1);
   await ganglion.flush();

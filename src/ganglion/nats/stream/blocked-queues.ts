@@ -9,10 +9,10 @@ import { systemClock } from "../../../io/clock.ts";
 import { TransportError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
 import { classifyError, explain } from "../server-errors.ts";
-import type { OrderedQueue } from "./ordered-queue.ts";
+import type { OrderedQueue, Queued } from "./ordered-queue.ts";
 import type { StreamProvisioner } from "./provisioner.ts";
 
-export interface BlockedQueuesParts<Message> {
+export interface BlockedQueuesParts<Message extends Queued> {
   readonly link: NatsLink;
   readonly provisioner: StreamProvisioner;
   /** Resends the first message of a queue. */
@@ -21,7 +21,7 @@ export interface BlockedQueuesParts<Message> {
   readonly giveUp: (queue: OrderedQueue<Message>, cause: Error) => void;
 }
 
-export class BlockedQueues<Message> {
+export class BlockedQueues<Message extends Queued> {
   readonly #parts: BlockedQueuesParts<Message>;
   /** A queue stays here until the stream has accepted all its messages. */
   readonly #queues = new Set<OrderedQueue<Message>>();

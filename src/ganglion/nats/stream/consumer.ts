@@ -4,51 +4,45 @@
  * The server stores the consumer's position under its name. All programs of a service share a name,
  * made of the service and the topic. Without a service, each ganglion has its own.
  */
-import type {
-  ConsumerConfig,
-  ConsumerInfo,
-  ConsumerMessages,
-  JetStreamClient,
-  JetStreamManager,
-  JsMsg,
-} from "@nats-io/jetstream";
+import type { ConsumerConfig, ConsumerInfo, JetStreamManager } from "@nats-io/jetstream";
 import type { TopicPattern } from "../../../core/topic.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { UsageError } from "../../../util/errors.ts";
-import { drain, unrefConsumerTimer } from "../library-internals.ts";
-import { consumerNotFound, isServerError } from "../server-errors.ts";
+import type { NatsLink } from "../link.ts";
+import { consumerNotFound, isServerError, streamNotFound } from "../server-errors.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
+import { Intake } from "./intake.ts";
+import type { RunningJob } from "./job-queue.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
-import { type Discard, firstPull, limitPulls } from "./pull-limits.ts";
+import type { StoredMessage } from "./stored-message.ts";
 import { isConsumerOf, type StreamState } from "./validation.ts";
 
 const nsPerMs = 1_000_000;
 /** How long the server keeps the consumer of a vanished ganglion that has no service. */
 const inactiveMsMax = 300_000;
 /**
- * A pull request expires after this time, in which the delivering server sends two heartbeats. That
- * may be another server of the cluster than the connected one, and only missing heartbeats show
- * that it is gone.
- */
-const pullMs = 5_000;
-/**
  * How often the consumer's position is polled while messages arrive. If the server loses the
  * consumer, messages processed since the last poll may be delivered again to another program.
  */
 const pollMs = 10_000;
-/** The client library's statuses for a consumer that the server no longer has. */
-const lostStatuses: ReadonlySet<string> = new Set([
-  "consumer_deleted",
-  "consumer_not_found",
-  "stream_not_found",
-]);
 
 export interface ConsumerOwner {
-  readonly isConnected: boolean;
   /** How many bytes a consumer may request at once. */
   readonly requestBytesMax: number;
-  arrived(consumer: StreamConsumer, message: JsMsg): void;
+  /** Returns a prefix of reply subjects that has not been used. */
+  newInbox(): string;
+  /**
+   * Passes a message to its subscribers.
+   * @param unstartedCount How many earlier deliveries were no attempts.
+   */
+  start(
+    consumer: StreamConsumer,
+    message: StoredMessage,
+    unstartedCount: number,
+  ): RunningJob | undefined;
+  /** Reports a failure that no caller can catch. */
+  failed(what: string, cause: unknown): void;
   /** The server has lost the consumer, or even its stream, so the consumer has to restart. */
   vanished(consumer: StreamConsumer): void;
 }
@@ -63,13 +57,8 @@ export interface ConsumerParts {
   /** Its name in plexo 0.1, if different. An existing consumer with that name stays in use. */
   readonly legacyName: string | undefined;
   readonly options: CompleteStreamOptions;
+  readonly link: NatsLink;
   readonly owner: ConsumerOwner;
-}
-
-/** The client library's access to JetStream on one connection. */
-export interface JetStream {
-  readonly client: JetStreamClient;
-  readonly manager: JetStreamManager;
 }
 
 export class StreamConsumer {
@@ -81,8 +70,12 @@ export class StreamConsumer {
   #filter = "";
   readonly #options: CompleteStreamOptions;
   readonly #owner: ConsumerOwner;
-  #messages: ConsumerMessages | undefined;
-  #jetStream: JetStream | undefined;
+  readonly #link: NatsLink;
+  readonly #intake: Intake;
+  #manager: JetStreamManager | undefined;
+  /** False while it starts, also again after the server has lost it. */
+  #isRunning = false;
+  #drained: Promise<void> | undefined;
   #isEnding = false;
   #endPause = (): void => {};
   /** The server's description of the consumer. */
@@ -93,7 +86,7 @@ export class StreamConsumer {
   readonly #pollAlarm = new Alarm(systemClock, () => void this.#pollPosition());
   #isPollDue = false;
 
-  constructor({ target, subject, name, legacyName, options, owner }: ConsumerParts) {
+  constructor({ target, subject, name, legacyName, options, link, owner }: ConsumerParts) {
     this.target = target;
     this.subject = subject;
     this.#ownName = name;
@@ -101,6 +94,19 @@ export class StreamConsumer {
     this.#legacyName = legacyName;
     this.#options = options;
     this.#owner = owner;
+    this.#link = link;
+    this.#intake = new Intake(link, options, {
+      bytesMax: () => owner.requestBytesMax,
+      newInbox: () => owner.newInbox(),
+      start: (message, unstartedCount) => {
+        this.#schedulePoll();
+        return owner.start(this, message, unstartedCount);
+      },
+      info: () => this.#check(),
+      describe: async (description) =>
+        this.#manager?.consumers.update(options.name, this.#name, { description }),
+      failed: (what, cause) => owner.failed(`${target}: ${what}`, cause),
+    });
     // The connection decides whether the process stays alive.
     this.#pollAlarm.unref();
   }
@@ -131,39 +137,34 @@ export class StreamConsumer {
    * Starts consuming. Every message that the stream stores after this resolves will arrive.
    * @param filter The subject for a new consumer to filter by. It may match more than is wanted.
    */
-  async start(jetStream: JetStream, filter: string, stream: StreamState): Promise<void> {
-    this.#jetStream = jetStream;
+  async start(manager: JetStreamManager, filter: string, stream: StreamState): Promise<void> {
+    this.#manager = manager;
     this.#filter = filter;
     const isRecreated = this.#stream !== undefined && this.#stream.created !== stream.created;
     if (isRecreated) this.#position.restart();
     this.#stream = stream;
-    await this.#ensure(jetStream);
-    const consumer = await jetStream.client.consumers.get(this.#options.name, this.#name);
+    await this.#ensure(manager);
     if (this.#isEnding) {
       await this.#deleteIfUnshared();
       return;
     }
-    const { inFlightMax: count } = this.#options;
-    const messages = await consumer.consume({
-      ...firstPull(count),
-      expires: pullMs,
-      callback: (message) => {
-        this.#schedulePoll();
-        this.#owner.arrived(this, message);
-      },
-    });
-    this.#messages = messages;
-    const bytesMax = (): number => this.#owner.requestBytesMax;
-    void this.#watch(messages, limitPulls(messages, { count, bytesMax }));
-    // The consumer may have been ended during `consume`.
-    if (this.#isEnding) await this.close();
+    this.#isRunning = true;
+    const { domain, name: streamName } = this.#options;
+    const api = domain === undefined ? "$JS.API" : `$JS.${domain}.API`;
+    this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`);
+  }
+
+  reconnected(): void {
+    this.#intake.reconnected();
+    // The server may have lost its store.
+    void this.#check();
   }
 
   /**
    * Creates the consumer on the server. An existing consumer keeps its position, and its limits are
    * updated from the options.
    */
-  async #ensure({ manager }: JetStream): Promise<void> {
+  async #ensure(manager: JetStreamManager): Promise<void> {
     const { name: stream } = this.#options;
     const known = await this.#find(manager);
     if (known === undefined) {
@@ -219,13 +220,32 @@ export class StreamConsumer {
 
   async #pollPosition(): Promise<void> {
     this.#isPollDue = false;
-    if (this.#isEnding || !this.#owner.isConnected || this.#jetStream === undefined) return;
-    const info = await this.#infoOf(this.#jetStream.manager, this.#name).catch(() => undefined);
-    if (info !== undefined) this.#position.update(info);
+    if (!this.#isEnding) await this.#check();
+  }
+
+  /**
+   * Reads the consumer's position, and detects that the server has lost the consumer: it was deleted,
+   * or the server lost its store.
+   */
+  async #check(): Promise<ConsumerInfo | undefined> {
+    // While disconnected, no reply would come.
+    if (!this.#link.isConnected || !this.#isRunning) return undefined;
+    try {
+      const info = await this.#manager?.consumers.info(this.#options.name, this.#name);
+      if (info !== undefined) this.#position.update(info);
+      return info;
+    } catch (cause) {
+      const isLost = isServerError(cause, consumerNotFound) || isServerError(cause, streamNotFound);
+      if (isLost && this.#isRunning && !this.#isEnding) {
+        this.#isRunning = false;
+        this.#owner.vanished(this);
+      }
+      return undefined;
+    }
   }
 
   /** Whether this consumer also receives a message that arrived through another consumer. */
-  alsoReceives({ seq, time }: JsMsg): boolean {
+  alsoReceives({ seq, storedAtMs }: StoredMessage): boolean {
     if (this.#info === undefined) return false;
     const { created, config } = this.#info;
     switch (config.deliver_policy) {
@@ -234,19 +254,19 @@ export class StreamConsumer {
       case "by_start_sequence":
         return seq >= (config.opt_start_seq ?? 0);
       case "by_start_time":
-        return time.getTime() >= Date.parse(config.opt_start_time ?? "");
+        return storedAtMs >= Date.parse(config.opt_start_time ?? "");
       default:
-        return time.getTime() > Date.parse(created);
+        return storedAtMs > Date.parse(created);
     }
   }
 
   /** True if the stream had stored the message before this consumer was created. */
-  isReplay({ time }: JsMsg): boolean {
-    return this.#info !== undefined && time.getTime() < Date.parse(this.#info.created);
+  isReplay({ storedAtMs }: StoredMessage): boolean {
+    return this.#info !== undefined && storedAtMs < Date.parse(this.#info.created);
   }
 
   /** True if the message was waiting in the stream when this program began to read. */
-  isBacklog({ info }: JsMsg): boolean {
+  isBacklog({ info }: StoredMessage): boolean {
     if (this.#info === undefined) return false;
     const { delivered, num_pending: waiting, num_ack_pending: unacknowledged } = this.#info;
     return info.deliverySequence <= delivered.consumer_seq + waiting + unacknowledged;
@@ -276,69 +296,26 @@ export class StreamConsumer {
   }
 
   /**
-   * Detects that the server has lost the consumer: it was deleted, or the server lost its store.
+   * Stops pulling. Resolves when the messages in flight have arrived, and the unstarted jobs are
+   * returned. Messages being processed can still be acknowledged.
    */
-  async #watch(messages: ConsumerMessages, discarded: (discard: Discard) => void): Promise<void> {
-    unrefConsumerTimer(messages);
-    for await (const status of messages.status()) {
-      // After a lost connection there is a new timer.
-      unrefConsumerTimer(messages);
-      if (status.type === "discard") discarded(status);
-      if (!lostStatuses.has(status.type)) continue;
-      if (this.#isEnding || this.#messages !== messages) return;
-      this.#messages = undefined;
-      await messages.close();
-      this.#owner.vanished(this);
-      return;
-    }
-  }
-
-  /**
-   * Stops pulling. Resolves when the messages in flight have arrived, so that it is safe to NAK
-   * messages. Messages being processed can still be acknowledged.
-   */
-  async drain(): Promise<void> {
-    const messages = this.#stop();
-    if (messages === undefined) return;
-    drain(messages);
-    // The messages in flight arrive before the server's reply.
-    await this.#dropPullRequests();
-    await messages.close();
-    // Their arrival may have made the client library send another pull request.
-    await this.#dropPullRequests();
-  }
-
-  #stop(): ConsumerMessages | undefined {
+  drain(): Promise<void> {
     this.#isEnding = true;
     this.#endPause();
     this.#pollAlarm.set(undefined);
-    const messages = this.#messages;
-    this.#messages = undefined;
-    return messages;
-  }
-
-  /**
-   * Makes the server drop this client's open pull requests, which it does on a consumer info
-   * request. Otherwise nats-server before 2.10.14 assigns a NAKed message to such a request, finds
-   * no subscriber, and does not redeliver the message until `ackWaitMs` has passed.
-   */
-  async #dropPullRequests(): Promise<void> {
-    // While disconnected, no reply would come.
-    if (!this.#owner.isConnected) return;
-    await this.#jetStream?.manager.consumers.info(this.#options.name, this.#name).catch(() => {});
+    this.#drained ??= this.#intake.stop();
+    return this.#drained;
   }
 
   /** Deletes the consumer if it belongs to this ganglion alone. */
   async #deleteIfUnshared(): Promise<void> {
     if (this.#options.service !== undefined) return;
-    await this.#jetStream?.manager.consumers.delete(this.#options.name, this.#name).catch(() => {});
+    await this.#manager?.consumers.delete(this.#options.name, this.#name).catch(() => {});
   }
 
   /** Ends the consumer permanently. Call it after the last ack. */
   async close(): Promise<void> {
-    // Without a service, no other program resumes the consumer, so skip the drain.
-    if (this.#options.service === undefined) await this.#stop()?.close();
-    else await this.drain();
+    await this.drain();
     await this.#deleteIfUnshared();
   }
 }

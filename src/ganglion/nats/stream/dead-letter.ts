@@ -1,18 +1,17 @@
 /**
  * Builds the headers of a dead letter: a message whose reactants have failed too often. It keeps
  * the original payload, which may already have the maximum size, so it gets only the headers that
- * fit.
+ * fit. It has no `Plexo-Id`: with the original's, subscribers would drop the letter of a second
+ * service, or of their own message, as a duplicate.
  */
-import type { JsMsg } from "@nats-io/jetstream";
 import {
-  idHeaderName,
   topicHashHeaderName,
   topicHashOf,
   topicHashTextOf,
 } from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import { sentAtHeaderName } from "../../brokered/sent-at-header.ts";
-import { headerIn, isCopied, traceStateIn } from "../headers.ts";
+import { headerIn, isCopied, type ReceivedMessage, traceStateIn } from "../headers.ts";
 
 const causeBytesMax = 1_024;
 const begin = "NATS/1.0\r\n";
@@ -31,7 +30,7 @@ export interface DeadLetterInfo {
 
 /** Returns the whole block of headers, at most `bytesMax` long; empty if there is room for none. */
 export function deadLetterHeaders(
-  { headers }: Pick<JsMsg, "headers">,
+  { headers }: Pick<ReceivedMessage, "headers">,
   { topic, letterTopic, cause, attempts, id }: DeadLetterInfo,
   bytesMax: number,
 ): Uint8Array {
@@ -48,7 +47,6 @@ export function deadLetterHeaders(
   // The most important first.
   add("Nats-Msg-Id", id);
   add("Plexo-Attempts", `${attempts}`);
-  add(idHeaderName, headerIn(own, idHeaderName));
   const causeRoom = room - "Plexo-Cause: \r\n".length;
   // On one line, because a line feed would begin another header.
   add("Plexo-Cause", cut(onOneLine(cause), Math.min(causeBytesMax, causeRoom)));

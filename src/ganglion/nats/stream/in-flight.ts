@@ -5,7 +5,6 @@
  * with a growing redelivery delay. A message that has failed too often goes to a dead-letter topic,
  * with the cause.
  */
-import type { JsMsg } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock, wallClockNs } from "../../../io/clock.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
@@ -17,6 +16,7 @@ import type { CompleteStreamOptions } from "./options.ts";
 import { type Outcome, PendingAck } from "./pending-ack.ts";
 import { deadLetterPart, type StreamProvisioner } from "./provisioner.ts";
 import type { StreamPublisher } from "./publisher.ts";
+import type { StoredMessage } from "./stored-message.ts";
 
 /**
  * How many processed messages, and how many messages awaiting redelivery, are remembered. The
@@ -24,11 +24,11 @@ import type { StreamPublisher } from "./publisher.ts";
  */
 const rememberedMax = 4_096;
 /** How many in-progress signals are sent per `ackWaitMs`. */
-const signalsPerAckWait = 3;
+export const signalsPerAckWait = 3;
 /**
  * After `attemptsMax` times this many deliveries, a message is abandoned, because it seems to crash
- * the programs that get it. The limit is higher than `attemptsMax` because the server also counts
- * messages that closing programs return untried.
+ * the programs that get it. The limit is higher than `attemptsMax` because a crash also counts
+ * for the other messages of the program.
  */
 const deliveriesPerAttempt = 2;
 const nsPerMs = 1_000_000;
@@ -45,7 +45,9 @@ export interface InFlightParts {
   /** The longest message to a subject, headers included. */
   readonly messageBytesMax: (subject: string) => number;
   /** Called when a message is abandoned, because its reactants have failed too often. */
-  readonly gaveUp: (topic: string, cause: unknown) => void;
+  readonly gaveUp: (pending: PendingAck, cause: unknown) => void;
+  /** Called once for a job that has been running for `ackWaitMs`. */
+  readonly slow: (pending: PendingAck) => void;
   readonly failed: (what: string, cause: unknown) => void;
 }
 
@@ -77,28 +79,37 @@ export class InFlight {
     this.#progressAlarm.unref();
   }
 
-  /** Starts tracking a message. @returns Its receipt; undefined if it must not be processed. */
-  begin(message: JsMsg): PendingAck | undefined {
+  /** How many messages are being processed. */
+  get count(): number {
+    return this.#pending.size;
+  }
+
+  /**
+   * Starts tracking a message.
+   * @param unstartedCount How many earlier deliveries were no attempts.
+   * @returns Its receipt; undefined if it must not be processed.
+   */
+  begin(message: StoredMessage, unstartedCount = 0): PendingAck | undefined {
     if (this.#processed.get(message.seq) === message.info.timestampNanos) {
       message.ack();
       return undefined;
     }
     const key = keyOf(message);
     if (this.#pending.has(key)) return undefined;
-    const pending = new PendingAck(message, this.#countAttempt(message), (ended, outcome) =>
-      this.#end(ended, outcome),
-    );
+    const { consumer } = message.info;
+    const startCount = message.info.deliveryCount - unstartedCount;
+    const attempt = this.#countAttempt(key, startCount);
+    const pending = new PendingAck(message, attempt, (ended, outcome) => this.#end(ended, outcome));
     pending.isRecalled = this.#isClosing && this.#isShared;
     this.#pending.set(key, pending);
     if (this.#pending.size === 1) this.#scheduleProgress();
-    const { deliveryCount, consumer } = message.info;
-    if (!this.#seemsToCrash(message)) return pending;
+    if (!this.#seemsToCrash(message, startCount)) return pending;
     // The programs that had this message have crashed. They also had the following messages, which
     // have as many deliveries without being tried. So abandon only the first message, and try the
     // others. If one of those causes the crashes, it will be the first next time.
     if (this.#blamed.has(consumer)) return pending;
     this.#blamed.add(consumer);
-    pending.failed(new Error(`none of ${deliveryCount - 1} attempts has come to an end`));
+    pending.failed(new Error(`none of ${startCount - 1} attempts has come to an end`));
     pending.release();
     return undefined;
   }
@@ -106,25 +117,24 @@ export class InFlight {
   /**
    * Whether the message was delivered so often without an outcome that it seems to crash programs.
    */
-  #seemsToCrash({ info }: JsMsg): boolean {
+  #seemsToCrash({ info }: StoredMessage, startCount: number): boolean {
     // Without a service, no other program has had the message.
-    if (!this.#isShared) return false;
+    if (!this.#isShared || startCount === 1) return false;
     const { attemptsMax, ackWaitMs } = this.#parts.options;
     // The server notices a crash after `ackWaitMs`. Version 2.9 also counts deliveries that it
     // never sent, many in quick succession.
     const ageMs = (Number(wallClockNs()) - info.timestampNanos) / nsPerMs;
-    const crashCountMax = Math.min(info.deliveryCount - 1, Math.floor(ageMs / ackWaitMs));
+    const crashCountMax = Math.min(startCount - 1, Math.floor(ageMs / ackWaitMs));
     return crashCountMax >= attemptsMax * deliveriesPerAttempt;
   }
 
-  #countAttempt(message: JsMsg): number {
-    const key = keyOf(message);
+  #countAttempt(key: string, startCount: number): number {
     const count = (this.#attempts.get(key) ?? 0) + 1;
     this.#attempts.delete(key);
     this.#attempts.set(key, count);
     evictOldest(this.#attempts, rememberedMax);
     // Only the server's count covers other programs, but it includes deliveries that never arrived.
-    return this.#isShared ? Math.max(count, message.info.deliveryCount) : count;
+    return this.#isShared ? Math.max(count, startCount) : count;
   }
 
   /** True if other programs of the service can process the messages that this program returns. */
@@ -170,7 +180,7 @@ export class InFlight {
         message.nak(returnDelayMs);
         break;
       case "failed":
-        if (pending.attempt >= this.#parts.options.attemptsMax) {
+        if (outcome.isPermanent || pending.attempt >= this.#parts.options.attemptsMax) {
           void this.#deadLetter(pending, outcome.cause);
           return;
         }
@@ -199,7 +209,7 @@ export class InFlight {
     const { options, subjects, provisioner, publisher, id, gaveUp, failed } = this.#parts;
     const { message, attempt } = pending;
     const topic = subjects.topicOf(message.subject);
-    gaveUp(topic, cause);
+    gaveUp(pending, cause);
     if (topic.startsWith(`${deadLetterPart}.`)) {
       this.#finishWithoutDeadLetter(pending);
       return;
@@ -264,12 +274,18 @@ export class InFlight {
   /** Sends in-progress signals, without which the server would redeliver the messages. */
   #signalProgress(): void {
     if (this.#pending.size === 0) return;
-    for (const { message } of this.#pending.values()) message.working();
+    for (const pending of [...this.#pending.values()]) {
+      pending.message.working();
+      pending.signalCount += 1;
+      // The first signal may come at once.
+      if (this.#isShared && pending.signalCount === signalsPerAckWait + 1)
+        this.#parts.slow(pending);
+    }
     this.#scheduleProgress();
   }
 }
 
 /** The key includes the timestamp, because a recreated stream restarts at sequence number 1. */
-function keyOf({ seq, info }: JsMsg): string {
+function keyOf({ seq, info }: StoredMessage): string {
   return `${seq} ${info.timestampNanos}`;
 }

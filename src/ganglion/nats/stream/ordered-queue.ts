@@ -7,7 +7,12 @@
  * ack.
  */
 
-export class OrderedQueue<Message> {
+export interface Queued {
+  /** True if its order among other such messages does not matter, because its sender awaits it. */
+  readonly isIndependent?: boolean | undefined;
+}
+
+export class OrderedQueue<Message extends Queued> {
   readonly subject: string;
   /** The messages, oldest first. */
   readonly #messages: Message[] = [];
@@ -42,13 +47,19 @@ export class OrderedQueue<Message> {
 
   /**
    * Returns the next message that may be sent, and counts it as in flight.
-   * @param isStrict Allows only one message in flight, in any state.
+   * @param isStrict Allows only one message in flight, in any state, apart from independent ones.
    */
   next(isStrict: boolean): Message | undefined {
     if (this.#state === "held") return undefined;
-    if (this.#sentCount > 0 && (isStrict || this.#state !== "free")) return undefined;
     const message = this.#messages[this.#sentCount];
-    if (message !== undefined) this.#sentCount += 1;
+    if (message === undefined) return undefined;
+    const previous = this.#sentCount > 0 ? this.#messages[this.#sentCount - 1] : undefined;
+    const areIndependent = message.isIndependent === true && previous?.isIndependent === true;
+    const mayFollow = areIndependent
+      ? this.#state !== "narrow"
+      : this.#state === "free" && !isStrict;
+    if (previous !== undefined && !mayFollow) return undefined;
+    this.#sentCount += 1;
     return message;
   }
 

@@ -1,32 +1,38 @@
 /** Collects the reactants' results for one stream message, which decide between ack and NAK. */
-import type { JsMsg } from "@nats-io/jetstream";
 import type { Receipt } from "../../../core/delivery.ts";
-import { ClosedError } from "../../../util/errors.ts";
+import { ClosedError, PermanentError } from "../../../util/errors.ts";
 import { type Latch, makeLatch } from "../../../util/waiting/latch.ts";
+import type { StoredMessage } from "./stored-message.ts";
 
 /**
  * The outcome: processed by all reactants, failed, or returned because this program is stopping.
  */
 export type Outcome =
   | { readonly kind: "taken" }
-  | { readonly kind: "failed"; readonly cause: unknown }
+  | { readonly kind: "failed"; readonly cause: unknown; readonly isPermanent: boolean }
   | { readonly kind: "returned" };
 
 export class PendingAck implements Receipt {
-  readonly message: JsMsg;
+  readonly message: StoredMessage;
   /** The number of this processing attempt, starting at 1. */
   readonly attempt: number;
   isRecalled = false;
+  /** The highest concurrency of its holders; undefined while none has given one. */
+  concurrency: number | undefined;
+  /** How often the server has been told that it is in progress. */
+  signalCount = 0;
   readonly #report: (pending: PendingAck, outcome: Outcome) => void;
   /** The reference count. It starts at 1 for the creator. */
   #holders = 1;
   #cause: unknown;
   #hasFailed = false;
+  /** True while all failures are permanent. */
+  #isPermanent = true;
   #wasReturned = false;
   #end: Latch | undefined;
 
   constructor(
-    message: JsMsg,
+    message: StoredMessage,
     attempt: number,
     report: (pending: PendingAck, outcome: Outcome) => void,
   ) {
@@ -35,20 +41,26 @@ export class PendingAck implements Receipt {
     this.#report = report;
   }
 
+  get hasEnded(): boolean {
+    return this.#holders === 0;
+  }
+
   /** Resolves once the outcome is reported. Call it before the last `release`. */
   ended(): Promise<void> {
     this.#end ??= makeLatch();
     return this.#end.opened;
   }
 
-  hold(): void {
+  hold(concurrency?: number): void {
     this.#holders += 1;
+    if (concurrency !== undefined) this.concurrency = Math.max(this.concurrency ?? 0, concurrency);
   }
 
   release(): void {
     this.#holders -= 1;
     if (this.#holders > 0) return;
-    if (this.#hasFailed) this.#report(this, { kind: "failed", cause: this.#cause });
+    const isPermanent = this.#isPermanent;
+    if (this.#hasFailed) this.#report(this, { kind: "failed", cause: this.#cause, isPermanent });
     else this.#report(this, { kind: this.#wasReturned ? "returned" : "taken" });
     this.#end?.open();
   }
@@ -57,12 +69,13 @@ export class PendingAck implements Receipt {
    * Records the first failure. A `ClosedError` (the reactant has ended) returns the message
    * instead.
    */
-  failed(cause: unknown): void {
+  failed(cause: unknown, isPermanent: boolean = cause instanceof PermanentError): void {
     if (cause instanceof ClosedError) {
       this.#wasReturned = true;
-    } else if (!this.#hasFailed) {
-      this.#hasFailed = true;
-      this.#cause = cause;
+      return;
     }
+    if (!this.#hasFailed) this.#cause = cause;
+    this.#hasFailed = true;
+    this.#isPermanent &&= isPermanent;
   }
 }

@@ -10,7 +10,7 @@ import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstr
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { TransportError, UsageError } from "../../../util/errors.ts";
-import { covers } from "../../brokered/minimal-subscriptions.ts";
+import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
 import { consumerNameOf } from "./consumer-name.ts";
@@ -133,6 +133,20 @@ export class StreamProvisioner {
     );
   }
 
+  /** @throws {UsageError} if the subject names only the dead letters of other streams. */
+  checkDeadLetters(subject: string): void {
+    if (!subject.startsWith(this.#subjects.of(`${deadLetterPart}.`))) return;
+    if ([this.#deadLetters, ...this.#captured].some((each) => overlaps(each, subject))) return;
+    throw new UsageError(
+      `the stream ${this.#options.name} has the dead letters ${this.#deadLetters}, and none of ${subject}`,
+      { details: { stream: this.#options.name, subject } },
+    );
+  }
+
+  get #deadLetters(): string {
+    return this.#subjects.of(`${deadLetterPart}.${this.#options.name}.>`);
+  }
+
   /** Whether the stream captures messages published to the subject. */
   captures(subject: string): boolean {
     return this.#captured.some((each) => covers(each, subject));
@@ -146,6 +160,10 @@ export class StreamProvisioner {
   async ensureCaptured(subject: string): Promise<boolean> {
     const { description } = (await this.#find()) ?? (await this.#recreate());
     if (this.captures(subject)) return true;
+    // Each stream has its own dead letters, and must not take those of the others.
+    if (this.#subjects.all === undefined && subject.startsWith(`${deadLetterPart}.`)) {
+      if (!covers(this.#deadLetters, subject)) return false;
+    }
     const namespace = this.#subjects.namespaceOf(subject);
     if (description !== ownDescription || namespace === undefined) return false;
     await this.#add(namespace);
@@ -160,7 +178,7 @@ export class StreamProvisioner {
   async retainDeadLetters(): Promise<void> {
     if (this.#state.retention !== "interest") return;
     const { name } = this.#options;
-    const subject = this.#subjects.of(`${deadLetterPart}.${name}.>`);
+    const subject = this.#deadLetters;
     // If the stream cannot capture the subject, publishing the dead letter fails and is reported.
     if (!(await this.ensureCaptured(subject))) return;
     await this.#manager?.consumers.add(name, {
@@ -265,7 +283,7 @@ export class StreamProvisioner {
 
   async #create(manager: JetStreamManager): Promise<StreamConfig> {
     const { name, given } = this.#options;
-    const subjects = this.#subjects.all ?? this.#subjects.of(`${deadLetterPart}.${name}.>`);
+    const subjects = this.#subjects.all ?? this.#deadLetters;
     try {
       const info = await manager.streams.add({
         name,

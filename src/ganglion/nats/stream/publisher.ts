@@ -15,12 +15,12 @@ import { publishOptionsOf, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink } from "../link.ts";
 import { BlockedQueues } from "./blocked-queues.ts";
 import type { CompleteStreamOptions } from "./options.ts";
-import { OrderedQueue } from "./ordered-queue.ts";
+import { OrderedQueue, type Queued } from "./ordered-queue.ts";
 import type { StreamProvisioner } from "./provisioner.ts";
 import { parsePublishAck } from "./publish-ack.ts";
 
 /** A message for the stream. */
-export interface StreamMessage {
+export interface StreamMessage extends Queued {
   readonly subject: string;
   readonly payload: Uint8Array;
   /** The whole header block, including the id by which the stream deduplicates the message. */
@@ -111,7 +111,9 @@ export class StreamPublisher {
     const queue = known ?? new OrderedQueue<UnackedMessage>(subject);
     this.#queues.set(subject, queue);
     this.#count += 1;
-    const sent: UnackedMessage = { ...message, number: this.#count, queue };
+    const { payload, headers, settled } = message;
+    const isIndependent = message.isIndependent === true && this.#parts.order !== "strict";
+    const sent = { subject, payload, headers, settled, isIndependent, number: this.#count, queue };
     this.#unacked.set(sent.number, sent);
     this.#bytes += byteCountOf(message);
     if (this.#unacked.size === 1) this.#ackCheck.set(systemClock.nowMs() + ackCheckMs);
@@ -171,7 +173,7 @@ export class StreamPublisher {
       const next = queue.next(this.#isStrict);
       if (next === undefined) return;
       const { subject, payload, headers, number } = next;
-      const options = { ...publishOptionsOf(headers), reply: `${this.#parts.inbox}.${number}` };
+      const options = publishOptionsOf(headers, `${this.#parts.inbox}.${number}`);
       try {
         this.#parts.provisioner.checkSize(subject, headers.length + payload.length);
         this.#parts.link.publishUncounted(subject, payload, options);
@@ -202,7 +204,7 @@ export class StreamPublisher {
         this.#finish(sent, result.cause);
         return;
       case "not-now":
-        if (sent.queue.hold()) this.#forceStrict(result.why);
+        if (sent.queue.hold() && sent.isIndependent !== true) this.#forceStrict(result.why);
         this.#blocked.add(sent.queue);
         return;
       default:

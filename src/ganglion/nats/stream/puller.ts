@@ -1,0 +1,180 @@
+/**
+ * Requests the messages of a JetStream pull consumer, as many as its owner has room for.
+ *
+ * The client library can only keep a fixed number of messages requested, and can limit either their
+ * number or their bytes. A server disconnects a client with too many pending bytes (64 MB by default).
+ *
+ * Source: NATS ADR-13, "Pull Subscribe internals".
+ */
+import { Alarm } from "../../../io/alarm.ts";
+import { systemClock } from "../../../io/clock.ts";
+import type { ReceivedMessage } from "../headers.ts";
+import type { NatsLink, NatsSubscription } from "../link.ts";
+import { StoredMessage } from "./stored-message.ts";
+
+const nsPerMs = 1_000_000;
+/** The server ends a pull request after this time, and says so. */
+const pullMs = 3_000;
+/**
+ * A request that has not ended this long after its time was lost. The delivering server may be
+ * another one of the cluster than the connected one, and then only silence shows that it is gone.
+ */
+const graceMs = 1_000;
+/** The pause after a request that the server could not serve. */
+const retryMs = 250;
+const utf8 = new TextEncoder();
+
+export interface PullerOwner {
+  /** How many more messages it can take, including those that are requested. */
+  room(): number;
+  /** The size of a full request. Smaller ones are made only when the owner would otherwise wait. */
+  batchSize(): number;
+  /** How many bytes one request may bring. */
+  bytesMax(): number;
+  arrived(message: StoredMessage): void;
+  /** A request was not served. The consumer may be gone. */
+  unserved(): void;
+  /** The server refuses the requests because of the consumer's limits. */
+  refused(reason: string): void;
+}
+
+/**
+ * A subscription with at most one open request. A message does not name its request, so only its
+ * subscription can tell.
+ */
+interface Lane {
+  readonly inbox: string;
+  readonly subscription: NatsSubscription;
+  readonly alarm: Alarm;
+  /** The reply subject of the open request, or of the last one. */
+  reply: string;
+  batch: number;
+  /** How many messages the open request may still bring; 0 if there is none. */
+  remaining: number;
+  isPausing: boolean;
+}
+
+export class Puller {
+  readonly #link: NatsLink;
+  readonly #subject: string;
+  readonly #owner: PullerOwner;
+  /** Two, so that one request travels while the messages of the other are processed. */
+  readonly #lanes: readonly Lane[];
+  #pullCount = 0;
+  #isStopped = false;
+  /** True if the next message exceeds the bytes of any request, as after `max_payload` was lowered. */
+  #isNextTooLong = false;
+
+  /**
+   * Subscribes. Call `pull` next.
+   * @param subject That of the consumer's pull requests.
+   * @param inbox A prefix of reply subjects that no other puller has used.
+   */
+  constructor(link: NatsLink, subject: string, inbox: string, owner: PullerOwner) {
+    this.#link = link;
+    this.#subject = subject;
+    this.#owner = owner;
+    this.#lanes = ["a", "b"].map((name) => this.#openLane(`${inbox}.${name}`));
+  }
+
+  /** How many requests are open. */
+  get openCount(): number {
+    return this.#lanes.filter(({ remaining }) => remaining > 0).length;
+  }
+
+  /** Requests as many messages as the owner has room for. */
+  pull(): void {
+    if (this.#isStopped || !this.#link.isConnected) return;
+    for (const lane of this.#lanes) {
+      if (lane.remaining > 0 || lane.isPausing) continue;
+      const requested = this.#lanes.reduce((sum, { remaining }) => sum + remaining, 0);
+      const missing = this.#owner.room() - requested;
+      const batchSize = this.#owner.batchSize();
+      if (missing < batchSize) return;
+      this.#request(lane, missing < 2 * batchSize ? missing : Math.ceil(missing / 2));
+    }
+  }
+
+  /** The requests of an earlier connection may be lost. */
+  reconnected(): void {
+    for (const lane of this.#lanes) lane.remaining = 0;
+    this.pull();
+  }
+
+  /** Ends all requests. Resolves when the messages on their way have arrived. */
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    for (const { alarm } of this.#lanes) alarm.set(undefined);
+    const ends = this.#lanes.map(({ subscription }) => this.#link.unsubscribe(subscription));
+    // While disconnected, no reply would come.
+    if (this.#link.isConnected)
+      await Promise.race([Promise.all(ends), this.#link.flushed().catch(() => {})]);
+  }
+
+  #openLane(inbox: string): Lane {
+    const lane: Lane = {
+      inbox,
+      subscription: {
+        subject: `${inbox}.*`,
+        queue: undefined,
+        callback: (error, message) => {
+          if (error === null) this.#receive(lane, message);
+        },
+      },
+      alarm: new Alarm(systemClock, () => this.#wake(lane)),
+      reply: "",
+      batch: 0,
+      remaining: 0,
+      isPausing: false,
+    };
+    // The connection decides whether the process stays alive.
+    lane.alarm.unref();
+    this.#link.subscribe(lane.subscription);
+    return lane;
+  }
+
+  #request(lane: Lane, count: number): void {
+    const [batch, bytesMax] = this.#isNextTooLong ? [1, 0] : [count, this.#owner.bytesMax()];
+    this.#isNextTooLong = false;
+    this.#pullCount += 1;
+    lane.reply = `${lane.inbox}.${this.#pullCount}`;
+    lane.batch = batch;
+    lane.remaining = batch;
+    lane.alarm.set(systemClock.nowMs() + pullMs + graceMs);
+    const request = `{"batch":${batch},"max_bytes":${bytesMax},"expires":${pullMs * nsPerMs}}`;
+    this.#link.publishUncounted(this.#subject, utf8.encode(request), { reply: lane.reply });
+  }
+
+  #receive(lane: Lane, message: ReceivedMessage): void {
+    const { reply } = message;
+    if (reply) {
+      lane.remaining = Math.max(0, lane.remaining - 1);
+      this.#owner.arrived(new StoredMessage(message, reply, this.#link));
+    } else if (lane.remaining > 0 && message.subject === lane.reply) {
+      this.#requestEnded(lane, message.headers?.code, message.headers?.description ?? "");
+    }
+    this.pull();
+  }
+
+  #requestEnded(lane: Lane, status: number | undefined, description: string): void {
+    const isEmpty = lane.remaining === lane.batch;
+    lane.remaining = 0;
+    if (status === 408 || /batch completed/i.test(description)) return;
+    if (/exceeds maxbytes/i.test(description)) {
+      this.#isNextTooLong = isEmpty;
+      return;
+    }
+    if (this.#isStopped) return;
+    lane.isPausing = true;
+    lane.alarm.set(systemClock.nowMs() + retryMs);
+    if (/^exceeded max|push based/i.test(description)) this.#owner.refused(description);
+    else this.#owner.unserved();
+  }
+
+  #wake(lane: Lane): void {
+    if (lane.remaining > 0 && this.#link.isConnected) this.#owner.unserved();
+    lane.remaining = 0;
+    lane.isPausing = false;
+    this.pull();
+  }
+}

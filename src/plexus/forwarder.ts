@@ -1,0 +1,72 @@
+/** Passes the messages of a plexus to its ganglia, and to its parent. */
+import type { Ganglion, Junction } from "../core/ganglion.ts";
+import type { Impulse } from "../core/impulse.ts";
+import type { Patience } from "../core/queue.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
+import type { AttachedGanglia } from "./attached-ganglia.ts";
+import type { AttachedGanglion } from "./attached-ganglion.ts";
+import type { PlexusHost } from "./host.ts";
+import type { LoopCheck } from "./loops/loop-check.ts";
+import type { PlexusSynapse } from "./plexus-synapse.ts";
+import type { Routes } from "./routes.ts";
+
+export class Forwarder {
+  readonly #host: PlexusHost;
+  readonly #ganglia: AttachedGanglia;
+
+  constructor(host: PlexusHost, ganglia: AttachedGanglia) {
+    this.#host = host;
+    this.#ganglia = ganglia;
+  }
+
+  /** Passes a message to every network that can carry it, except the one that it came from. */
+  route(
+    synapse: PlexusSynapse,
+    impulse: Impulse,
+    from: Ganglion | Junction | undefined,
+    patience: Patience | undefined,
+    loopCheck: LoopCheck | undefined,
+  ): Wait | "nobody" {
+    let wait: Wait;
+    let taken = false;
+    for (const attached of this.select(synapse.routes, synapse.topic, from)) {
+      if (attached.ganglion === from) continue;
+      taken = true;
+      const { external } = attached.ganglion;
+      if (external) {
+        if (loopCheck?.mayForwardTo(attached.network) === false) {
+          synapse.dropped("loop");
+          continue;
+        }
+        if (impulse.label === undefined) {
+          impulse.label = this.#host.origin.label(synapse.sequence++);
+          if (impulse.source !== undefined) synapse.othersCount += 1;
+        }
+      }
+      const isOurs = impulse.source === undefined;
+      const each = isOurs
+        ? attached.transmit(impulse, patience, synapse)
+        : attached.forward(impulse, this.#host.patience, synapse);
+      if (each !== undefined) wait = joinWaits(wait, each);
+      // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
+      // is unclaimed.
+      if (external) impulse.claim();
+    }
+    const junction = this.#host.junction();
+    if (junction !== undefined && junction !== from) {
+      taken = true;
+      wait = joinWaits(wait, junction.arrive(impulse, this.#host.plexus, patience));
+    }
+    return taken ? wait : "nobody";
+  }
+
+  /** The ganglia that get a message: one for each network. */
+  select(
+    routes: Routes,
+    topic: string,
+    from: Ganglion | Junction | undefined,
+  ): readonly AttachedGanglion[] {
+    if (!this.#ganglia.isSegmented) return routes.ganglia;
+    return routes.onePerNetwork(topic, this.#ganglia.of(from)?.network);
+  }
+}
