@@ -67,10 +67,10 @@ export interface StreamParts {
  */
 const forwardedMax = 8_192;
 /**
- * The bytes that all consumers together may pull at once. Each may have two pull requests open,
+ * The bytes of one pull request of each consumer, together. Each may have two of them open,
  * and a server disconnects a client with 64 MB pending.
  */
-const pullBytesMax = 8 * 1024 * 1024;
+const pullBytesMax = 4 * 1024 * 1024;
 /** What the server adds to the length of a message: its subject and its ack subject. */
 const subjectsByteCountMax = 2_048;
 /** The maximum delay between attempts to start a consumer. */

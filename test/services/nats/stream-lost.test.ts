@@ -95,7 +95,7 @@ test("a topic that belongs to another stream is refused, and delays nothing", as
   const { ganglion, incidents } = await connect(server, { stream: { name: "OTHER" } });
   await expect(ganglion.react(countNeuron, () => {}).ready).rejects.toThrow(/subjects overlap/);
   await ganglion.transmit(countNeuron, 1);
-  await ganglion.flush();
+  await expect(ganglion.flush()).rejects.toThrow(/refused since the last flush.*subjects overlap/);
   expect(ganglion.stats().dropped).toEqual({ refused: 1 });
   expect(incidents.map(({ message }) => message).join("\n")).toMatch(
     /cannot be consumed from the stream OTHER: subjects overlap[^]*cannot capture .*: subjects overlap/,

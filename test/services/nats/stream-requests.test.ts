@@ -27,7 +27,7 @@ test("a receiver that reads nothing for a while has requested less than its serv
   }
   await sender.ganglion.flush();
   while ((await infoOf())?.num_waiting !== 0);
-  expect((await infoOf())?.delivered.consumer_seq).toBeLessThan(20);
+  expect((await infoOf())?.delivered.consumer_seq).toBeLessThan(12);
   relay.cut();
   await until("all have come", () => new Set(got).size === count);
 });

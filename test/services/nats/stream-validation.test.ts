@@ -127,7 +127,7 @@ test("a stream that only has sources is read", async () => {
   await until("all have come", () => got.length === 3);
   expect(got).toEqual(numbers(3));
   await receiver.ganglion.transmit(countNeuron, 3);
-  await receiver.ganglion.flush();
+  await expect(receiver.ganglion.flush()).rejects.toThrow("no stream captures");
   expect(receiver.ganglion.stats().dropped).toEqual({ refused: 1 });
 });
 

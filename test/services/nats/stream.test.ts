@@ -56,7 +56,7 @@ test("an existing stream is used unchanged, and refused if it does not fit", asy
   await ganglion.flush();
   expect((await streams.info(name)).config).toEqual(config);
   await ganglion.transmitRaw("dev.other.Note.json", new Uint8Array());
-  await ganglion.flush();
+  await expect(ganglion.flush()).rejects.toThrow("no stream captures");
   expect(ganglion.stats().dropped).toEqual({ refused: 1 });
   expect(incidents[0]?.message).toMatch(/no stream captures dev.other.Note.json/);
   const refusalOf = async (options: Omit<NatsStreamOptions, "name">, prefix?: string) => {

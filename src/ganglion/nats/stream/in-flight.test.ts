@@ -1,4 +1,3 @@
-import type { JsMsg } from "@nats-io/jetstream";
 import { expect, onTestFinished, test } from "vitest";
 import { wallClockNs } from "../../../io/clock.ts";
 import { Subjects } from "../subjects.ts";
@@ -6,11 +5,12 @@ import { InFlight } from "./in-flight.ts";
 import { completeStreamOptions } from "./options.ts";
 import type { StreamProvisioner } from "./provisioner.ts";
 import type { StreamPublisher } from "./publisher.ts";
+import type { StoredMessage } from "./stored-message.ts";
 
 interface Scene {
   readonly work: InFlight;
   readonly said: readonly string[];
-  readonly come: (seq: number, timestampNanos: number, deliveryCount: number) => JsMsg;
+  readonly come: (seq: number, timestampNanos: number, deliveryCount: number) => StoredMessage;
 }
 
 function setScene(service?: string): Scene {
@@ -25,7 +25,7 @@ function setScene(service?: string): Scene {
     failed: () => {},
   });
   const said: string[] = [];
-  const come = (seq: number, timestampNanos: number, deliveryCount: number): JsMsg => {
+  const come = (seq: number, timestampNanos: number, deliveryCount: number): StoredMessage => {
     const name = `${seq} of ${timestampNanos}`;
     return {
       seq,
@@ -33,7 +33,7 @@ function setScene(service?: string): Scene {
       info: { timestampNanos, deliveryCount },
       ack: () => said.push(`${name}: ack`),
       nak: () => said.push(`${name}: nak`),
-    } as unknown as JsMsg;
+    } as unknown as StoredMessage;
   };
   onTestFinished(() => work.close());
   return { work, said, come };

@@ -1,12 +1,11 @@
-import type { JsMsg } from "@nats-io/jetstream";
 import { expect, test } from "vitest";
-import { ClosedError } from "../../../util/errors.ts";
+import { ClosedError, PermanentError } from "../../../util/errors.ts";
 import { type Outcome, PendingAck } from "./pending-ack.ts";
 
 function make(): { readonly acknowledgement: PendingAck; readonly verdicts: Outcome[] } {
   const verdicts: Outcome[] = [];
   // It only passes the message on.
-  const message = {} as JsMsg;
+  const message = {};
   const acknowledgement = new PendingAck(message, 1, (_, verdict) => verdicts.push(verdict));
   return { acknowledgement, verdicts };
 }
@@ -28,7 +27,7 @@ test("one failure is enough to refuse it, with the first cause", () => {
   acknowledgement.failed(cause);
   acknowledgement.failed(new Error("second"));
   acknowledgement.release();
-  expect(verdicts).toEqual([{ kind: "failed", cause }]);
+  expect(verdicts).toEqual([{ kind: "failed", cause, isPermanent: false }]);
 });
 
 test("if a reactant has gone, the message is returned, unless another one has failed", () => {
@@ -39,5 +38,18 @@ test("if a reactant has gone, the message is returned, unless another one has fa
   both.acknowledgement.failed(new ClosedError("gone"));
   both.acknowledgement.failed(undefined);
   both.acknowledgement.release();
-  expect(both.verdicts).toEqual([{ kind: "failed", cause: undefined }]);
+  expect(both.verdicts).toEqual([{ kind: "failed", cause: undefined, isPermanent: false }]);
+});
+
+test("a failure is permanent only if no reactant could succeed at another attempt", () => {
+  const verdictOf = (...causes: Error[]) => {
+    const { acknowledgement, verdicts } = make();
+    for (const cause of causes) acknowledgement.failed(cause);
+    acknowledgement.release();
+    return verdicts[0];
+  };
+  expect(verdictOf(new PermanentError("expired"))).toMatchObject({ isPermanent: true });
+  expect(verdictOf(new PermanentError("expired"), new Error("busy"))).toMatchObject({
+    isPermanent: false,
+  });
 });

@@ -1,0 +1,359 @@
+/** The jobs of a service: confirmation, one path, capacity, shutdown and dead letters. */
+import { expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
+import { NatsGanglion } from "../../../src/ganglion/nats.ts";
+import {
+  type Incident,
+  InprocGanglion,
+  Namespace,
+  Neuron,
+  PermanentError,
+  Plexus,
+  Question,
+  StoreError,
+  TransportError,
+  UsageError,
+} from "../../../src/index.ts";
+import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
+import { until } from "../../../src/testing/until.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
+import { manage } from "./brewery.ts";
+import { startServer } from "./server.ts";
+
+const typeOf = (name: string, options = {}, namespace = "shop") =>
+  new Neuron(name, new Namespace(namespace), jsonCodec(), options);
+const [Order, Invoice] = [typeOf("Order"), typeOf("Invoice")];
+/** No user may publish it. */
+const Secret = typeOf("Secret", {}, "vault");
+const Price = new Question(typeOf("Price"), typeOf("Cents"));
+const never = () => new Promise(() => {});
+
+async function openShop() {
+  const user = '{ user: app, password: app, permissions: { publish: { deny: ["vault.>"] } } }';
+  const configuration = `authorization { users: [${user}] }\nno_auth_user: app`;
+  const server = await startServer({ jetstream: true, configuration });
+  const { streams, consumers } = await manage(server.address);
+  const incidents: Incident[] = [];
+  const open = (stream?: Partial<NatsStreamOptions>, options: NatsOptions = {}) =>
+    new NatsGanglion({
+      servers: [server.address],
+      stream: stream && { name: "SHOP", retryDelaysMs: [10], ...stream },
+      ...options,
+    });
+  const plexusOf = async (...ganglia: NatsGanglion[]) => {
+    const plexus = new Plexus({ ganglia });
+    plexus.on("incident", (incident) => incidents.push(incident));
+    onTestFinished(() => plexus.close({ lingerMs: 100 }));
+    for (const { opened } of ganglia) await opened;
+    return plexus;
+  };
+  const join = (stream: Partial<NatsStreamOptions> = {}) => plexusOf(open(stream));
+  const countOf = async ({ name }: { name: string }, stream = "SHOP") =>
+    (await streams.info(stream, { subjects_filter: name })).state.subjects?.[name] ?? 0;
+  const consumerOf = async (service: string, stream = "SHOP") =>
+    (await consumers.list(stream).next()).find(({ name }) => name.startsWith(service));
+  const untilAcked = (service: string, stream = "SHOP") =>
+    expect
+      .poll(() => consumerOf(service, stream))
+      .toMatchObject({ num_pending: 0, num_ack_pending: 0 });
+  const lettersOf = async (plexus: Plexus) => {
+    const causes: (string | undefined)[] = [];
+    await plexus.reactRaw("dead-letter.>", (_, { delivery }) => void causes.push(delivery?.cause))
+      .ready;
+    return causes;
+  };
+  return {
+    server,
+    streams,
+    incidents,
+    open,
+    plexusOf,
+    join,
+    countOf,
+    consumerOf,
+    untilAcked,
+    lettersOf,
+  };
+}
+
+const store = (plexus: Plexus, ids: readonly number[]) =>
+  Promise.all(ids.map((id) => plexus.transmit(Order, id))).then(() => plexus.flush());
+
+test("a confirmed transmit resolves when the message is stored, and rejects if it is refused", async () => {
+  const { join, countOf } = await openShop();
+  const api = await join();
+  const [stored, refused] = [Order, Secret].map((type) => api.transmit(type, 1, { confirm: true }));
+  await expect(refused).rejects.toThrow(
+    /has not stored a message of vault.Secret.json.*does not let/,
+  );
+  await stored;
+  expect(await countOf(Order)).toBe(1);
+  await expect(api.flush()).rejects.toThrow(TransportError);
+  await api.flush();
+});
+
+test("a confirmed transmit ends with its timeout, its signal, a full queue or close", async () => {
+  const { server, open, plexusOf } = await openShop();
+  const ganglion = open({}, { queue: { limit: 3, policy: "drop-newest" } });
+  const api = await plexusOf(ganglion);
+  await server.stop();
+  await until("the connection is lost", () => ganglion.server === undefined);
+  const send = (options = {}) => api.transmit(Order, 1, { confirm: true, ...options });
+  await expect(send({ timeoutMs: 10 })).rejects.toThrow("it may still be stored");
+  await expect(send({ signal: AbortSignal.timeout(10) })).rejects.toThrow("aborted");
+  const queued = send();
+  await expect(send()).rejects.toThrow("queue-full");
+  await api.close({ lingerMs: 0 });
+  await expect(queued).rejects.toThrow("closed");
+});
+
+test("a kept value that the stream refuses fails a confirmed transmit with a StoreError", async () => {
+  const api = await (await openShop()).join();
+  const Code = typeOf("Code", { keep: true }, "vault");
+  await expect(api.transmit(Code, 1, { confirm: true })).rejects.toThrow(StoreError);
+});
+
+test("confirm and idempotencyKey are refused without a stream, and nothing is sent", async () => {
+  const { open, plexusOf } = await openShop();
+  for (const plexus of [
+    await plexusOf(),
+    await plexusOf(open()),
+    await plexusOf(open({}, { ignored: [Order] })),
+  ]) {
+    const got: unknown[] = [];
+    plexus.react(Order, (id) => void got.push(id));
+    await expect(plexus.transmit(Order, 1, { confirm: true })).rejects.toThrow(UsageError);
+    await expect(plexus.transmit(Order, 1, { idempotencyKey: "1" })).rejects.toThrow(
+      "needs a NATS stream",
+    );
+    expect(got).toEqual([]);
+  }
+});
+
+test("the stream stores one message for each topic and idempotency key, from any program", async () => {
+  const { join, countOf } = await openShop();
+  for (const api of [await join(), await join()]) {
+    for (const idempotencyKey of ["7", "7\r\nNats-Rollup: all", "größe 🍶"]) {
+      for (const type of [Order, Invoice])
+        await api.transmit(type, 7, { confirm: true, idempotencyKey });
+    }
+    await expect(api.transmit(Order, 7, { idempotencyKey: "" })).rejects.toThrow(UsageError);
+  }
+  expect([await countOf(Order), await countOf(Invoice)]).toEqual([3, 3]);
+});
+
+test("only the job whose result is refused fails, also beside others and through another stream", async () => {
+  const { join, open, plexusOf, countOf, untilAcked, lettersOf } = await openShop();
+  const api = await join();
+  const letters = await lettersOf(api);
+  const Mail = typeOf("Mail", {}, "mail");
+  const worker = await plexusOf(
+    open({ service: "billing", attemptsMax: 2 }, { relevant: [Order] }),
+    open({ name: "MAIL" }, { ignored: [Order] }),
+  );
+  const runs: unknown[] = [];
+  const work = (id) => {
+    runs.push(id);
+    return worker.transmit(id === 7 ? Secret : Mail, id);
+  };
+  await worker.react(Order, work, { concurrency: 20 }).ready;
+  await store(api, numbers(20));
+  await untilAcked("billing");
+  expect(await countOf(Mail, "MAIL")).toBe(19);
+  expect(runs.toSorted((a, b) => a - b)).toEqual([...numbers(20), 7].toSorted((a, b) => a - b));
+  await expect.poll(() => letters).toEqual([expect.stringContaining("vault.Secret.json")]);
+});
+
+test("a bridge acks a job only when the other stream has stored it", async () => {
+  const { join, open, plexusOf, consumerOf, untilAcked } = await openShop();
+  const far = await openShop();
+  const bridge = await plexusOf(open({ service: "bridge" }), far.open({ bytesMax: 100_000 }));
+  await bridge.react(Order, () => {}).ready;
+  far.server.halt();
+  await store(await join(), [1]);
+  await until("the bridge has the job", () => bridge.stats().delivered > 0);
+  await store(await join(), [2]);
+  await expect.poll(() => consumerOf("bridge_shop_Order")).toMatchObject({ num_ack_pending: 2 });
+  far.server.go();
+  await untilAcked("bridge_shop_Order");
+  expect(await far.countOf(Order)).toBe(2);
+});
+
+test("the replicas of a service run each of their own jobs once, and retry it", async () => {
+  const { join, untilAcked } = await openShop();
+  const replicas = [await join({ service: "orders" }), await join({ service: "orders" })];
+  const runs: string[] = [];
+  const work = (id, { delivery }) => {
+    runs.push(`${id}/${delivery.attempt}`);
+    if (id === 0 && delivery.attempt === 1) throw new Error("the database is restarting");
+  };
+  const inner = new InprocGanglion();
+  replicas[1].infuse(inner);
+  // Without waiting for `ready`: a program never misses a message that it sends after subscribing.
+  for (const subscriber of [replicas[0], inner]) subscriber.react(Order, work);
+  await Promise.all([
+    store(replicas[0], numbers(50)),
+    store(replicas[1], [50]),
+    inner.transmit(Order, 51),
+  ]);
+  await until("all have run", () => runs.length >= 53);
+  await untilAcked("orders");
+  expect(runs.toSorted()).toEqual([...numbers(52).map((id) => `${id}/1`), "0/2"].toSorted());
+});
+
+test("each replica's state gets every change, while their handlers share the messages", async () => {
+  const { server, join, untilAcked } = await openShop();
+  const Flag = typeOf("Flag", { keep: "name" });
+  const replicas = [await join({ service: "api" }), await join({ service: "api" })];
+  const handled: number[] = [];
+  const seen = replicas.map((): number[] => []);
+  const states = replicas.map((replica) => replica.state(Flag));
+  for (const [index, replica] of replicas.entries()) {
+    await replica.react(Flag, ({ version }) => void handled.push(version)).ready;
+    replica.react(Flag, ({ version }) => void seen[index].push(version), { kept: true });
+    await states[index].ready;
+  }
+  // A plain client sends no snapshots, which could repair a missed change.
+  const admin = (await manage(server.address)).jetstream();
+  for (const version of numbers(10))
+    await admin.publish(Flag.name, JSON.stringify({ name: "checkout", version }));
+  await expect.poll(() => seen).toEqual([numbers(10), numbers(10)]);
+  await replicas[0].transmit(Flag, { name: "checkout", version: 10 });
+  expect(states[0].get("checkout").version).toBe(10);
+  await expect.poll(() => states[1].get("checkout").version).toBe(10);
+  await untilAcked("api");
+  expect(handled.toSorted((a, b) => a - b)).toEqual(numbers(11));
+  expect(seen).toEqual([numbers(11), numbers(11)]);
+});
+
+test("requests and replies are not stored, and reach a logger of the stream", async () => {
+  const { join, open, plexusOf, streams } = await openShop();
+  const [logger, catalogue] = [
+    await join({ service: "log" }),
+    await join({ service: "catalogue" }),
+  ];
+  const logged: string[] = [];
+  await logger.reactRaw(Price.asked, (_, { topic }) => void logged.push(topic)).ready;
+  await logger.reactRaw("shop.*.json", (_, { topic }) => void logged.push(`* ${topic}`)).ready;
+  await catalogue.answer(Price, () => 100).ready;
+  for (const requester of [await join(), await plexusOf(open())])
+    expect(await requester.ask(Price, 1)).toBe(100);
+  const once = ["* shop.Cents.json", "* shop.Price.json", "shop.Price.json"];
+  await expect.poll(() => logged.toSorted()).toEqual([...once, ...once].toSorted());
+  expect((await streams.info("SHOP")).state.messages).toBe(0);
+});
+
+test("a worker with a slow handler holds no job that it cannot start", async () => {
+  const { join, consumerOf } = await openShop();
+  const worker = await join({ service: "billing" });
+  let runCount = 0;
+  await worker.react(Order, () => (runCount++, never()), { concurrency: 3 }).ready;
+  await store(await join(), numbers(20));
+  await until("its slots are taken", () => runCount === 3);
+  expect(await consumerOf("billing")).toMatchObject({
+    num_ack_pending: 3,
+    num_pending: 17,
+    num_waiting: 0,
+  });
+});
+
+test.each(["hangs", "closes"])(
+  "the jobs that a worker has pulled ahead keep their attempts if it %s",
+  async (end) => {
+    const { join, incidents, consumerOf } = await openShop();
+    const service = {
+      service: "billing",
+      attemptsMax: 2,
+      ackWaitMs: end === "hangs" ? 3_000 : 60_000,
+    };
+    const [api, first, second] = [await join(), await join(service), await join(service)];
+    await first.react(Order, (id) => (id === 100 ? never() : undefined)).ready;
+    await store(api, numbers(200));
+    await expect
+      .poll(async () => (await consumerOf("billing"))?.num_ack_pending)
+      .toBeGreaterThan(10);
+    await until("it hangs", () => first.statsOf(Order).delivered === 101);
+    if (end === "closes") await first.close({ lingerMs: 2_000 });
+    const runs: string[] = [];
+    second.react(Order, (id, { delivery }) => void runs.push(`${id}/${delivery?.attempt}`));
+    const expected = numbers(99).map((index) => `${101 + index}/1`);
+    if (end === "closes") expected.unshift("100/2");
+    await expect.poll(() => runs.toSorted()).toEqual(expected);
+    if (end === "closes") return;
+    const slow = {
+      kind: "slow-handler",
+      topic: Order.name,
+      delivery: { sequence: 101, attempt: 1 },
+    };
+    await expect.poll(() => incidents).toMatchObject([slow]);
+  },
+);
+
+test.each([
+  ["close", {}, { lingerMs: 60_000 }],
+  ["its transport", { lingerMs: 60_000 }, {}],
+])(
+  "a running job can publish and ask while its plexus closes, with the lingerMs of %s",
+  async (_, own, given) => {
+    const { join, open, plexusOf, countOf, consumerOf } = await openShop();
+    const [api, worker] = [await join(), await plexusOf(open({ service: "billing" }, own))];
+    await api.answer(Price, () => 100).ready;
+    const [started, gate] = [makeLatch(), makeLatch()];
+    await worker.react(Order, async () => {
+      started.open();
+      await gate.opened;
+      await worker.transmit(Invoice, await worker.ask(Price, 1));
+    }).ready;
+    await store(api, [1, 2]);
+    await started.opened;
+    const closed = worker.close(given);
+    // Longer than the default `lingerMs` of a plexus.
+    setTimeout(gate.open, 2_100);
+    await closed;
+    expect(await countOf(Invoice)).toBe(1);
+    expect(await consumerOf("billing")).toMatchObject({ num_ack_pending: 0, num_pending: 1 });
+  },
+);
+
+test("the letters of two services reach every subscriber, also the order's publisher", async () => {
+  const { join, open, plexusOf, lettersOf, streams } = await openShop();
+  await join({ name: "USERS" });
+  const [api, monitor, plain] = [
+    await join(),
+    await join({ service: "monitor" }),
+    await plexusOf(open()),
+  ];
+  const letters = [await lettersOf(api), await lettersOf(monitor), await lettersOf(plain)];
+  expect((await streams.info("SHOP")).config.subjects).toEqual(["dead-letter.SHOP.>"]);
+  for (const service of ["billing", "mail"]) {
+    const worker = await join({ service, attemptsMax: 2 });
+    await worker.react(Order, () => Promise.reject(new Error(`${service} failed`))).ready;
+  }
+  await store(api, [1]);
+  await expect.poll(() => letters.map(({ length }) => length)).toEqual([2, 2, 2]);
+  expect(letters[0].toSorted()).toEqual(["billing failed", "mail failed"]);
+  await expect(api.reactRaw("dead-letter.USERS.>", () => {}).ready).rejects.toThrow(
+    "has the dead letters",
+  );
+});
+
+test("a permanent failure and an undecodable payload end the retries, and incidents name the job", async () => {
+  const { join, incidents, lettersOf } = await openShop();
+  const [api, worker] = [await join(), await join({ service: "billing" })];
+  const letters = await lettersOf(api);
+  await worker.react(Order, () => Promise.reject(new PermanentError("the card has expired"))).ready;
+  await api.transmit(Order, 1, { idempotencyKey: "order-1" });
+  await api.transmitRaw(Order, Uint8Array.of(0xff));
+  await expect
+    .poll(() => letters)
+    .toEqual(["the card has expired", expect.stringContaining("cannot be decoded")]);
+  const [messageId, attempt] = ["key.order-1:shop.Order.json", 1];
+  const message = expect.stringContaining(`message ${messageId}, attempt 1`);
+  expect(incidents).toMatchObject([
+    { kind: "reactant-failed", message, delivery: { messageId, attempt } },
+    { reason: "dead-letter", message, delivery: { messageId, attempt } },
+    { reason: "undecodable" },
+    { reason: "dead-letter", delivery: { attempt } },
+  ]);
+});
