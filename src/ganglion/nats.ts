@@ -334,7 +334,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     if (this.#stream === undefined) return;
     const error = cause ?? new TransportError(`the send queue has dropped it as ${reason}`);
     // With the policies that drop, `transmit` has resolved.
-    if (reason === "queue-full" && cause === undefined) this.#refusals.add(impulse.topic, error);
+    if (reason === "queue-full") this.#refusals.add(impulse.topic, error);
     this.#stream.confirmations.settle(impulse, error);
   }
 

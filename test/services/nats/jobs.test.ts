@@ -103,7 +103,7 @@ test("a confirmed transmit ends with its timeout, its signal, a full queue or cl
   await expect(send({ timeoutMs: 10 })).rejects.toThrow("it may still be stored");
   await expect(send({ signal: AbortSignal.timeout(10) })).rejects.toThrow("aborted");
   const queued = send();
-  await expect(send()).rejects.toThrow("queue-full");
+  await expect(send()).rejects.toThrow("is full");
   await api.close({ lingerMs: 0 });
   await expect(queued).rejects.toThrow("closed");
 });
