@@ -14,6 +14,7 @@ const runs = [
   "",
   "questions",
   "nats",
+  "workers",
   "mqtt",
   "websocket",
   "console",
