@@ -31,7 +31,9 @@ test("a consumer that the server has created without answering starts at the nex
   const got: number[] = [];
   await receiver.ganglion.react(countNeuron, (count) => void got.push(count)).ready;
   await until("what was sent meanwhile has come", () => got.length === 1);
-  expect(receiver.incidents.map(({ message }) => message)).toEqual([expect.stringContaining("timeout")]);
+  expect(receiver.incidents.map(({ message }) => message)).toEqual([
+    expect.stringContaining("timeout"),
+  ]);
 });
 
 test("a consumer that ends during its start takes nothing, and is removed from the server", async () => {
