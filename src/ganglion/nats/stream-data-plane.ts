@@ -7,27 +7,22 @@
 
 import type { JetStreamManager } from "@nats-io/jetstream";
 import type { NatsConnection } from "@nats-io/transport-node";
-import { audiences, type Delivery, describeDelivery, noRoomError } from "../../core/delivery.ts";
+import { noRoomError } from "../../core/delivery.ts";
 import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
-import { type Label, Origin } from "../../core/impulse-id.ts";
-import { dropIncident } from "../../core/incident.ts";
+import { Origin } from "../../core/impulse-id.ts";
 import type { Patience } from "../../core/queue.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
 import { BackOff } from "../../io/back-off.ts";
-import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { isCopy } from "../../protocol/requests/call-mark.ts";
-import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { ClosedError, PeerError, type PlexoError, TransportError } from "../../util/errors.ts";
+import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { closeWithin } from "../linger.ts";
 import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import {
-  arrivalOf,
-  deliveryOf,
   HeaderWriter,
   idHeadersByteCount,
   messageIdOf,
@@ -41,12 +36,11 @@ import { CallCopies } from "./stream/call-copies.ts";
 import { Confirmations } from "./stream/confirmations.ts";
 import { type ConsumerOwner, StreamConsumer } from "./stream/consumer.ts";
 import { consumerNameOf } from "./stream/consumer-name.ts";
-import { InFlight } from "./stream/in-flight.ts";
 import type { RunningJob } from "./stream/job-queue.ts";
 import type { CompleteStreamOptions } from "./stream/options.ts";
-import { PendingAck } from "./stream/pending-ack.ts";
-import { deadLetterPart, StreamProvisioner } from "./stream/provisioner.ts";
+import { StreamProvisioner } from "./stream/provisioner.ts";
 import { StreamPublisher } from "./stream/publisher.ts";
+import { StreamReceiver } from "./stream/receiver.ts";
 import type { StoredMessage } from "./stream/stored-message.ts";
 import { inboxPrefixDefault, type Subjects } from "./subjects.ts";
 
@@ -61,11 +55,6 @@ export interface StreamParts {
   readonly owner: DataPlaneOwner;
 }
 
-/**
- * How many ids of messages forwarded from other networks are remembered, to skip them when the
- * stream delivers them back.
- */
-const forwardedMax = 8_192;
 /**
  * The bytes of one pull request of each consumer, together. Each may have two of them open,
  * and a server disconnects a client with 64 MB pending.
@@ -85,11 +74,16 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #id: string = new Origin().text;
   readonly #provisioner: StreamProvisioner;
   readonly #publisher: StreamPublisher;
-  readonly #inFlight: InFlight;
+  readonly #receiver: StreamReceiver;
   readonly #subscriptions: MinimalSubscriptions<StreamConsumer>;
   readonly #consumers = new Set<StreamConsumer>();
-  /** Those of the consumers that belong to this program alone, and feed its states. */
-  readonly #stateConsumers = new Set<StreamConsumer>();
+  /** By topic, those of the consumers that belong to this program alone, and feed its states. */
+  readonly #stateConsumers = new Map<
+    string,
+    { readonly consumer: StreamConsumer; userCount: number }
+  >();
+  /** The consumers of the service before the end of their first attempt to start. */
+  readonly #untried = new Set<StreamConsumer>();
   readonly #copies: CallCopies;
   readonly confirmations: Confirmations = new Confirmations();
   readonly subscribeState: SubscribeState | undefined;
@@ -100,9 +94,6 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   /** The consumers that the server has refused, with the errors. */
   readonly #refused = new Map<StreamConsumer, TransportError>();
   readonly #writer = new HeaderWriter();
-  /** The origins of locally transmitted messages: one for each plexus. */
-  readonly #ownOrigins = new Set<string>();
-  readonly #forwarded = new Set<string>();
   #consumerCount = 0;
   /** Whether `#warnIfNoConsumers` has run on this connection. */
   #hasCheckedConsumers = false;
@@ -138,16 +129,13 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       writable: () => owner.writable(),
       failed: (what, cause) => owner.failed(what, cause),
     });
-    this.#inFlight = new InFlight({
+    this.#receiver = new StreamReceiver(link, owner, {
       options,
       subjects,
       provisioner: this.#provisioner,
       publisher: this.#publisher,
       id: this.#id,
       messageBytesMax: (subject) => this.#messageBytesMax(subject),
-      gaveUp: (pending, cause) => this.#reportDeadLetter(pending, cause),
-      slow: (pending) => this.#reportSlow(pending),
-      failed: (what, cause) => owner.failed(what, cause),
     });
     // Each consumer keeps its own position in the stream, so none can replace another.
     this.#subscriptions = new MinimalSubscriptions(
@@ -192,13 +180,13 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   get isWritable(): boolean {
     // A new service would miss a job of its own that is stored before its consumer exists.
-    if (this.#starting.size > 0 && this.#options.service !== undefined) return false;
+    if (this.#untried.size > 0) return false;
     return this.manager !== undefined && this.#link.isWritable && this.#publisher.hasRoom;
   }
 
   /** How many jobs of the service are running in this program. */
   get jobCount(): number {
-    return this.#options.service === undefined ? 0 : this.#inFlight.count;
+    return this.#options.service === undefined ? 0 : this.#receiver.inFlight.count;
   }
 
   /**
@@ -208,14 +196,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
    */
   offered(impulse: Impulse, patience: Patience | undefined, jobCount: number): Wait {
     if (isCopy(impulse.call)) return undefined;
-    const { label, source, topic, audience } = impulse;
-    const isJob = this.#options.service !== undefined && source === undefined && audience === 0;
-    // The handlers of a service get their own program's jobs from the stream too.
-    if (isJob) impulse.limitTo(audiences.sent);
-    if (label !== undefined) {
-      if (source === undefined) this.#ownOrigins.add(originOf(label));
-      if (source !== undefined || audience !== 0) this.#remember(messageIdOf(topic, label));
-    }
+    this.#receiver.sending(impulse);
     return this.confirmations.expect(impulse, patience, jobCount);
   }
 
@@ -276,11 +257,6 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     this.#owner.failed(`the stream ${this.#options.name} discards all messages`, cause);
   }
 
-  #remember(id: string): void {
-    this.#forwarded.add(id);
-    evictOldest(this.#forwarded, forwardedMax);
-  }
-
   refused(subject: string, cause: unknown): boolean {
     return this.#publisher.refused(subject, cause);
   }
@@ -302,14 +278,29 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   #subscribeState(topic: string): Subscription {
-    const start = { deliver_policy: "new" } as const;
-    const consumer = this.#addConsumer(topic, { ...this.#options, service: undefined, start });
-    this.#stateConsumers.add(consumer);
+    const options = {
+      ...this.#options,
+      service: undefined,
+      start: { deliver_policy: "new" },
+    } as const;
+    // The states of nested plexuses share one consumer.
+    const shared = this.#stateConsumers.get(topic) ?? {
+      consumer: this.#addConsumer(topic, options),
+      userCount: 0,
+    };
+    shared.userCount += 1;
+    this.#stateConsumers.set(topic, shared);
     const end = (): void => {
-      this.#stateConsumers.delete(consumer);
-      this.#removeConsumer(consumer);
+      shared.userCount -= 1;
+      if (shared.userCount > 0) return;
+      this.#stateConsumers.delete(topic);
+      this.#removeConsumer(shared.consumer);
     };
     return new Registration(end, () => this.inEffect());
+  }
+
+  #isForState(consumer: StreamConsumer): boolean {
+    return this.#stateConsumers.get(consumer.target)?.consumer === consumer;
   }
 
   #addConsumer(target: TopicPattern, options = this.#options): StreamConsumer {
@@ -331,6 +322,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     this.#consumers.add(consumer);
     // A closing worker takes no further job.
     if (service !== undefined && this.#drained !== undefined) void consumer.drain();
+    else if (service !== undefined) this.#untried.add(consumer);
     this.#start(consumer);
     return consumer;
   }
@@ -339,6 +331,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     this.#consumers.delete(consumer);
     this.#refused.delete(consumer);
     void consumer.close();
+    this.#tried(consumer);
+  }
+
+  #tried(consumer: StreamConsumer): void {
+    if (this.#untried.delete(consumer)) this.#owner.writable();
   }
 
   /** Does nothing before the first connection, which starts all consumers. */
@@ -347,7 +344,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     if (manager === undefined) return;
     const starting = this.#startWithRetries(consumer, manager).finally(() => {
       this.#starting.delete(starting);
-      this.#owner.writable();
+      this.#tried(consumer);
     });
     this.#starting.add(starting);
   }
@@ -360,10 +357,14 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       try {
         if (this.#link.isConnected) {
           const filter = await this.#filterOf(consumer.subject);
+          // A work queue allows only one consumer for each subject.
+          if (this.#isForState(consumer) && this.#provisioner.state.retention === "workqueue")
+            return;
           await consumer.start(manager, filter, this.#provisioner.state);
           return;
         }
       } catch (cause) {
+        this.#tried(consumer);
         const what = `${consumer.target} cannot be consumed from the stream ${this.#options.name}`;
         if (!consumer.isEnding) this.#owner.failed(what, cause);
         if (!classifyError(cause).isTransient) {
@@ -438,14 +439,22 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       ? this.#owner.synapseFor(this.#subjects.topicOf(subject))
       : "unclaimed";
     if (synapse === "topic-limit") {
-      this.#nak(message, noRoomError(synapse));
+      this.#receiver.refuse(message, noRoomError(synapse));
       return undefined;
     }
     try {
       if (typeof synapse === "object") {
-        if (this.#stateConsumers.has(consumer)) return this.#startForStates(synapse, message);
+        if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message);
         if (!this.#prefersOtherConsumer(consumer, synapse, message)) {
-          return this.#startJob(synapse, message, consumer, unstartedCount);
+          const hasStateConsumer =
+            this.#stateConsumers.get(synapse.topic)?.consumer.isRunning === true;
+          return this.#receiver.toHandlers(
+            synapse,
+            message,
+            consumer,
+            unstartedCount,
+            hasStateConsumer,
+          );
         }
       }
     } catch (cause) {
@@ -454,13 +463,6 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     }
     message.ack();
     return undefined;
-  }
-
-  /** Asks the server to redeliver a message that cannot be processed here. */
-  #nak(message: StoredMessage, cause: PlexoError): void {
-    const receipt = this.#inFlight.begin(message);
-    receipt?.failed(cause);
-    receipt?.release();
   }
 
   /** Whether another consumer also receives the message, and takes precedence. */
@@ -473,118 +475,9 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     return this.#subscriptions.firstFor(synapse.topic)?.alsoReceives(message) === true;
   }
 
-  /** @throws {PeerError} if the id is invalid. */
-  #startForStates(synapse: NatsSynapse, message: StoredMessage): undefined {
-    const { bytes, label, notes } = arrivalOf(message, synapse.topicHash);
-    const delivery = this.#deliveryOf(message, 1, synapse.topicHash);
-    if (this.#isOwn(label) || this.#forwarded.has(delivery.messageId)) {
-      message.ack();
-      return undefined;
-    }
-    // A state takes each message once, but the ack waits for its queue, which limits the backlog.
-    const receipt = new PendingAck(message, 1, () => message.ack());
-    const audience = audiences.broadcast;
-    synapse.backlog.take({
-      bytes,
-      label,
-      notes: { delivery, receipt, audience, staysInProcess: true, ...notes },
-    });
-    return undefined;
-  }
-
-  /** @throws {PeerError} if the id is invalid. */
-  #startJob(
-    synapse: NatsSynapse,
-    message: StoredMessage,
-    consumer: StreamConsumer,
-    unstartedCount: number,
-  ): RunningJob | undefined {
-    const { topic, topicHash } = synapse;
-    const { bytes, label, notes } = arrivalOf(message, topicHash);
-    const { service, attemptsMax } = this.#options;
-    // The dead letters of plexo 0.4 and earlier have the id of their original.
-    const id = topic.startsWith(`${deadLetterPart}.`) ? undefined : label;
-    const isOwn = this.#isOwn(id);
-    const isForwarded =
-      id !== undefined && this.#forwarded.size > 0 && this.#forwarded.has(messageIdOf(topic, id));
-    // The subscribers here have already got these.
-    if (isForwarded || (isOwn && service === undefined)) {
-      message.ack();
-      return undefined;
-    }
-    const receipt = this.#inFlight.begin(message, unstartedCount);
-    if (receipt === undefined) {
-      synapse.backlog.pauseUntil(this.#flushed());
-      return undefined;
-    }
-    // After a redelivery, the previous program may have crashed on this message or on the next one.
-    // To tell which, the server gets the ack or NAK of this message before another takes its slot.
-    const isRedelivered = service !== undefined && message.info.deliveryCount - unstartedCount > 1;
-    const confirmed = isRedelivered ? receipt.ended().then(() => this.#flushed()) : undefined;
-    const [isReplayed, isBacklog] = [consumer.isReplay(message), consumer.isBacklog(message)];
-    // The states' own consumer has only what came later.
-    const isShare = service !== undefined && !isReplayed && !isBacklog;
-    synapse.backlog.take({
-      // Only crashes get a message beyond its last attempt. It then runs alone.
-      confirmed: receipt.attempt > attemptsMax ? confirmed : undefined,
-      bytes,
-      label: id,
-      notes: {
-        delivery: this.#deliveryOf(message, receipt.attempt, topicHash),
-        receipt,
-        isReplayed,
-        isBacklog,
-        audience: isOwn ? audiences.returned : isShare ? audiences.share : undefined,
-        staysInProcess: isOwn,
-        ...notes,
-      },
-    });
-    if (service === undefined || (receipt.hasEnded && confirmed === undefined)) return undefined;
-    return { concurrency: receipt.concurrency, ended: confirmed ?? receipt.ended() };
-  }
-
-  #isOwn(label: Label | undefined): boolean {
-    return (
-      label !== undefined && this.#ownOrigins.size > 0 && this.#ownOrigins.has(originOf(label))
-    );
-  }
-
-  #deliveryOf(message: StoredMessage, attempt: number, topicHash: number): Delivery {
-    const { stream, streamSequence } = message.info;
-    const info = { stream, streamSequence, deliveryCount: attempt };
-    return deliveryOf(message.headers, info, new Date(message.storedAtMs), topicHash);
-  }
-
-  #describe({ message, attempt }: PendingAck): { topic: string; delivery: Delivery } {
-    const topic = this.#subjects.topicOf(message.subject);
-    return { topic, delivery: this.#deliveryOf(message, attempt, topicHashOf(topic)) };
-  }
-
-  #reportDeadLetter(pending: PendingAck, cause: unknown): void {
-    const { topic, delivery } = this.#describe(pending);
-    const synapse = this.#owner.synapseFor(topic);
-    if (typeof synapse === "object") synapse.countDropped("dead-letter", 1);
-    const incident = dropIncident("dead-letter", 1, cause);
-    const message = `${incident.message} (${describeDelivery(delivery)})`;
-    this.#owner.report({ ...incident, message, topic, delivery });
-  }
-
-  #reportSlow(pending: PendingAck): void {
-    const { topic, delivery } = this.#describe(pending);
-    const message =
-      `a job has been running for more than ${this.#options.ackWaitMs} ms (${describeDelivery(delivery)}); ` +
-      "if its handler hangs, no other worker gets the job until this one ends";
-    this.#owner.report({ kind: "slow-handler", message, topic, delivery });
-  }
-
-  /** Resolves when the server has received all acks, or cannot be reached. */
-  #flushed(): Promise<void> {
-    return this.#link.flushed().catch(() => {});
-  }
-
   drain(endsMs: number): Wait {
-    const consumers = [...this.#consumers].filter((each) => !this.#stateConsumers.has(each));
-    const hasWork = consumers.length > 0 || this.#inFlight.count > 0;
+    const consumers = [...this.#consumers].filter((each) => !this.#isForState(each));
+    const hasWork = consumers.length > 0 || this.#receiver.inFlight.count > 0;
     if (this.#options.service === undefined || !hasWork) return this.#drained;
     this.#drained ??= closeWithin(endsMs, (lingerOver) =>
       this.#finishMessages(consumers, lingerOver),
@@ -596,10 +489,10 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     consumers: readonly StreamConsumer[],
     lingerOver: Promise<void>,
   ): Promise<void> {
-    this.#inFlight.recall();
+    this.#receiver.inFlight.recall();
     await Promise.race([Promise.all(consumers.map((consumer) => consumer.drain())), lingerOver]);
-    await Promise.race([this.#inFlight.idle(), lingerOver]);
-    this.#inFlight.close();
+    await Promise.race([this.#receiver.inFlight.idle(), lingerOver]);
+    this.#receiver.inFlight.close();
   }
 
   async close(lingerOver: Promise<void>): Promise<number> {
@@ -612,8 +505,4 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     );
     return this.#publisher.close();
   }
-}
-
-function originOf({ originHigh, originLow }: Label): string {
-  return `${originHigh}:${originLow}`;
 }

@@ -227,6 +227,19 @@ test("each replica's state gets every change, while their handlers share the mes
   expect(seen).toEqual([numbers(11), numbers(11)]);
 });
 
+test("on a work queue, which allows no second consumer, a state gets the service's share", async () => {
+  const { server, streams, join, incidents } = await openShop();
+  await streams.add({ name: "SHOP", subjects: ["shop.>"], retention: "workqueue" });
+  const worker = await join({ service: "api" });
+  const Flag = typeOf("Flag", { keep: true });
+  const state = worker.state(Flag);
+  await state.ready;
+  await (await manage(server.address)).jetstream().publish(Flag.name, "7");
+  await expect.poll(() => state.get()).toBe(7);
+  await worker.transmit(Order, 1, { confirm: true });
+  expect(incidents).toEqual([]);
+});
+
 test("requests and replies are not stored, and reach a logger of the stream", async () => {
   const { join, open, plexusOf, streams } = await openShop();
   const [logger, catalogue] = [

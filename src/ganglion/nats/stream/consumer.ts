@@ -116,6 +116,10 @@ export class StreamConsumer {
     return this.#name;
   }
 
+  get isRunning(): boolean {
+    return this.#isRunning;
+  }
+
   get isEnding(): boolean {
     return this.#isEnding;
   }
