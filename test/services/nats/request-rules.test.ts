@@ -88,11 +88,9 @@ test.each(serverKinds)(
 test.each(["last", "all"])("requests replayed with from=%s do not run again", async (from) => {
   const server = await startServer({ jetstream: true });
   const stream = { name: "SHOP" };
-  const [first, requester] = [await join(server, { stream }), await join(server, { stream })];
-  await first.answer(Pay, (request) => request).ready;
-  for (const id of [5, 6]) await requester.ask(Pay, id, patient);
-  await requester.close();
-  await first.close();
+  // The requests of a plain client are ordinary messages, which the stream stores.
+  const client = await join(server, { stream });
+  for (const id of [5, 6]) await client.transmit(Charge, id, { confirm: true });
   const second = await join(server, { stream: { ...stream, from } });
   const [replayed, runs] = [[], []];
   second.react(Charge, (id) => void replayed.push(id));

@@ -203,7 +203,7 @@ test("waitForServer does not wait for a stream without permission to use it", as
   await expect(ganglion.opened).rejects.toThrow(/permission/i);
 });
 
-test("messages without permission to be sent to a stream are counted once, and flush does not wait", async () => {
+test("messages without permission to be sent to a stream are counted once, and flush rejects", async () => {
   const server = await startServer({
     jetstream: true,
     configuration: `authorization: {
@@ -214,7 +214,7 @@ test("messages without permission to be sent to a stream are counted once, and f
   const { ganglion, incidents } = await connect(server, options);
   await ganglion.transmit(countNeuron, 1);
   await ganglion.transmit(countNeuron, 2);
-  await ganglion.flush();
+  await expect(ganglion.flush()).rejects.toThrow("has been refused");
   expect(ganglion.stats().dropped).toEqual({ refused: 2 });
   expect(incidents[0]?.message).toMatch(/does not let this client publish to dev\.plexo/);
 });
