@@ -6,6 +6,7 @@
  * discovery translate the topics that devices have chosen for themselves.
  */
 
+import type { SubscribeState } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { dropIncident, failureIncident, type Incident } from "../core/incident.ts";
 import type { Requests } from "../core/native-requests.ts";
@@ -17,12 +18,14 @@ import { checkOptions } from "../util/checks/options.ts";
 import { checkCount } from "../util/checks/ranges.ts";
 import { ClosedError, type PlexoError, TransportError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
-import type { Wait } from "../util/waiting/wait.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
+import { GroupMember } from "./brokered/group-member.ts";
 import type { Arrival } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
+import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
-import { closeWithin } from "./linger.ts";
+import { closeWithin, handlersEndMs } from "./linger.ts";
 import { DeviceAdapters } from "./mqtt/adapters.ts";
 import { controlMediumOf, MqttCalls } from "./mqtt/carriers.ts";
 import { linkOptionsOf } from "./mqtt/client-options.ts";
@@ -56,7 +59,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   /** @internal For its synapses. */
   readonly backlogBytesMax: number;
   readonly #address: string;
-  readonly #hasGroup: boolean;
+  readonly #member: GroupMember | undefined;
+  readonly #refusals = new Refusals();
   readonly #topics: MqttTopics;
   readonly #link: MqttLink;
   readonly #broker: LinkBroker;
@@ -84,7 +88,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     checkDelivery(group, qos);
     this.backlogBytesMax = checkCount("queueBytesMax", queueBytesMax);
     this.#address = linkOptions.address;
-    const hasGroup = (this.#hasGroup = group !== undefined);
+    const member = (this.#member = group === undefined ? undefined : new GroupMember(group));
     const topics = (this.#topics = new MqttTopics(options.prefix));
     this.#adapters = new DeviceAdapters(options, () => this.#stateChanged());
     this.#outbox = new Outbox(`send queue of ${this.name}`, options.queue, queueBytesMax);
@@ -106,7 +110,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       },
     }));
     this.#broker = new LinkBroker(link, (incident) => this.#report(incident), this.otherCounters);
-    this.#receiver = this.#makeReceiver(group, qos);
+    this.#receiver = this.#makeReceiver(qos);
     const malformed = (topic: string, cause: PlexoError): void =>
       this.droppedElsewhere("malformed", topic, cause);
     this.#requests = new MqttRequests(
@@ -120,7 +124,11 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       qos === 0 || this.#adapters.hasRead(impulse) ? 0 : 1;
     const isAside = (impulse: Impulse): boolean => this.#adapters.isAside(impulse);
     const requests = this.#requests;
-    this.#sender = new MqttSender({ link, traces, requests, qosOf, isAside, hasGroup });
+    const refused = (synapse: MqttSynapse, cause: unknown): void => {
+      this.#refusals.add(synapse.topic, cause);
+      synapse.dropped("refused", 1, cause);
+    };
+    this.#sender = new MqttSender({ link, traces, requests, qosOf, isAside, member, refused });
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
     const heard = (message: Uint8Array, peer: string, topic: string): unknown => {
@@ -144,7 +152,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       topics,
       traces,
       hasStream: false,
-      hasGroup,
+      hasGroup: member !== undefined,
       frameReceived: heard,
       publish: (synapse, impulse, marks) => this.#sender.publish(synapse, impulse, marks),
     });
@@ -152,11 +160,11 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     this.opening.begin(this.#open());
   }
 
-  #makeReceiver(group: string | undefined, qos: 0 | 1): MqttReceiver {
+  #makeReceiver(qos: 0 | 1): MqttReceiver {
     return new MqttReceiver({
       link: this.#link,
       topics: this.#topics,
-      group,
+      member: this.#member,
       qos,
       hasDevices: this.#adapters.isUsed,
       synapseFor: (topic) => this.#synapseFor(topic),
@@ -167,13 +175,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
         return false;
       },
       report: (incident) => this.#report(incident),
-      deliversLocally: () => this.junction !== undefined,
-      received: (synapse, arrival, isReading) => {
-        if (isReading && !this.#adapters.admitsReading(synapse.topic)) return;
-        const { bytes, notes } = arrival;
-        if (notes?.call !== undefined) this.#calls.receive(synapse.topic, bytes, notes);
-        synapse.backlog.take(arrival);
-      },
+      admitsReading: (topic) => this.#adapters.admitsReading(topic),
+      called: (topic, bytes, notes) => this.#calls.receive(topic, bytes, notes),
       refused: (topic, cause) => {
         this.#report({
           topic,
@@ -204,7 +207,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   #check(connection: MqttConnection | "3.1.1"): PlexoError | undefined {
     if (connection === "3.1.1")
       return this.#adapters.isUsed ? undefined : versionError(this.#address);
-    if (!this.#hasGroup || connection.hasSharedSubscriptions) return undefined;
+    if (this.#member === undefined || connection.hasSharedSubscriptions) return undefined;
     return new TransportError(
       `the MQTT broker at ${this.#address} has no shared subscriptions; leave out the group`,
       { details: { isRefused: true } },
@@ -284,16 +287,28 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   ): Wait {
     if (synapse.wire.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
+    this.#refusals.transmittedCount += 1;
+    if (this.#member !== undefined && this.#isShared(impulse)) this.#member.offered(impulse);
     return this.#outbox.offer(synapse, impulse, patience);
+  }
+
+  /** A reading is for the handlers of the member that has read it, and an ungrouped topic for all. */
+  #isShared(impulse: Impulse): boolean {
+    return !this.#adapters.hasRead(impulse) && !this.#receiver.isUngrouped(impulse.topic);
   }
 
   /**
    * Resolves when the broker has received all earlier messages. Messages lost with an earlier
    * connection do not fail the call; they are counted as `unconfirmed`.
-   * @throws {TransportError} (rejects) if the connection breaks meanwhile, or cannot be made.
+   * @throws {TransportError} (rejects) if the broker has refused a message at QoS 1 since the last
+   *   flush, or the connection breaks meanwhile, or cannot be made.
    * @throws {ClosedError} (rejects) if the ganglion is closed first.
    */
-  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
+    return this.#refusals.check(() => this.#sent(signal));
+  }
+
+  async #sent(signal: AbortSignal | undefined): Promise<void> {
     this.opening.check();
     await Promise.all([this.#outbox.passed(signal), this.#adapters.idle()]);
     await this.#broker.passed(signal);
@@ -345,6 +360,11 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   }
 
   // Receiving.
+
+  /** @internal */
+  protected override get subscribeState(): SubscribeState | undefined {
+    return this.#member && ((topic) => this.#receiver.subscribeState(topic));
+  }
 
   protected override interestChanged(target: TopicPattern, wanted: boolean): void {
     if (!wanted) {
@@ -403,8 +423,18 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     );
   }
 
-  /** @internal Discovery needs an open plexus to start, and commands may be waiting for that. */
+  /** @internal */
   protected override drain(endsMs: number): Wait {
+    const jobs = this.#member?.drain(
+      handlersEndMs(endsMs),
+      () => this.#outbox.passed(),
+      () => this.#receiver.leaveGroup(),
+    );
+    return joinWaits(jobs, this.#drainCommands(endsMs));
+  }
+
+  /** Discovery needs an open plexus to start, and commands may be waiting for that. */
+  #drainCommands(endsMs: number): Wait {
     const idle = this.#hasDrained ? undefined : this.#adapters.drain();
     if (idle === undefined) return undefined;
     return closeWithin(endsMs, async (lingerOver) => {

@@ -83,6 +83,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #replies: ReplyInbox;
   /** The data plane, if it has a stream. */
   readonly #stream: StreamDataPlane | undefined;
+  /** The data plane, if it has no stream. */
+  readonly #core: CoreDataPlane | undefined;
   readonly #refusals = new Refusals();
   readonly #store: BucketStore | undefined;
   readonly #setup: ConnectionSetup;
@@ -123,6 +125,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
     this.#dataPlane = this.#makeDataPlane(options, linkOptions.sendHighWaterBytes);
     this.#stream = this.#dataPlane instanceof StreamDataPlane ? this.#dataPlane : undefined;
+    this.#core = this.#dataPlane instanceof CoreDataPlane ? this.#dataPlane : undefined;
     this.#setup = new ConnectionSetup(linkOptions, this.#link, this.#dataPlane, {
       isClosing: () => this.isClosing,
       usable: () => this.#connected(),
@@ -141,6 +144,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       replies: this.#replies,
       hasStream: this.#stream !== undefined,
       hasGroup: options.group !== undefined,
+      client: this.#core?.client,
       frameReceived: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
     this.#control.calls = this.#calls;
@@ -322,6 +326,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   ): Wait {
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
+    this.#core?.offered(impulse);
     const confirmed = this.#stream?.offered(impulse, patience, this.runningJobCount);
     const queued = this.#outbox.offer(synapse, impulse, patience);
     if (confirmed === undefined) return queued;
@@ -514,7 +519,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal */
   protected override drain(endsMs: number): Wait {
-    return this.#dataPlane.drain(handlersEndMs(endsMs));
+    return this.#dataPlane.drain(handlersEndMs(endsMs), () => this.#outbox.passed());
   }
 
   protected override async shut(endsMs: number): Promise<void> {

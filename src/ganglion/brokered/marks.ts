@@ -9,7 +9,13 @@ import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 export type Marks = Pick<
   ArrivalMetadata,
   "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version"
->;
+> & {
+  /** See `clientHeaderName`. */
+  readonly client?: string | undefined;
+};
+
+/** Names the publishing member of a group, which ignores the message if the broker returns it. */
+export const clientHeaderName = "Plexo-Client";
 
 /** Omits the headers of a kept value, which are the first to go if a message is too long. */
 export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
@@ -21,7 +27,7 @@ const callHeaderName = "Plexo-Call";
 
 /** Names and values, all in ASCII. */
 export function headersOf(marks: Marks): [string, string][] {
-  const { trace, sentAtMs, call, key, staleAfterMs, version } = marks;
+  const { trace, sentAtMs, call, key, staleAfterMs, version, client } = marks;
   const headers: [string, string][] = [];
   if (trace !== undefined) headers.push(["traceparent", trace.traceparent]);
   if (trace?.tracestate !== undefined) headers.push(["tracestate", trace.tracestate]);
@@ -30,6 +36,7 @@ export function headersOf(marks: Marks): [string, string][] {
   if (key !== undefined) headers.push([keyHeaderName, keyText(key)]);
   if (staleAfterMs !== undefined) headers.push([staleAfterHeaderName, `${staleAfterMs}`]);
   if (version !== undefined) headers.push([versionHeaderName, `${version}`]);
+  if (client !== undefined) headers.push([clientHeaderName, client]);
   return headers;
 }
 

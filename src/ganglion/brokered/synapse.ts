@@ -92,7 +92,7 @@ export class BrokeredSynapse<Wire> extends WireSynapse implements TopicRoute {
   #lost(arrivals: readonly Arrival[], reason: DropReason): void {
     let count = 0;
     for (const { notes } of arrivals) {
-      if (notes?.receipt === undefined) count += 1;
+      if (notes?.delivery === undefined) count += 1;
       notes?.receipt?.failed(new ClosedError("there is no room for it here"));
       notes?.receipt?.release();
     }

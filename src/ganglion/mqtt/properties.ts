@@ -27,9 +27,6 @@ export interface MqttMessage {
     | undefined;
 }
 
-/** Names the publishing client in a shared subscription, where a broker cannot suppress echoes. */
-export const clientPropertyName = "Plexo-Client";
-
 /** Present if the sender has not published the previous id, so that the gap is no loss. */
 export const skipPropertyName = "Plexo-Skip";
 

@@ -1,17 +1,19 @@
 /** Subscribes to the wanted topics, and passes each of their messages to its synapse once. */
 
+import type { ArrivalMetadata } from "../../core/impulse.ts";
 import { dropIncident, type Incident } from "../../core/incident.ts";
 import { unproxiedError } from "../../core/native-requests.ts";
+import { Registration, type Subscription } from "../../core/subscription.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { idHeaderName } from "../../protocol/nats-headers.ts";
 import { PeerError, type PlexoError, TransportError, UsageError } from "../../util/errors.ts";
-import type { Arrival } from "../brokered/marks.ts";
+import { type GroupMember, stateCopyOf } from "../brokered/group-member.ts";
+import { type Arrival, clientHeaderName } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
 import type { MqttLink } from "./link.ts";
 import {
   arrivalOf,
-  clientPropertyName,
   isCopied,
   type MqttMessage,
   propertyIn,
@@ -24,7 +26,7 @@ import { filterMatches, type MqttTopics, readingSuffix, topicErrorOf } from "./t
 export interface ReceiverParts {
   readonly link: MqttLink;
   readonly topics: MqttTopics;
-  readonly group: string | undefined;
+  readonly member: GroupMember | undefined;
   readonly qos: 0 | 1;
   /** True if routes or discovery subscribe on the same connection. */
   readonly hasDevices: boolean;
@@ -32,10 +34,10 @@ export interface ReceiverParts {
   synapseFor(topic: string | undefined): MqttSynapse | undefined;
   /** Whether the pattern `>` takes a message without an id. Counts the drop if not. */
   takesWithoutId(topic: string): boolean;
-  /** True if local reactants have already got the messages that this ganglion sends. */
-  deliversLocally(): boolean;
-  /** @throws {PeerError} */
-  received(synapse: MqttSynapse, arrival: Arrival, isReading: boolean): void;
+  /** Whether to accept what another program has read from a device. */
+  admitsReading(topic: string): boolean;
+  /** A message with a call mark has arrived. @throws {PeerError} */
+  called(topic: string, payload: Uint8Array, notes: ArrivalMetadata): void;
   refused(target: TopicPattern, cause: PlexoError): void;
   report(incident: Incident): void;
 }
@@ -44,9 +46,16 @@ interface TopicSubscriber extends Subscriber {
   /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
   isEnding: boolean;
   isInEffect: boolean;
+  readonly isForStates: boolean;
   refusal: TransportError | undefined;
   /** For the reading topics, unless the filter covers them. A broker may refuse it. */
   readings?: Subscriber;
+}
+
+/** A subscription outside the group, which receives every message of a topic. */
+interface Ungrouped {
+  readonly subscriber: TopicSubscriber;
+  userCount: number;
 }
 
 /** A broker drops messages without notice. */
@@ -61,15 +70,17 @@ export class MqttReceiver {
   readonly #overlapFilter = new OverlapFilter();
   readonly #reportedTopics = new Set<string>();
   /** The topics that are received in full, although the ganglion has a group. */
-  readonly #ungrouped = new Map<
-    string,
-    { readonly subscriber: TopicSubscriber; userCount: number }
-  >();
+  readonly #ungrouped = new Map<string, Ungrouped>();
+  /** By topic, the subscriptions outside the group that feed only the states. */
+  readonly #forStates = new Map<string, Ungrouped>();
+  /** The subscriptions in the group. */
+  readonly #grouped = new Set<TopicSubscriber>();
+  #hasLeft = false;
 
   constructor(parts: ReceiverParts) {
     this.#parts = parts;
     this.#subscriptions = new MinimalSubscriptions(
-      (target) => this.#subscribe(target, parts.group),
+      (target) => this.#subscribe(target, parts.member?.name),
       (subscriber, isReplaced) => {
         subscriber.isEnding = true;
         if (isReplaced) void this.#overlapFilter.during(this.#replace(subscriber));
@@ -96,18 +107,39 @@ export class MqttReceiver {
 
   /** See `Requests.hearAll`. */
   hearAll(topic: string): () => void {
-    const { group, link } = this.#parts;
-    if (group === undefined || topicErrorOf(topic) !== undefined) return () => {};
-    const ungrouped = this.#ungrouped.get(topic) ?? {
-      subscriber: this.#subscribe(topic, undefined),
+    return this.#useUngrouped(this.#ungrouped, topic);
+  }
+
+  isUngrouped(topic: string): boolean {
+    return this.#ungrouped.has(topic);
+  }
+
+  /** See `Attachment.subscribeState`. */
+  subscribeState(topic: string): Subscription {
+    const end = this.#useUngrouped(this.#forStates, topic);
+    return new Registration(end, () => this.#parts.link.subscriptions.settled());
+  }
+
+  /** Ends the shared subscriptions. Resolves when their last messages have arrived. */
+  async leaveGroup(): Promise<void> {
+    this.#hasLeft = true;
+    await Promise.all([...this.#grouped].map((subscriber) => this.#remove(subscriber)));
+  }
+
+  /** @returns A function that ends the use. */
+  #useUngrouped(byTopic: Map<string, Ungrouped>, topic: string): () => void {
+    const { member, link } = this.#parts;
+    if (member === undefined || topicErrorOf(topic) !== undefined) return () => {};
+    const ungrouped = byTopic.get(topic) ?? {
+      subscriber: this.#subscribe(topic, undefined, byTopic === this.#forStates),
       userCount: 0,
     };
-    this.#ungrouped.set(topic, ungrouped);
+    byTopic.set(topic, ungrouped);
     ungrouped.userCount += 1;
     void this.#overlapFilter.during(link.subscriptions.settled());
     return () => {
       if (--ungrouped.userCount > 0) return;
-      this.#ungrouped.delete(topic);
+      byTopic.delete(topic);
       void this.#remove(ungrouped.subscriber);
     };
   }
@@ -120,11 +152,16 @@ export class MqttReceiver {
 
   async #remove(subscriber: TopicSubscriber): Promise<void> {
     const { subscriptions } = this.#parts.link;
+    this.#grouped.delete(subscriber);
     const both = [subscriber, subscriber.readings].filter((each) => each !== undefined);
     await Promise.all(both.map((each) => subscriptions.remove(each)));
   }
 
-  #subscribe(target: TopicPattern, group: string | undefined): TopicSubscriber {
+  #subscribe(
+    target: TopicPattern,
+    group: string | undefined,
+    isForStates = false,
+  ): TopicSubscriber {
     const { link, topics, qos } = this.#parts;
     const topic = isPattern(target) ? undefined : target;
     const filter = topics.of(target);
@@ -138,6 +175,8 @@ export class MqttReceiver {
       filter,
       group,
       qos,
+      needsIdentifier: isForStates,
+      isForStates,
       isEnding: false,
       isInEffect: false,
       refusal: undefined,
@@ -148,12 +187,23 @@ export class MqttReceiver {
       settled: (refusal) => {
         subscriber.isInEffect = true;
         subscriber.refusal = refusal;
-        if (refusal !== undefined) this.#parts.refused(target, refusal);
+        // Without their own subscription, the states get the member's share, and snapshots.
+        if (refusal !== undefined && !isForStates) this.#parts.refused(target, refusal);
       },
     };
+    if (group !== undefined) {
+      if (this.#hasLeft) return subscriber;
+      this.#grouped.add(subscriber);
+    }
     link.subscriptions.add(subscriber);
     if (filter.endsWith("#")) return subscriber;
-    subscriber.readings = { kind: "plexo", filter: filter + readingSuffix, group, receive };
+    subscriber.readings = {
+      kind: "plexo",
+      filter: filter + readingSuffix,
+      group,
+      needsIdentifier: isForStates,
+      receive,
+    };
     link.subscriptions.add(subscriber.readings);
     return subscriber;
   }
@@ -174,6 +224,11 @@ export class MqttReceiver {
     if (subscriber.group !== undefined && this.#isEcho(message, synapse)) return;
     try {
       const arrival = arrivalOf(message, synapse.wire.hashText);
+      if (subscriber.isForStates) {
+        if (!isReading || parts.admitsReading(synapse.topic))
+          synapse.backlog.take(stateCopyOf(arrival));
+        return;
+      }
       const hasId = arrival.label !== undefined;
       // `>` also matches the topics of devices, and a second bridge would publish them again.
       if (!hasId && target === ">" && !parts.takesWithoutId(synapse.topic)) {
@@ -182,17 +237,32 @@ export class MqttReceiver {
       }
       if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscriber)) return;
       const isSkip = propertyIn(message, skipPropertyName) !== undefined;
-      const lostCount = parts.group === undefined ? synapse.wire.gapBefore(arrival.label) : 0;
+      const lostCount = parts.member === undefined ? synapse.wire.gapBefore(arrival.label) : 0;
       if (lostCount > 0 && !isSkip)
         synapse.dropped("lost", lostCount, new TransportError(gapReason));
       // Behind a bridge it would be a plain message, which every responder executes.
       const stays = !hasId && arrival.notes?.isRequest === true;
       const notes = stays ? { ...arrival.notes, staysInProcess: true } : undefined;
-      parts.received(synapse, notes ? { ...arrival, notes } : arrival, isReading);
+      if (isReading && !parts.admitsReading(synapse.topic)) return;
+      this.#deliver(synapse, subscriber, notes ? { ...arrival, notes } : arrival);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);
     }
+  }
+
+  /** @throws {PeerError} if the call mark is malformed. */
+  #deliver({ topic, backlog }: MqttSynapse, subscriber: TopicSubscriber, arrival: Arrival): void {
+    const { member } = this.#parts;
+    const { bytes, notes } = arrival;
+    if (notes?.call !== undefined) this.#parts.called(topic, bytes, notes);
+    if (member === undefined || subscriber.group === undefined) backlog.take(arrival);
+    else backlog.take(member.jobOf(arrival, this.#hasStateCopy(topic)));
+  }
+
+  #hasStateCopy(topic: string): boolean {
+    const forStates = this.#forStates.get(topic)?.subscriber;
+    return forStates !== undefined && forStates.refusal === undefined && !this.isUngrouped(topic);
   }
 
   /** Reports each topic once, if it is probably meant for plexo programs. */
@@ -217,12 +287,13 @@ export class MqttReceiver {
   }
 
   #isEcho(message: MqttMessage, { wire: { hashText } }: MqttSynapse): boolean {
-    const isOwn = propertyIn(message, clientPropertyName) === this.#parts.link.clientId;
-    return isOwn && !isCopied(message, hashText) && this.#parts.deliversLocally();
+    const isOwn = propertyIn(message, clientHeaderName) === this.#parts.link.clientId;
+    return isOwn && !isCopied(message, hashText);
   }
 
   /** Whether to accept a message from this subscription. Others may deliver it too. */
   #accepts(synapse: MqttSynapse, subscriber: TopicSubscriber): boolean {
+    if (subscriber.isForStates) return this.#hasStateCopy(synapse.topic);
     const ungrouped = this.#ungrouped.get(synapse.topic)?.subscriber;
     if (ungrouped === subscriber) return true;
     if (ungrouped?.isInEffect === true) return false;

@@ -2,18 +2,13 @@
 
 import type { Impulse } from "../../core/impulse.ts";
 import { TransportError, UsageError } from "../../util/errors.ts";
-import { type Marks, withoutKeptMarks } from "../brokered/marks.ts";
+import type { GroupMember } from "../brokered/group-member.ts";
+import { clientHeaderName, type Marks, withoutKeptMarks } from "../brokered/marks.ts";
 import type { OutgoingTraces } from "../brokered/outgoing-traces.ts";
 import type { Carrier } from "../wire/outbox.ts";
 import type { MqttConnection } from "./connection.ts";
 import type { MqttLink } from "./link.ts";
-import {
-  clientPropertyName,
-  overheadOf,
-  type Properties,
-  skipPropertyName,
-  userPropertiesOf,
-} from "./properties.ts";
+import { overheadOf, type Properties, skipPropertyName, userPropertiesOf } from "./properties.ts";
 import type { MqttRequests } from "./requests.ts";
 import type { MqttSynapse } from "./topic-state.ts";
 import { readingSuffix } from "./topics.ts";
@@ -25,7 +20,9 @@ export interface SenderParts {
   qosOf(impulse: Impulse): 0 | 1;
   /** Whether the message goes to the reading topic of its type. */
   isAside(impulse: Impulse): boolean;
-  readonly hasGroup: boolean;
+  readonly member: GroupMember | undefined;
+  /** The broker will never have this message. */
+  refused(synapse: MqttSynapse, cause: unknown): void;
 }
 
 export class MqttSender implements Carrier<MqttSynapse> {
@@ -78,7 +75,7 @@ export class MqttSender implements Carrier<MqttSynapse> {
 
   /** Call it only while `isWritable`. */
   publish(synapse: MqttSynapse, impulse: Impulse, marks: Marks | undefined): void {
-    const { link, requests, hasGroup } = this.#parts;
+    const { link, requests, member } = this.#parts;
     const { connection } = link;
     const { bytes, label } = impulse;
     const { subject, wire } = synapse;
@@ -90,7 +87,8 @@ export class MqttSender implements Carrier<MqttSynapse> {
     }
     const expected = requests.expectedFor(synapse.topic, label);
     const userProperties = userPropertiesOf(label, wire.hashText, marks);
-    if (hasGroup) userProperties[clientPropertyName] = link.clientId;
+    // A broker cannot suppress the echoes of a shared subscription.
+    if (member?.isOwnJob(impulse) === false) userProperties[clientHeaderName] = link.clientId;
     const isOwn = label?.hops === 0;
     if (isOwn && (wire.isSkip(label) || (wire.wasAside && !isAside)))
       userProperties[skipPropertyName] = "1";
@@ -114,8 +112,9 @@ export class MqttSender implements Carrier<MqttSynapse> {
         if (outcome === "unconfirmed") this.#unconfirmedCount += 1;
         else if (outcome === "unheard")
           requests.expectedFor(synapse.topic, label)?.handler.foundNobody();
-        else if (outcome !== "accepted")
-          synapse.dropped(outcome.details["isUnconfirmed"] ? "unconfirmed" : "refused", 1, outcome);
+        else if (outcome === "accepted") return;
+        else if (outcome.details["isUnconfirmed"]) synapse.dropped("unconfirmed", 1, outcome);
+        else this.#parts.refused(synapse, outcome);
       });
     }
   }

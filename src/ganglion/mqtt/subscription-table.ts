@@ -23,6 +23,8 @@ export interface Subscriber {
   /** A `device` gets retained messages and its client's own, and works with MQTT 3.1.1. */
   readonly kind: "device" | "plexo";
   readonly qos?: 0 | 1;
+  /** True if it must tell its copy of a message from that of a shared subscription. */
+  readonly needsIdentifier?: boolean;
   /** See `Broker.subscribe`. */
   readonly parts?: readonly string[] | undefined;
   receive(message: MqttMessage): void;
@@ -58,6 +60,8 @@ export class SubscriptionTable {
   /** The entries that a lookup by topic name does not find. */
   readonly #scanned = new Set<Entry>();
   #lastNumber = 0;
+  /** How many messages have arrived for shared subscriptions that were ending. */
+  #lateCount = 0;
   #connection: MqttConnection | undefined;
   #pendingCount = 0;
   #allSettled = makeLatch();
@@ -120,7 +124,20 @@ export class SubscriptionTable {
     this.#scanned.delete(entry);
     const filter = this.#sentFilterOf(entry);
     if (this.#isSendable(filter)) await this.#connection?.unsubscribe(filter);
+    if (entry.group !== undefined && subscriber.qos === 1) await this.#receiveQueued();
     this.#byNumber.delete(entry.number);
+  }
+
+  /**
+   * A broker limits its unacknowledged messages, and may send those that it has queued after the
+   * UNSUBACK. No other member of the group gets them. Source: MQTT 5.0, 3.10.4.
+   */
+  async #receiveQueued(): Promise<void> {
+    let countBefore: number;
+    do {
+      countBefore = this.#lateCount;
+      await this.#connection?.flushed().catch(() => {});
+    } while (this.#lateCount > countBefore);
   }
 
   /** Whether a device subscriber gets the messages of this topic name. */
@@ -143,6 +160,7 @@ export class SubscriptionTable {
 
   #deliverById(id: number, message: MqttMessage): void {
     const entry = this.#byNumber.get(id >> countBits);
+    if (entry?.group !== undefined && !this.#scanned.has(entry)) this.#lateCount += 1;
     if (entry !== undefined && this.#loader?.accepts(id, message) !== false)
       deliver(entry, message, id);
   }
@@ -189,6 +207,10 @@ export class SubscriptionTable {
     };
     if (!this.#isSendable(filter)) {
       settle(new Error("the filter is invalid or too long"));
+      return;
+    }
+    if (!connection.hasSubscriptionIds && added.every((each) => each.needsIdentifier === true)) {
+      settle(new Error("it has no subscription identifiers"));
       return;
     }
     const id = (entry.number << countBits) + (entry.subscribeCount++ % 2 ** countBits);

@@ -16,6 +16,8 @@ export interface NatsCallCarrierParts extends Omit<BrokeredCallsParts<NatsSynaps
   readonly link: NatsLink;
   readonly subjects: Subjects;
   readonly replies: ReplyInbox;
+  /** In a group, the name by which the ganglion recognises the echo of a request. */
+  readonly client: string | undefined;
 }
 
 export class NatsCallCarrier extends BrokeredCalls<NatsSynapse> {
@@ -51,8 +53,13 @@ export class NatsCallCarrier extends BrokeredCalls<NatsSynapse> {
     marks: Marks,
     byteCount: number,
   ): () => void {
-    const { link, replies } = this.#parts;
-    const headers = this.#writer.write({ label, topicHash: synapse.topicHash, marks });
+    const { link, replies, client } = this.#parts;
+    const { topicHash } = synapse;
+    const headers = this.#writer.write({
+      label,
+      topicHash,
+      marks: client ? { ...marks, client } : marks,
+    });
     const options = publishOptionsOf(headers, replies.subjectFor(topic, label));
     return () => {
       // A trace header may not fit, or the current server may have a lower limit.

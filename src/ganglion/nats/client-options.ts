@@ -34,8 +34,8 @@ export function linkOptionsOf(options: NatsOptions, name: string): NatsLinkOptio
     servers,
     name,
     inboxPrefix,
-    // A ganglion does not receive its own messages.
-    noEcho: true,
+    // Only a member of a group receives its own messages, because they may be its jobs.
+    noEcho: options.group === undefined,
     // The client library passes these to timers unchecked.
     timeout: Math.min(checkMilliseconds("connectTimeoutMs", connectTimeoutMs), timerMsMax),
     pingInterval: Math.min(checkMilliseconds("heartbeatMs", heartbeatMs), timerMsMax),

@@ -3,19 +3,26 @@
  */
 
 import type { NatsConnection } from "@nats-io/transport-node";
+import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
+import { Origin } from "../../core/impulse-id.ts";
 import type { DropReason } from "../../core/incident.ts";
+import { Registration, type Subscription } from "../../core/subscription.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { PeerError } from "../../util/errors.ts";
-import { type Marks } from "../brokered/marks.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { GroupMember, stateCopyOf } from "../brokered/group-member.ts";
+import { type Arrival, clientHeaderName, type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
 import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import {
   arrivalOf,
   HeaderWriter,
+  headerIn,
+  isCopied,
   marksByteCount,
   publishOptionsOf,
   type ReceivedMessage,
@@ -37,9 +44,12 @@ interface UngroupedSubscription {
 }
 
 export class CoreDataPlane implements DataPlane {
+  /** In a group, the name by which the ganglion recognises its echoes. */
+  readonly client: string | undefined;
+  readonly subscribeState: SubscribeState | undefined;
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
-  readonly #group: string | undefined;
+  readonly #member: GroupMember | undefined;
   readonly #owner: DataPlaneOwner;
   readonly #subscriptions: MinimalSubscriptions<NatsSubscription>;
   #overlapFilter = new OverlapFilter();
@@ -48,6 +58,11 @@ export class CoreDataPlane implements DataPlane {
    * The topics that are received in full, including messages for other members of the queue group.
    */
   readonly #ungrouped = new Map<string, UngroupedSubscription>();
+  /** By topic, the subscriptions outside the queue group that feed only the states. */
+  readonly #forStates = new Map<string, UngroupedSubscription>();
+  /** The subscriptions in the queue group. */
+  readonly #grouped = new Set<NatsSubscription>();
+  #hasLeft = false;
 
   /** @param group The queue group. */
   constructor(
@@ -58,12 +73,17 @@ export class CoreDataPlane implements DataPlane {
   ) {
     this.#link = link;
     this.#subjects = subjects;
-    this.#group = group;
+    if (group !== undefined) {
+      this.#member = new GroupMember(group);
+      this.client = new Origin().text;
+      this.subscribeState = (topic) => this.#subscribeState(topic);
+    }
     this.#owner = owner;
     this.#subscriptions = new MinimalSubscriptions(
       (target) => this.#subscribe(target, group),
       (subscription, isReplaced) => {
         subscription.isEnding = true;
+        this.#grouped.delete(subscription);
         if (isReplaced) void this.#overlapFilter.during(this.#replace(subscription));
         else void link.unsubscribe(subscription);
       },
@@ -86,12 +106,22 @@ export class CoreDataPlane implements DataPlane {
     return bareIdBlockByteCount;
   }
 
+  /** Called before a message is queued. */
+  offered(impulse: Impulse): void {
+    // The handlers of each member get all messages of an ungrouped topic.
+    if (this.#member !== undefined && !this.#ungrouped.has(impulse.topic))
+      this.#member.offered(impulse);
+  }
+
   publish(
     synapse: NatsSynapse,
-    { bytes, label }: Impulse,
-    marks: Marks | undefined,
+    impulse: Impulse,
+    givenMarks: Marks | undefined,
     reply: string | undefined,
   ): void {
+    const { bytes, label } = impulse;
+    const isDelivered = this.#member?.isOwnJob(impulse) === false;
+    const marks = isDelivered ? this.#withClient(givenMarks, bytes.length) : givenMarks;
     const hasRoom =
       bytes.length + idBlockByteCount + marksByteCount(marks) <= this.#link.messageBytesMax;
     const isPlain = label !== undefined && marks === undefined && reply === undefined;
@@ -104,6 +134,12 @@ export class CoreDataPlane implements DataPlane {
     });
     const byteCount = frameBytes + subject.length + headers.length + bytes.length;
     this.#link.publish(subject, bytes, publishOptionsOf(headers, reply), byteCount);
+  }
+
+  #withClient(marks: Marks | undefined, byteCount: number): Marks | undefined {
+    const all = { ...marks, client: this.client };
+    const roomBytes = this.#link.messageBytesMax - bareIdBlockByteCount - byteCount;
+    return marksByteCount(all) <= roomBytes ? all : marks;
   }
 
   /** Always false: core NATS does not track sent messages. */
@@ -121,21 +157,32 @@ export class CoreDataPlane implements DataPlane {
 
   /** See `Requests`. */
   hearAll(topic: string): () => void {
-    if (this.#group === undefined) return () => {};
-    const ungrouped = this.#ungrouped.get(topic) ?? this.#subscribeUngrouped(topic);
+    return this.#member === undefined ? () => {} : this.#useUngrouped(this.#ungrouped, topic);
+  }
+
+  #subscribeState(topic: string): Subscription {
+    const end = this.#useUngrouped(this.#forStates, topic);
+    return new Registration(end, () => this.#link.flushed().catch(() => {}));
+  }
+
+  /** @returns A function that ends the use. */
+  #useUngrouped(byTopic: Map<string, UngroupedSubscription>, topic: string): () => void {
+    const ungrouped =
+      byTopic.get(topic) ?? this.#subscribeUngrouped(topic, byTopic === this.#forStates);
+    byTopic.set(topic, ungrouped);
     ungrouped.userCount += 1;
     return () => {
       ungrouped.userCount -= 1;
       if (ungrouped.userCount > 0) return;
-      this.#ungrouped.delete(topic);
+      byTopic.delete(topic);
       void this.#link.unsubscribe(ungrouped.subscription);
     };
   }
 
-  #subscribeUngrouped(topic: string): UngroupedSubscription {
-    const subscription = this.#subscribe(topic, undefined);
+  /** @param isOptional True for the states, which otherwise get the member's share, and snapshots. */
+  #subscribeUngrouped(topic: string, isOptional: boolean): UngroupedSubscription {
+    const subscription = this.#subscribe(topic, undefined, isOptional);
     const ungrouped = { subscription, userCount: 0, isInEffect: false };
-    this.#ungrouped.set(topic, ungrouped);
     void this.#overlapFilter.during(this.#awaitEffect(ungrouped));
     return ungrouped;
   }
@@ -146,12 +193,17 @@ export class CoreDataPlane implements DataPlane {
     ungrouped.isInEffect = true;
   }
 
-  #subscribe(target: TopicPattern, queue: string | undefined): NatsSubscription {
+  #subscribe(
+    target: TopicPattern,
+    queue: string | undefined,
+    isOptional = false,
+  ): NatsSubscription {
     const subject = this.#subjects.of(target);
     const synapseOf = this.#synapsesOf(target);
     const subscription: NatsSubscription = {
       subject,
       queue,
+      isOptional,
       callback: (error, message) => {
         // The link reports errors.
         if (error !== null) return;
@@ -159,6 +211,10 @@ export class CoreDataPlane implements DataPlane {
         if (typeof synapse === "object") this.#receive(synapse, subscription, message);
       },
     };
+    if (queue !== undefined) {
+      if (this.#hasLeft) return subscription;
+      this.#grouped.add(subscription);
+    }
     this.#link.subscribe(subscription);
     return subscription;
   }
@@ -185,16 +241,15 @@ export class CoreDataPlane implements DataPlane {
   }
 
   #receive(synapse: NatsSynapse, subscription: NatsSubscription, message: ReceivedMessage): void {
-    if (!this.#accepts(synapse, subscription)) return;
+    const member = this.#member;
+    if (member === undefined && !this.#isFirst(synapse, subscription)) return;
     try {
-      const arrival = arrivalOf(message, synapse.topicHash, Boolean(message.reply));
-      if (this.#overlapFilter.isDuplicate(synapse.topic, arrival.label, subscription)) return;
-      const { bytes, notes } = arrival;
-      if (notes?.call !== undefined) this.#owner.called?.(synapse.topic, bytes, notes);
-      // Behind a bridge it would be a plain message, which every responder executes.
-      const isNative = notes?.isRequest === true && (arrival.label ?? notes.call) === undefined;
-      const call = isNative ? Uint8Array.of(callRoles.native) : undefined;
-      synapse.backlog.take(call ? { ...arrival, notes: { ...notes, call } } : arrival);
+      if (member === undefined) {
+        const arrival = this.#admit(synapse, subscription, read(synapse, message));
+        if (arrival !== undefined) synapse.backlog.take(arrival);
+      } else if (!this.#isEcho(synapse, message)) {
+        this.#receiveAsMember(member, synapse, subscription, read(synapse, message));
+      }
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       synapse.dropped("malformed", 1, cause);
@@ -202,13 +257,59 @@ export class CoreDataPlane implements DataPlane {
   }
 
   /** Whether to accept a message from this subscription. Other subscriptions may deliver it too. */
-  #accepts(synapse: NatsSynapse, subscription: NatsSubscription): boolean {
-    if (this.#group === undefined) {
-      return subscription.isEnding === true || this.#subscriptions.isFirst(subscription, synapse);
+  #isFirst(synapse: NatsSynapse, subscription: NatsSubscription): boolean {
+    return subscription.isEnding === true || this.#subscriptions.isFirst(subscription, synapse);
+  }
+
+  #isEcho({ topicHash }: NatsSynapse, { headers }: ReceivedMessage): boolean {
+    return headerIn(headers, clientHeaderName) === this.client && !isCopied(headers, topicHash);
+  }
+
+  /** The server gives a message to one subscription of the group, and to each one outside it. */
+  #receiveAsMember(
+    member: GroupMember,
+    synapse: NatsSynapse,
+    subscription: NatsSubscription,
+    arrival: Arrival,
+  ): void {
+    const { topic, backlog } = synapse;
+    const [ungrouped, forStates] = [this.#ungrouped.get(topic), this.#forStates.get(topic)];
+    const isOwn = member.hasPublished(arrival.label);
+    if (subscription.queue !== undefined) {
+      if (ungrouped?.isInEffect === true && !isOwn) return;
+      const hasStateCopy =
+        ungrouped === undefined && forStates !== undefined && !forStates.subscription.refusal;
+      const job = this.#admit(synapse, subscription, arrival);
+      if (job !== undefined) backlog.take(member.jobOf(job, hasStateCopy));
+      return;
     }
-    // The server gives a message to only one subscription of a queue group.
-    const ungrouped = this.#ungrouped.size > 0 ? this.#ungrouped.get(synapse.topic) : undefined;
-    return ungrouped?.isInEffect !== true || ungrouped.subscription === subscription;
+    if (isOwn) return;
+    if (subscription === ungrouped?.subscription) {
+      const admitted = this.#admit(synapse, subscription, arrival);
+      if (admitted !== undefined) backlog.take(admitted);
+    } else if (subscription === forStates?.subscription && ungrouped === undefined) {
+      backlog.take(stateCopyOf(arrival));
+    }
+  }
+
+  /**
+   * Passes on the call frames of a message.
+   * @returns What the subscribers get; undefined for a duplicate.
+   * @throws {PeerError} if the call mark is malformed.
+   */
+  #admit(
+    { topic }: NatsSynapse,
+    subscription: NatsSubscription,
+    arrival: Arrival,
+  ): Arrival | undefined {
+    const { bytes, label, notes } = arrival;
+    if (this.#overlapFilter.isDuplicate(topic, label, subscription)) return undefined;
+    if (notes?.call !== undefined) this.#owner.called?.(topic, bytes, notes);
+    // Behind a bridge it would be a plain message, which every responder executes.
+    const isNative = notes?.isRequest === true && (label ?? notes.call) === undefined;
+    return isNative
+      ? { ...arrival, notes: { ...notes, call: Uint8Array.of(callRoles.native) } }
+      : arrival;
   }
 
   inEffect(): Promise<void> {
@@ -224,16 +325,34 @@ export class CoreDataPlane implements DataPlane {
    * `unconfirmed`. Resolves immediately while disconnected.
    */
   async flushed(): Promise<void> {
-    if (this.#link.isConnected) await this.#link.flushed();
+    if (!this.#link.isConnected) return;
+    await this.#link.flushed();
+    // The library reports each denial that preceded the PONG in a later microtask. This follows all.
+    await new Promise((resolve) => process.nextTick(resolve));
   }
 
-  /** Does nothing: core NATS cannot redeliver, so all received messages are processed here. */
-  drain(): undefined {
-    return undefined;
+  /** Core NATS cannot redeliver, so a member of a group processes all jobs that it has received. */
+  drain(endsMs: number, sent: () => Promise<void>): Wait {
+    return this.#member?.drain(endsMs, sent, () => this.#leave());
+  }
+
+  async #leave(): Promise<void> {
+    this.#hasLeft = true;
+    if (this.#grouped.size === 0) return;
+    // A job that is still buffered must precede the UNSUB.
+    this.#link.writeBuffered();
+    // Unlike the link's flush, the library's drain does not settle if the connection breaks.
+    for (const subscription of this.#grouped) void this.#link.unsubscribe(subscription);
+    await this.#link.flushed().catch(() => {});
   }
 
   /** Does nothing: the link waits for messages in flight. */
   close(): Promise<number> {
     return Promise.resolve(0);
   }
+}
+
+/** @throws {PeerError} if the id is invalid. */
+function read({ topicHash }: NatsSynapse, message: ReceivedMessage): Arrival {
+  return arrivalOf(message, topicHash, Boolean(message.reply));
 }

@@ -55,9 +55,10 @@ export interface DataPlane {
   readonly subscribeState?: SubscribeState | undefined;
   /**
    * Called when closing begins: takes no further message that another program can process.
+   * @param sent Resolves when the send queue has passed on its present messages.
    * @returns A promise while handlers finish the ones that it has, at most until `endsMs`.
    */
-  drain(endsMs: number): Wait;
+  drain(endsMs: number, sent: () => Promise<void>): Wait;
   /**
    * Waits for messages in flight in both directions, at most until `lingerOver`.
    * @returns How many messages may not have arrived.

@@ -238,7 +238,11 @@ export class NatsLink {
   #subscriptionDenied(subject: string, cause: Error): void {
     const what = `the NATS server does not let this client subscribe to ${subject}`;
     const refusal = new TransportError(explain(what, cause), { cause, details: { subject } });
-    const refused = [...this.#subscriptions].filter((each) => each.subject === subject);
+    // A server may permit a subject only in a queue group, and its error names a denied group.
+    const isOfGroup = cause.message.includes('" using queue "');
+    const refused = [...this.#subscriptions].filter(
+      (each) => each.subject === subject && (isOfGroup || each.queue === undefined),
+    );
     for (const each of refused) each.refusal = refusal;
     const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
     // A program works without optional, control and service discovery subscriptions.
@@ -314,6 +318,11 @@ export class NatsLink {
     if (!this.#isConnected) return;
     this.#shortWriter?.flush();
     this.#connection?.publish(subject, payload, options);
+  }
+
+  /** Passes the short messages of this tick to the client library, ahead of later commands. */
+  writeBuffered(): void {
+    this.#shortWriter?.flush();
   }
 
   /** Subscribes on this connection and all later ones. */

@@ -104,7 +104,7 @@ test("at QoS 1, a denied message is counted once, and later ones pass", async ()
   await client.subscribeAsync("open/#");
   await plexus.transmit(Count, 1);
   await plexus.transmitRaw("open.a", Uint8Array.of(1));
-  await plexus.flush();
+  await expect(plexus.flush()).rejects.toThrow("has been refused");
   expect(ganglion.statsOf(Count).dropped.refused).toBe(1);
   expect(incidents).toMatchObject([{ message: expect.stringContaining("Not authorized") }]);
   await expect.poll(() => packets.length).toBe(1);

@@ -106,7 +106,7 @@ test("a late subscriber gets the state, withdrawals, and staleness; nothing is r
   expect(packets.filter(({ retain }) => retain)).toEqual([]);
 });
 
-test("a group shares the messages, and a member handles its own message once", async () => {
+test("a group shares the messages, including those of its members", async () => {
   const { url } = await startMosquitto();
   const members = [await join(`${url}?group=workers`), await join(`${url}?group=workers`)];
   const [first, second] = await Promise.all(members.map(countsAt));
@@ -115,9 +115,8 @@ test("a group shares the messages, and a member handles its own message once", a
   await expect.poll(() => first.length + second.length).toBe(20);
   expect([first.length, new Set([...first, ...second]).size]).toEqual([10, 20]);
   for (const count of [100, 101]) await members[0].plexus.transmit(Count, count);
-  await members[0].plexus.flush();
-  await members[0].plexus.flush();
-  expect(first.slice(10)).toEqual([100, 101]);
+  await expect.poll(() => [...first.slice(10), ...second.slice(10)].sort()).toEqual([100, 101]);
+  expect([first.length, second.length]).toEqual([11, 11]);
   expect(members.flatMap(({ incidents }) => incidents)).toEqual([]);
 });
 
