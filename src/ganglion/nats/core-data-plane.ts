@@ -9,6 +9,7 @@ import { Origin } from "../../core/impulse-id.ts";
 import type { DropReason } from "../../core/incident.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
+import { afterMicrotasks } from "../../io/after-microtasks.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { PeerError } from "../../util/errors.ts";
@@ -327,8 +328,8 @@ export class CoreDataPlane implements DataPlane {
   async flushed(): Promise<void> {
     if (!this.#link.isConnected) return;
     await this.#link.flushed();
-    // The library reports each denial that preceded the PONG in a later microtask. This follows all.
-    await new Promise((resolve) => process.nextTick(resolve));
+    // The library reports each denial that preceded the PONG in a later microtask.
+    await afterMicrotasks();
   }
 
   /** Core NATS cannot redeliver, so a member of a group processes all jobs that it has received. */

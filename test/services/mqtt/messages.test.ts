@@ -115,7 +115,9 @@ test("a group shares the messages, including those of its members", async () => 
   await expect.poll(() => first.length + second.length).toBe(20);
   expect([first.length, new Set([...first, ...second]).size]).toEqual([10, 20]);
   for (const count of [100, 101]) await members[0].plexus.transmit(Count, count);
-  await expect.poll(() => [...first.slice(10), ...second.slice(10)].sort()).toEqual([100, 101]);
+  await expect
+    .poll(() => new Set([...first.slice(10), ...second.slice(10)]))
+    .toEqual(new Set([100, 101]));
   expect([first.length, second.length]).toEqual([11, 11]);
   expect(members.flatMap(({ incidents }) => incidents)).toEqual([]);
 });

@@ -1,16 +1,23 @@
 /** Queue groups, and the flush of core NATS after a denied message. */
-import { expect, test } from "vitest";
+import { serveHttp } from "plexo/http";
+import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { NatsGanglion } from "../../../src/ganglion/nats.ts";
 import { Namespace, Neuron } from "../../../src/index.ts";
 import { TestShell } from "../../support/cli/shell.ts";
-import { testGroups } from "../../support/group-cases.ts";
+import { expectSharingWithRelease, testGroups } from "../../support/group-cases.ts";
 import { openPlexus } from "../../support/joined.ts";
 import { connect, startServer } from "./server.ts";
 
 testGroups(async () => {
   const { address } = await startServer();
   return (group) => new NatsGanglion({ servers: [address], group });
+});
+
+test("a member shares its jobs with one of plexo 0.3", async () => {
+  const { address } = await startServer();
+  const ganglion = new NatsGanglion({ servers: [address], group: "workers" });
+  await expectSharingWithRelease(`nats://${address}?group=workers`, ganglion);
 });
 
 function startGuardedServer() {
@@ -50,4 +57,22 @@ test("plexo send fails if the server denies the message", async () => {
   const { address } = await startGuardedServer();
   const run = await new TestShell().run("send", "vault.A.json", "1", "--via", `nats://${address}`);
   expect(run).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("(1 refused)") });
+});
+
+test("the HTTP gateway fails if the server denies the message", async () => {
+  const Secret = new Neuron("Secret", new Namespace("vault"), jsonCodec());
+  const server = await startGuardedServer();
+  const join = async () => openPlexus({ ganglia: [(await connect(server)).ganglion] });
+  const [plexus, subscriber] = [await join(), await join()];
+  await subscriber.react(Secret, () => {}).ready;
+  const gateway = await serveHttp(plexus, "http://127.0.0.1:0?bind");
+  onTestFinished(() => gateway.close());
+  const response = await fetch(`${gateway.url}/topics/${Secret.name}`, {
+    method: "POST",
+    body: "1",
+  });
+  expect(await response.json()).toMatchObject({
+    status: 502,
+    detail: expect.stringContaining("has been refused"),
+  });
 });

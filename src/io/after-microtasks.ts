@@ -1,0 +1,6 @@
+/** Waits for the microtask queue without a pass through the event loop. */
+
+/** Resolves when the queue is empty. Call it from a microtask, such as after an `await`. */
+export function afterMicrotasks(): Promise<void> {
+  return new Promise((resolve) => process.nextTick(resolve));
+}
