@@ -1,5 +1,6 @@
 /** What a user may not do: it is counted or reported, whatever the name, and nobody waits for it. */
 import { describe, expect, test } from "vitest";
+import { TransportError } from "../../../src/index.ts";
 import { countNeuron } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
@@ -23,11 +24,11 @@ function serverWith(permissions: string): Promise<NatsServer> {
 const oddNames = ['dev.Say"hi".json', "dev.back\\slash.json", "dev.\u{1FAE9}.json"];
 
 describe.each(["dev.Plain.json", ...oddNames])("%s", (topic) => {
-  test("is counted if it may not be sent, and flush does not wait for it", async () => {
+  test("is counted if it may not be sent, and flush rejects", async () => {
     const server = await serverWith('publish: { deny: "dev.>" }');
     for (const { ganglion } of [await connect(server, brewer), await join(server, {}, brewer)]) {
       await ganglion.transmitRaw(topic, new Uint8Array());
-      await ganglion.flush();
+      await expect(ganglion.flush()).rejects.toThrow(TransportError);
       await until("it is counted", () => ganglion.stats().dropped.refused !== undefined);
       expect(ganglion.stats().dropped).toEqual({ refused: 1 });
     }

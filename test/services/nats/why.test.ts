@@ -32,7 +32,8 @@ test.each([
   );
   office?.react(Temperature, () => {}).ready.catch(() => {});
   await cellar?.transmit(Temperature, 11);
-  await cellar?.flush();
+  const [flush] = await Promise.allSettled([cellar?.flush()]);
+  expect(flush.status).toBe(act === "publish" ? "rejected" : "fulfilled");
   await expect
     .poll(async () => (await findingsOf(topic, url))[0])
     .toMatchObject({ cause: "permission", state: "wrong", text: `${text} ${topic}` });
