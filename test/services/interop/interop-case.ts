@@ -36,15 +36,14 @@ export const roles: Readonly<Record<Transport, readonly [string, string]>> = {
 
 const transports: readonly Transport[] = ["pair", "pubsub"];
 const forms: readonly FormName[] = ["json", "json-alias", "string", "pickle"];
+const laterReleases = ["released-0.2", "released-0.3", "released-0.4"] as const;
 const acts: readonly Act[] = ["sender", "responder"];
 
 /** Every plot with every two peers in every suitable setting. */
 export function casesOf(peers: readonly Peer[]): readonly InteropCase[] {
   // One codec is enough for the later releases. The first release is also tested with text.
   const settings = settingsOf(peers).filter(
-    (setting) =>
-      setting.form === "json" ||
-      !(takesPart("released-0.2", setting) || takesPart("released-0.3", setting)),
+    (setting) => setting.form === "json" || !laterReleases.some((name) => takesPart(name, setting)),
   );
   return settings.flatMap((setting) =>
     plots.filter((plot) => plot.suits(setting)).map((plot) => ({ setting, plot })),

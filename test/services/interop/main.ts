@@ -44,6 +44,7 @@ const setUps = {
   released: () => setUpReleased("released"),
   "released-0.2": () => setUpReleased("released-0.2"),
   "released-0.3": () => setUpReleased("released-0.3"),
+  "released-0.4": () => setUpReleased("released-0.4"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,

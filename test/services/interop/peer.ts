@@ -20,6 +20,7 @@ export interface Peer {
     | "released"
     | "released-0.2"
     | "released-0.3"
+    | "released-0.4"
     | "original"
     | "pyzmq"
     | "rust";

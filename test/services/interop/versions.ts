@@ -8,7 +8,7 @@ import type { NatsServerProgram } from "../../support/set-up/nats-server.ts";
 import type { Playable } from "./playable.ts";
 import { programOfReleased } from "./set-up/released.ts";
 
-export type Version = "ours" | "released" | "released-0.2" | "released-0.3";
+export type Version = "ours" | "released" | "released-0.2" | "released-0.3" | "released-0.4";
 type Transport = "pair" | "pubsub" | "multicast" | "nats" | "mqtt" | "websocket";
 
 /** A server is undefined if it could not be set up. */
@@ -40,7 +40,7 @@ export function onEachTransport(
 ): readonly Playable[] {
   const transports: Transport[] = ["pair", "pubsub", "multicast"];
   if (servers.nats !== undefined) transports.push("nats");
-  if (release === "released-0.3") {
+  if (release === "released-0.3" || release === "released-0.4") {
     transports.push("websocket");
     if (servers.mosquitto !== undefined) transports.push("mqtt");
   }

@@ -60,6 +60,8 @@ export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Pla
     ...cases(old, "ours asks ours, and the first release reports no incidents", playFirstRelease),
     ...casts("released-0.3"),
     ...(isQuick ? [] : bridges("released-0.3")),
+    ...casts("released-0.4"),
+    ...(isQuick ? [] : bridges("released-0.4")),
   ];
 }
 

@@ -9,6 +9,7 @@ const releases = {
   released: { commit: "6e1bd76", description: "the first release of this package" },
   "released-0.2": { commit: "e1bdc62a", description: "release 0.2.0 of this package" },
   "released-0.3": { commit: "4bf95755", description: "release 0.3.0 of this package" },
+  "released-0.4": { commit: "ef526646", description: "release 0.4.0 of this package" },
 } as const;
 
 type Release = keyof typeof releases;
