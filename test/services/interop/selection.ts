@@ -12,14 +12,20 @@ export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropC
     .filter(({ setting }) => [setting.sender.name, setting.responder.name].includes("ours"))
     .map((each) => ({ each, missing: combinationsOf(each) }));
   const selected = new Set<InteropCase>();
-  while (candidates.some(({ missing }) => missing.length > 0)) {
-    const best = candidates.reduce((one, other) =>
-      other.missing.length > one.missing.length ? other : one,
-    );
-    const covered = new Set(best.missing);
-    selected.add(best.each);
-    for (const candidate of candidates) {
-      candidate.missing = candidate.missing.filter((combination) => !covered.has(combination));
+  // The cases of 0.4 are picked last, so that they displace no case of another peer.
+  const preferred = candidates.filter(({ each: { setting } }) =>
+    [setting.sender, setting.responder].every(({ name }) => name !== "released-0.4"),
+  );
+  for (const pool of [preferred, candidates]) {
+    while (pool.some(({ missing }) => missing.length > 0)) {
+      const best = pool.reduce((one, other) =>
+        other.missing.length > one.missing.length ? other : one,
+      );
+      const covered = new Set(best.missing);
+      selected.add(best.each);
+      for (const candidate of candidates) {
+        candidate.missing = candidate.missing.filter((combination) => !covered.has(combination));
+      }
     }
   }
   return all.filter((each) => selected.has(each));
