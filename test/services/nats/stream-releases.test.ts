@@ -216,7 +216,10 @@ describe.each([
   });
 });
 
-test.each([["current", "0.4"]] as const)(
+test.each([
+  ["current", "0.4"],
+  ["0.4", "current"],
+] as const)(
   "the dead letters of two services of %s reach a program of %s without a stream",
   async (workerVersion, subscriberVersion) => {
     const shop = await openShop();
