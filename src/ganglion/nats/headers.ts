@@ -33,6 +33,8 @@ const messageIdLineByteCount = 13 + 32 + 1 + 2;
  */
 const expectedStreamHeaderName = "Nats-Expected-Stream";
 const noStream = ".";
+/** Only a dead letter has this header. */
+export const attemptsHeaderName = "Plexo-Attempts";
 const slabBytes = 256 * idBlockByteCount;
 
 /** Writes header blocks. Most contain only an id, and need no string or headers object. */
@@ -223,5 +225,7 @@ export function arrivalOf(
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
   const valuesOf = (name: string): string[] => headers.values(name, anyCase);
-  return readArrival(bytes, valuesOf, isCopied(headers, topicHash), isRequest);
+  const arrival = readArrival(bytes, valuesOf, isCopied(headers, topicHash), isRequest);
+  // A dead letter of plexo 0.4 or earlier has the id of its original, and would pass for a duplicate.
+  return headers.has(attemptsHeaderName) ? { ...arrival, label: undefined } : arrival;
 }

@@ -11,7 +11,13 @@ import {
 } from "../../../protocol/nats-headers.ts";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import { sentAtHeaderName } from "../../brokered/sent-at-header.ts";
-import { headerIn, isCopied, type ReceivedMessage, traceStateIn } from "../headers.ts";
+import {
+  attemptsHeaderName,
+  headerIn,
+  isCopied,
+  type ReceivedMessage,
+  traceStateIn,
+} from "../headers.ts";
 
 const causeBytesMax = 1_024;
 const begin = "NATS/1.0\r\n";
@@ -46,7 +52,7 @@ export function deadLetterHeaders(
   const own = isCopied(headers, topicHashOf(topic)) ? undefined : headers;
   // The most important first.
   add("Nats-Msg-Id", id);
-  add("Plexo-Attempts", `${attempts}`);
+  add(attemptsHeaderName, `${attempts}`);
   const causeRoom = room - "Plexo-Cause: \r\n".length;
   // On one line, because a line feed would begin another header.
   add("Plexo-Cause", cut(onOneLine(cause), Math.min(causeBytesMax, causeRoom)));

@@ -18,7 +18,6 @@ import { InFlight, type InFlightParts } from "./in-flight.ts";
 import type { RunningJob } from "./job-queue.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { PendingAck } from "./pending-ack.ts";
-import { deadLetterPart } from "./provisioner.ts";
 import type { StoredMessage } from "./stored-message.ts";
 
 /**
@@ -111,10 +110,8 @@ export class StreamReceiver {
     hasStateConsumer: boolean,
   ): RunningJob | undefined {
     const { topic, topicHash } = synapse;
-    const { bytes, label, notes } = arrivalOf(message, topicHash);
+    const { bytes, label: id, notes } = arrivalOf(message, topicHash);
     const { service, attemptsMax } = this.#options;
-    // The dead letters of plexo 0.4 and earlier have the id of their original.
-    const id = topic.startsWith(`${deadLetterPart}.`) ? undefined : label;
     const isOwn = this.#isOwn(id);
     const isForwarded =
       id !== undefined && this.#forwarded.size > 0 && this.#forwarded.has(messageIdOf(topic, id));
