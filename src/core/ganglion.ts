@@ -20,14 +20,14 @@ export interface TransmitOptions {
   /** Aborts the wait for room in a full queue. The message is then dropped and counted. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * How long to wait for room in a full queue, and with `confirm: true` for the stream, in
-   * milliseconds. Default: `sendTimeoutMs`.
+   * How long to wait for room in a full queue, and for a stream (see `confirm`), in milliseconds.
+   * Default: `sendTimeoutMs`.
    */
   readonly timeoutMs?: number | undefined;
   /**
    * With `true`, the call resolves only when a NATS stream has stored the message, and otherwise
-   * rejects. With `false`, it resolves when the message is queued. Default: it waits for the stream,
-   * without a timeout, while the plexus runs a job of a service.
+   * rejects. With `false`, it resolves when the message is queued. Default: while the plexus runs
+   * a job of a service, it waits for the stream, and only a `timeoutMs` of the call limits that.
    */
   readonly confirm?: boolean | undefined;
   /**

@@ -46,6 +46,8 @@ export interface Patience {
   readonly signal?: AbortSignal | undefined;
   /** @internal See `TransmitOptions`. */
   readonly confirm?: boolean | undefined;
+  /** @internal How long to wait for a stream. Default: forever. */
+  readonly confirmTimeoutMs?: number | undefined;
   /** @internal See `TransmitOptions`. */
   readonly idempotencyKey?: string | undefined;
 }

@@ -75,7 +75,9 @@ export function patienceOf(
   const { timeoutMs = defaults.timeoutMs, signal, confirm, idempotencyKey } = options;
   if (timeoutMs !== undefined) checkMilliseconds("timeoutMs", timeoutMs);
   if (idempotencyKey !== undefined) checkKey(idempotencyKey);
-  return { timeoutMs, signal, confirm, idempotencyKey };
+  // By default, a job outlasts an outage, instead of using up its attempts.
+  const confirmTimeoutMs = confirm === true ? timeoutMs : options.timeoutMs;
+  return { timeoutMs, signal, confirm, confirmTimeoutMs, idempotencyKey };
 }
 
 /** An empty key is mostly a missing one, and would make all such messages duplicates. */

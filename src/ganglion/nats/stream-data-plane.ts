@@ -222,7 +222,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       return;
     }
     if (!this.#hasCheckedConsumers) void this.#warnIfNoConsumers();
-    const { idempotencyKey, isIndependent } = this.confirmations.of(impulse) ?? {};
+    const { idempotencyKey, isIndependent, mustBeKept } = this.confirmations.of(impulse) ?? {};
     const messageId =
       idempotencyKey === undefined
         ? label && messageIdOf(topic, label)
@@ -233,6 +233,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       payload: bytes,
       headers: this.#writer.writeWithin(roomBytes, { label, topicHash, marks, messageId }),
       isIndependent,
+      mustBeKept,
       settled: (cause) => {
         if (cause !== undefined) this.#owner.refused(synapse, cause);
         this.confirmations.settle(impulse, cause);
@@ -492,7 +493,12 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     this.#receiver.inFlight.recall();
     await Promise.race([Promise.all(consumers.map((consumer) => consumer.drain())), lingerOver]);
     await Promise.race([this.#receiver.inFlight.idle(), lingerOver]);
-    this.#receiver.inFlight.close();
+    const unfinishedCount = this.#receiver.inFlight.close();
+    if (unfinishedCount === 0 || this.#options.service === undefined) return;
+    const message =
+      `close has returned unfinished jobs (${unfinishedCount}), which another worker will repeat; ` +
+      "set lingerMs above the duration of the longest job";
+    this.#owner.report({ kind: "slow-handler", message });
   }
 
   async close(lingerOver: Promise<void>): Promise<number> {

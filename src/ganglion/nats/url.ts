@@ -13,10 +13,13 @@ import {
   warnOfWord,
   withoutUndefined,
 } from "../url-parameters.ts";
-import { type NatsOptions, natsLimitTable } from "./options.ts";
+import { type NatsOptions, type NatsStreamOptions, natsLimitTable } from "./options.ts";
 
 /** Options for `nats://`. */
-export type OpenNatsOptions = Omit<NatsOptions, "servers">;
+export type OpenNatsOptions = Omit<NatsOptions, "servers" | "stream"> & {
+  /** The URL's `stream=` can give the name instead. */
+  readonly stream?: Partial<NatsStreamOptions> | undefined;
+};
 
 export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
   schemes: ["nats"],
@@ -28,16 +31,23 @@ export const natsUrls: GanglionUrls<"nats", OpenNatsOptions, NatsGanglion> = {
     ?waitForServer               waits for a server that is not running yet`,
   async make(url, options) {
     const { options: ofUrl, isTlsOff, passwordFile } = readNatsUrl(url);
-    checkOptions<OpenNatsOptions>("openGanglion", options, natsLimitTable);
+    checkOptions("openGanglion", options as Omit<NatsOptions, "servers">, natsLimitTable);
     const { NatsGanglion } = await import("../nats.ts");
     if (isTlsOff && options.tls !== undefined) {
       throw urlError(url, "it has tls=false, but the option tls requires TLS; remove one of them");
     }
     // Merge, because a URL can set only some of the TLS options.
     const tls = ofUrl.tls && { tls: { ...options.tls, ...ofUrl.tls } };
-    const stream = ofUrl.stream && { stream: { ...options.stream, ...ofUrl.stream } };
+    // The ganglion refuses a stream without a name.
+    const stream = (ofUrl.stream ?? options.stream) && { ...options.stream, ...ofUrl.stream };
     const login = passwordFile !== undefined && { password: await readPassword(passwordFile) };
-    return new NatsGanglion({ ...options, ...ofUrl, ...tls, ...stream, ...login });
+    return new NatsGanglion({
+      ...options,
+      ...ofUrl,
+      ...tls,
+      ...login,
+      stream: stream as NatsStreamOptions | undefined,
+    });
   },
   hasSubjects: true,
 };

@@ -13,6 +13,8 @@ export interface Expectation {
   readonly idempotencyKey?: string | undefined;
   /** See `Queued`. */
   readonly isIndependent?: boolean | undefined;
+  /** See `StreamMessage`. */
+  readonly mustBeKept?: boolean | undefined;
   /** Called when the stream has stored the message, or with a cause if it has not. */
   readonly settle?: ((cause?: unknown) => void) | undefined;
 }
@@ -75,7 +77,7 @@ export class Confirmations {
     const {
       confirm: isRequested = false,
       idempotencyKey,
-      timeoutMs = Number.POSITIVE_INFINITY,
+      confirmTimeoutMs: timeoutMs = Number.POSITIVE_INFINITY,
       signal,
     } = patience;
     const { topic } = impulse;
@@ -84,8 +86,7 @@ export class Confirmations {
         const what = `the stream has not confirmed a message of ${topic} within ${timeoutMs} ms`;
         reject(unconfirmedError(`${what}; it may still be stored`, topic));
       };
-      // A job outlasts an outage, instead of using up its attempts.
-      const hasLimit = isRequested && timeoutMs < Number.POSITIVE_INFINITY;
+      const hasLimit = timeoutMs < Number.POSITIVE_INFINITY;
       const timer = hasLimit ? systemClock.startTimer(timeoutMs, timedOut) : undefined;
       const stopListening = signal && onAbort(signal, () => reject(signal.reason));
       const settle = (cause?: unknown): void => {
@@ -98,7 +99,12 @@ export class Confirmations {
       };
       // The results of a single job keep their order, even if its handler does not await each.
       const isIndependent = isRequested || jobCount > 1;
-      this.#expected.set(impulse, { idempotencyKey, isIndependent, settle });
+      this.#expected.set(impulse, {
+        idempotencyKey,
+        isIndependent,
+        mustBeKept: isRequested,
+        settle,
+      });
     });
   }
 }

@@ -158,11 +158,16 @@ export class InFlight {
     if (this.#isClosing && this.#pending.size === this.#returnedCount) this.#idle.open();
   }
 
-  /** NAKs all unfinished messages in order of arrival, so that other programs get them. */
-  close(): void {
+  /**
+   * NAKs all unfinished messages in order of arrival, so that other programs get them.
+   * @returns How many of them were still being processed.
+   */
+  close(): number {
+    const runningCount = Math.max(0, this.#pending.size - this.#returnedCount);
     for (const { message } of this.#pending.values()) message.nak();
     this.#pending.clear();
     this.#progressAlarm.set(undefined);
+    return runningCount;
   }
 
   #end(pending: PendingAck, outcome: Outcome): void {

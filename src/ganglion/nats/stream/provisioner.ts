@@ -49,6 +49,8 @@ export class StreamProvisioner {
   #sizeLimit = new MessageSizeLimit();
   #mayRefuse = false;
   #isOwn = false;
+  /** With interest retention: the subjects, of those in use, that have a durable consumer. */
+  readonly #awaitedSubjects = new Set<string>();
   /**
    * The subjects being added. They are added one by one, or the updates would overwrite each other.
    */
@@ -86,6 +88,7 @@ export class StreamProvisioner {
    */
   async open(manager: JetStreamManager): Promise<void> {
     this.#manager = manager;
+    this.#awaitedSubjects.clear();
     const { name } = this.#options;
     const config = (await this.#find()) ?? (await this.#create(manager));
     const { all } = this.#subjects;
@@ -197,6 +200,33 @@ export class StreamProvisioner {
     if (this.#state.retention !== "interest") return false;
     const info = await this.#manager?.streams.info(this.#options.name);
     return info?.state.consumer_count === 0;
+  }
+
+  /** False if the stream may ack a message of the subject and discard it; `findInterest` tells. */
+  isKnownToKeep(subject: string): boolean {
+    return this.#state.retention !== "interest" || this.#awaitedSubjects.has(subject);
+  }
+
+  /**
+   * Whether a consumer waits for the subject. True also if that cannot be found out, for example
+   * because this user may not list consumers.
+   */
+  async findInterest(subject: string): Promise<boolean> {
+    if (findDivertingTransform(this.#rules, subject) !== undefined) return true;
+    let hasInterest = false;
+    try {
+      for await (const { config } of this.#manager?.consumers.list(this.#options.name) ?? []) {
+        const filters = config.filter_subjects ?? [config.filter_subject || ">"];
+        if (!filters.some((filter) => covers(filter, subject))) continue;
+        hasInterest = true;
+        // Any other consumer ends with its program.
+        if (config.durable_name !== undefined) this.#awaitedSubjects.add(subject);
+      }
+      return hasInterest;
+    } catch {
+      this.#awaitedSubjects.add(subject);
+      return true;
+    }
   }
 
   /** Adds a subject once for all concurrent callers. */

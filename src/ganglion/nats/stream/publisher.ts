@@ -25,6 +25,8 @@ export interface StreamMessage extends Queued {
   readonly payload: Uint8Array;
   /** The whole header block, including the id by which the stream deduplicates the message. */
   readonly headers: Uint8Array;
+  /** True if the message must be refused where the stream would ack it and discard it. */
+  readonly mustBeKept?: boolean | undefined;
   /** Called when the stream has stored the message, or with a cause if it never will. */
   readonly settled: (cause?: Error) => void;
 }
@@ -60,6 +62,8 @@ export class StreamPublisher {
   /** The non-empty queues, by subject. */
   readonly #queues = new Map<string, OrderedQueue<UnackedMessage>>();
   readonly #blocked: BlockedQueues<UnackedMessage>;
+  /** The subjects that send nothing until the server has said whether a consumer waits for them. */
+  readonly #inDoubt = new Set<string>();
   /** True if the stream has unexpectedly refused a message on this connection. */
   #isForcedStrict = false;
   readonly #ackCheck = new Alarm(systemClock, () => this.#checkLateAcks());
@@ -111,13 +115,17 @@ export class StreamPublisher {
     const queue = known ?? new OrderedQueue<UnackedMessage>(subject);
     this.#queues.set(subject, queue);
     this.#count += 1;
-    const { payload, headers, settled } = message;
+    const { payload, headers, mustBeKept, settled } = message;
     const isIndependent = message.isIndependent === true && this.#parts.order !== "strict";
-    const sent = { subject, payload, headers, settled, isIndependent, number: this.#count, queue };
+    const number = this.#count;
+    const sent = { subject, payload, headers, mustBeKept, settled, isIndependent, number, queue };
     this.#unacked.set(sent.number, sent);
     this.#bytes += byteCountOf(message);
     if (this.#unacked.size === 1) this.#ackCheck.set(systemClock.nowMs() + ackCheckMs);
     queue.add(sent);
+    if (mustBeKept === true && !this.#parts.provisioner.isKnownToKeep(subject)) {
+      void this.#checkInterest(subject);
+    }
     if (known === undefined && !this.#parts.provisioner.captures(subject)) {
       queue.hold();
       this.#blocked.addUnknown(queue);
@@ -167,8 +175,29 @@ export class StreamPublisher {
     return size;
   }
 
+  /** Checks before sending, because the stream would also remember the id of a discarded message. */
+  async #checkInterest(subject: string): Promise<void> {
+    if (this.#inDoubt.has(subject)) return;
+    this.#inDoubt.add(subject);
+    const hasInterest = await this.#parts.provisioner.findInterest(subject);
+    this.#inDoubt.delete(subject);
+    const queue = this.#queues.get(subject);
+    if (queue === undefined) return;
+    if (!hasInterest) {
+      const cause = new TransportError(
+        `the stream keeps only messages that a service waits for, and none has subscribed to ${subject}; ` +
+          "start the service once",
+        { details: { subject } },
+      );
+      const refused = queue.messages.filter(({ mustBeKept }) => mustBeKept === true);
+      for (const message of refused) this.#settle(message, cause);
+    }
+    this.#resume(queue);
+  }
+
   /** Sends as many messages as the queue allows now. */
   #sendQueued(queue: OrderedQueue<UnackedMessage>): void {
+    if (this.#inDoubt.has(queue.subject)) return;
     for (;;) {
       const next = queue.next(this.#isStrict);
       if (next === undefined) return;
