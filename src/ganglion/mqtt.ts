@@ -288,8 +288,9 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (synapse.wire.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
-    if (this.#member !== undefined && this.#isShared(impulse)) this.#member.offered(impulse);
-    return this.#outbox.offer(synapse, impulse, patience);
+    const isJob = this.#member !== undefined && this.#isShared(impulse);
+    const paced = isJob ? this.#member?.offered(synapse, impulse, patience) : undefined;
+    return joinWaits(this.#outbox.offer(synapse, impulse, patience), paced);
   }
 
   /** A reading is for the handlers of the member that has read it, and an ungrouped topic for all. */

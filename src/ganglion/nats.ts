@@ -21,7 +21,7 @@ import { checkOptions } from "../util/checks/options.ts";
 import { checkCount } from "../util/checks/ranges.ts";
 import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
-import type { Wait } from "../util/waiting/wait.ts";
+import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import { type Arrival, withoutKeptMarks } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
@@ -326,10 +326,10 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   ): Wait {
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
-    this.#core?.offered(impulse);
+    const paced = this.#core?.offered(synapse, impulse, patience);
     const confirmed = this.#stream?.offered(impulse, patience, this.runningJobCount);
     const queued = this.#outbox.offer(synapse, impulse, patience);
-    if (confirmed === undefined) return queued;
+    if (confirmed === undefined) return joinWaits(queued, paced);
     // If the queue drops the message, the confirmation fails too.
     queued?.catch(() => {});
     return confirmed;

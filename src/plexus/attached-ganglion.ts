@@ -162,8 +162,9 @@ export class AttachedGanglion {
     try {
       return this.#send(impulse, patience);
     } catch (cause) {
+      const isAwaited = patience?.confirm === true && this.confirms(impulse.topic);
+      if (isAwaited || !(cause instanceof ClosedError)) return new TrackedRejection(cause);
       // The ganglion was closed separately, which the sender cannot know.
-      if (!(cause instanceof ClosedError)) return new TrackedRejection(cause);
       recorder.dropped("closed");
       return undefined;
     }

@@ -11,6 +11,7 @@ import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
 import { checkedKey, State, type StateOptions, type StateSource } from "../core/state.ts";
 import type { Subscription } from "../core/subscription.ts";
+import { waitAtMost } from "../ganglion/wait-at-most.ts";
 import { systemClock } from "../io/clock.ts";
 import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import { checkOptions } from "../util/checks/options.ts";
@@ -29,7 +30,6 @@ import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource, unreadable } from "./kept/pending-source.ts";
 import type { Store } from "./kept/store.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
-import { waitAtMost } from "./wait-at-most.ts";
 
 /** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;

@@ -85,6 +85,17 @@ function testOwnJobs(start: StartBroker): void {
     expect([first.stats().dropped, second.stats().dropped]).toEqual([{}, {}]);
   });
 
+  test("a member that publishes faster than its handler works waits, and loses no job", async () => {
+    const member = plexusOf((await start())("workers"));
+    let count = 0;
+    await member.react(Order, async () => {
+      if (++count % 10 === 0) await new Promise((resolve) => setTimeout(resolve, 1));
+    }).ready;
+    await send(member, 6_000);
+    await expect.poll(() => count).toBe(6_000);
+    expect(member.stats().dropped).toEqual({});
+  });
+
   test.each(["before", "after"])(
     "a single member runs a job that directly follows react, %s it has connected",
     async (when) => {
@@ -201,6 +212,25 @@ function testClosing(start: StartBroker): void {
     mayFinish.open();
     await closed;
     await expect.poll(() => invoices).toEqual(numbers(10));
+  });
+
+  test("a job for the group that a member publishes after it has left is reported", async () => {
+    const member = plexusOf((await start())("workers"));
+    const incidents: Incident[] = [];
+    member.on("incident", (incident) => incidents.push(incident));
+    const mayFinish = makeLatch();
+    await valuesAt(member, Invoice);
+    await member.react(Order, async (order) => {
+      await mayFinish.opened;
+      await member.transmit(Invoice, order);
+    }).ready;
+    await send(member, 1);
+    await expect.poll(() => member.statsOf(Order).received).toBe(1);
+    const closed = member.close({ lingerMs: 15_000 });
+    await settle(member);
+    mayFinish.open();
+    await closed;
+    expect(incidents).toMatchObject([{ reason: "unconfirmed", topic: Invoice.name }]);
   });
 
   test("a rolling restart loses no job", async () => {

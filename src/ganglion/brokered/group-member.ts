@@ -5,10 +5,14 @@
 import { audiences, type Receipt } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { type Label, textOfOrigin } from "../../core/impulse-id.ts";
+import type { Patience } from "../../core/queue.ts";
+import { ClosedError } from "../../util/errors.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { closeWithin } from "../linger.ts";
+import { waitAtMost } from "../wait-at-most.ts";
 import type { Arrival } from "./marks.ts";
+import type { BrokeredSynapse } from "./synapse.ts";
 
 /** The receipt that all jobs share. A broker wants no ack for them, so it only counts. */
 class RunningJobs implements Receipt {
@@ -45,19 +49,32 @@ export class GroupMember {
   /** The origins of those messages: the ganglion, and each plexus around it. */
   readonly #ownOrigins = new Set<string>();
   #drained: Wait;
+  #hasLeft = false;
 
   constructor(name: string) {
     this.name = name;
   }
 
-  /** Withholds a message of this program from its handlers. Call it before the message is queued. */
-  offered(impulse: Impulse): void {
+  /**
+   * Withholds a message of this program from its handlers. Call it before the message is queued.
+   * @returns A wait while the handlers are behind with earlier ones, since a broker slows no sender.
+   */
+  offered<Wire>(synapse: BrokeredSynapse<Wire>, impulse: Impulse, patience?: Patience): Wait {
     const { label, source, call, audience } = impulse;
     // With an audience, the message already is the job of another group or service.
-    if (label === undefined || source !== undefined || call !== undefined || audience !== 0) return;
+    if (label === undefined || source !== undefined || call !== undefined || audience !== 0)
+      return undefined;
     impulse.limitTo(audiences.sent);
     this.#ownJobs.add(impulse);
     this.#ownOrigins.add(textOfOrigin(label));
+    if (this.#hasLeft && (synapse.isWantedByPlexus || synapse.receptors.length > 0)) {
+      const cause = new ClosedError(
+        `this program has left the group ${this.name}, so the job runs only if another member is left`,
+      );
+      synapse.dropped("unconfirmed", 1, cause);
+    }
+    const delivered = synapse.backlog.ownDelivered();
+    return delivered && waitAtMost(patience?.timeoutMs ?? Number.POSITIVE_INFINITY, delivered);
   }
 
   /** False if the local subscribers have got the message, so that its echo must be ignored. */
@@ -95,6 +112,7 @@ export class GroupMember {
     this.#drained ??= closeWithin(endsMs, async (lingerOver) => {
       // If this is the only member, its queued jobs need its subscriptions.
       if (this.#ownOrigins.size > 0) await Promise.race([sent().catch(() => {}), lingerOver]);
+      this.#hasLeft = true;
       await Promise.race([leave(), lingerOver]);
       await Promise.race([this.#running.idle(), lingerOver]);
     });

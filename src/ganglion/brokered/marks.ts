@@ -23,7 +23,7 @@ export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
 }
 
 /** Carries the call mark of a request or a reply, in hexadecimal. */
-const callHeaderName = "Plexo-Call";
+export const callHeaderName = "Plexo-Call";
 
 /** Names and values, all in ASCII. */
 export function headersOf(marks: Marks): [string, string][] {

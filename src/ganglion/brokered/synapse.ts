@@ -1,5 +1,6 @@
 /** The per-topic state of a NATS or MQTT ganglion, with the backlog of received messages. */
 
+import { audiences } from "../../core/delivery.ts";
 import type { DropReason } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SynapseOwner } from "../../core/synapse.ts";
@@ -62,6 +63,7 @@ export class BrokeredSynapse<Wire> extends WireSynapse implements TopicRoute {
     return new Backlog<Arrival>({
       deliver: (arrival) => this.#deliver(arrival),
       overflowed: (arrival) => this.#lost([arrival], "queue-full"),
+      isOwn: ({ notes }) => notes?.audience === audiences.returned,
       ...(max === undefined
         ? { limit: Number.POSITIVE_INFINITY }
         : { bytes: { max, countOf: ({ bytes }) => bytes.length } }),

@@ -7,6 +7,7 @@ import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { Origin } from "../../core/impulse-id.ts";
 import type { DropReason } from "../../core/incident.ts";
+import type { Patience } from "../../core/queue.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { afterMicrotasks } from "../../io/after-microtasks.ts";
@@ -108,10 +109,10 @@ export class CoreDataPlane implements DataPlane {
   }
 
   /** Called before a message is queued. */
-  offered(impulse: Impulse): void {
+  offered(synapse: NatsSynapse, impulse: Impulse, patience: Patience | undefined): Wait {
     // The handlers of each member get all messages of an ungrouped topic.
-    if (this.#member !== undefined && !this.#ungrouped.has(impulse.topic))
-      this.#member.offered(impulse);
+    if (this.#member === undefined || this.#ungrouped.has(impulse.topic)) return undefined;
+    return this.#member.offered(synapse, impulse, patience);
   }
 
   publish(

@@ -311,13 +311,14 @@ export class NatsLink {
 
   /**
    * Sends a message that the caller retransmits if necessary. The send window does not count it,
-   * and it is dropped while disconnected.
+   * and it is dropped while the connection is down or ending.
    * @throws {Error} if it is too long for the server.
    */
   publishUncounted(subject: string, payload: Uint8Array, options: PublishOptions): void {
-    if (!this.#isConnected) return;
+    const connection = this.#connection;
+    if (!this.#isConnected || connection?.isDraining() !== false || connection.isClosed()) return;
     this.#shortWriter?.flush();
-    this.#connection?.publish(subject, payload, options);
+    connection.publish(subject, payload, options);
   }
 
   /** Passes the short messages of this tick to the client library, ahead of later commands. */

@@ -77,6 +77,8 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #receiver: StreamReceiver;
   readonly #subscriptions: MinimalSubscriptions<StreamConsumer>;
   readonly #consumers = new Set<StreamConsumer>();
+  /** The consumers of ended subscriptions, while they return their jobs. */
+  readonly #leaving = new Set<StreamConsumer>();
   /** By topic, those of the consumers that belong to this program alone, and feed its states. */
   readonly #stateConsumers = new Map<
     string,
@@ -331,7 +333,8 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   #removeConsumer(consumer: StreamConsumer): void {
     this.#consumers.delete(consumer);
     this.#refused.delete(consumer);
-    void consumer.close();
+    this.#leaving.add(consumer);
+    void consumer.close().finally(() => this.#leaving.delete(consumer));
     this.#tried(consumer);
   }
 
@@ -478,7 +481,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   drain(endsMs: number): Wait {
     const consumers = [...this.#consumers].filter((each) => !this.#isForState(each));
-    const hasWork = consumers.length > 0 || this.#receiver.inFlight.count > 0;
+    const hasWork = consumers.length + this.#leaving.size > 0 || this.#receiver.inFlight.count > 0;
     if (this.#options.service === undefined || !hasWork) return this.#drained;
     this.#drained ??= closeWithin(endsMs, (lingerOver) =>
       this.#finishMessages(consumers, lingerOver),
@@ -491,9 +494,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     lingerOver: Promise<void>,
   ): Promise<void> {
     this.#receiver.inFlight.recall();
-    await Promise.race([Promise.all(consumers.map((consumer) => consumer.drain())), lingerOver]);
+    const all = [...consumers, ...this.#leaving];
+    await Promise.race([Promise.all(all.map((consumer) => consumer.drain())), lingerOver]);
     await Promise.race([this.#receiver.inFlight.idle(), lingerOver]);
     const unfinishedCount = this.#receiver.inFlight.close();
+    for (const consumer of all) consumer.abandon();
     if (unfinishedCount === 0 || this.#options.service === undefined) return;
     const message =
       `close has returned unfinished jobs (${unfinishedCount}), which another worker will repeat; ` +

@@ -5,6 +5,7 @@ import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Answerer, Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
+import { inEffectMsMax, waitAtMost } from "../../ganglion/wait-at-most.ts";
 import { type ClockTimer, startDeadline, systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import { type RequesterFrame, tickMs } from "../../protocol/requests/call-frame.ts";
@@ -15,7 +16,6 @@ import { ResponderSessions } from "../../protocol/requests/responder-sessions.ts
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { Hop } from "../calls/next-hop.ts";
 import { LegacyResponder } from "../legacy-requests/legacy-responder.ts";
-import { inEffectMsMax, waitAtMost } from "../wait-at-most.ts";
 import { Endpoint, type EndpointOwner } from "./endpoint.ts";
 import { ReturnChannel } from "./return-channel.ts";
 import type { ServiceParts } from "./service-parts.ts";

@@ -108,6 +108,38 @@ test("a confirmed transmit ends with its timeout, its signal, a full queue or cl
   await expect(queued).rejects.toThrow("closed");
 });
 
+test("a confirmed transmit rejects while the stream's transport closes", async () => {
+  const { open, plexusOf } = await openShop();
+  const ganglion = open({});
+  const api = await plexusOf(ganglion);
+  void ganglion.close();
+  await expect(api.transmit(Order, 1, { confirm: true })).rejects.toThrow("closed");
+});
+
+test("a confirmed transmit rejects if the stream would discard it, and its key stays unused", async () => {
+  const { join } = await openShop();
+  const [api, worker] = [await join({ keeps: "interest" }), await join({ service: "billing" })];
+  await worker.react(Invoice, () => {}).ready;
+  const send = () => api.transmit(Order, 1, { confirm: true, idempotencyKey: "one" });
+  await expect(send()).rejects.toThrow("none has subscribed to shop.Order.json");
+  const orders: unknown[] = [];
+  await worker.react(Order, (id) => void orders.push(id)).ready;
+  await send();
+  await expect.poll(() => orders).toEqual([1]);
+});
+
+test("the timeoutMs of a transmit in a job limits its wait for the stream", async () => {
+  const { server, join } = await openShop();
+  const [api, worker] = [await join(), await join({ service: "billing" })];
+  let failure: unknown;
+  await worker.react(Order, async () => {
+    await server.stop();
+    await worker.transmit(Invoice, 1, { timeoutMs: 50 }).catch((cause) => (failure = cause));
+  }).ready;
+  await api.transmit(Order, 1);
+  await expect.poll(() => String(failure)).toContain("has not confirmed");
+});
+
 test("a kept value that the stream refuses fails a confirmed transmit with a StoreError", async () => {
   const api = await (await openShop()).join();
   const Code = typeOf("Code", { keep: true }, "vault");
@@ -293,7 +325,12 @@ test.each(["hangs", "closes"])(
     const expected = numbers(99).map((index) => `${101 + index}/1`);
     if (end === "closes") expected.unshift("100/2");
     await expect.poll(() => runs.toSorted()).toEqual(expected);
-    if (end === "closes") return;
+    if (end === "closes") {
+      expect(incidents.map(({ message }) => message)).toEqual([
+        expect.stringContaining("lingerMs"),
+      ]);
+      return;
+    }
     const slow = {
       kind: "slow-handler",
       topic: Order.name,
@@ -328,6 +365,63 @@ test.each([
     expect(await consumerOf("billing")).toMatchObject({ num_ack_pending: 0, num_pending: 1 });
   },
 );
+
+test.each([
+  ["unsubscribes and closes", 1, true],
+  ["closes together with three others", 4, false],
+])("a worker that %s returns its jobs without an attempt", async (_, count, unsubscribes) => {
+  const { join, incidents } = await openShop();
+  const api = await join();
+  const workers = await Promise.all(numbers(count).map(() => join({ service: "billing" })));
+  const runs: string[] = [];
+  const halfway = makeLatch();
+  const subscriptions = workers.map((worker) =>
+    worker.react(Order, async (id, { delivery }) => {
+      if (runs.push(`${id}/${delivery?.attempt}`) === 200) halfway.open();
+      await new Promise((resolve) => setTimeout(resolve, 2));
+    }),
+  );
+  for (const { ready } of subscriptions) await ready;
+  await Promise.all([store(api, numbers(500)), halfway.opened]);
+  if (unsubscribes) subscriptions[0]?.unsubscribe();
+  await Promise.all(workers.map((worker) => worker.close({ lingerMs: 60_000 })));
+  const next = await join({ service: "billing" });
+  next.react(Order, (id, { delivery }) => void runs.push(`${id}/${delivery?.attempt}`));
+  const expected = numbers(500).map((id) => `${id}/1`);
+  await expect.poll(() => runs.toSorted()).toEqual(expected.toSorted());
+  expect(incidents).toEqual([]);
+});
+
+test("a worker without time to linger returns the jobs that it has pulled ahead", async () => {
+  const { join, consumerOf } = await openShop();
+  const [api, worker] = [await join(), await join({ service: "billing", ackWaitMs: 600_000 })];
+  await worker.react(Order, (id) => (id === 100 ? never() : undefined)).ready;
+  await store(api, numbers(200));
+  await until("it hangs", () => worker.statsOf(Order).delivered === 101);
+  await worker.flush();
+  expect((await consumerOf("billing"))?.num_ack_pending).toBeGreaterThan(10);
+  await worker.close({ lingerMs: 0 });
+  const ids = new Set();
+  (await join({ service: "billing", ackWaitMs: 600_000 })).react(Order, (id) => void ids.add(id));
+  await expect.poll(() => ids.size).toBe(100);
+});
+
+test("a closing worker finishes a job that one of its handlers has run", async () => {
+  const { join, consumerOf } = await openShop();
+  const [api, worker] = [await join(), await join({ service: "billing" })];
+  const gate = makeLatch();
+  let quickCount = 0;
+  worker.react(Order, async () => void quickCount++, { concurrency: 20 });
+  await worker.react(Order, () => gate.opened).ready;
+  await store(api, numbers(20));
+  await until("the quick handler has run all", () => quickCount === 20);
+  const closed = worker.close({ lingerMs: 60_000 });
+  gate.open();
+  await closed;
+  await expect
+    .poll(() => consumerOf("billing"))
+    .toMatchObject({ num_ack_pending: 0, num_pending: 0 });
+});
 
 test("the letters of two services reach every subscriber, also the order's publisher", async () => {
   const { join, open, plexusOf, lettersOf, streams } = await openShop();

@@ -4,6 +4,7 @@
  */
 import { isPattern, type TopicPattern } from "../../../core/topic.ts";
 import { PeerError } from "../../../util/errors.ts";
+import { callHeaderName } from "../../brokered/marks.ts";
 import { MinimalSubscriptions } from "../../brokered/minimal-subscriptions.ts";
 import type { DataPlaneOwner } from "../data-plane.ts";
 import { arrivalOf, isUnstored, type ReceivedMessage } from "../headers.ts";
@@ -52,8 +53,10 @@ export class CallCopies {
         if (isUnstored(message.headers)) {
           isNeeded = true;
           if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
-        } else if (!isNeeded && ++storedCount === storedMax) {
-          void this.#link.unsubscribe(subscription);
+        } else if (!isNeeded) {
+          // plexo 0.4 and earlier store their requests.
+          isNeeded = message.headers?.has(callHeaderName) === true;
+          if (!isNeeded && ++storedCount === storedMax) void this.#link.unsubscribe(subscription);
         }
       },
     };

@@ -311,6 +311,11 @@ export class StreamConsumer {
     return this.#drained;
   }
 
+  /** See `Intake`. */
+  abandon(): void {
+    this.#intake.abandon();
+  }
+
   /** Deletes the consumer if it belongs to this ganglion alone. */
   async #deleteIfUnshared(): Promise<void> {
     if (this.#options.service !== undefined) return;

@@ -142,10 +142,13 @@ export class InFlight {
     return this.#parts.options.service !== undefined;
   }
 
-  /** Starts no further message that another program can process. */
+  /**
+   * Starts no further message that another program can process. One that has reached the handlers
+   * is finished here, because some of them may already have run it.
+   */
   recall(): void {
     this.#isClosing = true;
-    for (const each of this.#pending.values()) each.isRecalled = this.#isShared;
+    for (const each of this.#pending.values()) each.isRecalled = this.#isShared && !each.isStarted;
   }
 
   /** Resolves when no message is being processed. Call it after `recall`. */
@@ -164,7 +167,10 @@ export class InFlight {
    */
   close(): number {
     const runningCount = Math.max(0, this.#pending.size - this.#returnedCount);
-    for (const { message } of this.#pending.values()) message.nak();
+    for (const pending of this.#pending.values()) {
+      pending.isRecalled = this.#isShared;
+      pending.message.nak();
+    }
     this.#pending.clear();
     this.#progressAlarm.set(undefined);
     return runningCount;

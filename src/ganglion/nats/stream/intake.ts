@@ -16,6 +16,9 @@ import { UnstartedLog } from "./unstarted-log.ts";
 
 /** A job that has waited this long for a slot goes back, if the service has another worker. */
 const waitMsMax = 1_000;
+const abandonedDelayMs = 100;
+const recordTriesMax = 10;
+const recordPauseMsMin = 20;
 
 /** What an intake needs from its consumer. */
 export interface IntakeOwner {
@@ -46,6 +49,8 @@ export class Intake {
   /** The read of `#unstarted` that has not been sent yet. */
   #nextRead: Promise<void> | undefined;
   #returning: Promise<void> | undefined;
+  /** The unstarted jobs that go back as soon as they are recorded. */
+  #taken: StoredMessage[] = [];
 
   constructor(link: NatsLink, options: CompleteStreamOptions, owner: IntakeOwner) {
     this.#link = link;
@@ -89,6 +94,14 @@ export class Intake {
     this.#waitAlarm.set(undefined);
     await this.#returning;
     await this.#returnWaiting();
+  }
+
+  /** Returns the unstarted jobs at once, because `stop` has no more time. Each counts an attempt. */
+  abandon(): void {
+    for (const job of [...this.#taken.splice(0), ...(this.#jobs?.takeWaiting() ?? [])]) {
+      // Until then, nats-server before 2.10.14 could assign it to an ended pull request.
+      job.nak(abandonedDelayMs);
+    }
   }
 
   #arrived(message: StoredMessage): void {
@@ -147,20 +160,35 @@ export class Intake {
     this.#puller = undefined;
     await puller?.stop();
     if (this.#jobs === undefined) return;
-    const jobs = this.#jobs.takeWaiting();
-    // This request also makes the server drop the ended pull requests. Otherwise nats-server before
-    // 2.10.14 assigns a returned message to one of them, and redelivers it only after `ackWaitMs`.
-    const info = await this.#owner.info();
-    if (info !== undefined && jobs.length > 0) {
-      const log = new UnstartedLog(info.config.description);
-      const description = log.with(
-        jobs.map((job) => job.info),
-        info.ack_floor.stream_seq,
+    this.#taken = [...this.#jobs.takeWaiting()];
+    await this.#recordUnstarted().catch((cause: unknown) => {
+      this.#owner.failed(
+        `${this.#taken.length} returned jobs will count one attempt too many`,
+        cause,
       );
-      await this.#owner.describe(description).catch((cause: unknown) => {
-        this.#owner.failed(`${jobs.length} returned jobs will count one attempt too many`, cause);
-      });
+    });
+    for (const job of this.#taken.splice(0)) job.nak();
+  }
+
+  /**
+   * The server has no conditional update, so workers that stop together overwrite each other's
+   * entries. Each therefore waits until the others' updates have arrived, and adds what is missing.
+   */
+  async #recordUnstarted(): Promise<void> {
+    for (let tryCount = 0; tryCount < recordTriesMax; tryCount++) {
+      const startedMs = systemClock.nowMs();
+      // This request also makes the server drop the ended pull requests. Otherwise nats-server before
+      // 2.10.14 assigns a returned message to one of them, and redelivers it only after `ackWaitMs`.
+      const info = await this.#owner.info();
+      if (info === undefined) return;
+      const log = new UnstartedLog(info.config.description);
+      const missing = this.#taken.map((job) => job.info).filter((each) => !log.has(each));
+      if (missing.length === 0) return;
+      await this.#owner.describe(log.with(missing, info.ack_floor.stream_seq));
+      const pauseMs = Math.max(recordPauseMsMin, systemClock.nowMs() - startedMs);
+      await new Promise<void>((resolve) =>
+        systemClock.startTimer(pauseMs * (1 + Math.random()), resolve),
+      );
     }
-    for (const job of jobs) job.nak();
   }
 }

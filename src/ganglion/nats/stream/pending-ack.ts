@@ -41,6 +41,11 @@ export class PendingAck implements Receipt {
     this.#report = report;
   }
 
+  /** True once the handlers have got the message. */
+  get isStarted(): boolean {
+    return this.concurrency !== undefined;
+  }
+
   get hasEnded(): boolean {
     return this.#holders === 0;
   }

@@ -3,9 +3,9 @@
  * attempt. The server counts every delivery, and the next one may go to any worker.
  *
  * The record is in the consumer's description, as in `plexo: TOPIC; unstarted: 17-25/1 31/2`: ranges of
- * stream sequence numbers, each with the number of the delivery. It thus needs no further permission or
- * stream, and lasts as long as the consumer. If an entry is lost, because two workers write at the same
- * moment or the description is full, that delivery counts as an attempt.
+ * stream sequence numbers, each with the number of the delivery. It thus needs no further stream, and
+ * lasts as long as the consumer. If an entry is missing, because the description is full or the worker
+ * may not update the consumer, that delivery counts as an attempt.
  */
 import type { DeliveryInfo } from "./stored-message.ts";
 
@@ -44,6 +44,15 @@ export class UnstartedLog {
       streamSequence <= range.last &&
       range.deliveryCount < deliveryCount;
     return this.#ranges.filter(isEarlier).length;
+  }
+
+  has({ streamSequence, deliveryCount }: Delivery): boolean {
+    return this.#ranges.some(
+      (range) =>
+        range.first <= streamSequence &&
+        streamSequence <= range.last &&
+        range.deliveryCount === deliveryCount,
+    );
   }
 
   /**
