@@ -11,7 +11,7 @@ import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
 import { checkedKey, State, type StateOptions, type StateSource } from "../core/state.ts";
 import type { Subscription } from "../core/subscription.ts";
-import { waitAtMost } from "../ganglion/wait-at-most.ts";
+import { waitAtMost } from "../core/wait-at-most.ts";
 import { systemClock } from "../io/clock.ts";
 import type { KeptLimits } from "../protocol/kept/topic-cache.ts";
 import { checkOptions } from "../util/checks/options.ts";

@@ -13,7 +13,7 @@ import type { Neuron } from "../../core/neuron.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
-import { inEffectMsMax, waitAtMost } from "../../ganglion/wait-at-most.ts";
+import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
 import { textOf } from "../../protocol/byte-reader.ts";
 import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";

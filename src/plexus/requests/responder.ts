@@ -5,7 +5,7 @@ import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Answerer, Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
-import { inEffectMsMax, waitAtMost } from "../../ganglion/wait-at-most.ts";
+import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { type ClockTimer, startDeadline, systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import { type RequesterFrame, tickMs } from "../../protocol/requests/call-frame.ts";

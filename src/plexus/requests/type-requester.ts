@@ -8,7 +8,7 @@ import type { Requests } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
-import { inEffectMsMax, waitAtMost } from "../../ganglion/wait-at-most.ts";
+import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
 import { callRoles, encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";

@@ -5,6 +5,7 @@
  */
 import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
+import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { NatsLink } from "../link.ts";
 import { signalsPerAckWait } from "./in-flight.ts";
@@ -18,7 +19,7 @@ import { UnstartedLog } from "./unstarted-log.ts";
 const waitMsMax = 1_000;
 const abandonedDelayMs = 100;
 const recordTriesMax = 10;
-const recordPauseMsMin = 20;
+const recordPauses = { retryMinMs: 30, retryMaxMs: 100 };
 
 /** What an intake needs from its consumer. */
 export interface IntakeOwner {
@@ -175,6 +176,7 @@ export class Intake {
    * entries. Each therefore waits until the others' updates have arrived, and adds what is missing.
    */
   async #recordUnstarted(): Promise<void> {
+    const pauses = new BackOff(recordPauses);
     for (let tryCount = 0; tryCount < recordTriesMax; tryCount++) {
       const startedMs = systemClock.nowMs();
       // This request also makes the server drop the ended pull requests. Otherwise nats-server before
@@ -185,10 +187,8 @@ export class Intake {
       const missing = this.#taken.map((job) => job.info).filter((each) => !log.has(each));
       if (missing.length === 0) return;
       await this.#owner.describe(log.with(missing, info.ack_floor.stream_seq));
-      const pauseMs = Math.max(recordPauseMsMin, systemClock.nowMs() - startedMs);
-      await new Promise<void>((resolve) =>
-        systemClock.startTimer(pauseMs * (1 + Math.random()), resolve),
-      );
+      const pauseMs = systemClock.nowMs() - startedMs + pauses.next();
+      await new Promise<void>((resolve) => systemClock.startTimer(pauseMs, resolve));
     }
   }
 }
