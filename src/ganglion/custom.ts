@@ -7,6 +7,7 @@
 
 import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { arrivedLabel } from "../core/impulse-id.ts";
+import { closeWithin } from "../core/linger.ts";
 import { fieldsOf, metadataOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { type Patience, type QueueOptions, queueOptionTable } from "../core/queue.ts";
@@ -25,7 +26,6 @@ import { DrainCounter } from "../util/waiting/drain-counter.ts";
 import { isThenable } from "../util/waiting/thenable.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import { controlTopic, MessageControl } from "./control/message-control.ts";
-import { closeWithin } from "./linger.ts";
 import { type GanglionOptions, ganglionOptionTable } from "./options.ts";
 import { TransportGanglion } from "./transport.ts";
 import { EnvelopeSynapse } from "./wire/envelope-synapse.ts";

@@ -5,6 +5,7 @@
 
 import type { Impulse } from "../core/impulse.ts";
 import type { Incident } from "../core/incident.ts";
+import { closeWithin } from "../core/linger.ts";
 import type { Patience } from "../core/queue.ts";
 import type { TopicPattern } from "../core/topic.ts";
 import { portMax } from "../io/address.ts";
@@ -22,7 +23,6 @@ import { makeLatch } from "../util/waiting/latch.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
 import type { ConnectionControlOwner } from "./control/connection-control.ts";
-import { closeWithin } from "./linger.ts";
 import { MeshLink } from "./mesh/link.ts";
 import { type MeshOptions, meshOptionTable } from "./mesh/options.ts";
 import { incidentOf } from "./mesh/problems.ts";

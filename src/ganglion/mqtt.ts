@@ -9,6 +9,7 @@
 import type { SubscribeState } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { dropIncident, failureIncident, type Incident } from "../core/incident.ts";
+import { closeWithin, handlersEndMs } from "../core/linger.ts";
 import type { Requests } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
@@ -25,7 +26,6 @@ import type { Arrival } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
-import { closeWithin, handlersEndMs } from "./linger.ts";
 import { DeviceAdapters } from "./mqtt/adapters.ts";
 import { controlMediumOf, MqttCalls } from "./mqtt/carriers.ts";
 import { linkOptionsOf } from "./mqtt/client-options.ts";

@@ -10,6 +10,7 @@
 import type { AdaptOptions } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { lookAlikeOf } from "../core/incident.ts";
+import { closeWithin } from "../core/linger.ts";
 import { type Neuron, topicOf } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import type { Counts, Stats } from "../core/stats.ts";
@@ -26,7 +27,6 @@ import { unlessAborted } from "../util/waiting/abort.ts";
 import { callSafely } from "../util/waiting/call-safely.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { EpgmNode } from "./epgm/node.ts";
-import { closeWithin } from "./linger.ts";
 import { MulticastControlCarrier } from "./multicast/control-carrier.ts";
 import { type Assignment, ControlPlane, type MulticastPeer } from "./multicast/control-plane.ts";
 import { MulticastDataPlane } from "./multicast/data-plane.ts";

@@ -12,6 +12,7 @@
 import type { SubscribeState } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { type DropReason, dropIncident, failureIncident } from "../core/incident.ts";
+import { closeWithin, handlersEndMs } from "../core/linger.ts";
 import type { Requests } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
@@ -27,7 +28,6 @@ import { type Arrival, withoutKeptMarks } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
-import { closeWithin, handlersEndMs } from "./linger.ts";
 import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";

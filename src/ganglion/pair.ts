@@ -9,6 +9,7 @@
 
 import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { pairTakenReason } from "../core/incident.ts";
+import { closeWithin } from "../core/linger.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
@@ -33,7 +34,6 @@ import { makeLatch } from "../util/waiting/latch.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
 import type { ConnectionControlOwner } from "./control/connection-control.ts";
-import { closeWithin } from "./linger.ts";
 import { PairLink } from "./pair/link.ts";
 import { type AnyPairOptions, type PairOptions, pairOptionTable } from "./pair/options.ts";
 import { PeerSlot, type PeerSlotOwner } from "./pair/peer-slot.ts";

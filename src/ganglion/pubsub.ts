@@ -10,6 +10,7 @@
  * by properties in the READY command.
  */
 
+import { closeWithin } from "../core/linger.ts";
 import { type TopicPattern, topicBytesMax } from "../core/topic.ts";
 import { formatUrl, type StreamAddress } from "../io/address.ts";
 import { checkAddress } from "../io/check-address.ts";
@@ -20,7 +21,6 @@ import { checkCount } from "../util/checks/ranges.ts";
 import { UsageError } from "../util/errors.ts";
 import type { ConnectionCallsOwner } from "./control/connection-calls.ts";
 import type { ConnectionControlOwner } from "./control/connection-control.ts";
-import { closeWithin } from "./linger.ts";
 import { type PubSubOptions, pubSubOptionTable } from "./pubsub/options.ts";
 import { PublishingGanglion } from "./pubsub/publishing-ganglion.ts";
 import { RemotePublishers } from "./pubsub/remote-publishers.ts";

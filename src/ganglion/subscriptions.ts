@@ -1,11 +1,11 @@
 /** Tracks the reactants of one ganglion, from `react` until `unsubscribe` or `close`. */
 
+import { closeWithin } from "../core/linger.ts";
 import type { Receptor } from "../core/receptor.ts";
 import { Registration, type Subscription } from "../core/subscription.ts";
 import type { Synapse } from "../core/synapse.ts";
 import type { TopicPattern } from "../core/topic.ts";
 import { ClosedError } from "../util/errors.ts";
-import { closeWithin } from "./linger.ts";
 import type { SynapseTable } from "./synapse-table.ts";
 
 /** What `Subscriptions` needs from its ganglion. */

@@ -5,12 +5,12 @@
 import { audiences, type Receipt } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { type Label, textOfOrigin } from "../../core/impulse-id.ts";
+import { closeWithin } from "../../core/linger.ts";
 import type { Patience } from "../../core/queue.ts";
 import { waitAtMost } from "../../core/wait-at-most.ts";
 import { ClosedError } from "../../util/errors.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { closeWithin } from "../linger.ts";
 import type { Arrival } from "./marks.ts";
 import type { BrokeredSynapse } from "./synapse.ts";
 

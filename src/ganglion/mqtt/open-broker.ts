@@ -1,10 +1,10 @@
 /** Opens a connection of its own to an MQTT broker, for code that needs a will. */
 
 import { type Incident, reportUnhandled } from "../../core/incident.ts";
+import { closeWithin } from "../../core/linger.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { UsageError } from "../../util/errors.ts";
-import { closeWithin } from "../linger.ts";
 import { schemeOf, urlError } from "../url.ts";
 import { linkOptionsOf, type Will } from "./client-options.ts";
 import type { Broker } from "./devices.ts";

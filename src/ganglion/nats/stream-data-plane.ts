@@ -11,6 +11,7 @@ import { noRoomError } from "../../core/delivery.ts";
 import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { Origin } from "../../core/impulse-id.ts";
+import { closeWithin } from "../../core/linger.ts";
 import type { Patience } from "../../core/queue.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
@@ -20,7 +21,6 @@ import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
-import { closeWithin } from "../linger.ts";
 import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import {
   HeaderWriter,

@@ -3,6 +3,7 @@
  * `answer`, and loads the `RequestService` with the first call.
  */
 
+import { handlersEndMs } from "../../core/linger.ts";
 import {
   type Answer,
   type Answerer,
@@ -16,7 +17,6 @@ import {
   timeoutMsDefault,
 } from "../../core/question.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
-import { handlersEndMs } from "../../ganglion/linger.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkFunction } from "../../util/checks/arguments.ts";
 import { checkOptions } from "../../util/checks/options.ts";

@@ -112,7 +112,7 @@ export const places: Readonly<Record<string, Place>> = {
     observe: useGateway,
   },
   tool: {
-    args: ({ version, url }) => [plexo, ...tools[version], "--via", url],
+    args: ({ version, url }) => [plexo, ...(tools[version] ?? []), "--via", url],
     versions: versions.tool,
     isGuest: true,
     inspect: ({ run, history, output }) => {
@@ -121,7 +121,7 @@ export const places: Readonly<Record<string, Place>> = {
     },
   },
   "tool-for-devices": {
-    args: ({ urls }) => [plexo, ...tools.echo, "--via", urls.devices],
+    args: ({ urls }) => [plexo, ...(tools["echo"] ?? []), "--via", urls.devices],
     versions: versions["tool-for-devices"],
     isGuest: true,
     inspect: ({ run, history, output }) => {

@@ -53,10 +53,11 @@ async function openShop() {
     (await streams.info(stream, { subjects_filter: name })).state.subjects?.[name] ?? 0;
   const consumerOf = async (service: string, stream = "SHOP") =>
     (await consumers.list(stream).next()).find(({ name }) => name.startsWith(service));
-  const untilAcked = (service: string, stream = "SHOP") =>
-    expect
+  const untilAcked = async (service: string, stream = "SHOP") => {
+    await expect
       .poll(() => consumerOf(service, stream))
       .toMatchObject({ num_pending: 0, num_ack_pending: 0 });
+  };
   const lettersOf = async (plexus: Plexus) => {
     const causes: (string | undefined)[] = [];
     await plexus.reactRaw("dead-letter.>", (_, { delivery }) => void causes.push(delivery?.cause))
@@ -321,7 +322,7 @@ test.each(["hangs", "closes"])(
     await until("it hangs", () => first.statsOf(Order).delivered === 101);
     if (end === "closes") await first.close({ lingerMs: 2_000 });
     const runs: string[] = [];
-    second.react(Order, (id, { delivery }) => void runs.push(`${id}/${delivery?.attempt}`));
+    second.react(Order, (id, { delivery }) => void runs.push([id, delivery?.attempt].join("/")));
     const expected = numbers(99).map((index) => `${101 + index}/1`);
     if (end === "closes") expected.unshift("100/2");
     await expect.poll(() => runs.toSorted()).toEqual(expected);
@@ -377,7 +378,7 @@ test.each([
   const halfway = makeLatch();
   const subscriptions = workers.map((worker) =>
     worker.react(Order, async (id, { delivery }) => {
-      if (runs.push(`${id}/${delivery?.attempt}`) === 200) halfway.open();
+      if (runs.push([id, delivery?.attempt].join("/")) === 200) halfway.open();
       await new Promise((resolve) => setTimeout(resolve, 2));
     }),
   );
@@ -386,7 +387,7 @@ test.each([
   if (unsubscribes) subscriptions[0]?.unsubscribe();
   await Promise.all(workers.map((worker) => worker.close({ lingerMs: 60_000 })));
   const next = await join({ service: "billing" });
-  next.react(Order, (id, { delivery }) => void runs.push(`${id}/${delivery?.attempt}`));
+  next.react(Order, (id, { delivery }) => void runs.push([id, delivery?.attempt].join("/")));
   const expected = numbers(500).map((id) => `${id}/1`);
   await expect.poll(() => runs.toSorted()).toEqual(expected.toSorted());
   expect(incidents).toEqual([]);

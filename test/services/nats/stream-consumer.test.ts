@@ -13,6 +13,7 @@ async function afterNextCreation(address: string, act: () => unknown): Promise<v
   onTestFinished(() => connection.close());
   const api = Object.getPrototypeOf((await jetstreamManager(connection)).consumers);
   const { add } = api;
+  // oxlint-disable-next-line typescript/no-misused-promises -- The prototype has no type.
   vi.spyOn(api, "add").mockImplementationOnce(async function (...args) {
     const info = await add.apply(this, args);
     await act();

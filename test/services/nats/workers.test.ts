@@ -1,13 +1,13 @@
 /** A short run of the shop. The release step `workers` runs it with 20,000 orders. */
 import { test } from "vitest";
-import { breakEverything, restartCleanly } from "../../support/shop/scenarios.ts";
+import { expectNoLoss, expectSingleRuns } from "../../support/shop/scenarios.ts";
 
 const scale = { orderCount: 1_600, roundCount: 1 };
 
-test("with clean restarts of the workers, no job runs twice", () => restartCleanly(scale));
+test("with clean restarts of the workers, no job runs twice", () => expectSingleRuns(scale));
 
 test(
   "every confirmed order has its result or a dead letter, whatever fails",
   { timeout: 240_000 },
-  () => breakEverything(scale),
+  () => expectNoLoss(scale),
 );

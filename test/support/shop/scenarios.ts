@@ -46,7 +46,7 @@ const killServer: Action = async (shop, random) => {
 };
 
 /** With clean restarts only, every job runs exactly as often as it fails, and once more. */
-export async function restartCleanly({ orderCount, roundCount }: Scale): Promise<void> {
+export async function expectSingleRuns({ orderCount, roundCount }: Scale): Promise<void> {
   const shop = await Shop.open(30_000);
   const restart = replace("SIGTERM");
   await operate(shop, numbers(orderCount), roundCount, [restart, restart, restart, add]);
@@ -67,13 +67,15 @@ export async function restartCleanly({ orderCount, roundCount }: Scale): Promise
     if (isShipped) shipped.push(id);
   }
   const runs = shop.runs();
-  const wrong = [...expected].filter(([job, attempts]) => `${runs.get(job)}` !== `${attempts}`);
-  expect(wrong.map(([job]) => `${job}: attempts ${runs.get(job)}`)).toEqual([]);
+  const wrong = [...expected].filter(
+    ([job, attempts]) => runs.get(job)?.join() !== attempts.join(),
+  );
+  expect(wrong.map(([job]) => `${job}: attempts ${runs.get(job)?.join() ?? "none"}`)).toEqual([]);
   expect(shop.stored("shop.Shipment.json").toSorted((a, b) => a - b)).toEqual(shipped);
 }
 
 /** Whatever fails, every confirmed order ends with its shipment or a dead letter. */
-export async function breakEverything({ orderCount, roundCount }: Scale): Promise<void> {
+export async function expectNoLoss({ orderCount, roundCount }: Scale): Promise<void> {
   const shop = await Shop.open(shortAckWaitMs);
   const ids = numbers(orderCount);
   const [kill, stop] = [replace("SIGKILL"), replace("SIGTERM")];

@@ -122,6 +122,7 @@ export class Shop {
 
   async untilFinished(allowed: () => readonly number[] = () => []): Promise<void> {
     const missing = async () => (await this.unfinished()).filter((id) => !allowed().includes(id));
+    // oxlint-disable-next-line vitest/no-standalone-expect -- The scenarios call it.
     await expect.poll(missing, { interval: 500 }).toEqual([]);
   }
 

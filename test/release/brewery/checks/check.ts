@@ -10,7 +10,7 @@ export const silenceMs = 4_000;
 export type Where = { run: Run; atMs: number; type?: string; serial?: string };
 export type Finding = Where & { text: string };
 /** Judges one case. It counts for `all`, and for its `kind`. */
-export type Expect = (isRight: boolean, where: Where, text: string, kind?: string) => void;
+type Expect = (isRight: boolean, where: Where, text: string, kind?: string) => void;
 
 export interface Check {
   /** By kind, the number of cases below which a run is inconclusive. */

@@ -3,7 +3,7 @@ import { roleOf, versions } from "../versions.ts";
 import type { Checks } from "./check.ts";
 
 const everyVersion = Object.entries(versions).flatMap(([role, names]) =>
-  names.map((version) => [`${role} ${version}`, 1]),
+  names.map((version) => [`${role} ${version}`, 1] as const),
 );
 
 export const programChecks: Checks = {
