@@ -37,7 +37,7 @@ describe("an option that does not exist:", () => {
     [
       "transmit(…, { timeoutMS })",
       () => plexus.transmit(note, "a", js({ timeoutMS: 5 })),
-      "transmit has no option timeoutMS; did you mean timeoutMs? It has: signal, timeoutMs",
+      "transmit has no option timeoutMS; did you mean timeoutMs? It has: signal, timeoutMs, confirm, idempotencyKey",
     ],
     [
       "transmit(instance, { timeout })",
@@ -47,12 +47,12 @@ describe("an option that does not exist:", () => {
         await plexus.adapt(neuron);
         await plexus.transmit(new Beer(), js({ timeout: 5 }));
       },
-      "transmit has no option timeout; did you mean timeoutMs? It has: signal, timeoutMs",
+      "transmit has no option timeout; did you mean timeoutMs? It has: signal, timeoutMs, confirm, idempotencyKey",
     ],
     [
       "transmitRaw(…, { queue })",
       () => plexus.transmitRaw(note, bytes, js({ queue: 5 })),
-      "transmitRaw has no option queue; it has: signal, timeoutMs",
+      "transmitRaw has no option queue; it has: signal, timeoutMs, confirm, idempotencyKey",
     ],
     [
       "ready(…, { receiver })",
@@ -273,7 +273,7 @@ describe("invalid options:", () => {
     [
       "transmit(…, number)",
       () => plexus.transmit(note, "a", js(5)),
-      "what was given to transmit as options is 5; give an object with any of: signal, timeoutMs",
+      "what was given to transmit as options is 5; give an object with any of: signal, timeoutMs, confirm, idempotencyKey",
     ],
     [
       "ready(…, signal)",
