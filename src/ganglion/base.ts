@@ -262,9 +262,8 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     const patience = patienceOf(call, options, this.#patience);
     const needsStream = patience.confirm === true || patience.idempotencyKey !== undefined;
     if (!needsStream || this.reachesStream(topic)) return patience;
-    const option = patience.confirm === true ? "confirm" : "idempotencyKey";
-    throw new UsageError(`${option} needs a NATS stream, but ${this.name} sends ${topic} to none`, {
-      details: { ganglion: this.name, topic },
+    throw new UsageError(`confirm and idempotencyKey need a NATS stream, and ${topic} has none`, {
+      details: { topic },
     });
   }
 

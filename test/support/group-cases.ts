@@ -182,9 +182,20 @@ function testStates(start: StartBroker): void {
         shares.push(await valuesAt(member, Mode));
       }
       await Promise.all(states.map(({ ready }) => ready));
-      await send(who === "a member" ? members[0] : plexusOf(open()), 40, Mode);
-      await expect.poll(() => changes).toEqual([numbers(40), numbers(40)]);
+      const sender = who === "a member" ? members[0] : plexusOf(open());
+      // One by one, because a snapshot may overtake a burst, and the state then skips values.
+      for (const mode of numbers(40)) {
+        await sender.transmit(Mode, mode);
+        await expect
+          .poll(() => changes.map((own) => own.at(-1)), { interval: 1 })
+          .toEqual([mode, mode]);
+      }
       await settle(...members);
+      expect(changes).toEqual([numbers(40), numbers(40)]);
+      // Missed changes would have come in snapshots.
+      expect(
+        members.map((member) => member.statsOf(Mode).received >= 40 || member === sender),
+      ).toEqual([true, true]);
       expect(states.map((state) => state.get())).toEqual([39, 39]);
       expect(sorted(...shares)).toEqual(numbers(40));
     },

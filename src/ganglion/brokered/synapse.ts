@@ -1,6 +1,5 @@
 /** The per-topic state of a NATS or MQTT ganglion, with the backlog of received messages. */
 
-import { audiences } from "../../core/delivery.ts";
 import type { DropReason } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SynapseOwner } from "../../core/synapse.ts";
@@ -8,9 +7,11 @@ import { topicHashOf } from "../../protocol/nats-headers.ts";
 import { ClosedError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { WireSynapse } from "../transport.ts";
-import { Backlog } from "../wire/backlog.ts";
+import { ArrivalBacklog } from "./arrival-backlog.ts";
 import type { Arrival } from "./marks.ts";
 import type { TopicRoute } from "./minimal-subscriptions.ts";
+
+const backlogCountMax = 1_000;
 
 /** What a synapse needs from its ganglion. */
 export interface BrokeredSynapseOwner<Wire> extends SynapseOwner {
@@ -32,7 +33,7 @@ export class BrokeredSynapse<Wire> extends WireSynapse implements TopicRoute {
   via: unknown;
   viaVersion = -1;
   readonly #ganglion: BrokeredSynapseOwner<Wire>;
-  #backlog: Backlog<Arrival> | undefined;
+  #backlog: ArrivalBacklog | undefined;
 
   constructor(
     topic: string,
@@ -53,20 +54,19 @@ export class BrokeredSynapse<Wire> extends WireSynapse implements TopicRoute {
   }
 
   /** Messages that wait for a slow reactant. Created with the first message. */
-  get backlog(): Backlog<Arrival> {
+  get backlog(): ArrivalBacklog {
     this.#backlog ??= this.#makeBacklog();
     return this.#backlog;
   }
 
-  #makeBacklog(): Backlog<Arrival> {
+  #makeBacklog(): ArrivalBacklog {
     const { backlogBytesMax: max } = this.#ganglion;
-    return new Backlog<Arrival>({
+    return new ArrivalBacklog({
       deliver: (arrival) => this.#deliver(arrival),
       overflowed: (arrival) => this.#lost([arrival], "queue-full"),
-      isOwn: ({ notes }) => notes?.audience === audiences.returned,
       ...(max === undefined
         ? { limit: Number.POSITIVE_INFINITY }
-        : { bytes: { max, countOf: ({ bytes }) => bytes.length } }),
+        : { limit: backlogCountMax, bytes: { max, countOf: ({ bytes }) => bytes.length } }),
     });
   }
 

@@ -3,7 +3,6 @@
  * have no backpressure.
  */
 import { BoundedQueue } from "../../core/queue.ts";
-import { type Latch, makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
 const limitDefault = 1_000;
@@ -14,8 +13,6 @@ export interface BacklogOptions<Message> {
   readonly overflowed: (message: Message) => void;
   /** Maximum number of buffered messages. Default: 1,000. */
   readonly limit?: number;
-  /** Selects the messages that `limit` does not count, because their sender awaits `ownDelivered`. */
-  readonly isOwn?: (message: Message) => boolean;
   /**
    * Maximum number of buffered bytes. A single message of any length is accepted. Default: no
    * limit.
@@ -26,34 +23,17 @@ export interface BacklogOptions<Message> {
 export class Backlog<Message> {
   readonly #deliver: (message: Message) => Wait;
   readonly #waiting: BoundedQueue<Message>;
-  readonly #overflowed: (message: Message) => void;
-  readonly #limit: number;
-  readonly #isOwn: ((message: Message) => boolean) | undefined;
-  #ownCount = 0;
-  #ownDelivered: Latch | undefined;
   #isBlocked = false;
   #isClosed = false;
   #emptyWaiters: (() => void)[] = [];
 
-  constructor({
-    deliver,
-    overflowed,
-    limit = limitDefault,
-    isOwn,
-    bytes,
-  }: BacklogOptions<Message>) {
+  constructor({ deliver, overflowed, limit = limitDefault, bytes }: BacklogOptions<Message>) {
     this.#deliver = deliver;
-    this.#overflowed = overflowed;
-    this.#limit = limit;
-    this.#isOwn = isOwn;
     this.#waiting = new BoundedQueue({
       what: "messages that wait for a reactant",
-      limit: Number.POSITIVE_INFINITY,
+      limit,
       policy: "drop-newest",
-      dropped: (message) => {
-        this.#removed(message);
-        overflowed(message);
-      },
+      dropped: overflowed,
       ...(bytes && { bytes }),
     });
   }
@@ -65,29 +45,8 @@ export class Backlog<Message> {
 
   /** Delivers a message now, or buffers it behind earlier ones. */
   take(message: Message): void {
-    if (!this.#isBlocked) {
-      this.#deliverNow(message);
-      return;
-    }
-    const isOwn = this.#isOwn?.(message) === true;
-    if (isOwn) this.#ownCount += 1;
-    if (isOwn || this.depth - this.#ownCount < this.#limit) void this.#waiting.offer(message);
-    else this.#overflowed(message);
-  }
-
-  /** Resolves when no message that `isOwn` selects is buffered. */
-  ownDelivered(): Wait {
-    if (this.#ownCount === 0) return undefined;
-    this.#ownDelivered ??= makeLatch();
-    return this.#ownDelivered.opened;
-  }
-
-  #removed(message: Message): void {
-    if (this.#ownCount === 0 || this.#isOwn?.(message) !== true) return;
-    this.#ownCount -= 1;
-    if (this.#ownCount > 0) return;
-    this.#ownDelivered?.open();
-    this.#ownDelivered = undefined;
+    if (this.#isBlocked) void this.#waiting.offer(message);
+    else this.#deliverNow(message);
   }
 
   /** Pauses delivery until `until` settles. Does nothing if delivery is already blocked. */
@@ -106,9 +65,7 @@ export class Backlog<Message> {
     this.#isBlocked = true;
     this.#isClosed = true;
     this.#notifyEmpty();
-    const dropped = this.#waiting.clear();
-    for (const message of dropped) this.#removed(message);
-    return dropped;
+    return this.#waiting.clear();
   }
 
   #deliverNow(message: Message): void {
@@ -130,7 +87,6 @@ export class Backlog<Message> {
         this.#notifyEmpty();
         return;
       }
-      this.#removed(message);
       this.#deliverNow(message);
     }
   }

@@ -142,7 +142,7 @@ test("why names the broker's refusal", { tags: "long" }, async () => {
   await countsAt(await join(url));
   const { plexus } = await join(`${url}?qos=1`);
   await plexus.transmit(Count, 1);
-  await plexus.flush();
+  await expect(plexus.flush()).rejects.toThrow("Not authorized");
   await expect
     .poll(async () => (await findingsOf(Count.name, url))[0])
     .toMatchObject({ cause: "permission", state: "wrong" });

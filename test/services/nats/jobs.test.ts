@@ -158,7 +158,7 @@ test("confirm and idempotencyKey are refused without a stream, and nothing is se
     plexus.react(Order, (id) => void got.push(id));
     await expect(plexus.transmit(Order, 1, { confirm: true })).rejects.toThrow(UsageError);
     await expect(plexus.transmit(Order, 1, { idempotencyKey: "1" })).rejects.toThrow(
-      "needs a NATS stream",
+      "need a NATS stream",
     );
     expect(got).toEqual([]);
   }
