@@ -65,7 +65,7 @@ export default async function installPrograms(project: TestProject): Promise<() 
 
 /** Programs that a whole folder needs. If one is missing, the run ends. */
 async function installServices(project: TestProject, isSelected: IsSelected): Promise<void> {
-  if (isSelected("nats")) {
+  if (isSelected("nats", "workers/")) {
     const { file, version } = await setUpNatsServer();
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
