@@ -156,9 +156,16 @@ export class Intake {
     if (this.#subject !== undefined) this.start(this.#subject);
   }
 
+  /** True if another server than the connected one may deliver the messages. */
+  get #mayBeServedFromAfar(): boolean {
+    const { isInCluster, hasJetStream } = this.#link;
+    return isInCluster || !hasJetStream || this.#options.domain !== undefined;
+  }
+
   async #returnWaiting(): Promise<void> {
     const puller = this.#puller;
     this.#puller = undefined;
+    if (this.#jobs !== undefined && this.#mayBeServedFromAfar) await puller?.finish();
     await puller?.stop();
     if (this.#jobs === undefined) return;
     this.#taken = [...this.#jobs.takeWaiting()];

@@ -13,13 +13,13 @@ import type { NatsLink, NatsSubscription } from "../link.ts";
 import { StoredMessage } from "./stored-message.ts";
 
 const nsPerMs = 1_000_000;
-/** The server ends a pull request after this time, and says so. */
-const pullMs = 3_000;
+/** The server ends a pull request after this time, and says so. `finish` may wait that long. */
+const pullMs = 1_000;
 /**
  * A request that has not ended this long after its time was lost. The delivering server may be
  * another one of the cluster than the connected one, and then only silence shows that it is gone.
  */
-const graceMs = 1_000;
+const graceMs = 3_000;
 /** The pause after a request that the server could not serve. */
 const retryMs = 250;
 const utf8 = new TextEncoder();
@@ -62,6 +62,8 @@ export class Puller {
   readonly #lanes: readonly Lane[];
   #pullCount = 0;
   #isStopped = false;
+  /** Ends the wait of `finish`. */
+  #finished: (() => void) | undefined;
   /** True if the next message exceeds the bytes of any request, as after `max_payload` was lowered. */
   #isNextTooLong = false;
 
@@ -84,6 +86,7 @@ export class Puller {
 
   /** Requests as many messages as the owner has room for. */
   pull(): void {
+    if (this.#finished !== undefined && this.openCount === 0) this.#finished();
     if (this.#isStopped || !this.#link.isConnected) return;
     for (const lane of this.#lanes) {
       if (lane.remaining > 0 || lane.isPausing) continue;
@@ -101,7 +104,17 @@ export class Puller {
     this.pull();
   }
 
-  /** Ends all requests. Resolves when the messages on their way have arrived. */
+  /** Makes no further request. Resolves when the open ones are served or have expired. */
+  finish(): Promise<void> {
+    this.#isStopped = true;
+    if (this.openCount === 0 || !this.#link.isConnected) return Promise.resolve();
+    return new Promise((resolve) => (this.#finished = resolve));
+  }
+
+  /**
+   * Ends all requests. Resolves when the messages that the connected server has sent have arrived.
+   * Those on their way from another server are lost, and come again after `ackWaitMs`.
+   */
   async stop(): Promise<void> {
     this.#isStopped = true;
     for (const { alarm } of this.#lanes) alarm.set(undefined);
