@@ -113,8 +113,8 @@ test("the server that distributes a stream's messages is killed: another one tak
   const pulls = bare.subscribe("$JS.API.CONSUMER.MSG.NEXT.>", { max: 1 });
   await bare.flush();
   const record = await recordOf(receiver);
-  // The receiver waits for the killed server until two heartbeats are missing. So they are frequent.
-  for await (const pull of pulls) expect(pull.json()).toMatchObject({ idle_heartbeat: 2.5e9 });
+  // The receiver waits for the killed server until its pull request is overdue. So requests are short.
+  for await (const pull of pulls) expect(pull.json()).toMatchObject({ expires: 1e9 });
   await send(sender, 1);
   await until(() => record.size === 1);
   await leader.stop("SIGKILL");

@@ -8,7 +8,7 @@
  */
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
-import type { ReceivedMessage } from "../headers.ts";
+import { headerIn, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink, NatsSubscription } from "../link.ts";
 import { StoredMessage } from "./stored-message.ts";
 
@@ -164,14 +164,18 @@ export class Puller {
       lane.remaining = Math.max(0, lane.remaining - 1);
       this.#owner.arrived(new StoredMessage(message, reply, this.#link));
     } else if (lane.remaining > 0 && message.subject === lane.reply) {
-      this.#requestEnded(lane, message.headers?.code, message.headers?.description ?? "");
+      this.#requestEnded(lane, message);
     }
     this.pull();
   }
 
-  #requestEnded(lane: Lane, status: number | undefined, description: string): void {
-    const isEmpty = lane.remaining === lane.batch;
-    lane.remaining = 0;
+  #requestEnded(lane: Lane, { headers }: ReceivedMessage): void {
+    const [status, description] = [headers?.code, headers?.description ?? ""];
+    // A cluster sends a message only after it has replicated the delivery, so this status may have
+    // overtaken messages. It says how many will not come.
+    const unsentCount = Number(headerIn(headers, "Nats-Pending-Messages") || lane.remaining);
+    const isEmpty = unsentCount === lane.batch;
+    lane.remaining = unsentCount < lane.remaining ? lane.remaining - unsentCount : 0;
     if (status === 408 || /batch completed/i.test(description)) return;
     if (/exceeds maxbytes/i.test(description)) {
       this.#isNextTooLong = isEmpty;
