@@ -78,7 +78,7 @@ export class NatsWorld implements GanglionWorld {
       before = this.#counts();
       for (const _ of ["to the server", "from the server"]) {
         await Promise.all([...this.#members].map(({ node }) => node.flush()));
-        await (await this.#stream)?.isTaken();
+        await (await this.#stream)?.isTaken(this.#hasPeerLeft);
       }
       await turn();
     } while (this.#counts() !== before);
@@ -101,6 +101,10 @@ export class NatsWorld implements GanglionWorld {
     await (await this.#stream)?.remove();
   }
 
+  get #hasPeerLeft(): boolean {
+    return this.#vanished.length > 0 || [...this.#members].some(({ node }) => node["isClosing"]);
+  }
+
   #counts(): string {
     return JSON.stringify([...this.#members].map(({ node }) => node.stats()));
   }
@@ -109,7 +113,7 @@ export class NatsWorld implements GanglionWorld {
 /** A stream, seen through a separate connection. */
 interface StreamView {
   /** Resolves when all messages in the stream have been sent to their consumers. */
-  isTaken(): Promise<void>;
+  isTaken(hasPeerLeft: boolean): Promise<void>;
   remove(): Promise<void>;
 }
 
@@ -117,13 +121,17 @@ async function openStream(server: NatsServer, name: string): Promise<StreamView>
   const connection = await connect({ servers: server.address });
   const { streams, consumers } = await jetstreamManager(connection);
   return {
-    async isTaken() {
+    async isTaken(hasPeerLeft) {
       let pendingCount: number;
       do {
         const all = await consumers.list(name).next();
         // The server also keeps the position of consumers that have vanished. One that is being removed
         // may be null (nats-server 2.9.10).
-        const present = all.filter((each: ConsumerInfo | null) => (each?.num_waiting ?? 0) > 0);
+        const present = all.filter((each: ConsumerInfo | null) => {
+          if (each === null || each.name.startsWith("plexo-holds")) return false;
+          // A present peer has no open request either, if nats-server 2.9 has silently ended it.
+          return !hasPeerLeft || each.num_waiting > 0;
+        });
         pendingCount = present.reduce((sum, { num_pending: count }) => sum + count, 0);
       } while (pendingCount > 0);
       // The stream answers this only after sending everything before it. It refuses the message itself,

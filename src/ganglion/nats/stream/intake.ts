@@ -76,6 +76,7 @@ export class Intake {
       // Without a service, the server's limit on unacknowledged messages is this program's own.
       room: () => jobs?.room ?? inFlightMax,
       batchSize: () => jobs?.batchSize ?? 1,
+      finishes: () => this.#mayGetJobsFromAfar,
       bytesMax: () => this.#owner.bytesMax(),
       arrived: (message) => this.#arrived(message),
       unserved: () => void this.#owner.info(),
@@ -156,8 +157,9 @@ export class Intake {
     if (this.#subject !== undefined) this.start(this.#subject);
   }
 
-  /** True if another server than the connected one may deliver the messages. */
-  get #mayBeServedFromAfar(): boolean {
+  /** True if another server than the connected one may deliver jobs. */
+  get #mayGetJobsFromAfar(): boolean {
+    if (this.#jobs === undefined) return false;
     const { isInCluster, hasJetStream } = this.#link;
     return isInCluster || !hasJetStream || this.#options.domain !== undefined;
   }
@@ -165,7 +167,7 @@ export class Intake {
   async #returnWaiting(): Promise<void> {
     const puller = this.#puller;
     this.#puller = undefined;
-    if (this.#jobs !== undefined && this.#mayBeServedFromAfar) await puller?.finish();
+    if (this.#mayGetJobsFromAfar) await puller?.finish();
     await puller?.stop();
     if (this.#jobs === undefined) return;
     this.#taken = [...this.#jobs.takeWaiting()];

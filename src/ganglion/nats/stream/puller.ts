@@ -13,13 +13,16 @@ import type { NatsLink, NatsSubscription } from "../link.ts";
 import { StoredMessage } from "./stored-message.ts";
 
 const nsPerMs = 1_000_000;
-/** The server ends a pull request after this time, and says so. `finish` may wait that long. */
-const pullMs = 1_000;
+/** The server ends a pull request after this time, and says so. */
+const pullMs = 3_000;
+/** The same for an owner that calls `finish`, which may wait that long. */
+const shortPullMs = 1_000;
 /**
  * A request that has not ended this long after its time was lost. The delivering server may be
  * another one of the cluster than the connected one, and then only silence shows that it is gone.
+ * nats-server 2.9 can also end a request silently.
  */
-const graceMs = 3_000;
+const graceMs = 1_000;
 /** The pause after a request that the server could not serve. */
 const retryMs = 250;
 const utf8 = new TextEncoder();
@@ -29,6 +32,8 @@ export interface PullerOwner {
   room(): number;
   /** The size of a full request. Smaller ones are made only when the owner would otherwise wait. */
   batchSize(): number;
+  /** True if it will call `finish` before `stop`. */
+  finishes(): boolean;
   /** How many bytes one request may bring. */
   bytesMax(): number;
   arrived(message: StoredMessage): void;
@@ -153,8 +158,9 @@ export class Puller {
     lane.reply = `${lane.inbox}.${this.#pullCount}`;
     lane.batch = batch;
     lane.remaining = batch;
-    lane.alarm.set(systemClock.nowMs() + pullMs + graceMs);
-    const request = `{"batch":${batch},"max_bytes":${bytesMax},"expires":${pullMs * nsPerMs}}`;
+    const durationMs = this.#owner.finishes() ? shortPullMs : pullMs;
+    lane.alarm.set(systemClock.nowMs() + durationMs + graceMs);
+    const request = `{"batch":${batch},"max_bytes":${bytesMax},"expires":${durationMs * nsPerMs}}`;
     this.#link.publishUncounted(this.#subject, utf8.encode(request), { reply: lane.reply });
   }
 
