@@ -1,5 +1,5 @@
 /**
- * The outgoing messages whose fate somebody awaits: a caller of `transmit`, or the job that a bridge
+ * The outgoing messages whose confirmation is awaited: by a caller of `transmit`, or by the job that a bridge
  * has forwarded. It follows each from the send queue to the stream's ack.
  */
 import { type Receipt, unconfirmedError } from "../../../core/delivery.ts";
