@@ -1,12 +1,8 @@
 /** The values of a replica as one state or reactant sees them, with the `staleAfterMs` of its own neuron. */
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
-import {
-  currentOf,
-  earlierOf,
-  type SubscriberView,
-  type ViewedStaleness,
-  type ViewedValue,
-} from "../../protocol/kept/subscriber-view.ts";
+import { currentOf, earlierOf } from "../../protocol/kept/key-decision.ts";
+import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import type { ViewedStaleness, ViewedValue } from "../../protocol/kept/viewed-value.ts";
 
 /** Each check scans all values. Pausing for 1 ms per this many keys keeps that below 10 % of the CPU. */
 const keysPerPauseMs = 500;
@@ -58,12 +54,12 @@ export class Expiry {
   }
 
   current(key: string): Value | undefined {
-    return currentOf(this.all(key));
+    return this.#hasExpired ? currentOf(this.all(key)) : this.#view.current(key);
   }
 
-  /** A value of this key has arrived, or has turned out to be older. It may have expired already. */
-  check(key: string, nowMs: number): void {
-    this.#checkAt(this.#expire(this.#view.all(key), nowMs), nowMs);
+  /** A value has arrived, or has turned out to be older. It may have expired already. */
+  check(value: Value, nowMs: number): void {
+    this.#checkAt(this.#expire(value, nowMs), nowMs);
   }
 
   /** The values of a replay have aged by this much. @returns True if one may have expired. */
@@ -79,32 +75,26 @@ export class Expiry {
     this.#dueMs = Number.POSITIVE_INFINITY;
     const nowMs = systemClock.nowMs();
     let nextMs = Number.POSITIVE_INFINITY;
-    for (const values of this.#view.byKey.values())
-      nextMs = Math.min(nextMs, this.#expire(values, nowMs));
+    for (const value of this.#view.values()) nextMs = Math.min(nextMs, this.#expire(value, nowMs));
     this.#checkAt(nextMs, nowMs);
   }
 
-  /** @returns When the next of the values expires. */
-  #expire(values: readonly Value[], nowMs: number): number {
-    let nextMs = Number.POSITIVE_INFINITY;
-    for (const value of values) {
-      const sentMs = value.details?.staleAfterMs ?? Infinity;
-      const ownMs = this.#staleAfterMs ?? sentMs;
-      const staleAfterMs = this.#onlyShortens ? Math.min(ownMs, sentMs) : ownMs;
-      if (staleAfterMs === Infinity || this.#expired.has(value)) continue;
-      const ageMs = value.details?.recordedAgeMs?.();
-      const keptAtMs = ageMs === undefined ? value.keptAtMs : nowMs - ageMs;
-      const atMs = keptAtMs + (value.details?.age === "unknown" ? 0 : staleAfterMs);
-      if (atMs > nowMs + roundingMs) {
-        nextMs = Math.min(nextMs, atMs);
-        continue;
-      }
-      const stale = { reason: "expired", sinceMs: Math.max(0, Date.now() + atMs - nowMs) } as const;
-      this.#expired.set(value, { stale, copy: { ...value, stale: undefined } });
-      this.#hasExpired = true;
-      this.#expiredNow(value.key);
-    }
-    return nextMs;
+  /** @returns When the value expires; infinite if it has expired, or never will. */
+  #expire(value: Value, nowMs: number): number {
+    const { details } = value;
+    const sentMs = details.staleAfterMs ?? Infinity;
+    const ownMs = this.#staleAfterMs ?? sentMs;
+    const staleAfterMs = this.#onlyShortens ? Math.min(ownMs, sentMs) : ownMs;
+    if (staleAfterMs === Infinity || this.#expired.has(value)) return Infinity;
+    const ageMs = details.recordedAgeMs?.();
+    const keptAtMs = ageMs === undefined ? value.keptAtMs : nowMs - ageMs;
+    const atMs = keptAtMs + (details.age === "unknown" ? 0 : staleAfterMs);
+    if (atMs > nowMs + roundingMs) return atMs;
+    const stale = { reason: "expired", sinceMs: Math.max(0, Date.now() + atMs - nowMs) } as const;
+    this.#expired.set(value, { stale, copy: { ...value, stale: undefined } });
+    this.#hasExpired = true;
+    this.#expiredNow(value.key);
+    return Infinity;
   }
 
   #checkAt(dueMs: number, nowMs: number): void {

@@ -19,9 +19,9 @@ import { textOf } from "../../protocol/byte-reader.ts";
 import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";
 import type { KeptValue, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
-import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
+import type { ArrivalDetails } from "../../protocol/kept/viewed-value.ts";
 import { ClosedError } from "../../util/errors.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import { isReserved } from "../control/reserved-topics.ts";
@@ -151,8 +151,7 @@ export class KeptValues implements ControlHandler {
 
   #addOtherNeuron(replica: Replica, neuron: Neuron): void {
     this.#otherNeurons.set(replica, neuron);
-    for (const [key, values] of replica.view.byKey)
-      this.#compareKey(replica, key, values[0]?.value);
+    for (const { key, value } of replica.view.values()) this.#compareKey(replica, key, value);
   }
 
   /** A replica has the keys of its first neuron, so the `keep` of another must agree. */
@@ -172,9 +171,14 @@ export class KeptValues implements ControlHandler {
 
   /** Lets the cache know whether another sender has replaced its durable value. */
   #contested({ neuron, view }: Replica, key: string): void {
-    const own = view.all(key).find(({ sender }) => sender === this.#host.origin.text);
+    const own = view.find(key, this.#host.origin.text);
     if (own === undefined || this.#host.isClosing()) return;
-    this.#cache.setReplaced(neuron.name, key, own.sequence, view.isReplaced(own));
+    this.#cache.setReplaced(
+      neuron.name,
+      key,
+      own.sequence,
+      view.conflicts?.isReplaced(own) === true,
+    );
   }
 
   /** See `Expiry.skip`. */
@@ -200,7 +204,7 @@ export class KeptValues implements ControlHandler {
       const key = this.#put(replica, detached(neuron, value, impulse), impulse, id);
       if (key === undefined) return;
       // If its age is requested, the reply decides.
-      if (id && replica.view.isDisputed(key, id.sender))
+      if (id && replica.view.conflicts?.isDisputed(key, id.sender))
         this.#subscriberOf(topic)?.requestAges(id.sender, nowMs);
       else replica.repeatCurrent(key, id?.sender);
     });
@@ -265,7 +269,7 @@ export class KeptValues implements ControlHandler {
     if (key === undefined) return;
     replica.valueReceived(value, impulse);
     // Reactants get each sender's value of such a type.
-    if (!neuron.hasKeys && replica.view.all(key).every(({ details }) => !details?.isDurable))
+    if (!neuron.hasKeys && replica.view.all(key).every(({ details }) => !details.isDurable))
       replica.repeatCurrent(key, sender);
   }
 
@@ -275,15 +279,16 @@ export class KeptValues implements ControlHandler {
     replica.stored.snapshotReceived(sender);
     const nowMs = systemClock.nowMs();
     const sentAfterMs = this.#subscriberOf(topic)?.sentAfterMsOf(sender) ?? nowMs;
-    const disputed = new Set(replica.view.disputedOf(sender));
+    const { conflicts } = replica.view;
+    const disputed = new Set(conflicts?.disputedOf(sender));
     for (const { sequence, ageMs = 0 } of values) {
       if (ageMs >= unknownAgeMs) continue;
       const value = replica.view.measured({ sender, sequence }, nowMs - ageMs, sentAfterMs - ageMs);
       if (value === undefined) continue;
-      replica.checkExpiry(value.key, nowMs);
+      replica.checkExpiry(value, nowMs);
       // Reactants have got its message, and it may have turned out to be older.
-      const isDecided = disputed.has(sequence) && !replica.view.isDisputed(value.key, sender);
-      if (isDecided && !value.details?.age) replica.repeatCurrent(value.key, sender);
+      const isDecided = disputed.has(sequence) && !conflicts?.isDisputed(value.key, sender);
+      if (isDecided && !value.details.age) replica.repeatCurrent(value.key, sender);
     }
   }
 
@@ -332,12 +337,12 @@ export class KeptValues implements ControlHandler {
       this.#reportFailure(neuron.name, "the key of a kept value cannot be computed", cause);
     }
     if (key === undefined) {
-      if (isReserved(neuron.name)) return undefined;
+      if (view.conflicts === undefined) return undefined;
       replica.isIncomplete = true;
       const arrival = { sender: id?.sender, sequence: id?.sequence, isStale: false, details };
       key = keyOfUnreadable(replica, impulse);
       replica.noteUnusable(key, impulse);
-      view.putUnreadable(key, arrival);
+      view.conflicts.putUnusable(key, arrival);
       return undefined;
     }
     replica.hasOtherKeys ||= key !== (impulse.key ?? key);
@@ -350,7 +355,8 @@ export class KeptValues implements ControlHandler {
       replica.droppedAsFull();
       replica.noteUnusable(key, impulse);
     }
-    if (result === "taken") replica.checkExpiry(key, nowMs);
+    const taken = result === "taken" ? view.find(key, id?.sender) : undefined;
+    if (taken !== undefined) replica.checkExpiry(taken, nowMs);
     return result === "taken" && !isRepeat ? key : undefined;
   }
 
@@ -361,7 +367,7 @@ export class KeptValues implements ControlHandler {
     id: MessageId | undefined,
     nowMs: number,
     history: ValueHistory | undefined,
-  ): ValueDetails {
+  ): ArrivalDetails {
     const {
       ageMs = waitedMsOf(impulse),
       markedAgoMs,

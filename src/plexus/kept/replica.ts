@@ -13,13 +13,10 @@ import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
-import {
-  type SenderStaleReason,
-  SubscriberView,
-  type ViewedValue,
-} from "../../protocol/kept/subscriber-view.ts";
+import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { versionOf } from "../../protocol/kept/version.ts";
+import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { isSame } from "../../util/collections/is-same.ts";
 import { UsageError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
@@ -57,31 +54,19 @@ interface User {
   readonly withheld: Map<string, Set<string>>;
 }
 
-/** A value keeps this id when its sender restores it. */
-export function idOfValue({ sender, sequence, details }: ViewedValue<unknown>): string {
-  return details?.durableId ?? durableIdOf(sender, sequence);
+/** A change of a key, until the listeners are called. */
+interface PendingChange {
+  /** That of the message; absent if nobody was listening when it arrived. */
+  readonly context?: AsyncContext;
+  /** The users for which a value has expired; absent if the change concerns all. */
+  readonly only?: Set<User> | undefined;
 }
 
-/** Also reports the changes of senders. */
-class ReportingView extends SubscriberView<unknown> {
-  /** A sender's name arrives after its first values. That changes entries, but is no `change` event. */
-  renamed: (() => void) | undefined;
-  senderLost: ((sender: string) => void) | undefined;
+const unheardChange: PendingChange = {};
 
-  /** Descriptions and offers do not replace each other, so a missing one makes no other stale. */
-  override setMissed(sender: string, change: number): void {
-    if (this.valuesCompete) super.setMissed(sender, change);
-  }
-
-  override setStale(sender: string, isStale: boolean, reason?: SenderStaleReason): void {
-    super.setStale(sender, isStale, reason);
-    if (isStale) this.senderLost?.(sender);
-  }
-
-  override setName(sender: string, name: string | undefined): void {
-    if (name !== undefined && name !== this.nameOf(sender)) this.renamed?.();
-    super.setName(sender, name);
-  }
+/** A value keeps this id when its sender restores it. */
+export function idOfValue({ sender, sequence, details }: ViewedValue<unknown>): string {
+  return details.durableId ?? durableIdOf(sender, sequence);
 }
 
 export class Replica {
@@ -105,8 +90,8 @@ export class Replica {
   readonly #observers = new Observers((cause) => this.recorder.reactantFailed(cause));
   #resolveReady: (readiness: StateReadiness) => void = () => {};
   #rejectReady: (cause: Error) => void = () => {};
-  /** The keys whose listeners are about to be called: all, or only those for which a value has expired. */
-  readonly #changed = new Map<string, { context: AsyncContext; only: Set<User> | undefined }>();
+  /** The keys whose listeners are about to be called. */
+  readonly #changed = new Map<string, PendingChange>();
   /** The states and reactants that use this replica. */
   readonly #users = new Set<User>();
   readonly #contested = new Set<string>();
@@ -123,13 +108,16 @@ export class Replica {
       this.stored.replaced(key);
       this.#change(key);
     };
-    const view = new ReportingView(replicaValuesMax, changed, () => Date.now());
-    view.renamed = () => this.#observers.changed();
-    // Deferred, because the protocol is still running, and listeners may transmit.
-    view.senderLost = (sender) => defer(() => this.stored.senderLost(sender));
-    view.nowMs = () => systemClock.nowMs();
-    view.isSame = isSame;
-    view.valuesCompete = !isReserved(neuron.name);
+    const view = new SubscriberView<unknown>(replicaValuesMax, changed, {
+      valuesCompete: !isReserved(neuron.name),
+      isSame,
+      nowMs: () => systemClock.nowMs(),
+      wallClockMs: () => Date.now(),
+      // That changes entries, but is no `change` event.
+      renamed: () => this.#observers.changed(),
+      // Deferred, because the protocol is still running, and listeners may transmit.
+      senderLost: (sender) => defer(() => this.stored.senderLost(sender)),
+    });
     this.view = view;
     this.stored = new ServerValues({
       ...owner,
@@ -203,7 +191,7 @@ export class Replica {
         return each.sender === sender && isIt;
       }) ??
       // Its sender may have restarted and restored it meanwhile.
-      entries.find(({ details }) => details?.durableId && version && details.version === version);
+      entries.find((each) => each.details.durableId && version && each.version === version);
     return entry !== undefined && this.#admits(user, entry);
   }
 
@@ -238,9 +226,9 @@ export class Replica {
     }
   }
 
-  #impulseOf({ key, value, sender, sequence, details }: ViewedValue<unknown>): Impulse {
+  #impulseOf({ key, value, sender, sequence, version, details }: ViewedValue<unknown>): Impulse {
     const impulse = Impulse.ofValue(this.neuron, value);
-    const { sentAtMs, version } = details ?? {};
+    const { sentAtMs } = details;
     impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs, version });
     if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
     return impulse;
@@ -260,8 +248,8 @@ export class Replica {
     listener?.(current.value, impulse);
   }
 
-  checkExpiry(key: string, nowMs: number): void {
-    for (const { expiry } of this.#users) expiry.check(key, nowMs);
+  checkExpiry(value: ViewedValue<unknown>, nowMs: number): void {
+    for (const { expiry } of this.#users) expiry.check(value, nowMs);
   }
 
   /** See `Expiry.skip`. */
@@ -283,7 +271,7 @@ export class Replica {
     const stored = this.stored.byKey.get(key);
     let max = Math.max(this.#unknownKeyVersion, this.#unusableVersions.get(key) ?? 0);
     if (stored !== undefined) max = Math.max(max, versionOf(stored.impulse) ?? 0);
-    for (const { details } of this.view.all(key)) max = Math.max(max, details?.version ?? 0);
+    for (const { version = 0 } of this.view.all(key)) max = Math.max(max, version);
     return max;
   }
 
@@ -368,21 +356,34 @@ export class Replica {
     this.#observers.changed();
     if (this.#changed.size === 0) defer(() => this.#notifyChanges());
     const before = user && (this.#changed.get(key) ?? { only: new Set<User>() });
-    this.#changed.set(key, { context: captureContext(), only: user && before?.only?.add(user) });
+    const only = user && before?.only?.add(user);
+    const isHeard = only !== undefined || this.#hasListeners();
+    this.#changed.set(key, isHeard ? { context: captureContext(), only } : unheardChange);
+  }
+
+  #hasListeners(): boolean {
+    for (const { watchers, withheld } of this.#users) {
+      if (watchers.size > 0 || withheld.size > 0) return true;
+    }
+    return false;
   }
 
   #notifyChanges(): void {
     for (const [key, { context, only }] of this.#changed) {
       this.#changed.delete(key);
-      context.runInAsyncScope(() => this.#notifyChange(key, only));
+      if (context === undefined) this.#notifyChange(key, only);
+      else context.runInAsyncScope(() => this.#notifyChange(key, only));
     }
   }
 
   #notifyChange(key: string, only: Set<User> | undefined): void {
-    const values = this.view.all(key);
-    const isContested = values.some((each) => each.isStale && this.view.isReplaced(each));
+    const { conflicts } = this.view;
+    const isContested =
+      conflicts !== undefined &&
+      this.view.all(key).some((each) => each.isStale && conflicts.isReplaced(each));
     if (isContested) this.#contested.add(key);
     if (isContested || this.#contested.delete(key)) this.#owner.contested(key);
+    if (!this.#hasListeners()) return;
     for (const user of [...(only ?? this.#users)]) {
       for (const changed of [...user.watchers.values()]) this.#notify(changed, key);
       this.#replayWithheld(user, key);

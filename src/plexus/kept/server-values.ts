@@ -100,7 +100,7 @@ export class ServerValues {
       stored: (key, impulse, storedAt) => this.#stored(key, impulse, storedAt, isUpToDate),
       deleted: (key, isWithdrawal) => {
         this.#awaited.delete(key);
-        if (isUpToDate && isWithdrawal) this.#owner.view.supersede(key);
+        if (isUpToDate && isWithdrawal) this.#owner.view.conflicts?.supersede(key);
         if (this.#delete(key)) this.#owner.removed(key);
       },
     });
@@ -138,12 +138,12 @@ export class ServerValues {
       if (!this.#isNewest(key, impulse, storedAt.getTime())) return;
       const keptAtMs = systemClock.nowMs() - (Date.now() - storedAt.getTime());
       const details = { version: versionOf(impulse), keptAtMs };
-      if (id !== undefined) view.putUnreadable(key, { ...id, isStale: true, details });
+      if (id !== undefined) view.conflicts?.putUnusable(key, { ...id, isStale: true, details });
       return;
     }
     const followsAll =
       id !== undefined && view.all(key).every(({ sender }) => sender === id.sender);
-    if (isNewer || followsAll) view.supersede(key);
+    if (isNewer || followsAll) view.conflicts?.supersede(key);
     if (!this.#isNewest(key, impulse, storedAt.getTime())) return;
     if (!this.byKey.has(key) && !this.#owner.hasRoom()) {
       this.#owner.unusable(key, impulse);
@@ -165,7 +165,8 @@ export class ServerValues {
   #isNewest(key: string, impulse: Impulse, storedAtMs: number): boolean {
     const keptAtMs = systemClock.nowMs() - (Date.now() - storedAtMs);
     return this.#owner.view.all(key).every((each) => {
-      const { isDurable, durableId, version = Number.POSITIVE_INFINITY } = each.details ?? {};
+      const { version = Number.POSITIVE_INFINITY, details } = each;
+      const { isDurable, durableId } = details;
       const isOlder = isDurable === true && version < (versionOf(impulse) ?? 0);
       return isOlder && (durableId !== undefined || each.keptAtMs < keptAtMs + skewMsMax);
     });
@@ -173,7 +174,7 @@ export class ServerValues {
 
   #hide(key: string): void {
     this.hiddenKeys.add(key);
-    this.#owner.view.outdate(key);
+    this.#owner.view.conflicts?.outdate(key);
   }
 
   #delete(key: string): boolean {

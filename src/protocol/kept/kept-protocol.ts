@@ -4,15 +4,11 @@
 import type { Machine } from "../state-machine.ts";
 import type { Channel, Route } from "./channel.ts";
 import type { KeptMessage, PlexusId, ReceivedValue } from "./control-messages.ts";
+import { beatMsMin, silenceMsMax } from "./sender-liveness.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicProtocol, type TopicProtocolOwner } from "./topic-protocol.ts";
-import {
-  beatMsMin,
-  type MessageId,
-  silenceMsMax,
-  type TopicSubscriber,
-} from "./topic-subscriber.ts";
+import type { MessageId, TopicSubscriber } from "./topic-subscriber.ts";
 
 /** A received message, and the route by which it arrived. */
 export interface ReceivedMessage {

@@ -63,7 +63,7 @@ test.each([
       put: (sender) => view.put(arrival(sender, 1)),
       withdraw: (sender) => view.withdraw(sender, 1),
       stale: (sender) => view.setStale(sender, true),
-      heartbeat: (sender) => view.heartbeatReceived(sender),
+      heartbeat: (sender) => view.conflicts.heartbeatReceived(sender),
     };
     for (const [action, sender] of steps.split(", ").map((step) => step.split(" "))) {
       actions[action](sender);
@@ -104,15 +104,14 @@ test("a durable value is fresh again when a restarted sender withdraws the newer
   view.put(arrival("crashed", 1, durable(2)));
   view.put(arrival("restarted", 0, durable(2, "crashed.1")));
   view.setStale("crashed", true);
-  view.evictSender("crashed", "restarted");
+  view.conflicts.evictSender("crashed", "restarted");
   view.withdraw("restarted", 0);
   expect(view.current("a")).toMatchObject({ value: "other1", isStale: false });
 });
 
 test("an older value takes over from a stale one only after a heartbeat of its sender", () => {
-  const view = new SubscriberView<number>(10, () => {});
   let nowMs = 0;
-  view.nowMs = () => nowMs;
+  const view = new SubscriberView<number>(10, () => {}, { nowMs: () => nowMs });
   const put = (sender: string, value: number) =>
     view.put({
       key: "A",
@@ -123,12 +122,12 @@ test("an older value takes over from a stale one only after a heartbeat of its s
       details: { keptAtMs: nowMs },
     });
   put("crashed", 1);
-  view.heartbeatReceived("crashed");
+  view.conflicts.heartbeatReceived("crashed");
   nowMs = 1_000;
   put("successor", 2);
   view.setStale("successor", true, "closed");
   expect(view.all("A").map(({ isStale }) => isStale)).toEqual([true, true]);
-  view.heartbeatReceived("crashed");
+  view.conflicts.heartbeatReceived("crashed");
   expect(view.all("A").map(({ isStale }) => isStale)).toEqual([false, true]);
 });
 
@@ -143,7 +142,7 @@ test("ages overrule the senders' ids between equal versions", () => {
   const view = viewOf();
   view.put(arrival("y", 0, aged(3_600_000, 1_000)));
   view.put(arrival("x", 0, live(3_600_000, 30_000)));
-  expect(view.disputedOf("x")).toEqual([0]);
+  expect(view.conflicts.disputedOf("x")).toEqual([0]);
   view.measured({ sender: "x", sequence: 0 }, 30_000, 30_000);
   expect(view.current("a").value).toBe("x0");
 });
@@ -164,8 +163,8 @@ test.each([
 test("a value from a delayed snapshot is disputed when a newer unreadable one arrives", () => {
   const view = viewOf();
   view.put(arrival("x", 0, aged(1_000, 5_000)));
-  view.putUnreadable("a", arrival("y", 0, aged(2_000, 2_000)));
-  expect(view.disputedOf("x")).toEqual([0]);
+  view.conflicts.putUnusable("a", arrival("y", 0, aged(2_000, 2_000)));
+  expect(view.conflicts.disputedOf("x")).toEqual([0]);
   view.measured({ sender: "x", sequence: 0 }, 1_000, 1_000);
   expect(view.current("a").stale.reason).toBe("unreadable");
 });
@@ -173,51 +172,49 @@ test("a value from a delayed snapshot is disputed when a newer unreadable one ar
 test("an older unreadable value from a delayed snapshot makes a value stale only until its age is known", () => {
   const view = viewOf();
   view.put(arrival("x", 0, aged(2_000, 2_000)));
-  view.putUnreadable("a", arrival("y", 0, aged(1_000, 5_000)));
-  expect(view.disputedOf("y")).toEqual([0]);
+  view.conflicts.putUnusable("a", arrival("y", 0, aged(1_000, 5_000)));
+  expect(view.conflicts.disputedOf("y")).toEqual([0]);
   view.measured({ sender: "y", sequence: 0 }, 1_000, 1_000);
   expect(view.current("a").isStale).toBe(false);
-  expect(view.disputedOf("y")).toEqual([]);
+  expect(view.conflicts.disputedOf("y")).toEqual([]);
 });
 
 test("a newer unreadable value from a slow clock makes a value stale once its age is known", () => {
   const view = viewOf();
   view.put(arrival("x", 0, live(3_600_000, 1_000)));
-  view.putUnreadable("a", arrival("y", 0, live(2_000, 2_000)));
+  view.conflicts.putUnusable("a", arrival("y", 0, live(2_000, 2_000)));
   view.measured({ sender: "y", sequence: 0 }, 2_000, 2_000);
   expect(view.current("a").stale.reason).toBe("unreadable");
   view.prune("y", [], 1);
-  expect(view.disputedOf("y")).toEqual([]);
+  expect(view.conflicts.disputedOf("y")).toEqual([]);
 });
 
 test("a value that a later unreadable one of its sender has overtaken is old, and its age is not requested", () => {
   const view = viewOf();
   view.put(arrival("x", 0, live(3_600_000, 1_000)));
-  view.putUnreadable("a", arrival("y", 1, live(2_001, 2_001)));
+  view.conflicts.putUnusable("a", arrival("y", 1, live(2_001, 2_001)));
   expect(view.put(arrival("y", 0, live(2_000, 2_002)))).toBe("old");
-  expect(view.disputedOf("y")).toEqual([1]);
+  expect(view.conflicts.disputedOf("y")).toEqual([1]);
 });
 
 test("the age of an overtaken unreadable value is not requested", () => {
   const view = viewOf();
   view.put(arrival("x", 0, live(3_600_000, 1_000)));
-  view.putUnreadable("a", arrival("y", 1, live(2_001, 2_001)));
-  view.putUnreadable("a", arrival("y", 0, live(2_000, 2_002)));
-  expect(view.disputedOf("y")).toEqual([1]);
+  view.conflicts.putUnusable("a", arrival("y", 1, live(2_001, 2_001)));
+  view.conflicts.putUnusable("a", arrival("y", 0, live(2_000, 2_002)));
+  expect(view.conflicts.disputedOf("y")).toEqual([1]);
 });
 
 test("a change is reported when an unreadable value replaces one that is already stale", () => {
   const changes = [];
   let wallClockMs = 1_000;
-  const view = new SubscriberView(
-    10,
-    (key) => changes.push(key),
-    () => wallClockMs,
-  );
+  const view = new SubscriberView(10, (key) => changes.push(key), {
+    wallClockMs: () => wallClockMs,
+  });
   view.put(arrival("x", 0, live(1_000, 1_000)));
   view.mark("x", 0, 0);
   wallClockMs = 2_000;
-  view.putUnreadable("a", arrival("y", 0, live(2_000, 2_000)));
+  view.conflicts.putUnusable("a", arrival("y", 0, live(2_000, 2_000)));
   expect(changes).toHaveLength(3);
 });
 
@@ -225,17 +222,15 @@ test("an unreadable value overrules a higher version only as far as its age is p
   const view = viewOf();
   view.put(arrival("x", 0, aged(2_000, 2_000)));
   const details = { ...aged(1_000, 5_000).details, provenMs: 900 };
-  view.putUnreadable("a", arrival("y", 0, { details }));
+  view.conflicts.putUnusable("a", arrival("y", 0, { details }));
   view.measured({ sender: "y", sequence: 0 }, 5_000, 900);
-  expect(view.needsProof("y")).toBe(true);
+  expect(view.conflicts.needsProof("y")).toBe(true);
   view.setStale("y", true);
   expect(view.current("a").isStale).toBe(false);
 });
 
 test("a sender's description stays fresh when a program with a later one closes", () => {
-  const view = viewOf();
-  view.valuesCompete = false;
-  view.heartbeatReceived("sender");
+  const view = new SubscriberView(10, () => {}, { valuesCompete: false });
   for (const [index, sender] of ["sender", "visitor"].entries()) {
     const details = { keptAtMs: 1_000 * index };
     view.put({ key: "A", value: index, sender, sequence: 0, isStale: false, details });
@@ -246,12 +241,12 @@ test("a sender's description stays fresh when a program with a later one closes"
 
 test("a durable value is not replaced by itself, as served from a copy of its store", () => {
   const view = viewOf();
-  view.heartbeatReceived("original");
+  view.conflicts.heartbeatReceived("original");
   for (const [index, sender] of ["original", "copy"].entries()) {
     const details = { keptAtMs: 1_000 + index, version: 7, isDurable: true, durableId: "first.3" };
     view.put({ key: "A", value: 12, sender, sequence: 0, isStale: false, details });
   }
-  expect(view.all("A").map((each) => view.isReplaced(each))).toEqual([false, false]);
+  expect(view.all("A").map((each) => view.conflicts.isReplaced(each))).toEqual([false, false]);
   view.setStale("copy", true, "closed");
   expect(view.current("A")).toMatchObject({ sender: "original", isStale: false });
 });

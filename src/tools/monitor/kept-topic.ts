@@ -5,7 +5,7 @@ import type { Neuron } from "../../core/neuron.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { durableIdOf } from "../../plexus/kept/store.ts";
-import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
+import type { Doubts, ValueDetails } from "../../protocol/kept/viewed-value.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
 import { type KeptSubscriber, ReportedValue } from "./kept-subscriber.ts";
@@ -22,7 +22,7 @@ export interface KeptTopicOwner {
 type Entry = SourceEntry<Uint8Array> & {
   readonly sequence?: number;
   readonly impulse?: Impulse;
-  readonly replacedStale?: unknown;
+  readonly doubts?: Doubts;
   readonly details?: ValueDetails | undefined;
 };
 
@@ -195,7 +195,7 @@ export class KeptTopic {
       } else if (reported.stateKey !== stateKey) return;
     } else {
       // An adapter that has just started knows less than what has been reported.
-      if (entry.details?.isStored && entry.replacedStale) return;
+      if (entry.details?.isStored && entry.doubts?.replaced) return;
       this.#reportedSnapshots.add(value);
       const isLast = reported === undefined || reported.sequence <= sequence;
       const isKnown = this.#isKnown(key, entry, sequence, reported);

@@ -3,7 +3,7 @@ import { Neuron, Question } from "plexo";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { WebSocket } from "ws";
 import { HeartbeatCover } from "../../../src/ganglion/websocket/heartbeat-cover.ts";
-import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
+import { Conflicts } from "../../../src/protocol/kept/conflicts.ts";
 import { collect, Level, Note, Reading, serve, until, visit } from "./site.ts";
 
 const lengthsOf = (notes) => () => notes.map(({ length }) => length);
@@ -111,7 +111,7 @@ test("a value whose heartbeats are withheld is stale, not gone, after another's 
   await sensor.plexus.transmit(Level, 1);
   const state = page.plexus.state(Level);
   await until(isCovered);
-  const heartbeats = vi.spyOn(SubscriberView.prototype, "heartbeatReceived");
+  const heartbeats = vi.spyOn(Conflicts.prototype, "heartbeatReceived");
   onTestFinished(() => heartbeats.mockRestore());
   await page.plexus.transmit(Level, 2);
   page.plexus.withdraw(Level);

@@ -6,7 +6,7 @@ import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { WebSocketServer } from "ws";
 import { leaseMs } from "../../../src/protocol/kept/peer-table.ts";
-import { silenceMsMax } from "../../../src/protocol/kept/topic-subscriber.ts";
+import { silenceMsMax } from "../../../src/protocol/kept/sender-liveness.ts";
 import { hide, servePage, soonThrottled, useBrowser } from "../../services/browsers/harness.ts";
 
 const browser = useBrowser("chromium", [soonThrottled]);

@@ -5,9 +5,10 @@
 import { decodeFields } from "../../../src/protocol/compact/fields.ts";
 import type { ReceivedValue, Snapshot } from "../../../src/protocol/kept/control-messages.ts";
 import type { KeptProtocol } from "../../../src/protocol/kept/kept-protocol.ts";
-import { SubscriberView, type ValueDetails } from "../../../src/protocol/kept/subscriber-view.ts";
+import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../../src/protocol/kept/topic-subscriber.ts";
 import { unknownAgeMs } from "../../../src/protocol/kept/version.ts";
+import type { ArrivalDetails } from "../../../src/protocol/kept/viewed-value.ts";
 import type { Message } from "./network.ts";
 import { contentOf } from "./payload.ts";
 import type { Program } from "./program.ts";
@@ -43,8 +44,10 @@ export class Subscriber {
     const changed = (key: string): void => {
       if (program.store !== undefined) this.#changedKeys.add(key);
     };
-    this.view = new SubscriberView<number>(10_000, changed, () => program.clock.nowMs);
-    this.view.nowMs = () => world.nowMs;
+    this.view = new SubscriberView<number>(10_000, changed, {
+      nowMs: () => world.nowMs,
+      wallClockMs: () => program.clock.nowMs,
+    });
   }
 
   /** The highest version that it has seen of a key; 0 if there is none. */
@@ -52,7 +55,7 @@ export class Subscriber {
     return Math.max(
       this.#unreadableVersions.get(undefined) ?? 0,
       this.#unreadableVersions.get(key) ?? 0,
-      ...this.view.all(key).map(({ details }) => details?.version ?? 0),
+      ...this.view.all(key).map(({ version }) => version ?? 0),
     );
   }
 
@@ -68,7 +71,7 @@ export class Subscriber {
       provenMs: nowMs,
       isDurable: this.#isDurable(sender),
     });
-    if (isTaken && this.view.isDisputed(key, sender)) {
+    if (isTaken && this.view.conflicts?.isDisputed(key, sender)) {
       this.#protocol.subscriberOf(topic)?.requestAges(sender, protocolMs);
     }
   }
@@ -116,11 +119,12 @@ export class Subscriber {
     for (const key of this.#changedKeys) {
       this.#changedKeys.delete(key);
       const values = view.all(key);
-      const isContested = values.some((each) => each.isStale && view.isReplaced(each));
+      const isContested = values.some((each) => each.isStale && view.conflicts?.isReplaced(each));
       if (isContested) this.#contestedKeys.add(key);
       else if (!this.#contestedKeys.delete(key)) continue;
       const own = values.find((each) => each.sender === id);
-      if (own !== undefined) sender.setReplaced(key, own.sequence, view.isReplaced(own));
+      if (own !== undefined)
+        sender.setReplaced(key, own.sequence, view.conflicts?.isReplaced(own) === true);
     }
     return true;
   }
@@ -136,7 +140,7 @@ export class Subscriber {
   }
 
   /** @returns True if the view has taken the value. */
-  #put({ sender, sequence, key, value }: Arrival, details: ValueDetails): boolean {
+  #put({ sender, sequence, key, value }: Arrival, details: ArrivalDetails): boolean {
     const served = this.#world.servedBy(sender, sequence);
     const unreadable = this.#program.unreadablePartOf(served);
     this.receipts.add(served, sequence, unreadable);
@@ -144,7 +148,7 @@ export class Subscriber {
       const knownKey = unreadable === "key" ? undefined : key;
       const before = this.#unreadableVersions.get(knownKey) ?? 0;
       this.#unreadableVersions.set(knownKey, Math.max(before, details.version ?? 0));
-      this.view.putUnreadable(knownKey, { sender, sequence, isStale: false, details });
+      this.view.conflicts?.putUnusable(knownKey, { sender, sequence, isStale: false, details });
       return false;
     }
     const subscriber = this.#protocol.subscriberOf(topic);

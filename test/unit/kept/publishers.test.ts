@@ -6,7 +6,7 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { CustomGanglion } from "../../../src/ganglion/custom.ts";
-import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
+import { Conflicts } from "../../../src/protocol/kept/conflicts.ts";
 import { memoryStore } from "../../support/memory-store.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
@@ -334,7 +334,7 @@ test("a burst from a sender with a slow clock does not scan the keys for each me
   ];
   const tanks = Array.from({ length: 200 }, (_, index) => `${index}`);
   await Promise.all(tanks.map((tank) => a.set(20, tank)));
-  const scans = vi.spyOn(SubscriberView.prototype, "disputedOf");
+  const scans = vi.spyOn(Conflicts.prototype, "disputedOf");
   onTestFinished(() => scans.mockRestore());
   await Promise.all(tanks.map((tank) => b.set(4, tank)));
   expect(early.shown("199")).toBe("4 fresh");

@@ -1,0 +1,52 @@
+/**
+ * The values that have arrived later than their versions say. Either they were delayed, or a clock is
+ * wrong. They stay disputed until a snapshot has given their ages.
+ */
+import type { PlexusId } from "./control-messages.ts";
+import { contradicts } from "./version.ts";
+import { type HeldValue, hasTrueAge } from "./viewed-value.ts";
+
+/** An age that contradicts a version is requested this often, since a reply may be delayed. */
+const measuredCountMax = 3;
+
+type Value = HeldValue<unknown>;
+
+export class AgeDisputes {
+  readonly #disputed = new Set<Value>();
+  /** How many snapshots have given the age of a disputed value. */
+  readonly #measuredCounts = new WeakMap<Value, number>();
+
+  has(value: Value): boolean {
+    return this.#disputed.has(value);
+  }
+
+  of(sender: PlexusId): Value[] {
+    if (this.#disputed.size === 0) return [];
+    return [...this.#disputed].filter((each) => each.sender === sender);
+  }
+
+  /** Compares a value with the others of its key. Either side may become disputed. */
+  compare(value: Value, others: readonly Value[]): void {
+    for (const other of others) {
+      if (other.sender === value.sender) continue;
+      this.#compareOneWay(value, other);
+      this.#compareOneWay(other, value);
+    }
+  }
+
+  #compareOneWay(low: Value, high: Value): void {
+    if (!hasTrueAge(low) || !contradicts(low, low.keptAtMs, high)) return;
+    if ((this.#measuredCounts.get(low) ?? 0) < measuredCountMax) this.#disputed.add(low);
+  }
+
+  /** A snapshot has given the age of a value. */
+  measured(value: Value): void {
+    if (!this.#disputed.delete(value)) return;
+    this.#measuredCounts.set(value, (this.#measuredCounts.get(value) ?? 0) + 1);
+  }
+
+  /** The value has been replaced or removed. */
+  delete(value: Value): void {
+    this.#disputed.delete(value);
+  }
+}

@@ -1,0 +1,194 @@
+/** The record that a subscriber has of each sender's value of a key. */
+import type { PlexusId } from "./control-messages.ts";
+import type { Timing } from "./version.ts";
+
+/** Why all values of a sender are stale. */
+export type SenderStaleReason = "closed" | "connection-lost" | "silent" | "delayed";
+
+/** Why a value is stale, and since when, in milliseconds since 1970. */
+export interface ViewedStaleness {
+  readonly reason: SenderStaleReason | "expired" | "marked" | "replaced" | "unreadable" | "missed";
+  readonly sinceMs: number;
+}
+
+/** What a subscriber remembers about a value apart from its timing. Values share equal details. */
+export interface ValueDetails {
+  /** By the sender's clock, in milliseconds since 1970. */
+  readonly sentAtMs?: number | undefined;
+  /** For a value of a replay: its age in recorded time. */
+  readonly recordedAgeMs?: (() => number) | undefined;
+  /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
+  readonly age?: "exact" | "unknown" | undefined;
+  /** The age at which its sender wants it to become stale. */
+  readonly staleAfterMs?: number | undefined;
+  /** The id of the original message, if a restarted sender has restored the value. */
+  readonly durableId?: string | undefined;
+  /** True if a broker has replayed the value to its sender. */
+  readonly isStored?: boolean | undefined;
+  /** True if it outlives its sender. Of such values, only the last one of a key can be fresh. */
+  readonly isDurable?: boolean | undefined;
+  /** True if its payload has not arrived. */
+  readonly isOmitted?: boolean | undefined;
+}
+
+/** What may be known about a value when it arrives. */
+export interface ArrivalDetails extends ValueDetails {
+  readonly version?: number | undefined;
+  /** When it was sent, at the latest, by the subscriber's monotonic clock. */
+  readonly keptAtMs?: number | undefined;
+  /** For an exact age: it was not sent before then, however long its snapshot has waited. */
+  readonly provenMs?: number | undefined;
+  /** The time since its sender marked it as stale. */
+  readonly markedAgoMs?: number | undefined;
+  /** True if its sender has marked it because of a newer value. */
+  readonly isReplaced?: boolean | undefined;
+}
+
+/** A value that has arrived. */
+export interface Arrival<T> {
+  readonly key: string;
+  readonly value: T;
+  /** The plexus that sent it; undefined if its message had no id. */
+  readonly sender: PlexusId | undefined;
+  /** The number of its message; undefined if that had no id. */
+  readonly sequence: number | undefined;
+  /** True if its sender is stale. */
+  readonly isStale: boolean;
+  readonly details?: ArrivalDetails | undefined;
+}
+
+/** What speaks against a value. `decideKey` derives the last two members from the other values of its key. */
+export interface Doubts {
+  /** Set while its sender is stale. Only such a value can be evicted. */
+  readonly sender?: ViewedStaleness | undefined;
+  /** Set for good when the value is marked, or a later one of its sender cannot be used. */
+  readonly own?: ViewedStaleness | undefined;
+  /** Set while a later change by its sender does not arrive. */
+  readonly missed?: ViewedStaleness | undefined;
+  /** True if a later durable value has gone without a withdrawal. */
+  readonly isOutdated?: boolean | undefined;
+  /** True if a later value has become stale, and this one's sender has sent no heartbeat since that arrived. */
+  readonly isUnproven?: boolean | undefined;
+  /** True if a later value has been withdrawn, and this one's sender has sent no heartbeat since. */
+  readonly mayBeWithdrawn?: boolean | undefined;
+  /** Set while another sender has a later durable value, or a better one than this replay. */
+  readonly replaced?: ViewedStaleness | undefined;
+  /** Set while any sender has a later value that cannot be used. */
+  readonly hidden?: ViewedStaleness | undefined;
+}
+
+/** The doubts of most values. */
+export const noDoubts: Doubts = {};
+
+/** A value as the subscriber's side stores it. There is one for each key, so it has few fields. */
+export interface HeldValue<T> extends Timing {
+  readonly key: string;
+  readonly value: T;
+  /** The plexus that sent it; undefined if its message had no id. */
+  readonly sender: PlexusId | undefined;
+  /** The number of its message. */
+  sequence: number;
+  /** Snapshots correct it. */
+  keptAtMs: number;
+  provenMs: number;
+  details: ValueDetails;
+  doubts: Doubts;
+  /** The earliest doubt that makes it stale. */
+  stale: ViewedStaleness | undefined;
+  isStale: boolean;
+}
+
+export type ViewedValue<T> = Readonly<HeldValue<T>>;
+
+/** Makes the records of one view. */
+export class ValueMaker {
+  #count = 0;
+  #lastDetails: ValueDetails = {};
+  #lastOrigin = "";
+
+  make<T>({ key, value, sender, details = {} }: Arrival<T>, sequence: number): HeldValue<T> {
+    const { keptAtMs = 0, durableId } = details;
+    return {
+      key,
+      value,
+      sender,
+      sequence,
+      // Nobody can ask a sender without an id for an age, so its clock does not count.
+      version: sender === undefined ? undefined : details.version,
+      origin: durableId === undefined ? (sender ?? "") : this.#originOf(durableId),
+      keptAtMs,
+      provenMs: Number.NEGATIVE_INFINITY,
+      arrival: this.#count++,
+      details: this.#sharedDetailsOf(details),
+      doubts: noDoubts,
+      stale: undefined,
+      isStale: false,
+    };
+  }
+
+  #originOf(durableId: string): string {
+    const [origin = ""] = durableId.split(".", 1);
+    if (origin !== this.#lastOrigin) this.#lastOrigin = origin;
+    return this.#lastOrigin;
+  }
+
+  #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
+    const { sentAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
+    const { isStored, isDurable, isOmitted } = details;
+    const last = this.#lastDetails;
+    const isSame =
+      sentAtMs === last.sentAtMs &&
+      recordedAgeMs === last.recordedAgeMs &&
+      age === last.age &&
+      staleAfterMs === last.staleAfterMs &&
+      durableId === last.durableId &&
+      isStored === last.isStored &&
+      isDurable === last.isDurable &&
+      isOmitted === last.isOmitted;
+    if (isSame) return last;
+    this.#lastDetails = {
+      sentAtMs,
+      recordedAgeMs,
+      age,
+      staleAfterMs,
+      durableId,
+      isStored,
+      isDurable,
+      isOmitted,
+    };
+    return this.#lastDetails;
+  }
+}
+
+export function addDoubts(value: HeldValue<unknown>, doubts: Doubts): void {
+  value.doubts = { ...value.doubts, ...doubts };
+}
+
+/** @returns True if that changes the value. */
+export function setStaleness(
+  value: HeldValue<unknown>,
+  stale: ViewedStaleness | undefined,
+): boolean {
+  if (value.stale === stale) return false;
+  value.stale = stale;
+  value.isStale = stale !== undefined;
+  return true;
+}
+
+/** @param wallMs The present time, in milliseconds since 1970. */
+export function stalenessOf(
+  reason: ViewedStaleness["reason"],
+  wallMs: number,
+  agoMs = 0,
+): ViewedStaleness {
+  return { reason, sinceMs: Math.max(0, wallMs - agoMs) };
+}
+
+export function isDurable({ details }: ViewedValue<unknown>): boolean {
+  return details.isDurable === true;
+}
+
+/** The age of a restored value depends on its sender's clock, and that of a replayed one is unknown. */
+export function hasTrueAge({ details }: ViewedValue<unknown>): boolean {
+  return details.durableId === undefined && details.isStored !== true;
+}
