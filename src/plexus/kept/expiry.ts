@@ -48,7 +48,7 @@ export class Expiry {
       const expired = this.#expired.get(value);
       if (expired === undefined) return value;
       const stale = earlierOf(expired.stale, value.stale);
-      if (expired.copy.stale !== stale) expired.copy = { ...value, isStale: true, stale };
+      if (expired.copy.stale !== stale) expired.copy = value.withStaleness(stale);
       return expired.copy;
     });
   }
@@ -91,7 +91,7 @@ export class Expiry {
     const atMs = keptAtMs + (details.age === "unknown" ? 0 : staleAfterMs);
     if (atMs > nowMs + roundingMs) return atMs;
     const stale = { reason: "expired", sinceMs: Math.max(0, Date.now() + atMs - nowMs) } as const;
-    this.#expired.set(value, { stale, copy: { ...value, stale: undefined } });
+    this.#expired.set(value, { stale, copy: value.withStaleness(stale) });
     this.#hasExpired = true;
     this.#expiredNow(value.key);
     return Infinity;

@@ -4,7 +4,7 @@
  */
 import { Conflicts } from "./conflicts.ts";
 import type { PlexusId } from "./control-messages.ts";
-import { earliestOf, type IsSame } from "./key-decision.ts";
+import { currentOf, earliestOf, type IsSame } from "./key-decision.ts";
 import { ValueTable } from "./value-table.ts";
 import {
   type Arrival,
@@ -81,7 +81,7 @@ export class SubscriberView<T> {
   }
 
   current(key: string): ViewedValue<T> | undefined {
-    return this.#table.current(key);
+    return this.conflicts === undefined ? currentOf(this.all(key)) : this.#table.current(key);
   }
 
   find(key: string, sender: PlexusId | undefined): ViewedValue<T> | undefined {

@@ -78,10 +78,10 @@ export class ValueTable<T> {
     return entry instanceof SharedKey ? entry.values : [entry];
   }
 
-  /** The value that `setDecision` has named; without a decision, the last to arrive. */
+  /** The only value of a key, or the one that `setDecision` has named. */
   current(key: string): HeldValue<T> | undefined {
     const entry = this.#byKey.get(key);
-    return entry instanceof SharedKey ? (entry.decided?.current ?? entry.values.at(-1)) : entry;
+    return entry instanceof SharedKey ? entry.decided?.current : entry;
   }
 
   find(key: string, sender: PlexusId | undefined): HeldValue<T> | undefined {

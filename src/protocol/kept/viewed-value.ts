@@ -81,21 +81,48 @@ export interface Doubts {
 export const noDoubts: Doubts = {};
 
 /** A value as the subscriber's side stores it. There is one for each key, so it has few fields. */
-export interface HeldValue<T> extends Timing {
+export class HeldValue<T> implements Timing {
   readonly key: string;
   readonly value: T;
   /** The plexus that sent it; undefined if its message had no id. */
   readonly sender: PlexusId | undefined;
   /** The number of its message. */
   sequence: number;
+  readonly version: number | undefined;
+  readonly arrival: number;
   /** Snapshots correct it. */
   keptAtMs: number;
-  provenMs: number;
+  provenMs: number = Number.NEGATIVE_INFINITY;
   details: ValueDetails;
-  doubts: Doubts;
+  doubts: Doubts = noDoubts;
   /** The earliest doubt that makes it stale. */
-  stale: ViewedStaleness | undefined;
-  isStale: boolean;
+  stale: ViewedStaleness | undefined = undefined;
+
+  constructor(given: Arrival<T>, sequence: number, arrival: number, details: ValueDetails) {
+    this.key = given.key;
+    this.value = given.value;
+    this.sender = given.sender;
+    this.sequence = sequence;
+    // Nobody can ask a sender without an id for an age, so its clock does not count.
+    this.version = given.sender === undefined ? undefined : given.details?.version;
+    this.arrival = arrival;
+    this.keptAtMs = given.details?.keptAtMs ?? 0;
+    this.details = details;
+  }
+
+  get isStale(): boolean {
+    return this.stale !== undefined;
+  }
+
+  get origin(): string {
+    return this.details.durableId?.split(".")[0] ?? this.sender ?? "";
+  }
+
+  /** A copy for a reader that has a reason of its own. */
+  withStaleness(stale: ViewedStaleness | undefined): HeldValue<T> {
+    const copy = new HeldValue(this, this.sequence, this.arrival, this.details);
+    return Object.assign(copy, this, { stale });
+  }
 }
 
 export type ViewedValue<T> = Readonly<HeldValue<T>>;
@@ -104,32 +131,10 @@ export type ViewedValue<T> = Readonly<HeldValue<T>>;
 export class ValueMaker {
   #count = 0;
   #lastDetails: ValueDetails = {};
-  #lastOrigin = "";
 
-  make<T>({ key, value, sender, details = {} }: Arrival<T>, sequence: number): HeldValue<T> {
-    const { keptAtMs = 0, durableId } = details;
-    return {
-      key,
-      value,
-      sender,
-      sequence,
-      // Nobody can ask a sender without an id for an age, so its clock does not count.
-      version: sender === undefined ? undefined : details.version,
-      origin: durableId === undefined ? (sender ?? "") : this.#originOf(durableId),
-      keptAtMs,
-      provenMs: Number.NEGATIVE_INFINITY,
-      arrival: this.#count++,
-      details: this.#sharedDetailsOf(details),
-      doubts: noDoubts,
-      stale: undefined,
-      isStale: false,
-    };
-  }
-
-  #originOf(durableId: string): string {
-    const [origin = ""] = durableId.split(".", 1);
-    if (origin !== this.#lastOrigin) this.#lastOrigin = origin;
-    return this.#lastOrigin;
+  make<T>(given: Arrival<T>, sequence: number): HeldValue<T> {
+    const details = this.#sharedDetailsOf(given.details ?? {});
+    return new HeldValue(given, sequence, this.#count++, details);
   }
 
   #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
@@ -171,7 +176,6 @@ export function setStaleness(
 ): boolean {
   if (value.stale === stale) return false;
   value.stale = stale;
-  value.isStale = stale !== undefined;
   return true;
 }
 

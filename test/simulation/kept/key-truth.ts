@@ -103,6 +103,8 @@ function checkCurrent(keyCase: KeyCase, candidates: readonly ServedValue[]): voi
   const current = subscriber.view.current(key);
   const hasFreshValue = subscriber.view.all(key).some(({ isStale }) => !isStale);
   if (hasFreshValue && current?.isStale !== false) fail(keyCase, "a stale value hides a fresh one");
+  // Descriptions have no order.
+  if (subscriber.view.conflicts === undefined) return;
   const shown = candidates.find(({ sender }) => sender === current?.sender);
   if (shown === undefined) return;
   for (const other of candidates) {

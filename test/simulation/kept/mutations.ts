@@ -5,19 +5,19 @@ const kept = "src/protocol/kept";
 
 export const keptMutations: readonly Mutation[] = [
   mutation("older-after-newer", "an older value never replaces a newer one", "subscriber-view.js", {
-    code: ">= number)",
-    broken: ">= number && false)",
+    code: "sequence <= last ||",
+    broken: "",
   }),
   mutation("ignored-holes", "who has missed a message asks for it", "topic-subscriber.js", {
-    code: "if (!isMissing ||",
-    broken: "if (isMissing || !isMissing ||",
+    code: "if (isMissing &&",
+    broken: "if (false &&",
   }),
   mutation(
     "no-alive-list",
     "what was withdrawn unheard is told by what is still kept",
     "topic-subscriber.js",
     {
-      code: "if (alive !== undefined)",
+      code: "if (part.alive !== undefined)",
       broken: "if (false)",
     },
   ),
@@ -25,9 +25,9 @@ export const keptMutations: readonly Mutation[] = [
     code: "this.send(this.#peerTable.subscriberRoutes(nowMs));\n        this.schedule(nowMs);",
     broken: "this.send(this.#peerTable.subscriberRoutes(nowMs));",
   }),
-  mutation("never-silent", "a sender that is not heard is stale", "topic-subscriber.js", {
-    code: "nowMs + sender.silenceMs",
-    broken: "nowMs + 100 * sender.intervalMs",
+  mutation("never-silent", "a sender that is not heard is stale", "sender-liveness.js", {
+    code: "nowMs + beatsMissedMax * intervalMs",
+    broken: "nowMs + 100 * intervalMs",
   }),
   mutation("no-goodbye", "a sender that closes says so", "heartbeats.js", {
     code: "this.#sendAll(routes, { ...this.#message(), intervalMs: 0, isForAll });",
@@ -79,32 +79,22 @@ export const keptMutations: readonly Mutation[] = [
     "what gave way to others is asked for when its sender is back",
     "topic-subscriber.js",
     {
-      code: "!this.view.wasEvicted(id)",
-      broken: "true",
+      code: "this.view.wasEvicted(from)",
+      broken: "false",
     },
   ),
-  mutation("impatient-reader", "who does not read takes nobody for gone", "topic-subscriber.js", {
-    code: "if (this.#owner.isPaused(id) && !sender.isLate)",
+  mutation("impatient-reader", "who does not read takes nobody for gone", "sender-liveness.js", {
+    code: "if (isPaused && !isLate)",
     broken: "if (false)",
   }),
-  mutation(
-    "endless-news",
-    "news beyond a gap do not delay the question for it",
-    "topic-subscriber.js",
-    {
-      code: "if (sender.received.upTo > knownUpTo)",
-      broken: "if (true)",
-    },
-  ),
-  mutation(
-    "late-ghost",
-    "what was withdrawn is not taken from a late answer",
-    "topic-subscriber.js",
-    {
-      code: "|| alive.has(sequence)",
-      broken: "|| true",
-    },
-  ),
+  mutation("endless-news", "news beyond a gap do not delay the question for it", "gap-repair.js", {
+    code: "if (this.upTo > knownUpTo)",
+    broken: "if (true)",
+  }),
+  mutation("late-ghost", "what was withdrawn is not taken from a late answer", "gap-repair.js", {
+    code: "|| alive.has(sequence)",
+    broken: "|| true",
+  }),
   mutation("arrival-order", "the higher version wins, whichever arrives last", "version.js", {
     code: "return one.version > other.version;",
     broken: "return one.arrival > other.arrival;",
@@ -122,31 +112,31 @@ export const keptMutations: readonly Mutation[] = [
     "a subscriber requests the age of a disputed value",
     "topic-subscriber.js",
     {
-      code: "if (this.view.disputedOf(id).length === 0)",
+      code: "if (conflicts.disputedOf(id).length === 0)",
       broken: "if (true)",
     },
   ),
-  mutation("ignored-age", "an age in a snapshot corrects the order", "subscriber-view.js", {
-    code: "stored.provenMs = Math.min(boundMs, stored.keptAtMs);",
+  mutation("ignored-age", "an age in a snapshot corrects the order", "conflicts.js", {
+    code: "value.provenMs = Math.min(boundMs, value.keptAtMs);",
     broken: "",
   }),
   mutation(
     "no-age-proof",
     "the age of a durable value counts from an acknowledged probe",
-    "topic-subscriber.js",
+    "age-requests.js",
     {
-      code: "sender.sentAfterMs = sender.probe.atMs;",
+      code: "this.sentAfterMs = this.#probe.atMs;",
       broken: "",
     },
   ),
-  mutation("restored-age", "the age of a restored value overrules nothing", "subscriber-view.js", {
-    code: "details?.durableId === undefined && ",
+  mutation("restored-age", "the age of a restored value overrules nothing", "viewed-value.js", {
+    code: "details.durableId === undefined && ",
     broken: "",
   }),
   mutation(
     "stale-is-current",
     "a fresh reading is preferred to a later stale one",
-    "subscriber-view.js",
+    "key-decision.js",
     {
       code: "values.findLast(({ isStale }) => !isStale) ?? ",
       broken: "",
@@ -155,9 +145,9 @@ export const keptMutations: readonly Mutation[] = [
   mutation(
     "older-durable-fresh",
     "only the last durable value of a key is fresh",
-    "subscriber-view.js",
+    "key-decision.js",
     {
-      code: "isDurable && !isSameMessage(each, values.at(-1))",
+      code: "onlyFresh !== undefined && !isSameMessage(value, onlyFresh)",
       broken: "false",
     },
   ),
@@ -166,25 +156,25 @@ export const keptMutations: readonly Mutation[] = [
     "values become durable when their sender turns out to have a store",
     "topic-subscriber.js",
     {
-      code: "this.view.setDurable(id);",
+      code: "this.view.conflicts?.setDurable(id);",
       broken: "{ }",
     },
   ),
   mutation(
     "restored-beats-newer",
     "a stale durable value gives way only to a later one",
-    "subscriber-view.js",
+    "key-decision.js",
     {
-      code: "!isDurable || isLater(stored, each)",
+      code: "!(isDurable(stale) || isDurable(fresh)) || isLater(fresh, stale)",
       broken: "true",
     },
   ),
   mutation(
     "unnoticed-replacement",
     "a sender learns that an unreadable value has replaced its own",
-    "subscriber-view.js",
+    "conflicts.js",
     {
-      code: " || (this.#unreadable.get(key) ?? []).some(isLaterKept)",
+      code: " || this.#unusable.of(value.key).some(isLaterKept)",
       broken: "",
     },
   ),
@@ -193,61 +183,61 @@ export const keptMutations: readonly Mutation[] = [
     "a restarted sender evicts the values of its predecessor",
     "topic-subscriber.js",
     {
-      code: "this.view.evictSender(id, successor);",
+      code: "this.view.conflicts?.evictSender(id, successor);",
       broken: "{ }",
     },
   ),
   mutation(
     "revived-by-eviction",
     "a value stays stale when the one that replaced it is evicted",
-    "subscriber-view.js",
+    "conflicts.js",
     {
-      code: "older.isOutdated ||= older.sender !== successor;",
+      code: "addDoubts(older, { isOutdated: true });",
       broken: "{ }",
     },
   ),
   mutation(
     "unproven-successor",
     "an older reading takes over only after a heartbeat of its sender",
-    "subscriber-view.js",
+    "key-decision.js",
     {
-      code: " || isUnproven",
-      broken: "",
+      code: "before.isUnproven === true",
+      broken: "false",
     },
   ),
   mutation(
     "fresh-beside-unreadable",
     "an unreadable value makes the older values of other senders stale",
-    "subscriber-view.js",
+    "key-decision.js",
     {
-      code: "unreadable?.find((other) => isLater(other, each))",
+      code: "unusable.find((each) => isLater(each, value))",
       broken: "undefined",
     },
   ),
   mutation(
     "unreadable-for-ever",
     "an unreadable value stops counting when it is withdrawn",
-    "subscriber-view.js",
+    "unusable-values.js",
     {
-      code: "const rest = this.#unreadable",
-      broken: "return;\nconst rest = this.#unreadable",
+      code: "each.sender !== sender || each.sequence > upTo",
+      broken: "true",
     },
   ),
   mutation(
     "ignored-unreadable-key",
     "a value with an unreadable key makes its sender's earlier values stale",
-    "subscriber-view.js",
+    "conflicts.js",
     {
-      code: "each.sequence >= sequence || each.ownStale !== undefined",
+      code: "each.sequence >= sequence || each.doubts.own !== undefined",
       broken: "true",
     },
   ),
   mutation(
     "revived-by-unreadable-key",
     "an unreadable key does not make older values current again",
-    "subscriber-view.js",
+    "conflicts.js",
     {
-      code: "this.#setUnreadable(each.key, [...(this.#unreadable.get(each.key) ?? []), each]);",
+      code: "this.#unusable.add(each);",
       broken: "",
     },
   ),
@@ -267,9 +257,9 @@ export const keptMutations: readonly Mutation[] = [
   mutation(
     "unmeasured-unreadable",
     "the age of an unreadable value can be disputed",
-    "subscriber-view.js",
+    "conflicts.js",
     {
-      code: "this.#noteDisputes(timing, this.#byKey.get(key));",
+      code: "this.#disputes.compare(value, this.#table.all(key));",
       broken: "",
     },
   ),

@@ -45,6 +45,7 @@ export class Subscriber {
       if (program.store !== undefined) this.#changedKeys.add(key);
     };
     this.view = new SubscriberView<number>(10_000, changed, {
+      valuesCompete: world.valuesCompete,
       nowMs: () => world.nowMs,
       wallClockMs: () => program.clock.nowMs,
     });

@@ -24,6 +24,8 @@ export class World {
   readonly isEncoded: boolean;
   /** Whether changes are told to followers instead of sent as messages, as those of a network's picture are. */
   readonly isOnlyTalk: boolean;
+  /** False if each sender has its own values, as with descriptions. */
+  readonly valuesCompete: boolean;
   /** Whether every program has a store. */
   readonly isDurable: boolean;
   readonly hasWrongClocks: boolean;
@@ -58,6 +60,7 @@ export class World {
     const { random } = this;
     this.isEncoded = random.onceIn(10);
     this.isOnlyTalk = seed % 5 === 4;
+    this.valuesCompete = seed % 10 !== 9;
     this.isDurable = seed % 5 === 1 || seed % 5 === 3;
     this.hasWrongClocks = seed % 4 !== 2;
     this.truth = new Truth(this.isDurable);
