@@ -1,14 +1,15 @@
 /**
- * `npm run bench -- kept`: kept values. Measures how soon a newcomer has them, how soon those of a
+ * `npm run bench -- kept`: kept values. Measures how soon a newcomer has them, the heap that they take, how soon those of a
  * sender that has gone are stale, what their control messages cost, and how fast durable ones are
  * written and restored. With `--quick` the runs are short, and their results are not saved.
- * `newcomer`, `stale`, `durable` or `traffic` runs only that part.
+ * `newcomer`, `memory`, `stale`, `durable` or `traffic` runs only that part.
  */
 import process from "node:process";
 import { NatsServer } from "../test/support/nats-server.ts";
 import { setUpMosquitto } from "../test/support/set-up/mosquitto.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
 import { Broker } from "./kept/broker.ts";
+import { memorySections } from "./kept/memory.ts";
 import { newcomerSections } from "./kept/newcomer.ts";
 import { silencedSections } from "./kept/silenced.ts";
 import { trafficSections } from "./kept-crowd/traffic.ts";
@@ -28,6 +29,7 @@ const made = `Made by \`npm run bench -- kept\` on ${machine}, with nats-server 
 
 const parts: Readonly<Record<string, () => Promise<readonly Section[]>>> = {
   newcomer: () => newcomerSections(made, rounds, ports),
+  memory: () => memorySections(made, isQuick ? 10_000 : 100_000, ports),
   stale: () => silencedSections(made, isQuick ? 1 : 3, ports),
   durable: () =>
     durableSections(

@@ -8,7 +8,10 @@ export const natsBucket: KeptRival = {
   async keep(place, readings) {
     const connection = await open(place);
     const bucket = await new Kvm(connection).create(place.name);
-    await Promise.all(readings.map((each) => bucket.put(each.tank, JSON.stringify(each))));
+    for (let start = 0; start < readings.length; start += 1_000) {
+      const batch = readings.slice(start, start + 1_000);
+      await Promise.all(batch.map((each) => bucket.put(each.tank, JSON.stringify(each))));
+    }
     return { port: place.port, close: () => connection.close() };
   },
   join(place) {

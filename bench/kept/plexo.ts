@@ -9,7 +9,7 @@ export function plexoOver(link: Link): KeptRival {
   return {
     async keep({ port, name }, readings) {
       const { ganglion, port: ownPort } = await link.listen(port);
-      const plexus = new Plexus({ ganglia: [ganglion] });
+      const plexus = new Plexus({ ganglia: [ganglion], kept: { keysMax: readings.length } });
       const Reading = readingNeuron(name);
       for (const reading of readings) await plexus.transmit(Reading, reading);
       return { port: ownPort, close: () => plexus.close() };

@@ -243,8 +243,9 @@ export class KeptValues implements ControlHandler {
       this.#lastSender = { ...originOfText(sender), text: sender };
     const { originHigh, originLow } = this.#lastSender;
     const label = { originHigh, originLow, sequence, hops: 0 };
-    // A copy, because a reactant may get it later.
-    const impulse = Impulse.ofBytes(neuron, new Uint8Array(payload), undefined, label);
+    // A reactant may get the impulse after the buffer has been reused.
+    const bytes = replica.hasReactants ? new Uint8Array(payload) : payload;
+    const impulse = Impulse.ofBytes(neuron, bytes, undefined, label);
     let value: unknown;
     let fields: MessageFields | undefined;
     try {

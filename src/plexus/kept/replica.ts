@@ -143,6 +143,11 @@ export class Replica {
     this.ready.catch(() => {});
   }
 
+  get hasReactants(): boolean {
+    for (const { listener } of this.#users) if (listener !== undefined) return true;
+    return false;
+  }
+
   becameReady({ isSure, missing }: ReadyOutput): void {
     this.#readiness ??= { isComplete: isSure && !this.isIncomplete, missingCount: missing.length };
     this.#resolveReady(this.#readiness);

@@ -36,7 +36,8 @@ export class InitialSync {
   readonly #replied = new Set<string>();
   /** The plexuses that have replied again, as they do to the one retry. */
   readonly #repliedTwice = new Set<PlexusId>();
-  readonly #others = new Set<string>();
+  /** The plexuses that others have named, and that have not replied. */
+  readonly #awaited = new Set<string>();
   /**
    * The plexuses whose snapshots are incomplete, each with the number of its last change. A
    * snapshot sent before the subscription arrived may end earlier.
@@ -74,12 +75,15 @@ export class InitialSync {
     const isRepeat =
       !this.#discovering.has(from) &&
       names.every((name) => this.#replied.has(name)) &&
-      others.every((name) => this.#others.has(name));
+      others.every((name) => this.#replied.has(name) || this.#awaited.has(name));
     // Further replies are to probes for ages or clocks, which may go on for seconds.
     if (!isRepeat || !this.#repliedTwice.has(from)) this.#lastProgressMs = nowMs;
     if (isRepeat) this.#repliedTwice.add(from);
-    for (const name of names) this.#replied.add(name);
-    for (const name of others) this.#others.add(name);
+    for (const name of names) {
+      this.#replied.add(name);
+      this.#awaited.delete(name);
+    }
+    for (const name of others) if (!this.#replied.has(name)) this.#awaited.add(name);
     if (hasUnreachable) this.#hasUnreachable = true;
     if (isDiscovering) this.#discovering.add(from);
     else this.#discovering.delete(from);
@@ -112,7 +116,7 @@ export class InitialSync {
     const isExpected = (name: string): boolean => !this.#replied.has(name) && !own.has(name);
     for (const { peers } of channels)
       for (const name of peers ?? []) if (isExpected(name)) yield name;
-    for (const name of this.#others) if (isExpected(name)) yield name;
+    for (const name of this.#awaited) if (isExpected(name)) yield name;
     yield* this.#incomplete.keys();
   }
 
@@ -182,7 +186,7 @@ export class InitialSync {
     const { name, channel } = this.#laggard;
     if (this.#incomplete.has(name)) return true;
     if (this.#replied.has(name)) return false;
-    return this.#others.has(name) || channel?.peers?.has(name) === true;
+    return this.#awaited.has(name) || channel?.peers?.has(name) === true;
   }
 }
 

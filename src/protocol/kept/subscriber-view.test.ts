@@ -250,3 +250,28 @@ test("a durable value is not replaced by itself, as served from a copy of its st
   view.setStale("copy", true, "closed");
   expect(view.current("A")).toMatchObject({ sender: "original", isStale: false });
 });
+
+test("the descriptions of 1,000 programs are not compared with each other", () => {
+  const view = new SubscriberView(10_000, () => {}, { valuesCompete: false });
+  let readCount = 0;
+  for (let index = 0; index < 1_000; index++) {
+    const sender = `${index}`;
+    view.put(arrival(sender, 0));
+    const held = view.find("a", sender);
+    const { details, doubts, keptAtMs } = held;
+    for (const [name, value] of Object.entries({ details, doubts, keptAtMs })) {
+      Object.defineProperty(held, name, { get: () => (readCount++, value), set: () => {} });
+    }
+    view.measured({ sender, sequence: 0 }, 0, 0);
+  }
+  expect(view.all("a")).toHaveLength(1_000);
+  expect(readCount).toBeLessThan(10_000);
+});
+
+test("a new description removes the stale ones of its key", () => {
+  const view = new SubscriberView(10, () => {}, { valuesCompete: false });
+  for (const sender of ["gone", "running"]) view.put(arrival(sender, 0));
+  view.setStale("gone", true, "closed");
+  view.put(arrival("new", 0));
+  expect(valuesOf(view)).toEqual(["running0", "new0"]);
+});

@@ -1,7 +1,7 @@
 /** A live view of the plexuses on a network, and of the types that they exchange. */
 
 import { type ReadableStore, subscribeTo } from "../../core/readable-store.ts";
-import type { State, StateEntry, StateReadiness } from "../../core/state.ts";
+import type { SourceEntry, State, StateReadiness } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { checkPattern, isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -456,13 +456,13 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
 
   /** Returns the entries of the plexuses that are still online. */
   #liveEntries(key: string): LiveEntry[] {
-    return this.#state.all(key).filter((entry): entry is LiveEntry => {
+    return this.#state.source.all(key).filter((entry): entry is LiveEntry => {
       return !entry.isStale && entry.sender !== undefined;
     });
   }
 }
 
-type LiveEntry = StateEntry<Description> & { readonly sender: string };
+type LiveEntry = SourceEntry<Description> & { readonly sender: string };
 
 function senderOf(
   node: string,

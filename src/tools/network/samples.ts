@@ -32,7 +32,12 @@ export class Samples {
     const before = this.#byTopic.get(topic);
     const byNode = new Map<string, SampleSeries>();
     for (const [node, value] of current) {
-      const samples = [...(before?.get(node) ?? [])];
+      const known = before?.get(node);
+      if (known?.length === 1 && known[0].value === value) {
+        byNode.set(node, known);
+        continue;
+      }
+      const samples = [...(known ?? [])];
       if (samples.at(-1)?.value !== value) samples.push({ atMs: nowMs, value });
       const start = samples.findLastIndex(({ atMs }) => atMs <= nowMs - windowMs);
       // "as": the slice always keeps the last sample.
