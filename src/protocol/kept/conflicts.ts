@@ -96,12 +96,12 @@ export class Conflicts<T> {
     const earlier =
       this.#table.find(value.key, value.sender) ??
       others.find((each) => each.origin === value.origin);
-    if (earlier !== undefined) value.provenMs = earlier.provenMs;
+    if (earlier !== undefined) value.setTimes(earlier.provenMs);
     if (value.details.age !== "exact" || !hasTrueAge(value)) return;
     // A snapshot that has waited makes its values seem younger. Among durable values that mistake
     // would last, so they need proof.
     const needsProof = isDurable(value) || others.some(isDurable);
-    value.provenMs = Math.max(value.provenMs, needsProof ? provenMs : value.keptAtMs);
+    value.setTimes(Math.max(value.provenMs, needsProof ? provenMs : value.keptAtMs));
   }
 
   /** See `givesWay`. */
@@ -241,11 +241,9 @@ export class Conflicts<T> {
   }
 
   #correctAge(value: HeldValue<unknown>, keptAtMs: number, provenMs: number): void {
-    value.keptAtMs = Math.min(value.keptAtMs, keptAtMs);
-    if (hasTrueAge(value)) {
-      const boundMs = Math.max(value.provenMs, this.#needsProof(value) ? provenMs : value.keptAtMs);
-      value.provenMs = Math.min(boundMs, value.keptAtMs);
-    }
+    const latestMs = Math.min(value.keptAtMs, keptAtMs);
+    const boundMs = Math.max(value.provenMs, this.#needsProof(value) ? provenMs : latestMs);
+    value.setTimes(hasTrueAge(value) ? Math.min(boundMs, latestMs) : value.provenMs, latestMs);
     this.#disputes.measured(value);
   }
 
@@ -274,7 +272,7 @@ export class Conflicts<T> {
     const value = this.#owner.maker.make({ ...arrival, key, value: undefined as T }, sequence);
     this.proveAge(value, details.provenMs);
     // It outlives its sender, so an age from a snapshot that has waited might never be corrected.
-    value.provenMs = Math.min(value.provenMs, details.provenMs ?? value.provenMs);
+    value.setTimes(Math.min(value.provenMs, details.provenMs ?? value.provenMs));
     this.#unusable.drop(key, sender, sequence);
     this.#unusable.add(value);
     this.#disputes.compare(value, this.#table.all(key));

@@ -48,7 +48,9 @@ test.each([
     "a proven age overrules a fast clock",
     [
       of("fast", 3.6e9),
-      Object.freeze(Object.assign(of("b", 20).withStaleness(), { provenMs: 900 })),
+      Object.freeze(
+        Object.assign(of("b", 20).withStaleness(), { keptAtMs: 900, uncertaintyMs: 0 }),
+      ),
     ],
     [],
     "fast, [b]",

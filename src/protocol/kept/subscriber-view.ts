@@ -164,7 +164,7 @@ export class SubscriberView<T> {
     conflicts?.measuredUnusable(sender, sequence, keptAtMs, provenMs);
     const value = this.#table.senders.get(sender)?.bySequence.get(sequence);
     if (value === undefined) return undefined;
-    if (conflicts === undefined) value.keptAtMs = Math.min(value.keptAtMs, keptAtMs);
+    if (conflicts === undefined) value.setTimes(value.provenMs, Math.min(value.keptAtMs, keptAtMs));
     else if (conflicts.measured(value, keptAtMs, provenMs)) {
       this.#evictReplaced(value);
       conflicts.decide(value.key);

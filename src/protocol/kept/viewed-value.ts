@@ -90,9 +90,13 @@ export class HeldValue<T> implements Timing {
   sequence: number;
   readonly version: number | undefined;
   readonly arrival: number;
-  /** Snapshots correct it. */
+  /** Change it with `setTimes`. */
   keptAtMs: number;
-  provenMs: number = Number.NEGATIVE_INFINITY;
+  /**
+   * How much earlier it may have been sent; undefined if there is no limit. It is mostly 0, which takes
+   * less memory than a second time.
+   */
+  uncertaintyMs: number | undefined = undefined;
   details: ValueDetails;
   doubts: Doubts = noDoubts;
   /** The earliest doubt that makes it stale. */
@@ -114,8 +118,18 @@ export class HeldValue<T> implements Timing {
     return this.stale !== undefined;
   }
 
+  get provenMs(): number {
+    return this.keptAtMs - (this.uncertaintyMs ?? Number.POSITIVE_INFINITY);
+  }
+
   get origin(): string {
     return this.details.durableId?.split(".")[0] ?? this.sender ?? "";
+  }
+
+  /** Sets the times between which it was sent. */
+  setTimes(provenMs: number, keptAtMs: number = this.keptAtMs): void {
+    this.keptAtMs = keptAtMs;
+    this.uncertaintyMs = Number.isFinite(provenMs) ? keptAtMs - provenMs : undefined;
   }
 
   /** A copy for a reader that has a reason of its own. */
@@ -125,7 +139,7 @@ export class HeldValue<T> implements Timing {
   }
 }
 
-export type ViewedValue<T> = Readonly<HeldValue<T>>;
+export type ViewedValue<T> = Readonly<Omit<HeldValue<T>, "setTimes">>;
 
 /** Makes the records of one view. */
 export class ValueMaker {

@@ -117,8 +117,8 @@ export const keptMutations: readonly Mutation[] = [
     },
   ),
   mutation("ignored-age", "an age in a snapshot corrects the order", "conflicts.js", {
-    code: "value.provenMs = Math.min(boundMs, value.keptAtMs);",
-    broken: "",
+    code: "Math.min(boundMs, latestMs)",
+    broken: "value.provenMs",
   }),
   mutation(
     "no-age-proof",
