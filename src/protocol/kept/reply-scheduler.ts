@@ -8,7 +8,7 @@ import type { Follow, PlexusId, Snapshot } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
 import type { Heartbeats } from "./heartbeats.ts";
 import type { PeerTable } from "./peer-table.ts";
-import type { SnapshotPart } from "./topic-cache.ts";
+import { type SnapshotPart, snapshotParts } from "./snapshot-parts.ts";
 
 /**
  * After a broadcast reply, the next one waits this long per known plexus, to collect more requests.
@@ -202,7 +202,8 @@ export class ReplyScheduler {
     }
     const isWanted = (): boolean =>
       to.some((id) => peerTable.get(id)?.snapshotCount === counts.get(id));
-    const parts = cache.since(Math.min(...wanted.values()));
+    const isFirst = to.every((id) => wanted.get(id) === -1 && counts.get(id) === 1);
+    const parts = snapshotParts(cache, Math.min(...wanted.values()), isFirst);
     this.#sink.sendSequence(route, this.#messages(parts, to, isWanted), this.#topic);
   }
 

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { UsageError } from "../../util/errors.ts";
+import { snapshotParts } from "./snapshot-parts.ts";
 import { CacheBudget, TopicCache } from "./topic-cache.ts";
 
 const valueOf = (sequence, byteCount = 1) => ({
@@ -16,7 +17,7 @@ const sequencesOf = (parts) => parts.map(({ values }) => values.map(({ sequence 
 test("only the last value of a key is told, in the order of their numbers", () => {
   const cache = shelfOf();
   for (const [sequence, key] of ["a", "b", "a"].entries()) cache.keep(key, valueOf(sequence));
-  const parts = [...cache.since(-1)];
+  const parts = [...snapshotParts(cache, -1)];
   expect(sequencesOf(parts)).toEqual([[1, 2]]);
   expect(parts[0]).toMatchObject({ after: -1, upTo: 2, isLast: true, alive: undefined });
 });
@@ -25,14 +26,16 @@ test("after a withdrawal, what is still kept is named", () => {
   const cache = shelfOf();
   for (const [sequence, key] of ["a", "b", "c"].entries()) cache.keep(key, valueOf(sequence));
   expect(cache.withdraw("b", 3)).toBe(1);
-  expect([...cache.since(2)]).toMatchObject([{ values: [], upTo: 3, latest: 3, alive: [0, 2] }]);
-  expect([...cache.since(3)]).toMatchObject([{ alive: undefined }]);
+  expect([...snapshotParts(cache, 2)]).toMatchObject([
+    { values: [], upTo: 3, latest: 3, alive: [0, 2] },
+  ]);
+  expect([...snapshotParts(cache, 3)]).toMatchObject([{ alive: undefined }]);
 });
 
 test("long values come in parts that follow each other", () => {
   const cache = shelfOf();
   for (const sequence of [0, 1, 2]) cache.keep(`${sequence}`, valueOf(sequence, 20_000));
-  const parts = [...cache.since(-1)];
+  const parts = [...snapshotParts(cache, -1)];
   expect(parts.map(({ after, upTo, isLast }) => [after, upTo, isLast])).toEqual([
     [-1, 0, false],
     [0, 1, false],
@@ -48,7 +51,7 @@ test("a full plexus refuses a new key, and keeps what it has", () => {
     /has a new key, .* 1 values; .* kept\.keysMax$/,
   );
   cache.keep("a", valueOf(2));
-  expect(sequencesOf([...cache.since(-1)])).toEqual([[2]]);
+  expect(sequencesOf([...snapshotParts(cache, -1)])).toEqual([[2]]);
   cache.withdraw("a", 3);
   cache.keep("b", valueOf(4));
   expect(cache.has("b")).toBe(true);

@@ -1,6 +1,6 @@
 /** The sender's last-value cache for one topic: the last message of each key. */
 import { UsageError } from "../../util/errors.ts";
-import type { KeptValue, ReceivedValue, Snapshot, StaleMark } from "./control-messages.ts";
+import type { KeptValue, ReceivedValue } from "./control-messages.ts";
 
 /** The limits on what one plexus keeps, across all topics. */
 export interface KeptLimits {
@@ -47,7 +47,7 @@ export class CacheBudget {
  * The size limit of a snapshot part, unless a single value is larger. Small parts let other
  * messages be sent in between.
  */
-const partBytesMax = 32 * 1024;
+export const partBytesMax: number = 32 * 1024;
 
 /**
  * How many withdrawals a sender remembers for subscribers it does not know yet. Also how many a
@@ -79,17 +79,17 @@ export interface CachedValue extends Omit<KeptValue, "ageMs"> {
 export class TopicCache {
   /** Identifies the store that holds these values across restarts, if there is one. */
   storeId: string | undefined;
+  readonly nowMs: (() => number) | undefined;
   readonly #topic: string;
   readonly #budget: CacheBudget;
   readonly #values = new Map<string, CachedValue>();
-  readonly #nowMs: (() => number) | undefined;
   #byteCount = 0;
   #latest = -1;
   readonly #withdrawals: Withdrawal[] = [];
 
   /** @param nowMs A monotonic clock. Without it, snapshots have neither ages nor marks. */
   constructor(topic: string, budget: CacheBudget, nowMs?: () => number) {
-    this.#nowMs = nowMs;
+    this.nowMs = nowMs;
     this.#topic = topic;
     this.#budget = budget;
   }
@@ -106,15 +106,15 @@ export class TopicCache {
 
   /** The values as a subscriber would receive them now. */
   get values(): ReceivedValue[] {
-    const nowMs = this.#nowMs?.();
-    return this.#inOrder().map(([, value]) => receivedValueOf(value, nowMs));
+    const nowMs = this.nowMs?.();
+    return this.inOrder().map(([, value]) => receivedValueOf(value, nowMs));
   }
 
   /**
    * The entries by sequence number. They are sorted on demand: moving one key to the end of a large
    * `Map` again and again takes time in proportion to the size of the map.
    */
-  #inOrder(): [string, CachedValue][] {
+  inOrder(): [string, CachedValue][] {
     return [...this.#values].sort(([, left], [, right]) => left.sequence - right.sequence);
   }
 
@@ -166,7 +166,7 @@ export class TopicCache {
    * @param change The number of this change.
    */
   markStale(key: string, value: CachedValue, change: number): void {
-    this.#values.set(key, { ...value, mark: { change, atMs: this.#nowMs?.() ?? 0 } });
+    this.#values.set(key, { ...value, mark: { change, atMs: this.nowMs?.() ?? 0 } });
     this.#latest = change;
   }
 
@@ -178,69 +178,13 @@ export class TopicCache {
     this.#values.clear();
     this.#byteCount = 0;
   }
-
-  /**
-   * Yields a snapshot of the changes after a message, in parts; -1 for a full snapshot. Each part
-   * is created on demand, from the values kept at that time.
-   */
-  *since(sequence: number): Generator<SnapshotPart> {
-    const latest = this.#latest;
-    const atStart = this.#inOrder();
-    const sequences = atStart.map(([, { sequence: each }]) => each);
-    const lastWithdrawal = this.#withdrawals.at(-1)?.change ?? -1;
-    const marked = atStart.flatMap(([, value]) => (value.mark === undefined ? [] : value));
-    let after = sequence;
-    let values: CachedValue[] = [];
-    const partUpTo = (upTo: number, isLast: boolean): SnapshotPart => {
-      // Include the list in every part that covers a withdrawal, because other parts may be lost.
-      const alive = lastWithdrawal > after ? sequences : undefined;
-      const nowMs = this.#nowMs?.();
-      if (nowMs === undefined) return { values, after, upTo, latest, isLast, alive };
-      const inRange = marked.filter(
-        ({ mark }) => mark && mark.change > after && mark.change <= upTo,
-      );
-      const marks = marksOf(new Set([...values, ...inRange]), nowMs);
-      const aged = values.map((value) => receivedValueOf(value, nowMs));
-      return { values: aged, after, upTo, latest, isLast, alive, marks, storeId: this.storeId };
-    };
-    let byteCount = 0;
-    let sentUpTo = sequence;
-    for (const [key, { sequence: upTo }] of atStart) {
-      // A newer value may have replaced it meanwhile.
-      const value = this.#values.get(key);
-      if (value === undefined || upTo <= sequence) continue;
-      const valueBytes = value.payload.length + value.fields.length;
-      if (byteCount > 0 && byteCount + valueBytes > partBytesMax) {
-        yield partUpTo(sentUpTo, false);
-        after = sentUpTo;
-        values = [];
-        byteCount = 0;
-      }
-      values.push(value);
-      byteCount += valueBytes;
-      sentUpTo = upTo;
-    }
-    yield partUpTo(latest, true);
-  }
 }
 
-/** The fields of a `Snapshot` that the cache provides. */
-export type SnapshotPart = Pick<
-  Snapshot,
-  "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks" | "storeId"
->;
-
-function receivedValueOf(value: CachedValue, nowMs: number | undefined): ReceivedValue {
+export function receivedValueOf(value: CachedValue, nowMs: number | undefined): ReceivedValue {
   if (nowMs === undefined) return value;
   const { sequence, payload, fields, keptAtMs = nowMs, mark } = value;
   const markedAgoMs = mark && Math.round(nowMs - mark.atMs);
   return { sequence, payload, fields, ageMs: Math.round(nowMs - keptAtMs), markedAgoMs };
-}
-
-function marksOf(values: Iterable<CachedValue>, nowMs: number): StaleMark[] {
-  return [...values].flatMap(({ sequence, mark }) =>
-    mark === undefined ? [] : { sequence, agoMs: Math.round(nowMs - mark.atMs) },
-  );
 }
 
 /** A character of a key may take two bytes. */

@@ -23,6 +23,7 @@ import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
 import type { Peer } from "./peer.ts";
 import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
+import { snapshotParts } from "./snapshot-parts.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
@@ -107,7 +108,9 @@ export class TopicProtocol<T> {
 
   /** Immediately sends all changes after a message, if no ordinary messages carry them. */
   pushChanges(after: number, nowMs: number): void {
-    for (const part of this.#heartbeats.cache?.since(after) ?? []) {
+    const { cache } = this.#heartbeats;
+    if (cache === undefined) return;
+    for (const part of snapshotParts(cache, after)) {
       if (this.#subscriber !== undefined) {
         for (const value of part.values)
           this.#owner.valueReceived(this.topic, this.#owner.id, value);

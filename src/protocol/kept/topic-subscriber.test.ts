@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { snapshotParts } from "./snapshot-parts.ts";
 import { SubscriberView } from "./subscriber-view.ts";
 import { CacheBudget, TopicCache, withdrawalsMax } from "./topic-cache.ts";
 import { sendersMax, TopicSubscriber } from "./topic-subscriber.ts";
@@ -201,20 +202,20 @@ function newcomerOf(peers = ["x"]) {
   const beBusy = (untilMs) => {
     for (let nowMs = 100; nowMs <= untilMs; nowMs += 100) {
       keep("count", 1);
-      tell(cache.since(cache.latest - 1), nowMs);
+      tell(snapshotParts(cache, cache.latest - 1), nowMs);
       const beat = { from: "x", latest: cache.latest, intervalMs: 1_000 };
       if (nowMs % 1_000 === 0) following.handleHeartbeat(beat, nowMs);
       following.wake(nowMs);
     }
   };
-  return { cache, answer: [...cache.since(-1)], tell, beBusy, received, asked, results };
+  return { cache, answer: [...snapshotParts(cache, -1)], tell, beBusy, received, asked, results };
 }
 
 test("of an answer that a withdrawal has overtaken, the other values are taken", () => {
   const { cache, answer, tell, received, results } = newcomerOf();
   tell(answer.slice(0, 1));
   cache.withdraw("b", 3);
-  tell(cache.since(2));
+  tell(snapshotParts(cache, 2));
   tell(answer.slice(1));
   expect(received).toEqual([0, 2]);
   expect(results).toEqual([{ isOver: true, isSure: true, missing: [] }]);
