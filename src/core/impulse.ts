@@ -4,6 +4,7 @@
 
 import type { Codec } from "../codec/codec.ts";
 import { wrongArgument } from "../util/checks/arguments.ts";
+import { encoding } from "../util/encoding-context.ts";
 import { CodecError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import { inspectAs } from "../util/text/inspect-as.ts";
@@ -238,7 +239,9 @@ export class Impulse<T = unknown> {
     try {
       // An impulse without bytes comes from `ofValue`, so it has a neuron and a value.
       const neuron = this.address as Neuron<T>;
+      encoding.isConverted = false;
       const bytes = neuron.codec.encode(this.value as T);
+      if (encoding.isConverted) this.state |= states.converted;
       // Check now, because a transport may read the bytes where no caller can catch the error.
       if (!isBytes(bytes)) throw wrongArgument("the result of encode", bytes, "a Uint8Array");
       this.knownBytes = bytes;
@@ -292,6 +295,11 @@ export class Impulse<T = unknown> {
    */
   get holdsSentValue(): boolean {
     return (this.state & states.sentValue) !== 0;
+  }
+
+  /** @internal True if encoding has shown that receivers decode another value than `sentValue`. */
+  get isConverted(): boolean {
+    return (this.state & states.converted) !== 0;
   }
 
   /** @internal The original value, if `holdsSentValue`. */
@@ -428,10 +436,12 @@ const states = {
   claimed: 8,
   /** See `staysInProcess`. */
   staysInProcess: 16,
+  /** See `isConverted`. */
+  converted: 32,
 } as const;
 
 /** The bits above the states hold the audience. */
-const audienceShift = 5;
+const audienceShift = 6;
 
 /** Accepts any byte array, such as the `Uint8ClampedArray` of an image. */
 function isBytes(value: unknown): boolean {

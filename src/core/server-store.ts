@@ -7,6 +7,8 @@ export interface StoreWatcher {
   stored(key: string, impulse: Impulse, storedAt: Date): void;
   /** @param isWithdrawal False if the server has lost its data. */
   deleted(key: string, isWithdrawal: boolean): void;
+  /** The key has a delete marker. Unlike `deleted`, this also reports the markers that existed at the start. */
+  withdrawn?(key: string, storedAt: Date): void;
   /** The key has an entry that is not passed on. @param impulse Undefined if it is malformed. */
   skipped?(key: string, impulse: Impulse | undefined, storedAt: Date): void;
   /**

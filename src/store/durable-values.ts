@@ -3,14 +3,14 @@
 import { durableNeurons, type Neuron } from "../core/neuron.ts";
 import { type ClockTimer, systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
-import type { OpenStore, StoredMessage, StoreHost } from "../plexus/kept/store.ts";
-import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
-import { unknownAgeMs } from "../protocol/kept/version.ts";
+import { durableIdOf, type OpenStore, type StoreHost } from "../plexus/kept/store.ts";
+import type { KeptValue } from "../protocol/kept/control-messages.ts";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import { planMigration } from "./migration.ts";
 import { ownPrefix, ServerSync } from "./server-sync.ts";
+import { readMetadata, withDurableId } from "./stored-fields.ts";
 import type { LoggedValue, ValueLog } from "./value-log.ts";
 
 /** The key of its only record is the store's id. */
@@ -18,16 +18,21 @@ const idTopic = `${ownPrefix}store`;
 const empty = { payload: new Uint8Array(0), fields: new Uint8Array(0) };
 /** A program has this long to create the neurons of its restored values. */
 const neuronWaitMs = 3_000;
-/** A clock that is corrected by less still gives the age of a value. */
-const stepBackMsMax = 2_000;
+
+/** A restored topic that the program has not used yet. */
+interface UncheckedTopic {
+  /** A neuron that the program has created, and that has checked the values meanwhile. */
+  checkedBy: Neuron | undefined;
+  /** Of all its values, so that a check need not decode their fields again. */
+  readonly staleAfterMsSeen: Set<number | undefined>;
+}
 
 export class DurableValues implements OpenStore {
   readonly id: string;
   readonly #log: ValueLog;
   readonly #host: StoreHost;
   readonly #servers: ServerSync;
-  /** The restored topics, each with the neuron that has checked it before the program has used one. */
-  readonly #unchecked = new Map<string, Neuron | undefined>();
+  readonly #unchecked = new Map<string, UncheckedTopic>();
   #neuronWait: ClockTimer | undefined;
   /** By topic and key: older records that a changed `keep` maps to the same key. */
   readonly #shadowed = new Map<string, Map<string, readonly LoggedValue[]>>();
@@ -38,7 +43,10 @@ export class DurableValues implements OpenStore {
   constructor(log: ValueLog, host: StoreHost) {
     this.#log = log;
     this.#host = host;
-    this.#servers = new ServerSync(log, host, (record) => void this.#watch(log.put(record)));
+    this.#servers = new ServerSync(log, host, {
+      put: (record) => void this.#watch(log.put(record)),
+      delete: (topic, key) => this.delete(topic, key),
+    });
     const hex = (): string => randomUint32().toString(16).padStart(8, "0");
     const [id = hex() + hex()] = log.topics.get(idTopic)?.keys() ?? [];
     this.id = id;
@@ -48,8 +56,9 @@ export class DurableValues implements OpenStore {
     try {
       for (const [topic, values] of this.#log.topics) {
         if (topic.startsWith(ownPrefix) || !this.#host.carries(topic)) continue;
-        this.#unchecked.set(topic, undefined);
-        for (const value of values.values()) this.#restore(value);
+        const unchecked: UncheckedTopic = { checkedBy: undefined, staleAfterMsSeen: new Set() };
+        this.#unchecked.set(topic, unchecked);
+        for (const value of values.values()) this.#restore(value, unchecked);
       }
     } catch (cause) {
       const { path } = this.#log;
@@ -65,19 +74,19 @@ export class DurableValues implements OpenStore {
 
   /** A program may use a neuron only much later, as in a request handler. */
   #checkByCreated(): void {
-    for (const [topic, used] of this.#unchecked) {
+    for (const [topic, unchecked] of this.#unchecked) {
       const neuron = durableNeurons.get(topic);
-      if (neuron === undefined || used !== undefined) continue;
-      this.#unchecked.set(topic, neuron);
-      this.#migrate(neuron);
+      if (neuron === undefined || unchecked.checkedBy !== undefined) continue;
+      unchecked.checkedBy = neuron;
+      this.#migrate(neuron, unchecked);
       this.#host.adopt(neuron);
     }
   }
 
   #reportUnchecked(): void {
     this.#checkByCreated();
-    for (const [topic, used] of this.#unchecked) {
-      if (used !== undefined) continue;
+    for (const [topic, { checkedBy }] of this.#unchecked) {
+      if (checkedBy !== undefined) continue;
       const cause = new UsageError(
         "pass their neuron to adapt, or withdraw them if it is obsolete",
       );
@@ -85,19 +94,23 @@ export class DurableValues implements OpenStore {
     }
   }
 
-  #restore(value: LoggedValue): void {
-    const nowMs = Date.now();
-    const { sentAtMs = nowMs } = decodeFields(value.fields);
-    // A board without a real-time clock may start in the past.
-    const ageMs = sentAtMs > nowMs + stepBackMsMax ? unknownAgeMs : Math.max(0, nowMs - sentAtMs);
-    this.#host.restore(value.topic, value.key, value, ageMs);
+  #restore(value: LoggedValue, { staleAfterMsSeen }: UncheckedTopic): void {
+    const metadata = readMetadata(value, Date.now());
+    staleAfterMsSeen.add(metadata.staleAfterMs);
+    this.#host.restore(value.topic, value.key, value, metadata);
   }
 
-  put(topic: string, key: string, { payload, fields }: StoredMessage, id: string): Promise<void> {
+  put(
+    topic: string,
+    key: string,
+    value: KeptValue,
+    copies: readonly Promise<void>[],
+  ): Promise<void> {
     if (!this.#log.topics.has(idTopic))
       void this.#log.put({ topic: idTopic, key: this.id, ...empty });
-    const withId = encodeFields({ ...decodeFields(fields), durableId: id });
-    const write = this.#watch(this.#log.put({ topic, key, payload, fields: withId }));
+    if (copies.length > 0) this.#servers.noteValue(topic, key, copies);
+    const fields = withDurableId(value.fields, durableIdOf(this.#host.origin.text, value.sequence));
+    const write = this.#watch(this.#log.put({ topic, key, payload: value.payload, fields }));
     this.#deleteShadowed(topic, key);
     return write;
   }
@@ -131,8 +144,8 @@ export class DurableValues implements OpenStore {
     return write;
   }
 
-  noteOnServers(topic: string, key: string): void {
-    this.#servers.note(topic, key);
+  noteResent(topic: string, key: string): void {
+    this.#servers.noteResent(topic, key);
   }
 
   noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void {
@@ -159,14 +172,16 @@ export class DurableValues implements OpenStore {
   }
 
   check(neuron: Neuron): void {
-    const isChecked = this.#unchecked.get(neuron.name) === neuron;
-    if (!isChecked && this.#unchecked.delete(neuron.name)) this.#migrate(neuron);
+    const unchecked = this.#unchecked.get(neuron.name);
+    if (unchecked === undefined || unchecked.checkedBy === neuron) return;
+    this.#unchecked.delete(neuron.name);
+    this.#migrate(neuron, unchecked);
   }
 
-  #migrate(neuron: Neuron): void {
+  #migrate(neuron: Neuron, unchecked: UncheckedTopic): void {
     const { name: topic } = neuron;
-    const values = [...(this.#log.topics.get(topic)?.values() ?? [])];
-    const { misfits, moves, shadowed } = planMigration(neuron, values);
+    const values = this.#log.topics.get(topic) ?? new Map<string, LoggedValue>();
+    const { misfits, moves, shadowed } = planMigration(neuron, values, unchecked.staleAfterMsSeen);
     const retire = (value: LoggedValue, problem: string, cause: unknown): void => {
       this.#host.remove(topic, value.key);
       const which = value.key === "" ? "" : ` with the key ${JSON.stringify(value.key)}`;
@@ -181,7 +196,7 @@ export class DurableValues implements OpenStore {
     this.#shadowed.set(topic, shadowed);
     for (const { from } of moves) this.#host.remove(topic, from.key);
     for (const { to } of moves) {
-      this.#restore(to);
+      this.#restore(to, unchecked);
       void this.#watch(this.#log.put(to));
     }
     for (const { from } of moves) {

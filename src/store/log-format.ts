@@ -35,11 +35,19 @@ const commitMarkPattern = Uint8Array.of(commitMarkBytes, 0, 0, 0, kinds.commitMa
 /** Encoding this much blocks the event loop for about a millisecond. */
 const chunkBytes = 256 * 1024;
 const loneSurrogate = /\p{Surrogate}/u;
+const beyondAscii = /[\u0080-\uffff]/;
+
+/** `ascii` is a special case of `utf8`, which needs no call to Node. */
+type NameEncoding = "ascii" | "utf8" | "utf16le";
 
 /** The length of the record of `change`. */
 export function recordBytes(change: Change): number {
+  const { topic, key } = change;
   const encoding = encodingOf(change);
-  const names = Buffer.byteLength(change.topic, encoding) + Buffer.byteLength(change.key, encoding);
+  const names =
+    encoding === "ascii"
+      ? topic.length + key.length
+      : Buffer.byteLength(topic, encoding) + Buffer.byteLength(key, encoding);
   const data = "payload" in change ? change.fields.length + change.payload.length : 0;
   return changeHeadBytes + names + data;
 }
@@ -66,20 +74,23 @@ export function* encodeChanges(
   salt: number,
   offset: number,
 ): Generator<Uint8Array> {
-  let [first, length] = [0, 0];
+  let chunk = Buffer.alloc(0);
+  let length = 0;
   for (const [index, change] of changes.entries()) {
-    length += recordBytes(change);
-    if (length < chunkBytes && index < changes.length - 1) continue;
-    const chunk = Buffer.alloc(length);
-    let start = 0;
-    for (const each of changes.slice(first, index + 1)) {
-      const end = writeChange(chunk, start, each);
-      finishRecord(chunk.subarray(start, end), salt, offset + start);
-      start = end;
+    const byteCount = recordBytes(change);
+    if (length + byteCount > chunk.length) {
+      if (length > 0) yield chunk.subarray(0, length);
+      offset += length;
+      length = 0;
+      // Enough for the remaining changes, if they are as long as this one.
+      const expectedBytes = Math.min(chunkBytes, 2 * byteCount * (changes.length - index));
+      chunk = Buffer.alloc(Math.max(byteCount, expectedBytes));
     }
-    yield chunk;
-    [first, length, offset] = [index + 1, 0, offset + length];
+    writeChange(chunk, length, change);
+    finishRecord(chunk, length, length + byteCount, salt, offset);
+    length += byteCount;
   }
+  if (length > 0) yield chunk.subarray(0, length);
 }
 
 /** The record which states that all bytes before `offset` are on disk. */
@@ -87,35 +98,50 @@ export function encodeCommitMark(salt: number, offset: number): Uint8Array {
   const record = Buffer.alloc(commitMarkBytes);
   record[8] = kinds.commitMark;
   record.writeUInt32LE(salt, 9);
-  finishRecord(record, salt, offset);
+  finishRecord(record, 0, commitMarkBytes, salt, offset);
   return record;
 }
 
-function encodingOf({ topic, key }: Change): "utf8" | "utf16le" {
+function encodingOf({ topic, key }: Change): NameEncoding {
+  if (!beyondAscii.test(key) && !beyondAscii.test(topic)) return "ascii";
   return loneSurrogate.test(key) || loneSurrogate.test(topic) ? "utf16le" : "utf8";
 }
 
-/** Writes all but checksum and length, and returns the end of the record. */
-function writeChange(chunk: Buffer, start: number, change: Change): number {
+/** Writes all but checksum and length. */
+function writeChange(chunk: Buffer, start: number, change: Change): void {
   const encoding = encodingOf(change);
   const kind = "payload" in change ? kinds.put : kinds.delete;
-  chunk[start + 8] = encoding === "utf8" ? kind : kind | utf16Flag;
+  chunk[start + 8] = encoding === "utf16le" ? kind | utf16Flag : kind;
   const topicStart = start + changeHeadBytes;
-  const keyStart = topicStart + chunk.write(change.topic, topicStart, encoding);
-  const fieldsStart = keyStart + chunk.write(change.key, keyStart, encoding);
+  const keyStart = writeName(chunk, topicStart, change.topic, encoding);
+  const fieldsStart = writeName(chunk, keyStart, change.key, encoding);
   chunk.writeUInt32LE(keyStart - topicStart, start + 9);
   chunk.writeUInt32LE(fieldsStart - keyStart, start + 13);
-  if (!("payload" in change)) return fieldsStart;
+  if (!("payload" in change)) return;
   const { fields, payload } = change;
   chunk.writeUInt32LE(fields.length, start + 17);
   chunk.set(fields, fieldsStart);
   chunk.set(payload, fieldsStart + fields.length);
-  return fieldsStart + fields.length + payload.length;
 }
 
-function finishRecord(record: Buffer, salt: number, offset: number): void {
-  record.writeUInt32LE(record.length, 4);
-  record.writeUInt32LE(checksum(record.subarray(4), salt, offset), 0);
+/** @returns The offset after the name. */
+function writeName(chunk: Buffer, start: number, name: string, encoding: NameEncoding): number {
+  if (encoding !== "ascii") return start + chunk.write(name, start, encoding);
+  for (let index = 0; index < name.length; index++) chunk[start + index] = name.charCodeAt(index);
+  return start + name.length;
+}
+
+/** Writes length and checksum. @param offset That of the chunk in the file. */
+function finishRecord(
+  chunk: Buffer,
+  start: number,
+  end: number,
+  salt: number,
+  offset: number,
+): void {
+  chunk.writeUInt32LE(end - start, start + 4);
+  const checked = new Uint8Array(chunk.buffer, chunk.byteOffset + start + 4, end - start - 4);
+  chunk.writeUInt32LE(checksum(checked, salt, offset + start), start);
 }
 
 /** It depends on the offset, so that a copy of a record inside a payload is not a record. */
@@ -128,8 +154,8 @@ export class LogDecoder {
   readonly #bytes: Buffer;
   /** Of `#bytes`, whose getters are slow. */
   readonly #memory: { readonly buffer: ArrayBufferLike; readonly byteOffset: number };
-  /** Consecutive records share this string. */
-  #lastTopic = "";
+  /** Consecutive records of one topic share its string. */
+  #lastTopic = { text: "", start: 0, end: 0, encoding: "utf8" };
 
   constructor(bytes: Uint8Array) {
     this.#bytes = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
@@ -165,13 +191,22 @@ export class LogDecoder {
     if (payloadStart > end || !this.#hasChecksum(start, end, salt)) return undefined;
 
     const encoding = kind & utf16Flag ? "utf16le" : "utf8";
-    const name = bytes.toString(encoding, topicStart, keyStart);
-    if (name !== this.#lastTopic) this.#lastTopic = name;
-    const topic = this.#lastTopic;
+    const topic = this.#topicAt(topicStart, keyStart, encoding);
     const key = bytes.toString(encoding, keyStart, fieldsStart);
     if (!isPut) return { end, change: { topic, key } };
     const fields = this.#view(fieldsStart, payloadStart);
     return { end, change: { topic, key, fields, payload: this.#view(payloadStart, end) } };
+  }
+
+  #topicAt(start: number, end: number, encoding: "utf8" | "utf16le"): string {
+    const bytes = this.#bytes;
+    const last = this.#lastTopic;
+    let isSame = end - start === last.end - last.start && encoding === last.encoding;
+    for (let index = 0; isSame && index < end - start; index++)
+      isSame = bytes[start + index] === bytes[last.start + index];
+    if (!isSame)
+      this.#lastTopic = { text: bytes.toString(encoding, start, end), start, end, encoding };
+    return this.#lastTopic.text;
   }
 
   /** Yields the salt of each intact commit mark that begins at `from` or later. */

@@ -13,38 +13,75 @@ export interface Migration {
   readonly shadowed: Map<string, readonly LoggedValue[]>;
 }
 
-export function planMigration(neuron: Neuron, values: readonly LoggedValue[]): Migration {
-  const misfits: Migration["misfits"][number][] = [];
-  const newest = new Map<string, LoggedValue>();
-  const shadowed = new Map<string, LoggedValue[]>();
-  for (const value of values) {
-    let key: string;
-    try {
-      // A copy, because a codec may modify the bytes.
-      const decoded = Impulse.ofBytes(neuron, new Uint8Array(value.payload)).valueBy(neuron);
-      key = neuron.keyOfReceived(decoded, value.key);
-    } catch (cause) {
-      misfits.push({ value, cause });
-      continue;
-    }
-    const rival = newest.get(key);
-    const isNewest = rival === undefined || sentAtMsOf(value) >= sentAtMsOf(rival);
-    if (isNewest) newest.set(key, value);
-    if (rival === undefined) continue;
-    const older = shadowed.get(key) ?? [];
-    shadowed.set(key, older);
-    older.push(isNewest ? rival : value);
-  }
-  const moves: Migration["moves"][number][] = [];
+/**
+ * Decodes each payload, but only the fields of values that may have to change.
+ * @param values By the key under which they are stored.
+ * @param staleAfterMsSeen Every `staleAfterMs` that one of the values may have.
+ */
+export function planMigration(
+  neuron: Neuron,
+  values: ReadonlyMap<string, LoggedValue>,
+  staleAfterMsSeen: ReadonlySet<number | undefined>,
+): Migration {
   const { hasKeys, staleAfterMs } = neuron;
-  for (const [key, from] of newest) {
+  const { misfits, arrivals, departed } = checkPayloads(neuron, values);
+  const moves: Migration["moves"][number][] = [];
+  const update = (from: LoggedValue, key: string): void => {
     const before = decodeFields(from.fields);
-    if (key === from.key && before.staleAfterMs === staleAfterMs) continue;
+    if (key === from.key && before.staleAfterMs === staleAfterMs) return;
     const sentKey = hasKeys && before.key !== undefined ? key : undefined;
     const fields = encodeFields({ ...before, key: sentKey, staleAfterMs });
     moves.push({ from, to: { ...from, key, fields } });
+  };
+  const shadowed = new Map<string, LoggedValue[]>();
+  for (const [key, rivals] of arrivals) {
+    const resident = values.get(key);
+    if (resident !== undefined && !departed.has(resident)) rivals.unshift(resident);
+    const newest = rivals.reduce((one, other) =>
+      sentAtMsOf(other) >= sentAtMsOf(one) ? other : one,
+    );
+    update(newest, key);
+    const older = rivals.filter((each) => each !== newest);
+    if (older.length > 0) shadowed.set(key, older);
+  }
+  if ([...staleAfterMsSeen].some((each) => each !== staleAfterMs)) {
+    for (const [key, value] of values) {
+      if (!departed.has(value) && !arrivals.has(key)) update(value, key);
+    }
   }
   return { misfits, moves, shadowed };
+}
+
+interface PayloadCheck extends Pick<Migration, "misfits"> {
+  /** By their new key, the values that were stored under another one. */
+  readonly arrivals: Map<string, LoggedValue[]>;
+  /** The misfits and the arrivals. All other values stay under their keys. */
+  readonly departed: ReadonlySet<LoggedValue>;
+}
+
+function checkPayloads(neuron: Neuron, values: ReadonlyMap<string, LoggedValue>): PayloadCheck {
+  const misfits: Migration["misfits"][number][] = [];
+  const arrivals = new Map<string, LoggedValue[]>();
+  const departed = new Set<LoggedValue>();
+  // A codec may modify the bytes, but keeps no reference to them, so all copies share this buffer.
+  let buffer = new Uint8Array(0);
+  for (const value of values.values()) {
+    const { payload } = value;
+    if (payload.length > buffer.length) buffer = new Uint8Array(2 * payload.length);
+    buffer.set(payload);
+    try {
+      const decoded = Impulse.ofBytes(neuron, buffer.subarray(0, payload.length)).valueBy(neuron);
+      const key = neuron.keyOfReceived(decoded, value.key);
+      if (key === value.key) continue;
+      const rivals = arrivals.get(key) ?? [];
+      rivals.push(value);
+      arrivals.set(key, rivals);
+    } catch (cause) {
+      misfits.push({ value, cause });
+    }
+    departed.add(value);
+  }
+  return { misfits, arrivals, departed };
 }
 
 function sentAtMsOf({ fields }: LoggedValue): number {

@@ -1,4 +1,5 @@
 import { expect, test, vi } from "vitest";
+import { Origin } from "../core/impulse-id.ts";
 import { encodeFields } from "../protocol/compact/fields.ts";
 import { ServerSync } from "./server-sync.ts";
 
@@ -21,10 +22,11 @@ function startSync() {
   const close = vi.fn();
   const host = {
     serversOf: () => [server],
-    messageOf: (_topic, key) => (key === "A" ? { version } : undefined),
+    origin: new Origin(),
+    served: (_topic, key) => topics.get(topic).get(key),
     replaced: vi.fn(),
   };
-  new ServerSync({ topics, delete: () => {} }, host, () => {}).start();
+  new ServerSync({ topics, delete: () => {} }, host, { put: () => {} }).start();
   return { watcher: server.watch.mock.calls[0][1], writes, close, host };
 }
 

@@ -1,8 +1,10 @@
 /**
  * Brings the servers of a plexus up to date with its store, which may have changed while they were
- * unreachable or not attached. A newer value of another sender stays on the server.
+ * unreachable or not attached. A newer value of another sender stays on the server, and a newer
+ * withdrawal removes the restored value.
  */
-import type { Impulse } from "../core/impulse.ts";
+import { Impulse } from "../core/impulse.ts";
+import { metadataOf } from "../core/metadata-fields.ts";
 import type { ServerStore, StoreWatch } from "../core/server-store.ts";
 import type { StoreHost } from "../plexus/kept/store.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
@@ -18,27 +20,51 @@ export const ownPrefix = "$plexo.";
  */
 const notePrefix = `${ownPrefix}unconfirmed.`;
 const nothing = new Uint8Array(0);
+/**
+ * The fields of a note until a server has confirmed a value of the key; afterwards the note has none.
+ * Until then, a delete marker may be this sender's own, and older than the value whatever its time.
+ */
+const awaitsValue = encodeFields({});
+
+/** Changes the log, and reports a failure. */
+interface LogWriter {
+  put(record: LoggedValue): void;
+  delete(topic: string, key: string): void;
+}
+
+/** What a server has for a key. A delete marker has the version of the time at which it was stored. */
+interface ServerEntry {
+  readonly version: number;
+  readonly isWithdrawn: boolean;
+}
 
 export class ServerSync {
   /** A promise while a server is being read. It does not wait long for one that is unreachable. */
   syncing: Wait;
   readonly #log: ValueLog;
   readonly #host: StoreHost;
-  readonly #write: (record: LoggedValue) => void;
+  readonly #writer: LogWriter;
   readonly #topicsByServer = new WeakMap<ServerStore, Set<string>>();
   readonly #watches = new Set<StoreWatch>();
 
-  /** @param write Adds a record to the log, and reports a failure. */
-  constructor(log: ValueLog, host: StoreHost, write: (record: LoggedValue) => void) {
+  constructor(log: ValueLog, host: StoreHost, writer: LogWriter) {
     this.#log = log;
     this.#host = host;
-    this.#write = write;
+    this.#writer = writer;
   }
 
-  note(topic: string, key: string): void {
+  /** Notes that servers get a value of this key, so that a later run deletes it there if need be. */
+  noteValue(topic: string, key: string, confirmations: readonly Promise<void>[]): void {
+    if (this.#wasConfirmed(topic, key)) return;
     // The note of an earlier withdrawal is replaced, so that its confirmation does not remove this one.
-    if (this.#noteOf(topic, key)?.fields.length === 0) return;
-    this.#write({ topic: notePrefix + topic, key, payload: nothing, fields: nothing });
+    if (this.#noteOf(topic, key)?.fields !== awaitsValue) this.#writeNote(topic, key, awaitsValue);
+    const confirm = (): void => this.#writeNote(topic, key, nothing);
+    this.#afterConfirmation(topic, key, Promise.all(confirmations), confirm);
+  }
+
+  /** The delete marker of the other sender's value must not remove the value that was sent again. */
+  noteResent(topic: string, key: string): void {
+    if (this.#noteOf(topic, key) !== undefined) this.#writeNote(topic, key, awaitsValue);
   }
 
   noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void {
@@ -47,7 +73,7 @@ export class ServerSync {
     // With a server attached, the withdrawal is also meant for the values of other senders.
     const version = deletions.length > 0 ? Date.now() * 1_000 : 0;
     const fields = encodeFields({ version: Math.max(version, versionIn(value) ?? 0) });
-    this.#write({ topic: notePrefix + topic, key, payload: nothing, fields });
+    this.#writeNote(topic, key, fields);
     if (deletions.length > 0) this.#removeNoteAfter(topic, key, Promise.all(deletions));
   }
 
@@ -55,13 +81,32 @@ export class ServerSync {
     return this.#log.topics.get(notePrefix + topic)?.get(key);
   }
 
+  #wasConfirmed(topic: string, key: string): boolean {
+    return this.#noteOf(topic, key)?.fields.length === 0;
+  }
+
+  #writeNote(topic: string, key: string, fields: Uint8Array): void {
+    this.#writer.put({ topic: notePrefix + topic, key, payload: nothing, fields });
+  }
+
   #removeNoteAfter(topic: string, key: string, confirmation: Promise<unknown> | undefined): void {
+    // If this fails, the next run merely compares the key again.
+    const remove = (): void => void this.#log.delete(notePrefix + topic, key);
+    this.#afterConfirmation(topic, key, confirmation, remove);
+  }
+
+  /** Calls `change` unless the key's note has changed meanwhile. */
+  #afterConfirmation(
+    topic: string,
+    key: string,
+    confirmation: Promise<unknown> | undefined,
+    change: () => void,
+  ): void {
     const note = this.#noteOf(topic, key);
-    const remove = (): void => {
-      // If this fails, the next run merely compares the key again.
-      if (note && this.#noteOf(topic, key) === note) void this.#log.delete(note.topic, key);
+    const confirmed = (): void => {
+      if (note && this.#noteOf(topic, key) === note) change();
     };
-    Promise.resolve(confirmation).then(remove, () => {});
+    Promise.resolve(confirmation).then(confirmed, () => {});
   }
 
   /** Compares each topic with the servers that have not been compared yet. */
@@ -85,10 +130,12 @@ export class ServerSync {
   }
 
   #read(server: ServerStore, topic: string): void {
-    const versions = new Map<string, number>();
+    const entries = new Map<string, ServerEntry>();
     const stored = (key: string, impulse: Impulse | undefined, at: Date): void => {
       const version = (impulse && versionOf(impulse)) ?? at.getTime() * 1_000;
-      versions.set(key, Math.max(version, versions.get(key) ?? 0));
+      const before = entries.get(key);
+      if (before === undefined || before.isWithdrawn || before.version < version)
+        entries.set(key, { version, isWithdrawn: false });
     };
     const watch = server.watch(topic, {
       stored,
@@ -97,13 +144,19 @@ export class ServerSync {
         if (this.#noteOf(topic, key) || this.#log.topics.get(topic)?.has(key))
           stored(key, impulse, at);
       },
-      deleted: (key) => versions.delete(key),
+      withdrawn: (key, at) => {
+        if (this.#log.topics.get(topic)?.has(key) || entries.has(key))
+          entries.set(key, { version: at.getTime() * 1_000, isWithdrawn: true });
+      },
+      deleted: (key) => {
+        if (entries.get(key)?.isWithdrawn === false) entries.delete(key);
+      },
       caughtUp: (isReadable) => {
         // The server may have newer values, so nothing is written until it delivers them.
         if (!isReadable) return;
         watch.close();
         if (!this.#watches.delete(watch)) return;
-        for (const key of this.#keysOf(topic)) this.#sync(server, topic, key, versions.get(key));
+        for (const key of this.#keysOf(topic)) this.#sync(server, topic, key, entries.get(key));
       },
     });
     this.#watches.add(watch);
@@ -114,19 +167,38 @@ export class ServerSync {
     this.syncing = syncing;
   }
 
-  /** @param theirs The version on the server; undefined if it has no value. */
-  #sync(server: ServerStore, topic: string, key: string, theirs: number | undefined): void {
-    const message = this.#host.messageOf(topic, key);
-    if (message !== undefined) {
-      const ours = versionOf(message) ?? 1;
-      this.note(topic, key);
-      if (theirs === undefined || theirs < ours) void server.put(topic, key, message);
-      else if (theirs > ours) this.#host.replaced(topic, key);
+  #sync(server: ServerStore, topic: string, key: string, entry: ServerEntry | undefined): void {
+    const theirs = entry?.isWithdrawn === false ? entry.version : undefined;
+    const value = this.#host.served(topic, key);
+    if (value !== undefined) {
+      const fields = decodeFields(value.fields);
+      const ours = versionOf(fields) ?? 1;
+      const isRestored = fields.durableId !== undefined;
+      const hasLaterMarker = entry?.isWithdrawn === true && entry.version > ours;
+      if (hasLaterMarker && isRestored && this.#wasConfirmed(topic, key)) {
+        this.#withdraw(server, topic, key);
+      } else if (theirs === undefined || theirs < ours) {
+        const label = this.#host.origin.label(value.sequence);
+        const message = Impulse.ofBytes(topic, value.payload, undefined, label, metadataOf(fields));
+        this.noteValue(topic, key, [server.put(topic, key, message)]);
+      } else {
+        this.noteValue(topic, key, []);
+        if (theirs > ours) this.#host.replaced(topic, key);
+      }
     } else if (this.#log.topics.get(topic)?.has(key) !== true) {
       const withdrawn = versionIn(this.#noteOf(topic, key)) ?? Number.POSITIVE_INFINITY;
       const isOutdated = theirs !== undefined && theirs <= withdrawn;
       this.#removeNoteAfter(topic, key, isOutdated ? server.delete(topic, key) : undefined);
     }
+  }
+
+  /** Follows a withdrawal that one server has, here and on the other servers. */
+  #withdraw(source: ServerStore, topic: string, key: string): void {
+    const others = this.#host.serversOf(topic).filter((server) => server !== source);
+    const deletions = others.map((server) => server.delete(topic, key));
+    this.noteWithdrawal(topic, key, deletions);
+    this.#writer.delete(topic, key);
+    this.#host.remove(topic, key);
   }
 
   close(): void {

@@ -11,4 +11,6 @@ export const encoding: {
   isInput: boolean;
   /** Set by the codec: the members that it has encoded, although its schema lacks them. */
   undeclared: readonly Path[] | undefined;
-} = { isInput: false, undeclared: undefined };
+  /** Set by the codec: the schema turns the value into another one at the receiver. */
+  isConverted: boolean;
+} = { isInput: false, undeclared: undefined, isConverted: false };

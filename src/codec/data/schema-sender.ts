@@ -66,7 +66,9 @@ export class SchemaSender {
       return wire;
     }
     try {
-      return isInput || isSame(value, output) ? wire : this.#judge(value, wire, output, failure);
+      if (isInput || isSame(value, output)) return wire;
+      encoding.isConverted = true;
+      return this.#judge(value, wire, output, failure);
     } catch (cause) {
       if (cause instanceof CodecError) throw cause;
       // A cycle, or a getter that throws. The format refuses both, unless `toWire` has removed them.

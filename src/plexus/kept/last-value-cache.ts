@@ -6,7 +6,7 @@
 import { Impulse } from "../../core/impulse.ts";
 import { failureIncident, ignoredOptionIncident } from "../../core/incident.ts";
 import type { Replay } from "../../core/local-sender.ts";
-import { fieldsOf, metadataOf } from "../../core/metadata-fields.ts";
+import { fieldsOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
@@ -19,7 +19,6 @@ import {
   type KeptLimits,
   TopicCache,
 } from "../../protocol/kept/topic-cache.ts";
-import { versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
@@ -73,31 +72,20 @@ export class LastValueCache {
 
   /** Restores the values of a store. @throws {StoreError | UsageError} */
   open(store: Store, synapseOf: (topic: string) => PlexusSynapse): void {
-    const { plexus } = this.#host;
+    const { plexus, origin } = this.#host;
     this.store = store.open({
+      origin,
       carries: (topic) => plexus.capable(topic),
-      restore: (topic, key, message, ageMs) => {
+      restore: (topic, key, message, { ageMs, version, isReplaced }) => {
         const synapse = synapseOf(topic);
-        const fields = decodeFields(message.fields);
-        this.#add(synapse, key, message, (versionOf(fields) ?? 0) + 1, ageMs);
+        this.#add(synapse, key, message, version + 1, ageMs);
         synapse.othersCount += 1;
         synapse.isRestored = true;
-        if (fields.isReplaced) this.#markReplaced(synapse, key);
+        if (isReplaced) this.#markReplaced(synapse, key);
       },
       adopt: (neuron) => void (this.#host.isClosing() || this.#host.synapseOf(neuron)),
       serversOf: (topic) => serverStoresOf(this.#host, topic),
-      messageOf: (topic, key) => {
-        const value = this.#topics.get(topic)?.byKey.get(key);
-        if (value === undefined) return undefined;
-        const label = this.#host.origin.label(value.sequence);
-        return Impulse.ofBytes(
-          topic,
-          value.payload,
-          undefined,
-          label,
-          metadataOf(decodeFields(value.fields)),
-        );
-      },
+      served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
       replaced: (topic, key) => this.setReplaced(topic, key, undefined, true),
       remove: (topic, key) => this.#remove(synapseOf(topic), key),
       report: (what, cause, topic) => {
@@ -124,7 +112,7 @@ export class LastValueCache {
       throw noStoreError(neuron);
     }
     synapse.encode(impulse);
-    const key = neuron.hasKeys ? neuron.keyOf(impulse.valueBy(neuron)) : "";
+    const key = neuron.hasKeys ? neuron.keyOf(asReceived(neuron, impulse)) : "";
     const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
     const known = this.watcher?.versionOf(topic, key) ?? 0;
     const ageMs = replay?.heardMs === undefined ? undefined : systemClock.nowMs() - replay.heardMs;
@@ -142,12 +130,11 @@ export class LastValueCache {
           isStored: ageMs === undefined,
         })
       : (fieldsOf(impulse) ?? noFields);
-    // A copy, because the bytes may be a part of a larger buffer.
-    const message = { payload: impulse.bytes.slice(), fields };
-    this.#add(synapse, key, message, version + 1, ageMs, false);
+    // A copy, because the bytes may be a part of a larger buffer. The `slice` of a Buffer is a view.
+    const message = { payload: new Uint8Array(impulse.bytes), fields };
+    const value = this.#add(synapse, key, message, version + 1, ageMs, false);
     if (replay !== undefined) this.#announceReplay(synapse, key, replay);
-    const { origin } = this.#host;
-    impulse.label = origin.label(sequence);
+    impulse.label = this.#host.origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
     const onServers = servers.map((server) => server.put(topic, key, impulse));
@@ -158,8 +145,7 @@ export class LastValueCache {
     }
     if (this.store === undefined) return onServers.reduce<Wait>(joinWaits, undefined);
     // With a local store, an unreachable server does not block the sender.
-    if (servers.length > 0) this.store.noteOnServers(topic, key);
-    return this.store.put(topic, key, message, durableIdOf(origin.text, sequence));
+    return this.store.put(topic, key, value, onServers);
   }
 
   /** The options of the neuron that a value is transmitted with count, if it is not the topic's first. */
@@ -187,18 +173,20 @@ export class LastValueCache {
     versionMin: number,
     ageMs?: number,
     isRestored = ageMs !== undefined,
-  ): void {
+  ): CachedValue {
     const { topic, sequence } = synapse;
     const known = this.#topics.get(topic);
     const topicCache = known ?? new TopicCache(topic, this.#space, () => systemClock.nowMs());
     const { payload, fields } = message;
     const keptAtMs = systemClock.nowMs() - (ageMs ?? 0);
-    topicCache.keep(key, { sequence, payload, fields, keptAtMs, versionMin }, isRestored);
+    const value = { sequence, payload, fields, keptAtMs, versionMin };
+    topicCache.keep(key, value, isRestored);
     if (isRestored || synapse.kept?.isDurable) topicCache.storeId = this.store?.id;
     synapse.sequence += 1;
-    if (known !== undefined) return;
+    if (known !== undefined) return value;
     this.#topics.set(topic, topicCache);
     this.watcher?.topicAdded(topic, topicCache);
+    return value;
   }
 
   /** Replays come in bursts, so those of one tick share a snapshot. */
@@ -244,7 +232,7 @@ export class LastValueCache {
     });
     const changed = { ...value, fields };
     this.#topics.get(topic)?.keep(key, changed, true);
-    void this.store?.put(topic, key, changed, durableId);
+    void this.store?.put(topic, key, changed, []);
     if (isReplaced) this.#markReplaced(synapse, key);
     else if (value.mark && this.#replacedMarks.has(value.mark)) {
       // A mark lasts until the next value, so this one gets a new number.
@@ -256,6 +244,7 @@ export class LastValueCache {
         systemClock.nowMs() - (value.keptAtMs ?? 0),
       );
       this.#announceReplay(synapse, key, { isStale: false });
+      this.store?.noteResent(topic, key);
     }
   }
 
@@ -346,8 +335,7 @@ export class LastValueCache {
         let entry = known.get(kept);
         if (entry && entry.stale?.reason === stale?.reason) return entry;
         try {
-          // A copy, because the value may share its bytes.
-          const value = Impulse.ofBytes(neuron, kept.payload.slice()).valueBy(neuron);
+          const value = decodeCopy(neuron, kept.payload);
           const sender = this.#host.origin.text;
           const { keptAtMs } = kept;
           entry = { key, value, sender, isStale: stale !== undefined, stale, details, keptAtMs };
@@ -360,6 +348,16 @@ export class LastValueCache {
       },
     };
   }
+}
+
+/** The value from which subscribers take the key. A schema may normalise it, as to upper case. */
+function asReceived(neuron: Neuron, impulse: Impulse): unknown {
+  return impulse.isConverted ? decodeCopy(neuron, impulse.bytes) : impulse.valueBy(neuron);
+}
+
+/** Decodes a copy, because the value may share its bytes. @throws {CodecError} */
+function decodeCopy<T>(neuron: Neuron<T>, payload: Uint8Array): T {
+  return Impulse.ofBytes(neuron, new Uint8Array(payload)).valueBy(neuron);
 }
 
 /** Adds the version, what subscribers without the neuron need to know, and the time of a durable value. */

@@ -38,6 +38,13 @@ test("a state has the earlier values of its plexus at once", async () => {
   expect(early).toEqual(read());
 });
 
+test("a kept value does not change when its sender reuses the Buffer", async () => {
+  const [hall, bytes] = [openPlexus(), Buffer.from(JSON.stringify(front))];
+  await hall.transmitRaw(Door, bytes);
+  bytes.fill(0);
+  expect(hall.state(Door).get("front")).toEqual(front);
+});
+
 test("a loop over a new state gets an earlier value once", async () => {
   const hall = openPlexus();
   await hall.transmit(Door, front);

@@ -1,5 +1,5 @@
 /** The interface between a plexus and the local store of its durable values. */
-import type { Impulse } from "../../core/impulse.ts";
+import type { Origin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { KeptValue } from "../../protocol/kept/control-messages.ts";
@@ -16,19 +16,29 @@ export interface Store {
 /** @internal A value without its sequence number. */
 export type StoredMessage = Pick<KeptValue, "payload" | "fields">;
 
+/** @internal What a store has read from the fields of a value. */
+export interface RestoredMetadata {
+  readonly ageMs: number;
+  /** 0 if it has none. */
+  readonly version: number;
+  readonly isReplaced: boolean;
+}
+
 /** @internal What a store needs from its plexus. */
 export interface StoreHost {
+  /** The sender in the ids of the plexus's messages. */
+  readonly origin: Origin;
   /** False if the plexus's filters exclude the topic. */
   carries(topic: string): boolean;
   /** Makes the plexus the sender of a value, without sending a message, even beyond its limits. */
-  restore(topic: string, key: string, message: StoredMessage, ageMs: number): void;
+  restore(topic: string, key: string, message: StoredMessage, metadata: RestoredMetadata): void;
   /** Undoes `restore`. */
   remove(topic: string, key: string): void;
   /** Makes the plexus use the neuron of restored values, and so announce their schema. */
   adopt(neuron: Neuron): void;
   serversOf(topic: string): readonly ServerStore[];
-  /** The message of a value that the plexus serves. */
-  messageOf(topic: string, key: string): Impulse | undefined;
+  /** The value that the plexus serves. */
+  served(topic: string, key: string): KeptValue | undefined;
   /** Makes a value stale, because another sender has sent a newer one. */
   replaced(topic: string, key: string): void;
   report(what: string, cause: unknown, topic?: string): void;
@@ -41,13 +51,19 @@ export interface OpenStore {
   /** Passes all values to `StoreHost.restore`. @throws {StoreError} */
   restore(): void;
   /**
-   * Resolves when the value is stored.
-   * @param id The id of its message, which identifies the value across restarts.
+   * Stores a value with the id of its message, which identifies the value across restarts.
+   * @param copies The confirmations of the servers that get the value too.
+   * @returns Resolves when the value is stored here.
    */
-  put(topic: string, key: string, message: StoredMessage, id: string): Promise<void>;
+  put(
+    topic: string,
+    key: string,
+    value: KeptValue,
+    copies: readonly Promise<void>[],
+  ): Promise<void>;
+  /** Notes that the plexus sends a replaced value again, because the newer one was withdrawn. */
+  noteResent(topic: string, key: string): void;
   delete(topic: string, key: string): void;
-  /** Stores that servers get a value of this key, so that a later run deletes it there if need be. */
-  noteOnServers(topic: string, key: string): void;
   /** Call it before `delete`. @param deletions The confirmations of the servers that are attached now. */
   noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void;
   /** Sends each new server the changes that it lacks. */

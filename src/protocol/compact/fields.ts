@@ -28,7 +28,7 @@ export interface MessageFields {
   readonly isReplaced?: boolean | undefined;
 }
 
-const fieldKeys = {
+export const fieldKeys = {
   traceparent: 1,
   tracestate: 2,
   sentAt: 3,

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join as joinPath } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { z } from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Impulse } from "../../../src/core/impulse.ts";
@@ -114,6 +114,97 @@ test("a restarted program leaves the newer values of another on the server, and 
   expect(state.size).toBe(2);
   await again.transmit(SetPoint, { tank: "A", celsius: 5 });
   await expect.poll(() => valuesIn(panel)).toEqual({ A: 5, B: 4 });
+});
+
+async function withdrawByScript(server, neuron, key) {
+  const script = await program(server);
+  script.withdraw(neuron, key);
+  await script.close();
+}
+
+test("a key that was withdrawn while its sender was down stays withdrawn", async () => {
+  const server = await startServer({ jetstream: true });
+  const directory = mkdtempSync(joinPath(tmpdir(), "plexo-both-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const store = fileStore(directory);
+  const first = await program(server, { store });
+  for (const tank of ["A", "B"]) await first.transmit(SetPoint, { tank, celsius: 12 });
+  await first.close();
+  const state = (await program(server)).state(SetPoint);
+  await state.ready;
+  await withdrawByScript(server, SetPoint, "B");
+  await expect.poll(() => [...state.keys()]).toEqual(["A"]);
+  const second = await program(server, { store });
+  await second.flush();
+  expect(await valuesIn(second)).toEqual({ A: 12 });
+  await untilStatus(state, "A", "fresh");
+  await expect.poll(() => [...state.keys()]).toEqual(["A"]);
+  await second.close();
+  expect(await valuesIn(await program(server))).toEqual({ A: 12 });
+  expect(await valuesIn(quietPlexus({ store }))).toEqual({ A: 12 });
+});
+
+test("the value of a type without keys stays withdrawn too", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const Mode = new Neuron("Mode", SetPoint.namespace, jsonCodec(), { keep: true, durable: true });
+  const first = await program(server, { store });
+  await first.transmit(Mode, "heating");
+  await first.close();
+  await withdrawByScript(server, Mode);
+  const second = await program(server, { store });
+  await second.flush();
+  expect(second.state(Mode).size).toBe(0);
+});
+
+test("a value that was set without the server after a withdrawal replaces the marker", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const first = await program(server, { store });
+  await setBoth(first);
+  await first.close();
+  await withdrawByScript(server, SetPoint, "B");
+  const without = quietPlexus({ store });
+  const laterMs = Date.now() + 1;
+  await expect.poll(() => Date.now()).toBeGreaterThan(laterMs);
+  await without.transmit(SetPoint, { tank: "B", celsius: 4 });
+  await without.close();
+  await (await program(server, { store, lingerMs: 30_000 })).close();
+  expect(await valuesIn(await program(server))).toEqual({ A: 12, B: 4 });
+});
+
+test("a sender's own marker does not remove its next value, although its clock is behind", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const first = await program(server, { store });
+  await setBoth(first);
+  first.withdraw(SetPoint, "B");
+  await first.flush();
+  await server.stop();
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - 60_000);
+  const stored = first.transmit(SetPoint, { tank: "B", celsius: 4 });
+  clock.mockRestore();
+  await Promise.allSettled([stored, first.close({ lingerMs: 0 })]);
+  await server.restart();
+  const second = await program(server, { store });
+  await second.flush();
+  expect(await valuesIn(second)).toEqual({ A: 12, B: 4 });
+});
+
+test("a value that was sent again after the withdrawal of a newer one survives a restart", async () => {
+  const [server, store] = [await startServer({ jetstream: true }), memoryStore()];
+  const [first, other] = [await program(server, { store }), await program(server)];
+  await setBoth(first);
+  const state = first.state(SetPoint);
+  await state.ready;
+  await other.transmit(SetPoint, { tank: "B", celsius: 4 });
+  await expect.poll(() => state.get("B").celsius).toBe(4);
+  other.withdraw(SetPoint, "B");
+  await other.flush();
+  await expect
+    .poll(() => state.entry("B"))
+    .toMatchObject({ value: { celsius: 13 }, isStale: false });
+  await Promise.all([first.close(), other.close()]);
+  const second = await program(server, { store });
+  await second.flush();
+  expect(await valuesIn(second)).toEqual({ A: 12, B: 13 });
 });
 
 test("a newer value on the server that a panel cannot read makes the older one stale", async () => {

@@ -16,11 +16,15 @@ const operationHeaderName = "KV-Operation";
 /** The header line that makes a message a delete marker. */
 export const deleteMarkerLine: string = `${operationHeaderName}: DEL`;
 
+/** True for a delete marker that a client has written. */
+export function isWithdrawalMarker(headers: MsgHdrs | undefined): boolean {
+  const operation = headerIn(headers, operationHeaderName);
+  return operation === "DEL" || operation === "PURGE";
+}
+
 /** Also true for the markers that nats-server 2.11 leaves when an entry expires. */
 export function isMarker(headers: MsgHdrs | undefined): boolean {
-  const operation = headerIn(headers, operationHeaderName);
-  if (operation === "DEL" || operation === "PURGE") return true;
-  return headerIn(headers, "Nats-Marker-Reason") !== "";
+  return isWithdrawalMarker(headers) || headerIn(headers, "Nats-Marker-Reason") !== "";
 }
 
 /** Returns an impulse that owns its bytes. @throws {PeerError} if the message's id is invalid. */

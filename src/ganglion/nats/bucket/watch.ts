@@ -13,7 +13,7 @@ import { systemClock } from "../../../io/clock.ts";
 import { textOfToken } from "../../../protocol/nats-bucket.ts";
 import { PeerError, StoreError } from "../../../util/errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
-import { impulseOf, isMarker, type StoredMessage } from "./entry.ts";
+import { impulseOf, isMarker, isWithdrawalMarker, type StoredMessage } from "./entry.ts";
 import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";
 import { BucketReader } from "./reader.ts";
 import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
@@ -112,6 +112,8 @@ export class BucketWatch implements StoreWatch {
     const value = { impulse, storedAtMs: message.storedAtMs };
     const isDeleted = isMarker(message.headers);
     this.#fallback.entryRead(key, value, isDeleted);
+    if (isWithdrawalMarker(message.headers))
+      this.#parts.watcher.withdrawn?.(key, new Date(message.storedAtMs));
     const keys = this.#snapshot ?? this.#known;
     if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
       this.#skip("too many", `a state holds at most ${keysMax} keys`);
