@@ -1,12 +1,13 @@
 /**
  * `npm run bench -- console`: the real `plexo console` with Chromium, on a busy network. It needs
- * Linux. `start`, `load`, `million` or `month` runs one part. The load lasts a minute, or `--minutes 10`.
+ * Linux. `start`, `load`, `kept`, `million` or `month` runs one part. The load lasts a minute, or `--minutes 10`.
  * With `--quick` the runs are short, and their results are not saved. `--publish` also replaces the
  * console's tables of bench/RESULTS.md.
  */
 import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { launch } from "../test/services/browsers/launch.ts";
+import { keptAgainstPlain } from "./console/kept.ts";
 import { underLoad } from "./console/load.ts";
 import { millionPoints } from "./console/million.ts";
 import { monthOfReadings } from "./console/month.ts";
@@ -31,6 +32,7 @@ const parts = new Map(
   Object.entries({
     start: starting,
     load: underLoad,
+    kept: keptAgainstPlain,
     million: millionPoints,
     month: monthOfReadings,
   }),

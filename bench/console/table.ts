@@ -4,6 +4,7 @@ import type { ResultReader } from "../results/reader.ts";
 export const titles = {
   start: "Console, start",
   load: "Console, busy network",
+  kept: "Console, kept messages",
   million: "Console, a million points",
   month: "Console, a month's log",
 } as const;
