@@ -2,6 +2,13 @@
 import type { MessageEvent } from "plexo/monitor";
 import type { Source } from "./source.ts";
 
+/** The position of a value that is older than another sender's value of its key. */
+export interface Placement {
+  readonly olderThan: string;
+  /** Takes the place of its serial number when values are compared. */
+  readonly rank: number;
+}
+
 /** A message as it is read from the history. */
 export interface StoredMessage {
   /** Its position among all events of the history. */
@@ -11,6 +18,7 @@ export interface StoredMessage {
   readonly role: MessageEvent["role"];
   readonly sequence: number | undefined;
   readonly sentAtMs: number | undefined;
+  readonly placement: Placement | undefined;
   /** Only the beginning, if it is shorter than `byteCount`. */
   readonly payload: Uint8Array;
   readonly byteCount: number;
@@ -40,6 +48,8 @@ export class Chunk {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   #end = 0;
+  /** By offset. Few messages have one. */
+  #placements: Map<number, Placement> | undefined;
 
   constructor(byteCount: number, firstMs: number) {
     // Filling it with zeros would be wasted: only written bytes are read.
@@ -74,6 +84,11 @@ export class Chunk {
     return start;
   }
 
+  place(start: number, placement: Placement): void {
+    this.#placements ??= new Map();
+    this.#placements.set(start, placement);
+  }
+
   /** Returns the offsets of the records up to `toMs`; with `sources`, only of theirs. */
   offsets(toMs: number, sources?: readonly Source[]): number[] {
     const offsets: number[] = [];
@@ -104,6 +119,7 @@ export class Chunk {
       role: roles[view.getUint8(start + at.role)] ?? "message",
       sequence: Number.isNaN(sequence) ? undefined : sequence,
       sentAtMs: Number.isNaN(sentAtMs) ? undefined : sentAtMs,
+      placement: this.#placements?.get(start),
       payload: this.#bytes.subarray(body, body + view.getUint32(start + at.stored, true)),
       byteCount: view.getUint32(start + at.bytes, true),
     };

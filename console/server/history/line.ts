@@ -1,5 +1,5 @@
 /** What is known about one key of a type, or about one sender if the type has no keys. */
-import type { StoredMessage } from "./chunk.ts";
+import type { Placement, StoredMessage } from "./chunk.ts";
 import type { Source, StatusChange } from "./source.ts";
 import type { Track } from "./track.ts";
 
@@ -11,6 +11,7 @@ export interface Reading {
   readonly track: Track | undefined;
   /** Present if the value is stale. */
   readonly problem: StatusChange | undefined;
+  readonly rank: number;
 }
 
 export class Line {
@@ -31,30 +32,38 @@ export class Line {
     });
   }
 
-  /** Among several senders, a fresh value wins, and then the latest. */
+  /** The current value, as `State.entry` has it. */
   readingAt(atMs: number): Reading | undefined {
-    let best: Reading | undefined;
-    for (const source of this.sources) {
+    const readings = this.sources.flatMap((source) => {
       const problem = source.problemAt(atMs);
-      if (!source.isKnownAt(atMs) || problem?.status === "withdrawn") continue;
-      const reading = { source, message: source.messageAt(atMs), track: source.track, problem };
-      if (best === undefined || isBetter(reading, best)) best = reading;
-    }
-    return best;
+      if (!source.isKnownAt(atMs) || problem?.status === "withdrawn") return [];
+      const message = source.messageAt(atMs);
+      return { source, message, track: source.track, problem, rank: source.rankAt(atMs, message) };
+    });
+    return currentOf(readings);
   }
 }
 
-export function isBetter(one: Reading, other: Reading): boolean {
-  if ((one.problem === undefined) !== (other.problem === undefined)) return !one.problem;
-  const [oneMs = -Infinity, otherMs = -Infinity] = [one, other].map(
-    ({ message }) => message && madeMsOf(message),
-  );
-  if (oneMs !== otherMs) return oneMs > otherMs;
-  return (one.message?.serial ?? -1) >= (other.message?.serial ?? -1);
+/** The last fresh value in the monitor's order, or else the last. */
+export function currentOf<R extends Reading>(readings: readonly R[]): R | undefined {
+  const ordered = readings.toSorted((one, other) => one.rank - other.rank);
+  return ordered.findLast(({ problem }) => problem === undefined) ?? ordered.at(-1);
 }
 
-/** When a value was sent. Undefined for a snapshot without a timestamp, which may be of any age. */
-export function madeMsOf({ role, timeMs, sentAtMs }: StoredMessage): number | undefined {
-  if (role !== "snapshot") return timeMs;
-  return sentAtMs === undefined ? undefined : Math.min(sentAtMs, timeMs);
+/**
+ * Ranks a value just before that of the sender `olderThan`.
+ * @param others The other senders' values of its key.
+ * @returns Undefined if the history lacks the newer value.
+ */
+export function placementAmong(
+  others: readonly Source[],
+  olderThan: string,
+): Placement | undefined {
+  const newer = others.findLast(({ sender }) => (sender.id ?? "") === olderThan);
+  if (newer === undefined) return undefined;
+  const olderRanks = others.map(({ rank }) => rank).filter((rank) => rank < newer.rank);
+  const olderRank = Math.max(newer.rank - 1, ...olderRanks);
+  const rank = (olderRank + newer.rank) / 2;
+  // After many halvings, no number is left between the two.
+  return { olderThan, rank: rank < newer.rank ? rank : olderRank };
 }

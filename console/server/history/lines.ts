@@ -54,12 +54,7 @@ export class Lines {
     return line;
   }
 
-  addSource(line: Line, sender: Sender, timeMs: number, serial: number): Source {
-    // The value of a restarted sender replaces the stale value of its predecessor, without an event.
-    for (const each of line.sources) {
-      if (each.isFresh || each.changes.at(-1)?.status === "withdrawn") continue;
-      each.change({ serial, timeMs, status: "withdrawn", sinceMs: undefined, isImplied: true });
-    }
+  addSource(line: Line, sender: Sender, timeMs: number): Source {
     if (line.sources.length >= limits.sendersPerKeyMax) {
       const [oldest] = line.sources.sort(byAge).splice(0, 1);
       if (oldest !== undefined) this.#forgetSource(oldest);

@@ -1,6 +1,6 @@
 /** The recent messages of one type, still encoded. */
 import type { MessageEvent } from "plexo/monitor";
-import { Chunk, headerBytes, type StoredMessage } from "./chunk.ts";
+import { Chunk, headerBytes, type Placement, type StoredMessage } from "./chunk.ts";
 import type { Share } from "./pool.ts";
 import { countEarly } from "./sorted.ts";
 import { type Source, sourceBytes } from "./source.ts";
@@ -10,6 +10,7 @@ const chunkBytesMin = 512;
 const chunkBytesMax = 32 * 1024;
 const chunkOverheadBytes = 500;
 const slotBytes = 24;
+const placementBytes = 100;
 
 export class MessageLog {
   droppedCount = 0;
@@ -24,7 +25,13 @@ export class MessageLog {
   }
 
   /** Copies `payload`, which is the event's payload or its beginning. */
-  add(event: MessageEvent, serial: number, source: Source, payload: Uint8Array): void {
+  add(
+    event: MessageEvent,
+    serial: number,
+    source: Source,
+    payload: Uint8Array,
+    placement: Placement | undefined,
+  ): void {
     if (this.droppedUntilMs === Infinity) {
       this.droppedCount += 1;
       return;
@@ -48,6 +55,9 @@ export class MessageLog {
       source.chunks.push(chunk);
     }
     source.lastOffset = chunk.add(event, serial, source.slot, payload);
+    if (placement === undefined) return;
+    chunk.place(source.lastOffset, placement);
+    this.#charge(chunk, placementBytes);
   }
 
   /** Drops all messages, and does not expect more. */

@@ -76,17 +76,22 @@ function openingOf({ types, programs }: Replayed, span: Span): readonly MonitorE
 
 function keptValuesOf(type: TypeHistory, atMs: number, timeMs: number): readonly MonitorEvent[] {
   if (!type.isKept) return [];
-  const found = sourcesOf(type).flatMap((source) => source.messageAt(atMs) ?? []);
-  return found
-    .sort((one, other) => one.serial - other.serial)
-    .flatMap((message) => {
-      const problem = message.source.problemAt(atMs);
-      if (problem?.status === "withdrawn" || message.source.lacksKey) return [];
-      const value = eventOf(type.topic, { ...message, timeMs, role: "snapshot" });
-      if (problem === undefined) return value;
-      const sinceMs = problem.sinceMs ?? problem.timeMs;
-      return [value, statusOf(type.topic, message.source, { ...problem, timeMs, sinceMs })];
-    });
+  const found = sourcesOf(type).flatMap((source) => {
+    const [message, problem] = [source.messageAt(atMs), source.problemAt(atMs)];
+    if (message === undefined || problem?.status === "withdrawn" || source.lacksKey) return [];
+    return { source, message, problem, rank: source.rankAt(atMs, message) };
+  });
+  found.sort((one, other) => one.rank - other.rank);
+  const values = found.map(({ message }) =>
+    eventOf(type.topic, { ...message, timeMs, role: "snapshot", placement: undefined }),
+  );
+  // After all values, so that a newer one does not count as the successor of a stale one.
+  const statuses = found.flatMap(({ source, problem }) => {
+    if (problem === undefined) return [];
+    const { serial, status, sinceMs = problem.timeMs } = problem;
+    return statusOf(type.topic, source, { serial, timeMs, status, sinceMs });
+  });
+  return [...values, ...statuses];
 }
 
 /** The count is an estimate. */
@@ -134,12 +139,25 @@ function eventOf(topic: string, message: StoredMessage): MonitorEvent {
     return { kind: "loss", timeMs, topic, count: 1, reason: droppedReason };
   }
   const [sender, key] = [source.sender.id, source.key];
-  return { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
+  const order = message.placement && { olderThan: message.placement.olderThan };
+  return {
+    kind: "message",
+    timeMs,
+    topic,
+    payload,
+    sender,
+    sequence,
+    key,
+    sentAtMs,
+    role,
+    ...order,
+  };
 }
 
 function statusOf(topic: string, { key, sender }: Source, change: StatusChange): StatusEvent {
-  const { timeMs, status, sinceMs } = change;
-  return { kind: "status", timeMs, topic, key, sender: sender.id, status, sinceMs };
+  const { timeMs, status, sinceMs, placement } = change;
+  const order = placement && { olderThan: placement.olderThan };
+  return { kind: "status", timeMs, topic, key, sender: sender.id, status, sinceMs, ...order };
 }
 
 interface Cursor<T> {

@@ -1,6 +1,6 @@
 /** The messages that one sender has sent with one key, and the status of its kept value. */
 import type { StatusEvent } from "plexo/monitor";
-import type { Chunk, StoredMessage } from "./chunk.ts";
+import type { Chunk, Placement, StoredMessage } from "./chunk.ts";
 import { limits } from "./limits.ts";
 import type { Share } from "./pool.ts";
 import type { Sender } from "./sender.ts";
@@ -11,6 +11,8 @@ export interface StatusChange extends Pick<StatusEvent, "timeMs" | "status" | "s
   readonly serial: number;
   /** True if it follows from a new value, and had no event of its own. */
   readonly isImplied?: boolean;
+  /** Present if only the order has changed. */
+  readonly placement?: Placement;
 }
 
 /** Estimates of the JavaScript objects, with those of the line. */
@@ -30,6 +32,8 @@ export class Source {
   lastOffset = 0;
   readonly changes: StatusChange[] = [];
   isFresh = true;
+  /** Of the values of a key, the newest has the highest rank. */
+  rank = 0;
   /** Where its values are plotted now. */
   track: Track | undefined;
   /** The sequence number from which on it has its sender's messages, snapshots aside. */
@@ -96,6 +100,16 @@ export class Source {
   problemAt(atMs: number): StatusChange | undefined {
     const change = lastAt(this.changes, atMs);
     return change?.status === "fresh" ? undefined : change;
+  }
+
+  /** Its rank at `atMs`. @param message The result of `messageAt`. */
+  rankAt(atMs: number, message: StoredMessage | undefined): number {
+    if (message === undefined) return this.rank;
+    const correction = this.changes.findLast(
+      ({ placement, timeMs }) => placement && timeMs <= atMs,
+    );
+    const last = correction && correction.serial > message.serial ? correction : message;
+    return last.placement?.rank ?? last.serial;
   }
 
   /** Returns its last message up to `atMs`; undefined if there was none, or it has been dropped. */

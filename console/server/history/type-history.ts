@@ -2,10 +2,10 @@
 import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
 import type { KeptDescription } from "plexo/network";
 import { type Decoder, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
-import type { StoredMessage } from "./chunk.ts";
+import type { Placement, StoredMessage } from "./chunk.ts";
 import { isTooLargeUnpacked } from "./decoding.ts";
 import { limits } from "./limits.ts";
-import type { Line } from "./line.ts";
+import { type Line, placementAmong } from "./line.ts";
 import { Lines } from "./lines.ts";
 import { MessageLog } from "./message-log.ts";
 import { Plots } from "./plots.ts";
@@ -106,10 +106,13 @@ export class TypeHistory {
     const { timeMs, payload, role } = event;
     const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, serial));
     let [line, source] = [this.#lastLine, this.#lastSource];
+    let isNewSource = false;
     if (!line || !source || source.key !== key || source.sender.id !== event.sender) {
       const found = this.#senderOf(event, serial);
       line = this.lines.get(key ?? found) ?? this.lines.addLine(key, found);
-      source = sourceOf(line, found) ?? this.lines.addSource(line, found, timeMs, serial);
+      source = sourceOf(line, found);
+      isNewSource = source === undefined;
+      source ??= this.lines.addSource(line, found, timeMs);
       if (event.sequence !== undefined) {
         source.firstSequence ??= event.sequence + (role === "snapshot" ? 1 : 0);
       }
@@ -147,15 +150,12 @@ export class TypeHistory {
     if (decoder !== undefined && source.undecodedSerial !== undefined) this.catchUp(timeMs);
     const isWhole = payload.length <= this.#resources.store.storedBytesMax;
     if (!isWhole) this.#resources.store.thinning.note("truncated", this.topic);
-    this.log.add(event, serial, source, isWhole ? payload : payload.subarray(0, limits.startBytes));
+    const stored = isWhole ? payload : payload.subarray(0, limits.startBytes);
+    const placement = this.#placementOf(source, event);
+    source.rank = placement?.rank ?? serial;
+    this.log.add(event, serial, source, stored, placement);
 
-    // A snapshot may be older than the value of another sender.
-    if (
-      line.sources.length > 1 &&
-      (role !== "snapshot" || line.readingAt(timeMs)?.source === source)
-    ) {
-      this.#withdrawDerived(line, source, serial);
-    }
+    if (line.sources.length > 1) this.#withdrawReplaced(line, source, serial, isNewSource);
     if (decoder !== undefined) this.#plot(decoder, source, event, payload.length);
     else if (!this.codec.isEncrypted && sender.decoding?.failure === undefined) {
       source.undecodedSerial ??= serial;
@@ -168,6 +168,10 @@ export class TypeHistory {
     const id = this.#keyOf(event.key) ?? sender;
     const line = id === undefined ? undefined : this.lines.get(id);
     const source = line?.sources.findLast((each) => each.sender.id === event.sender);
+    if (event.olderThan !== undefined) {
+      if (source !== undefined) this.#correctOrder(source, event, serial);
+      return;
+    }
     if (source !== undefined) this.#setStatus(source, event, serial);
     // A value without a key is withdrawn when it has come again with its key.
     if (event.key !== undefined || event.status === "withdrawn" || !sender?.hasKeys) return;
@@ -181,6 +185,25 @@ export class TypeHistory {
   #setStatus(source: Source, { timeMs, status, sinceMs }: StatusEvent, serial: number): void {
     this.seemsKept = true;
     this.#change(source, { serial, timeMs, status, sinceMs });
+  }
+
+  #correctOrder(source: Source, event: StatusEvent, serial: number): void {
+    const placement = this.#placementOf(source, event);
+    if (placement === undefined) return;
+    const { timeMs, status, sinceMs } = event;
+    source.rank = placement.rank;
+    this.#change(source, { serial, timeMs, status, sinceMs, placement });
+  }
+
+  #placementOf(source: Source, { olderThan }: MessageEvent | StatusEvent): Placement | undefined {
+    if (olderThan === undefined) return undefined;
+    const { key } = source;
+    // Without keys, each sender has a line of its own.
+    const lines = key === undefined ? this.lines.unsorted : [this.lines.get(key)];
+    const others = lines
+      .flatMap((line) => line?.sources ?? [])
+      .filter((each) => each !== source && each.key === key);
+    return placementAmong(others, olderThan);
   }
 
   describe(event: TypeEvent, serial: number): void {
@@ -285,11 +308,19 @@ export class TypeHistory {
     }
   }
 
-  /** Their senders may never report a status, and must not hide that a newer value has become stale. */
-  #withdrawDerived(line: Line, newer: Source, serial: number): void {
-    const change = { serial, timeMs: newer.lastMs, sinceMs: undefined, isImplied: true };
+  /** Ends the older values for which no `withdrawn` event comes. */
+  #withdrawReplaced(line: Line, newer: Source, serial: number, isNewSource: boolean): void {
     for (const source of line.sources) {
-      if (source === newer || !source.isKeyDerived || !source.isFresh) continue;
+      if (source.rank >= newer.rank) continue;
+      const status = source.changes.at(-1)?.status ?? "fresh";
+      // The sender of a derived key may never report a status, and must not hide that the newer value
+      // has become stale. A restarted sender replaces the stale value of its predecessor.
+      const isReplaced =
+        status === "fresh"
+          ? source.isKeyDerived
+          : isNewSource && status !== "withdrawn" && status !== "replaced";
+      if (!isReplaced) continue;
+      const change = { serial, timeMs: newer.lastMs, sinceMs: undefined, isImplied: true };
       this.#change(source, { ...change, status: "withdrawn" });
     }
   }

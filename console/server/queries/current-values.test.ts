@@ -103,12 +103,12 @@ test.each(["closed", "silent"])("of two programs with one name, one that is %s s
   expect(entriesOf(queries)).toMatchObject([{ text: "b" }, { text: "c" }]);
 });
 
-test("a snapshot has the age of its timestamp or none, and does not beat a newer value", () => {
+test("a snapshot has the age of its timestamp or none, and the position that its event reports", () => {
   const { queries, send, status } = openHistory();
   const sentAtMs = startMs - 3_600_000;
   send(0, 1, { key: "A" });
-  send(1000, 2, { key: "A", sender: "b", role: "snapshot", sentAtMs });
-  send(2000, 3, { key: "A", sender: "c", role: "snapshot" });
+  send(1000, 2, { key: "A", sender: "b", role: "snapshot", sentAtMs, olderThan: "a" });
+  send(2000, 3, { key: "A", sender: "c", role: "snapshot", olderThan: "b" });
   expect(entriesOf(queries)).toMatchObject([{ text: "1", timeMs: startMs }]);
   status(3000, "withdrawn", { key: "A" });
   expect(entriesOf(queries)).toMatchObject([{ text: "2", timeMs: sentAtMs }]);
@@ -119,6 +119,30 @@ test("a snapshot has the age of its timestamp or none, and does not beat a newer
     { label: "A · b", values: [2, null] },
     { label: "A · c", values: [3], isHeld: true },
   ]);
+});
+
+test("a corrected order holds from its event on, also in the events of the history", () => {
+  const { history, queries, send, status } = openHistory();
+  send(0, 4, { key: "A" });
+  send(1000, 20, { key: "A", sender: "b" });
+  status(2000, "fresh", { key: "A", sender: "b", olderThan: "a" });
+  send(3000, 21, { key: "A", sender: "b", olderThan: "a" });
+  send(4000, 22, { key: "A", sender: "b" });
+  const copy = openHistory();
+  for (const event of history.events(startMs, startMs + 4000)) copy.history.add(event);
+  for (const each of [queries, copy.queries]) {
+    const at = (ms) => entriesOf(each, { atMs: startMs + ms })[0].text;
+    expect([1500, 2500, 3500, 4500].map(at)).toEqual(["20", "4", "4", "22"]);
+  }
+  const opening = [...history.events(startMs + 3500, startMs + 3500)];
+  expect(opening.map(({ sender }) => sender)).toEqual(["b", "a"]);
+});
+
+test("the row of a type without keys has the newest value of all senders", () => {
+  const { queries, send } = openHistory();
+  send(0, 4, { role: "snapshot" });
+  send(1, 20, { sender: "b", role: "snapshot", olderThan: "a" });
+  expect(queries.rows({ rows: [{ topic }] })).toMatchObject([{ text: "4" }]);
 });
 
 test("a value whose status has been dropped from the history is not shown as fresh", () => {

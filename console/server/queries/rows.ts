@@ -1,7 +1,7 @@
 /** The summaries of the rows in the tree. */
 import type { RowId, RowSummary } from "../../api.ts";
 import { formatCount } from "../../format.ts";
-import { isBetter, type Line, type Reading } from "../history/line.ts";
+import { currentOf, type Reading } from "../history/line.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf, isDeviceCommand } from "./devices.ts";
@@ -34,14 +34,14 @@ export function rowOf(
     if (type?.hasKeys === true)
       return { text: formatCount(keyCountOf(lines), "key"), tone: "note" };
   }
-  let best: { line: Line; reading: Reading } | undefined;
-  for (const line of lines) {
-    const reading = line.readingAt(atMs);
-    if (reading && (best === undefined || isBetter(reading, best.reading)))
-      best = { line, reading };
-  }
-  if (type === undefined || best === undefined) return { text: "no value", tone: "note" };
-  const { line, reading } = best;
+  const reading = currentOf(
+    lines.flatMap((line) => {
+      const current = line.readingAt(atMs);
+      return current === undefined ? [] : { ...current, line };
+    }),
+  );
+  if (type === undefined || reading === undefined) return { text: "no value", tone: "note" };
+  const { line } = reading;
   const { text, unit, tone } = summaryOf(type, reading, atMs);
   return {
     text,

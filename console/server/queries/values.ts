@@ -1,7 +1,7 @@
 /** The last value of each key or sender. */
 import type { Content, Input, ValueEntry, Values } from "../../api.ts";
 import type { StoredMessage } from "../history/chunk.ts";
-import { madeMsOf, type Reading } from "../history/line.ts";
+import type { Reading } from "../history/line.ts";
 import { byKey } from "../history/lines.ts";
 import { textOf } from "../history/plots.ts";
 import type { TypeHistory } from "../history/type-history.ts";
@@ -38,7 +38,7 @@ export function values(context: Context, query: Input<"values">): Values {
     const entity = entityNameOf(type, line, atMs);
     const senderName = context.nameOf(source.sender.id);
     const stale = stalenessOf(reading) ?? unseenAt(context, type, query.atMs);
-    const madeMs = message && madeMsOf(message);
+    const sentMs = message && sentMsOf(message);
     const arrivedMs =
       message?.timeMs ?? track?.series[mainIndex]?.at(atMs)?.timeMs ?? source.firstMs;
     return {
@@ -50,12 +50,18 @@ export function values(context: Context, query: Input<"values">): Values {
       ...(exactText !== undefined && { exactText }),
       content: message === undefined ? dropped : contentOf(message),
       ...(senderName !== undefined && { senderName }),
-      timeMs: madeMs ?? arrivedMs,
-      ...(message !== undefined && madeMs === undefined && { isAgeUnknown: true }),
+      timeMs: sentMs ?? arrivedMs,
+      ...(message !== undefined && sentMs === undefined && { isAgeUnknown: true }),
       ...(stale && { stale }),
     };
   });
   return { entries, totalCount: lines.length + Math.max(0, cards.length - shown.length) };
+}
+
+/** When a value was sent. Undefined for a snapshot without a timestamp, which may be of any age. */
+function sentMsOf({ role, timeMs, sentAtMs }: StoredMessage): number | undefined {
+  if (role !== "snapshot") return timeMs;
+  return sentAtMs === undefined ? undefined : Math.min(sentAtMs, timeMs);
 }
 
 /** The last reading of a sender for each value of the text field `by`. */

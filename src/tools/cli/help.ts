@@ -43,6 +43,8 @@ Each message is printed as one line, a JSON object with these members in order:
   key       the key of a kept value, if its sender provides it
   stale     for a kept value that is already stale: its reason and since when;
             sender and senderName follow, and isStored if only a server has it
+  olderThan with --kept, if another sender has a newer value for the key: the
+            id of that sender
   value     the value, with numbers at full precision, or the text
   error     why the payload does not fit its codec; hex follows
   hex       the payload, if its value cannot be shown
@@ -67,6 +69,7 @@ When a kept value becomes stale or fresh again, or is withdrawn, echo reports
 that on standard error. With --events it prints a JSON line instead, which does
 not count for --count. That line has time, topic, id, key, stale, sender and
 senderName, but no value, and event is "stale", "fresh" or "withdrawn".
+A line with olderThan reports that a value has turned out to be the older one.
 
 Programs do not wait for echo, because "ready" does not count watchers. With
 plexo 0.1 it does, and echo with a pattern counts as a receiver of every type:

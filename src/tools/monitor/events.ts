@@ -33,9 +33,14 @@ export interface MessageEvent extends Timed {
   readonly sentAtMs: number | undefined;
   /** `snapshot`: a kept value that was sent earlier, before the monitor could receive it. */
   readonly role: "message" | "snapshot" | "request" | "reply";
-  // Recordings do not store the optional members of this event and the next.
+  /**
+   * Of a kept value that is not the newest of its key: the sender of the next newer value, or "" if
+   * that is a non-plexo client. This is the order of `State.all`.
+   */
+  readonly olderThan?: string | undefined;
   /** When a NATS stream stored the message. */
   readonly storedAtMs?: number | undefined;
+  // Recordings do not store the remaining members.
   /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
   /** True for a snapshot value that comes from a server or broker, as `StateEntry.isStored`. */
@@ -55,13 +60,19 @@ export interface StatusEvent extends Timed {
   readonly status: "fresh" | "withdrawn" | StaleReason;
   /** When the value became stale. It can be earlier than `timeMs`. */
   readonly sinceMs: number | undefined;
+  /**
+   * Present if the value has turned out to be older than reported, as with a wrong clock. It is then
+   * as in a `MessageEvent`, and `status` is unchanged.
+   */
+  readonly olderThan?: string | undefined;
+  // Recordings do not store the remaining members.
   /** That of the message that carried the value. */
   readonly sequence?: number | undefined;
   /** The name of the sender, if that is known. */
   readonly senderName?: string | undefined;
   /**
-   * True if subscribers are not affected: the value is stale while another sender has a fresh one
-   * for its key, or it came without its key, and is withdrawn in favour of the value with it.
+   * True if subscribers are not affected: the value is stale while another sender has a newer fresh
+   * one for its key, or it is withdrawn in favour of another, such as the same value with its key.
    */
   readonly isSuperseded?: true | undefined;
 }

@@ -9,6 +9,7 @@ import type { ValueDetails } from "../../protocol/kept/subscriber-view.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
 import { type KeptSubscriber, ReportedValue } from "./kept-subscriber.ts";
+import { type OrderedValues, placeValue, yieldsToSuccessor } from "./order.ts";
 import { rawNeuron } from "./raw-neuron.ts";
 import type { TopicTable } from "./topic-table.ts";
 
@@ -37,10 +38,12 @@ interface Reported {
   isConfirmed: boolean;
   /** Since when the state has disagreed with an unconfirmed value. */
   disputedMs: number | undefined;
+  /** True if consumers have dropped it without an event; see `yieldsToSuccessor`. */
+  hasYielded: boolean;
   /** The state forgets it with the sender's last value. */
-  senderName?: string | undefined;
+  senderName: string | undefined;
   /** The id of the original message, if a restarted sender has restored the value. */
-  durableId?: string | undefined;
+  durableId: string | undefined;
 }
 
 /** As many as a replica holds. */
@@ -61,8 +64,8 @@ export class KeptTopic {
   readonly #owner: KeptTopicOwner;
   readonly #neuron: Neuron<Uint8Array>;
   readonly #source: StateSource<Uint8Array>;
-  /** By key, which is "" for all values without one, and by sender. */
-  readonly #reported = new Map<string, Map<string | undefined, Reported>>();
+  /** By key, which is "" for all values without one, in the order that consumers know. */
+  readonly #reported = new Map<string, OrderedValues<Reported>>();
   readonly #reportedSnapshots = new WeakSet<Uint8Array>();
   /** Keys of the state that have to be compared again, although they may not change. */
   #unsettled = new Set<string>();
@@ -92,29 +95,33 @@ export class KeptTopic {
   recordEarlier(): void {
     for (const { sender, last } of this.#owner.topics.obtain(this.#topic).sequences.values()) {
       if (last < 0) continue;
-      this.#remember("", "", sender, last, false);
+      this.#remember("", "", sender, last, false, undefined);
       if (this.#awaitsKeys) continue;
       const label = { ...originOfText(sender), sequence: last, hops: 1 };
       this.#owner.subscriber.record(this.#neuron, label, { key: "" });
     }
   }
 
-  /** Records a message. @returns False if a snapshot has overtaken it, and has reported its value. */
-  record(impulse: Impulse, sender: string | undefined): boolean {
-    const { label, key = "", sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog } = impulse;
-    let isNew = true;
-    if (label !== undefined) {
-      const last = this.#reported.get(key)?.get(sender);
-      isNew = last?.isSnapshot !== true || last.sequence !== label.sequence;
-      if (isNew) this.#remember(key, key, sender, label.sequence, false);
-    }
+  /** Whether a snapshot has overtaken a message, and has reported its value. */
+  isOvertaken({ key = "", label }: Impulse, sender: string | undefined): boolean {
+    if (label === undefined) return false;
+    const last = this.#reported.get(key)?.get(sender);
+    return last?.isSnapshot === true && last.sequence === label.sequence;
+  }
+
+  /** Records a message that is about to be reported. @returns The `olderThan` of its event. */
+  record(impulse: Impulse, sender: string | undefined): string | undefined {
+    const { label, key = "" } = impulse;
     if (key !== "") this.#hasHadKey = true;
-    else if (label !== undefined && this.#awaitsKeys) return isNew;
-    const { version } = impulse;
-    const metadata = { key, version, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
-    if (isNew)
+    if (key !== "" || label === undefined || !this.#awaitsKeys) {
+      const { version, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog } = impulse;
+      const metadata = { key, version, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
       this.#owner.subscriber.record(this.#neuron, label, metadata, key ? impulse.bytes : undefined);
-    return isNew;
+    }
+    if (label === undefined) return undefined;
+    const olderThan = this.#olderThan(key, key, sender);
+    this.#remember(key, key, sender, label.sequence, false, olderThan);
+    return olderThan;
   }
 
   /**
@@ -143,17 +150,32 @@ export class KeptTopic {
     sender: string | undefined,
     sequence: number,
     isSnapshot: boolean,
+    olderThan: string | undefined,
   ): void {
     let bySender = this.#reported.get(key);
     if (bySender === undefined) {
       if (this.#reported.size >= keysMax) return;
       this.#reported.set(key, (bySender = new Map<string | undefined, Reported>()));
     }
-    const status = "fresh";
-    const doubt = { isConfirmed: isSnapshot, disputedMs: undefined };
-    const senderName = bySender.get(sender)?.senderName;
-    bySender.set(sender, { stateKey, sequence, isSnapshot, status, ...doubt, senderName });
+    const before = bySender.get(sender);
+    const reported: Reported = {
+      stateKey,
+      sequence,
+      isSnapshot,
+      status: "fresh",
+      isConfirmed: isSnapshot,
+      disputedMs: undefined,
+      hasYielded: false,
+      senderName: before?.senderName,
+      durableId: undefined,
+    };
+    placeValue(bySender, sender, reported, olderThan);
     if (!isSnapshot) this.#unsettled.add(stateKey);
+    if (before !== undefined) return;
+    for (const older of bySender.values()) {
+      if (older === reported) break;
+      older.hasYielded = yieldsToSuccessor(older.status);
+    }
   }
 
   #compare(stateKey: string): void {
@@ -174,10 +196,40 @@ export class KeptTopic {
       }
       bySender?.delete(sender);
       if (bySender?.size === 0) this.#reported.delete(key);
-      // The values of a restarted program replace the stale ones of its predecessor.
-      const isReplaced = reported.status !== "fresh" && entries.length > 0;
-      if (!isReplaced) this.#reportStatus(key, sender, reported, "withdrawn", undefined);
+      if (!reported.hasYielded) this.#reportStatus(key, sender, reported, "withdrawn", undefined);
     }
+    if (bySender !== undefined && entries.length > 1) this.#compareOrder(key, entries, bySender);
+  }
+
+  /** The ages in snapshots can overrule the versions by which the state has ordered two values. */
+  #compareOrder(key: string, entries: readonly Entry[], bySender: OrderedValues<Reported>): void {
+    const positions = new Map(Array.from(bySender.keys(), (sender, index) => [sender, index]));
+    let newerSender = "";
+    let newerPosition = Number.POSITIVE_INFINITY;
+    for (const { key: stateKey, sender, stale } of entries.toReversed()) {
+      const reported = bySender.get(sender);
+      if (reported?.stateKey !== stateKey || reported.hasYielded) continue;
+      const position = positions.get(sender) ?? 0;
+      if (position > newerPosition) {
+        placeValue(bySender, sender, reported, newerSender);
+        this.#reportStatus(key, sender, reported, reported.status, stale?.sinceMs, newerSender);
+      } else newerPosition = position;
+      newerSender = sender ?? "";
+    }
+  }
+
+  /** The sender of the next newer value in the state, among those that consumers know. */
+  #olderThan(key: string, stateKey: string, sender: string | undefined): string | undefined {
+    const entries = this.#source.all(stateKey);
+    if (entries.length < 2) return undefined;
+    const position = entries.findLastIndex((each) => each.sender === sender);
+    if (position < 0) return undefined;
+    const newer = entries.slice(position + 1).find((each) => {
+      const reported = this.#reported.get(key)?.get(each.sender);
+      // Messages without an id are reported, but not remembered.
+      return reported === undefined ? each.value instanceof ReportedValue : !reported.hasYielded;
+    });
+    return newer && (newer.sender ?? "");
   }
 
   #compareEntry(key: string, entry: Entry): void {
@@ -234,7 +286,8 @@ export class KeptTopic {
     const { queue } = this.#owner;
     const { value: payload, sender, details, stale } = entry;
     const isRestored = this.#isRestored(key, entry);
-    if (isLast) this.#remember(key, entry.key, sender, sequence, true);
+    const olderThan = this.#olderThan(key, entry.key, sender);
+    if (isLast) this.#remember(key, entry.key, sender, sequence, true, olderThan);
     queue.push({
       kind: "message",
       timeMs: queue.nowMs(),
@@ -245,6 +298,7 @@ export class KeptTopic {
       key: key === "" ? undefined : key,
       sentAtMs: details?.sentAtMs,
       role: "snapshot",
+      olderThan,
       stale: stale && { reason: stale.reason, sinceMs: queue.fromWallMs(stale.sinceMs) },
       isStored: stale?.reason === "restored" || details?.isStored === true || undefined,
       isRestored: isRestored || undefined,
@@ -267,6 +321,7 @@ export class KeptTopic {
     reported: Reported,
     status: StatusEvent["status"],
     wallMs: number | undefined,
+    olderThan?: string,
   ): void {
     const { queue, topics } = this.#owner;
     const topic = this.#topic;
@@ -276,13 +331,12 @@ export class KeptTopic {
       reported.isSnapshot ||
       (sender !== undefined && topics.sequenceOfSender(topic, sender).isKept);
     if (!isKept) return;
+    const isSuperseded =
+      olderThan === undefined && this.#isSuperseded(key, sender, reported, status);
     reported.status = status;
+    reported.hasYielded = false;
     const sinceMs = wallMs === undefined ? undefined : queue.fromWallMs(wallMs);
     const timeMs = queue.nowMs();
-    const isSuperseded =
-      key === ""
-        ? status === "withdrawn" && !reported.isConfirmed && this.#awaitsKeys
-        : wallMs !== undefined && this.#source.all(key).some(({ isStale }) => !isStale);
     queue.push({
       kind: "status",
       timeMs,
@@ -291,9 +345,27 @@ export class KeptTopic {
       sender,
       status,
       sinceMs,
+      ...(olderThan !== undefined && { olderThan }),
       sequence: sender === undefined ? undefined : reported.sequence,
       senderName: this.#source.nameOf(sender) ?? reported.senderName,
       isSuperseded: isSuperseded || undefined,
     });
+  }
+
+  /** Whether subscribers do not notice that a value gets this status. */
+  #isSuperseded(
+    key: string,
+    sender: string | undefined,
+    reported: Reported,
+    status: StatusEvent["status"],
+  ): boolean {
+    const entries = this.#source.all(reported.stateKey);
+    if (status === "withdrawn") {
+      if (key === "" && !reported.isConfirmed && this.#awaitsKeys) return true;
+      return reported.status !== "fresh" && entries.some(({ isStale }) => !isStale);
+    }
+    if (key === "" || status === "fresh") return false;
+    const position = entries.findIndex((each) => each.sender === sender);
+    return entries.findLastIndex(({ isStale }) => !isStale) > position;
   }
 }

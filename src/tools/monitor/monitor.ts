@@ -145,6 +145,7 @@ export class Monitor implements AsyncDisposable {
     this.#onlyMessages = onlyMessages;
     const consume = (event: MonitorEvent): unknown => {
       if (event.kind === "message") this.#sender?.observe(event);
+      else if (event.kind === "status") this.#sender?.observeStatus(event);
       return onEvent(event);
     };
     const queue = new EventQueue(consume, (cause) => failed("onEvent failed", cause));
@@ -329,7 +330,8 @@ export class Monitor implements AsyncDisposable {
     if (sequence?.last === -1 && !impulse.cameWithoutId) this.#requestDescription(sequence.sender);
     if (call !== undefined) record.hasCalls = true;
     if (sequence !== undefined && key !== undefined) sequence.isKept = true;
-    const isNew = kept?.record(impulse, sender) ?? true;
+    const isNew = kept?.isOvertaken(impulse, sender) !== true;
+    const olderThan = isNew ? kept?.record(impulse, sender) : undefined;
     if (
       label !== undefined &&
       sequence?.add(label.sequence, this.#queue.readMs) === true &&
@@ -350,6 +352,7 @@ export class Monitor implements AsyncDisposable {
       sequence: impulse.cameWithoutId ? undefined : label?.sequence,
       key,
       sentAtMs: impulse.sentAtMs,
+      olderThan,
       storedAtMs: impulse.delivery?.storedAt?.getTime(),
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
     });

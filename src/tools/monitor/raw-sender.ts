@@ -7,7 +7,7 @@ import { wrongArgument } from "../../util/checks/arguments.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { Network } from "../network/network.ts";
 import type { EventQueue } from "./event-queue.ts";
-import type { MessageEvent } from "./events.ts";
+import type { MessageEvent, StatusEvent } from "./events.ts";
 import type { KeptTopics } from "./kept-topics.ts";
 import { rawNeuron } from "./raw-neuron.ts";
 
@@ -98,12 +98,12 @@ export class RawSender {
    * Gives up a value that another sender has replaced. It would otherwise return, and look fresh, when
    * that sender ends.
    */
-  observe({ topic, key = "", sender, payload, role, timeMs, stale }: MessageEvent): void {
+  observe({ topic, key = "", sender, payload, role, timeMs, olderThan }: MessageEvent): void {
     const byKey = this.#held.get(topic);
     const held = byKey?.get(key);
     if (held === undefined || role === "request" || role === "reply") return;
     // Such as the older value that a restarted sender has restored.
-    if (stale?.reason === "replaced") return;
+    if (olderThan !== undefined) return;
     const { internals } = this.#owner.plexus;
     if (sender === internals.host.origin.text) return;
     const steadyMs = timeMs - this.#owner.queue.steppedMs;
@@ -112,6 +112,13 @@ export class RawSender {
     if (sender === undefined && isEqual(payload, held.payload)) return;
     byKey?.delete(key);
     internals.forgetKept(topic, key);
+  }
+
+  /** Gives up a value that has turned out to be older than another sender's. */
+  observeStatus({ topic, key = "", sender, olderThan }: StatusEvent): void {
+    const { internals } = this.#owner.plexus;
+    if (olderThan === undefined || sender !== internals.host.origin.text) return;
+    if (this.#held.get(topic)?.delete(key) === true) internals.forgetKept(topic, key);
   }
 
   #hold(topic: string, key: string, payload: Uint8Array): void {

@@ -7,6 +7,7 @@ import type {
   StatusEvent,
   TypeEvent,
 } from "../monitor/events.ts";
+import { type OrderedValues, placeValue, yieldsToSuccessor } from "../monitor/order.ts";
 
 const valuesMax = 200_000;
 const bytesMax = 128 * 1024 * 1024;
@@ -23,7 +24,8 @@ interface Value {
   length: number;
   sequence: number | undefined;
   sentAtMs: number | undefined;
-  order: number;
+  /** Increases with each value that arrives. */
+  arrival: number;
   stale: StatusEvent | undefined;
 }
 
@@ -31,8 +33,8 @@ interface Topic {
   /** Until this is known, the last messages are stored too: they may precede their type. */
   isKept: boolean;
   readonly types: Map<Sender, TypeEvent>;
-  /** By key and sender. */
-  readonly values: Map<string | undefined, Map<Sender, Value>>;
+  /** By key. */
+  readonly values: Map<string | undefined, OrderedValues<Value>>;
   /** The keys that may have a stale value. Only their senders have to be searched. */
   readonly staleKeys: Set<string | undefined>;
 }
@@ -42,7 +44,7 @@ export class Moment {
   readonly #programs = new Map<string, ProgramEvent>();
   #valueCount = 0;
   #byteCount = 0;
-  #order = 0;
+  #arrivalCount = 0;
   #departureCount = 0;
   #omittedCount = 0;
 
@@ -72,21 +74,25 @@ export class Moment {
     for (const program of this.#programs.values()) {
       events.push({ ...program, timeMs, status: "running" });
     }
-    const values: [MessageEvent, Value][] = [];
+    const values: { message: MessageEvent; stale: StatusEvent | undefined; arrival: number }[] = [];
     for (const [topic, { isKept, types, values: byKey }] of this.#topics) {
       for (const type of types.values()) events.push({ ...type, timeMs });
       for (const [key, bySender] of isKept ? byKey : []) {
+        let arrival = 0;
         for (const [sender, value] of bySender) {
-          const { sequence, sentAtMs } = value;
+          const { sequence, sentAtMs, stale } = value;
+          // A newer value follows the older ones of its key, even if it has arrived before them.
+          arrival = Math.max(arrival, value.arrival);
           const payload = value.buffer.slice(0, value.length);
           const fields = { topic, payload, sender, sequence, key, sentAtMs };
-          values.push([{ kind: "message", timeMs, ...fields, role: "snapshot" }, value]);
+          const message = { kind: "message", timeMs, ...fields, role: "snapshot" } as const;
+          values.push({ message, stale, arrival });
         }
       }
     }
-    values.sort(([, one], [, other]) => one.order - other.order);
-    for (const [message] of values) events.push(message);
-    for (const [, { stale }] of values) if (stale) events.push({ ...stale, timeMs });
+    values.sort((one, other) => one.arrival - other.arrival);
+    for (const { message } of values) events.push(message);
+    for (const { stale } of values) if (stale) events.push({ ...stale, timeMs });
     for (const program of this.#programs.values()) {
       if (isGone(program)) events.push({ ...program, timeMs });
     }
@@ -118,6 +124,7 @@ export class Moment {
     if (isKept) topic.isKept = true;
     else if (!topic.isKept && topic.types.has(sender)) return;
     let value = topic.values.get(key)?.get(sender);
+    const isNewSender = value === undefined;
     const room = value?.buffer.length ?? -1;
     if (value === undefined || room < payload.length || room > 2 * payload.length + 64) {
       this.#remove(topic, key, sender);
@@ -128,16 +135,29 @@ export class Moment {
     value.length = payload.length;
     value.sequence = event.sequence;
     value.sentAtMs = event.sentAtMs;
-    value.order = this.#order++;
+    value.arrival = this.#arrivalCount++;
     value.stale = undefined;
+    this.#place(topic, event, value);
+    if (isNewSender && topic.staleKeys.has(key)) this.#removePredecessors(topic, key, sender);
+  }
+
+  #place(topic: Topic, { key, sender, olderThan }: MessageEvent | StatusEvent, value: Value): void {
+    const bySender = topic.values.get(key);
+    if (bySender !== undefined && bySender.size > 1) placeValue(bySender, sender, value, olderThan);
+  }
+
+  #removePredecessors(topic: Topic, key: string | undefined, successor: Sender): void {
+    let isOlder = true;
+    topic.staleKeys.delete(key);
+    for (const [sender, { stale }] of topic.values.get(key) ?? []) {
+      if (sender === successor) isOlder = false;
+      if (stale === undefined) continue;
+      if (isOlder && yieldsToSuccessor(stale.status)) this.#remove(topic, key, sender);
+      else topic.staleKeys.add(key);
+    }
   }
 
   #insert(topic: Topic, { key, sender, payload, role }: MessageEvent): Value | undefined {
-    // A restarted program's value replaces the stale one of its predecessor without an event.
-    const others = topic.staleKeys.delete(key) ? topic.values.get(key) : undefined;
-    for (const [other, { stale }] of others ?? []) {
-      if (stale !== undefined) this.#remove(topic, key, other);
-    }
     const buffer = new Uint8Array(payload.length + (role === "snapshot" ? 0 : 16));
     const byteCount = this.#byteCount + sizeOfValue(key, buffer);
     if (this.#valueCount >= valuesMax || byteCount > bytesMax) {
@@ -147,7 +167,7 @@ export class Moment {
     this.#valueCount += 1;
     this.#byteCount = byteCount;
     const unset = { sequence: undefined, sentAtMs: undefined, stale: undefined };
-    const value: Value = { buffer, length: 0, order: 0, ...unset };
+    const value: Value = { buffer, length: 0, arrival: 0, ...unset };
     topic.values.set(key, (topic.values.get(key) ?? new Map<Sender, Value>()).set(sender, value));
     return value;
   }
@@ -170,6 +190,10 @@ export class Moment {
     const value = topic?.values.get(event.key)?.get(event.sender);
     if (topic === undefined || value === undefined) return;
     topic.isKept = true;
+    if (event.olderThan !== undefined) {
+      this.#place(topic, event, value);
+      return;
+    }
     if (event.status !== "fresh") topic.staleKeys.add(event.key);
     if (event.status === "withdrawn") this.#remove(topic, event.key, event.sender);
     else value.stale = event.status === "fresh" ? undefined : event;

@@ -462,15 +462,31 @@ describe("requests", () => {
   });
 });
 
-test("the older value of a restarted sender does not replace a newer one", async () => {
+test.each(["snapshot", "message"])("an older %s is never the current value", async (role) => {
   const recording = await recordingOf([
-    level(0, "A", 12, { key: "A", sender: second, sentAtMs: startMs }),
-    level(1_000, "A", 10, { key: "A", sender: first, sentAtMs: startMs - 5_000, role: "snapshot" }),
+    level(0, "A", 12, { key: "A", sender: second }),
+    level(700, "A", 10, { key: "A", sender: first, role, olderThan: second }),
   ]);
   const plexus = plexusOf();
   const state = plexus.state(Level);
   await state.ready;
+  const seen = new Set();
+  state.on("change", ({ value }) => seen.add(value.percent));
+  await play(recording, plexus);
+  await expect.poll(() => state.all("A").map(({ value }) => value.percent)).toEqual([10, 12]);
+  expect([...seen]).toEqual([12]);
+});
+
+test("a value that is fresh again stays older than its successor", async () => {
+  const recording = await recordingOf([
+    level(0, "A", 10),
+    level(1, "A", 12, { key: "A", sender: second }),
+    status(2, Level, "A", "silent"),
+    status(3, Level, "A", "fresh"),
+  ]);
+  const plexus = plexusOf();
+  const state = plexus.state(Level);
   await play(recording, plexus, fast);
-  await expect.poll(() => summaryOf(state)).toEqual(["A10?", "A12"]);
+  await expect.poll(() => summaryOf(state)).toEqual(["A10", "A12"]);
   expect(state.get("A").percent).toBe(12);
 });

@@ -14,14 +14,16 @@ export function messageAsJson(event: MessageEvent, decoder?: Decoder): string {
   // A topic that a pattern matched may contain any characters.
   const topicText = onOneLine(JSON.stringify(topic));
   const payloadMembers = printPayload(codecNameOf(topic), event.payload, decoder);
-  return `{"time":"${new Date(event.timeMs).toISOString()}","topic":${topicText},${idMember}${times}${keptMembers(event)}${payloadMembers}}`;
+  return `{"time":"${new Date(event.timeMs).toISOString()}","topic":${topicText},${idMember}${times}${keptMembers(event)}${orderMember(event)}${payloadMembers}}`;
 }
 
 export function statusAsJson(status: StatusEvent): string {
-  const { topic, key, sender, senderName } = status;
+  const { topic, key, sender, senderName, olderThan } = status;
   const [time, id, stale] = [new Date(status.timeMs), idOf(status), stalenessOf(status)];
   const event = stale === undefined ? status.status : "stale";
-  return onOneLine(JSON.stringify({ time, topic, event, id, key, stale, sender, senderName }));
+  return onOneLine(
+    JSON.stringify({ time, topic, event, id, key, stale, sender, senderName, olderThan }),
+  );
 }
 
 /** The caller escapes the text for the terminal. */
@@ -31,6 +33,7 @@ export function statusAsText(status: StatusEvent): string {
   const from = senderName ?? sender;
   const subject = from === undefined ? what : `${what} from ${from}`;
   if (status.status === "withdrawn") return `${subject} was withdrawn`;
+  if (status.olderThan !== undefined) return `${subject} is older than another sender's value`;
   const stale = stalenessOf(status);
   if (stale === undefined) return `${subject} is fresh again`;
   return `${subject} is stale since ${stale.since.toISOString()}: ${stale.reason}`;
@@ -59,6 +62,10 @@ function keptMembers({ key, stale, isStored, sender, senderName }: MessageEvent)
   const staleness = { reason: stale.reason, since: new Date(stale.sinceMs) };
   const text = JSON.stringify({ key, stale: staleness, isStored, sender, senderName });
   return `${onOneLine(text.slice(1, -1))},`;
+}
+
+function orderMember({ olderThan }: MessageEvent): string {
+  return olderThan === undefined ? "" : `"olderThan":${onOneLine(JSON.stringify(olderThan))},`;
 }
 
 function timeMember(name: string, timeMs: number | undefined): string {

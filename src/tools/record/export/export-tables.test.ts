@@ -51,6 +51,14 @@ const program = (id: string): MonitorEvent => ({
 const withoutTimes = (lines: readonly string[]) => lines.map((line) => line.replace(/^.*?,/, ""));
 
 describe("columns", () => {
+  test("a message from a stream has the time at which the server stored it", async () => {
+    const { lines } = await csvOf([message(60, 1, { storedAtMs: noonMs + 5_000 }), message(61, 2)]);
+    expect(lines.slice(1).map((line) => /:(\d\d:\d\d)/.exec(line)?.[1])).toEqual([
+      "00:05",
+      "01:01",
+    ]);
+  });
+
   test("nested fields, short arrays and late fields get columns; names may follow messages", async () => {
     const long = Array.from({ length: 17 }, () => 0);
     const { lines } = await csvOf([

@@ -394,3 +394,16 @@ test.for<[object, RegExp]>([
 ])("%j is refused", async ([options, text]) => {
   await expect(csvOf([message(0, 1)], options)).rejects.toThrow(text);
 });
+
+test("the older value of a restarted program does not replace that of its predecessor", async () => {
+  const older = { sender: "b", role: "snapshot", olderThan: "a" };
+  const events = [
+    program(0, "a", "running"),
+    kept(0, 4, { sender: "a" }),
+    program(1, "a", "closed"),
+    program(2, "b", "joined"),
+    kept(2, 20, older),
+    program(hour - 1, "b", "closed"),
+  ];
+  expect(await rowsOf(events, { stats: ["weighted"] })).toEqual(["12,K,probe,1,,4,4"]);
+});

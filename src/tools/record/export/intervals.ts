@@ -79,6 +79,11 @@ export class Intervals {
     const series = this.#seriesOf(table, source.name, key);
     const group = by.length > 0 ? groupOf(table, by, cells) : "";
     const row = this.#rowOf(series, group);
+    // Programs with one name share a series, which stays with the newer value.
+    if (event.olderThan !== undefined && event.olderThan === series.id) {
+      if (role !== "snapshot") row.add(cells);
+      return row;
+    }
     if (row.status !== undefined) row.status = "fresh";
     // A snapshot that is newer than its sender's messages has overtaken its own, which may not follow.
     const isNews = role === "snapshot" && sequence > (source.sequence ?? Infinity);

@@ -152,7 +152,9 @@ export class Tabulator {
     }
     if (this.#intervals === undefined) {
       const role = event.role === "message" ? null : event.role;
-      this.#addRow(table, event, failure === undefined ? role : `not decoded: ${failure}`, cells);
+      const note = this.#withOrder(failure === undefined ? role : `not decoded: ${failure}`, event);
+      const { key, sender, storedAtMs: timeMs = event.timeMs } = event;
+      this.#addRow(table, { timeMs, key, sender }, note, cells);
     } else {
       const row = this.#intervals.addMessage(table, source, event, cells);
       if (failure !== undefined) row.undecodedCount += 1;
@@ -165,10 +167,22 @@ export class Tabulator {
     // Such a status is about a message that came without its key, and ends only that duplicate.
     const { keyField, keys } = this.senders.catalog.entryOf(table.topic, sender) ?? {};
     if (event.key === undefined && sender !== undefined && (keys ?? keyField) !== undefined) return;
+    if (event.olderThan !== undefined) {
+      if (this.#intervals === undefined)
+        this.#addRow(table, event, this.#withOrder(null, event), []);
+      return;
+    }
     if (status !== "fresh") delete table.sources.get(sender)?.sequence;
     const note = status === "fresh" || status === "withdrawn" ? status : `stale: ${status}`;
     if (this.#intervals === undefined) this.#addRow(table, event, note, []);
     else this.#intervals.addStatus(table, this.senders.nameOf(sender), event, note);
+  }
+
+  /** Adds to a note that the value is not the newest of its key. */
+  #withOrder(note: string | null, { olderThan }: MessageEvent | StatusEvent): string | null {
+    if (olderThan === undefined) return note;
+    const order = `older than ${this.senders.nameOf(olderThan || undefined) ?? "another value"}`;
+    return note === null ? order : `${note}, ${order}`;
   }
 
   #addLoss(table: Table, { timeMs, count, reason }: LossEvent): void {

@@ -123,7 +123,13 @@ class MessageDecoder {
       sequence = unlessNan(view.getFloat64(next, true));
       sentAtMs = unlessNan(view.getFloat64(next + 8, true));
       timeMs = view.getFloat64(next + 16, true);
+      next += 24;
     } else if (sentAtMs === timeMs) sentAtMs = undefined;
+    let olderThan: string | undefined;
+    if (flags & detailFlags.olderThan) {
+      olderThan = this.#texts[view.getUint32(next, true)];
+      next += 4;
+    }
     if (!(timeMs >= this.#lastMs && timeMs <= timeMsMax)) throw new RangeError("a time is wrong");
     this.#lastMs = timeMs;
     // Faster than subarray().
@@ -138,10 +144,14 @@ class MessageDecoder {
     else {
       const role = roles[flags & detailFlags.role] ?? "message";
       event = { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
+      if (flags & detailFlags.storedAt)
+        event = { ...event, storedAtMs: view.getFloat64(next, true) };
     }
     if (event === undefined) return;
     if (this.#clockStepMs !== undefined) event = { ...event, clockStepMs: this.#clockStepMs };
     this.#clockStepMs = undefined;
+    // Last, as `InferredOrder` adds it, because a rewritten file is compared by its JSON.
+    if (olderThan !== undefined && event.kind === "message") event = { ...event, olderThan };
     this.#events.push(event);
     if (flags & detailFlags.repeated) this.#repeated.add(event);
   }

@@ -62,6 +62,8 @@ export class ChunkEncoder {
     let flags = (role === "message" ? 0 : roles.indexOf(role)) | this.#flagUnlessExact(timeMs);
     if (isRepeated) flags |= detailFlags.repeated;
     if (event.key !== undefined) flags |= detailFlags.key;
+    if (event.olderThan !== undefined) flags |= detailFlags.olderThan;
+    if (event.storedAtMs !== undefined) flags |= detailFlags.storedAt;
     if (channelId === overflowChannelId) flags |= detailFlags.address;
     // Without details, a message has a sequence number if it has a sender, and a send time if that
     // differs from its time.
@@ -121,17 +123,27 @@ export class ChunkEncoder {
     if (flags & detailFlags.address) {
       indexes.push(this.#indexOf(event.topic), this.#indexOf(event.sender));
     }
+    const olderThan = flags & detailFlags.olderThan ? this.#indexOf(event.olderThan) : undefined;
     const numbersBytes = flags & detailFlags.numbers ? 24 : 0;
-    let at = this.#begin(opcodes.details, 1 + 4 * indexes.length + numbersBytes);
+    const lastBytes = (olderThan === undefined ? 0 : 4) + (flags & detailFlags.storedAt ? 8 : 0);
+    let at = this.#begin(opcodes.details, 1 + 4 * indexes.length + numbersBytes + lastBytes);
+    const view = this.#view;
     this.#bytes[at++] = flags;
     for (const index of indexes) {
-      this.#view.setUint32(at, index, true);
+      view.setUint32(at, index, true);
       at += 4;
     }
-    if (numbersBytes === 0) return;
-    this.#view.setFloat64(at, event.sequence ?? Number.NaN, true);
-    this.#view.setFloat64(at + 8, event.sentAtMs ?? Number.NaN, true);
-    this.#view.setFloat64(at + 16, event.timeMs ?? Number.NaN, true);
+    if (numbersBytes > 0) {
+      view.setFloat64(at, event.sequence ?? Number.NaN, true);
+      view.setFloat64(at + 8, event.sentAtMs ?? Number.NaN, true);
+      view.setFloat64(at + 16, event.timeMs ?? Number.NaN, true);
+      at += numbersBytes;
+    }
+    if (olderThan !== undefined) {
+      view.setUint32(at, olderThan, true);
+      at += 4;
+    }
+    if (event.storedAtMs !== undefined) view.setFloat64(at, event.storedAtMs, true);
   }
 
   #indexOf(text: string | undefined): number {

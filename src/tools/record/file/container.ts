@@ -28,8 +28,11 @@ export class Container {
     this.#push(magic.slice());
     this.#build((builder) => builder.writeHeader({ profile: "", library: `plexo ${version}` }));
     const name = names.metadata;
-    const metadata = new Map([["formatVersion", String(formatVersion)]]);
-    if (packing !== undefined) metadata.set(packing, packingVersion);
+    const metadata = new Map([
+      [names.hasOrder, "1"],
+      ["formatVersion", String(formatVersion)],
+    ]);
+    if (packing !== undefined) metadata.set(packing, String(packingVersion));
     this.#metadata = { name, ...this.#build((each) => each.writeMetadata({ name, metadata })) };
   }
 

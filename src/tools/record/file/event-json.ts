@@ -5,7 +5,7 @@ import { bytesOfBase64 } from "../../schemas/base64.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
 
-/** Leaves out the optional members of a status or a loss, which the format does not have. */
+/** Leaves out the members of a status or a loss that the format does not have. */
 export function storedPartOf(event: MonitorEvent): MonitorEvent {
   if (event.kind === "loss") {
     const { isOfMonitor: _isOfMonitor, ...stored } = event;
@@ -43,7 +43,9 @@ export function eventOfJson(value: unknown, timeMs: number): MonitorEvent | unde
     case "status": {
       const status = text(json["status"]) as "fresh";
       const sinceMs = optional(number, json["sinceMs"]);
-      return { kind, timeMs, topic: text(topic), key, sender, status, sinceMs };
+      const olderThan = optional(text, json["olderThan"]);
+      const order = olderThan !== undefined && { olderThan };
+      return { kind, timeMs, topic: text(topic), key, sender, status, sinceMs, ...order };
     }
     case "program": {
       const [id, name, host] = [text(json["id"]), text(json["name"]), text(json["host"])];

@@ -43,12 +43,15 @@ export function emptyIndex(): FileIndex {
   return { ...places, ...contents, isComplete: false, damageCount: 0 };
 }
 
-/**
- * @returns The offset of the first record after plexo's metadata; the size of the file if it is cut
- *   before that.
- * @throws {StoreError} if the file is not a recording of plexo, or has a later format.
- */
-export async function checkStart(reader: RecordReader): Promise<number> {
+export interface FileStart {
+  /** Of the first record after plexo's metadata; the size of the file if it is cut before that. */
+  readonly offset: number;
+  /** False if its writer did not record the order of kept values. */
+  readonly hasOrder: boolean;
+}
+
+/** @throws {StoreError} if the file is not a recording of plexo, or has a later format. */
+export async function checkStart(reader: RecordReader): Promise<FileStart> {
   const { path, byteCount } = reader;
   const refuse = (problem: string): StoreError => {
     return new StoreError(`${path} ${problem}`, { details: { path } });
@@ -63,12 +66,14 @@ export async function checkStart(reader: RecordReader): Promise<number> {
     return fields.string();
   });
   const mayBeOurs = header === undefined || library?.startsWith("plexo ") === true;
-  if (metadata === undefined && mayBeOurs && byteCount < 128) return byteCount;
-  const version = unlessDamaged(() => {
+  if (metadata === undefined && mayBeOurs && byteCount < 128)
+    return { offset: byteCount, hasOrder: true };
+  const entries = unlessDamaged(() => {
     if (metadata?.opcode !== opcodes.metadata) return undefined;
     const fields = new Fields(metadata.content);
-    return fields.string() === names.metadata ? fields.map().get("formatVersion") : undefined;
+    return fields.string() === names.metadata ? fields.map() : undefined;
   });
+  const version = entries?.get("formatVersion");
   if (metadata === undefined || version === undefined || !/^\d{1,9}$/.test(version)) {
     throw refuse("is an MCAP file, but plexo did not write it, or its first bytes are damaged");
   }
@@ -77,7 +82,7 @@ export async function checkStart(reader: RecordReader): Promise<number> {
       `has format version ${version}, and this plexo reads up to ${formatVersion}; update plexo`,
     );
   }
-  return metadata.end;
+  return { offset: metadata.end, hasOrder: entries?.has(names.hasOrder) === true };
 }
 
 /**

@@ -12,7 +12,7 @@ export const formatVersion = 1;
  * Raise it with every addition to the format, so that an
  * earlier version does not drop what it cannot read.
  */
-export const packingVersion = "1";
+export const packingVersion = 2;
 export type Packing = "unpacked" | "packed";
 
 export const opcodes = {
@@ -60,10 +60,15 @@ export const detailFlags = {
   numbers: 0x10,
   /** The topic and the sender follow, because the file has run out of channels. */
   address: 0x20,
+  // The fields of these two come last, where readers that do not know them skip them.
+  olderThan: 0x40,
+  storedAt: 0x80,
 } as const;
 
 export const names = {
   metadata: "plexo",
+  /** In the metadata of a file whose events have `olderThan` wherever it applies. */
+  hasOrder: "order",
   checkpoint: "plexo.checkpoint",
   contents: "plexo.contents",
 } as const;

@@ -17,6 +17,7 @@ import {
   readSummary,
   readTimes,
 } from "./file-index.ts";
+import { InferredOrder } from "./inferred-order.ts";
 import { opcodes } from "./layout.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
 import { overlaps, pauseMsMax, rangeOf } from "./periods.ts";
@@ -88,7 +89,7 @@ export class Part {
         const name = await lockNameOf(path);
         const how = name !== undefined && (await isFileNameLocked(name)) ? "live" : "scanned";
         const scan = new Scan(reader, zstd, isNewest ? keptBytes : 0);
-        return new Part(file, zstd, await scan.run(start), how);
+        return new Part(file, zstd, await scan.run(start.offset), how);
       }
       const index = verify ? await verified(reader, zstd, summary) : summary;
       return new Part(file, zstd, index, index === summary ? "indexed" : "scanned");
@@ -141,6 +142,7 @@ export class Part {
       const reader = new RecordReader(file);
       const index = await this.#indexOf(file, reader);
       const { chunks, checkpoints } = index;
+      const order = (await checkStart(reader)).hasOrder ? undefined : new InferredOrder();
       const span = { fromMs: (fromMs ?? 0) - roundingMs, toMs: toMs + roundingMs };
       const [first, last] = rangeOf(chunks, span);
       const firstOffset = chunks.slice(first).find(({ offset }) => offset)?.offset ?? Infinity;
@@ -150,6 +152,7 @@ export class Part {
         if (offset > firstOffset || after > first) continue;
         const events = await this.#readCheckpoint(reader, offset, timeMs);
         if (events === undefined) continue;
+        if (order) for (const event of events) order.complete(event);
         yield { events, repeated: new Set() };
         start = after;
         break;
@@ -159,6 +162,7 @@ export class Part {
       for (const place of chunks.slice(start, toEnd ? undefined : last + 1)) {
         const chunk =
           place.decoded ?? (await readChunk(reader, this.#zstd, index, place)) ?? lostChunk(place);
+        if (order) for (const event of chunk.events) order.complete(event);
         const end = hasGrown ? this.#endIn(chunk.events) : -1;
         yield end < 0 ? chunk : { ...chunk, events: chunk.events.slice(0, end) };
         if (end >= 0) return;
@@ -181,7 +185,7 @@ export class Part {
     }
     // Opening has not checked a long summary.
     if (isSame && file.byteCount === byteCount && index === undefined) {
-      return new Scan(reader, this.#zstd).run(await checkStart(reader));
+      return new Scan(reader, this.#zstd).run((await checkStart(reader)).offset);
     }
     throw new StoreError(`${path} has changed since it was opened`, { details: { path } });
   }

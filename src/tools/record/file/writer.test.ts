@@ -59,8 +59,23 @@ test("every field of a message is read back exactly", { tags: "long" }, async ()
       key: maybe(text),
       sentAtMs: maybe(fc.oneof(time, fc.constantFrom(-1, 1e18))),
       role: fc.constantFrom("message", "snapshot", "request", "reply"),
+      olderThan: text,
+      storedAtMs: time,
     },
-    { noNullPrototype: true },
+    {
+      noNullPrototype: true,
+      requiredKeys: [
+        "kind",
+        "timeMs",
+        "topic",
+        "payload",
+        "sender",
+        "sequence",
+        "key",
+        "sentAtMs",
+        "role",
+      ],
+    },
   );
   await fc.assert(
     fc.asyncProperty(fc.array(event, { maxLength: 60, size: "max" }), async (events) => {

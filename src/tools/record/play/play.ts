@@ -290,7 +290,7 @@ class Player {
     const isKept = neuron?.isKept || this.#internals.synapses.find(event.topic)?.kept !== undefined;
     const impulse = isKept
       ? this.#senders.values.keep(sender, neuron, event, this.#keyOf(event, type))
-      : sender.prepare(neuron, event, undefined);
+      : sender.prepare(neuron, event);
     return this.#plexus.arrive(impulse, sender, this.#patience);
   }
 

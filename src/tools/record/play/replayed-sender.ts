@@ -9,24 +9,25 @@ import type { Neuron } from "../../../core/neuron.ts";
 import type { Talk } from "../../../core/talk.ts";
 import { NestedControl } from "../../../plexus/control/nested-control.ts";
 import type { PlexusInternals } from "../../../plexus/internals.ts";
-import { nextVersion } from "../../../plexus/kept/next-version.ts";
 import { Plexus } from "../../../plexus/plexus.ts";
 import type { PlexusSynapse } from "../../../plexus/plexus-synapse.ts";
-import { encodeFields } from "../../../protocol/compact/fields.ts";
 import type { MessageEvent } from "../../monitor/events.ts";
 
-export type Value = Pick<MessageEvent, "topic" | "payload" | "key" | "sentAtMs">;
+export type Value = Pick<MessageEvent, "topic" | "payload" | "key" | "sentAtMs" | "olderThan">;
 
 /** As many values as the state of one type holds. */
 const keptLimits = { keysMax: 100_000, bytesMax: 256 * 1024 * 1024 };
 
 export class ReplayedSender extends Plexus {
+  /** The sender in the recording, as `olderThan` names it. */
+  readonly recordedId: string;
   readonly #internals: PlexusInternals = this.internals;
   readonly #isForbidden: () => boolean;
 
   /** @param isForbidden True if what it sends could reach a network without permission. */
-  constructor(name: string, isForbidden: () => boolean) {
+  constructor(name: string, isForbidden: () => boolean, recordedId = "") {
     super({ name, kept: keptLimits });
+    this.recordedId = recordedId;
     this.#isForbidden = isForbidden;
   }
 
@@ -48,15 +49,13 @@ export class ReplayedSender extends Plexus {
 
   /**
    * Creates the message for a value. It has an id already, so no other plexus keeps or stores it.
-   * @param cacheKey Where this sender keeps it; undefined if it does not.
-   * @param isOlder True if it must not replace the values that other senders have for its key.
+   * @param kept Where this sender keeps it, and with which version; undefined if it does not.
    * @throws {UsageError} if the cache is full.
    */
   prepare(
     neuron: Neuron | undefined,
     value: Value,
-    cacheKey: string | undefined,
-    isOlder = false,
+    kept?: { readonly cacheKey: string; readonly version: number },
   ): Impulse {
     const { topic, payload, key, sentAtMs } = value;
     const synapse = this.#synapseOf(topic);
@@ -65,13 +64,10 @@ export class ReplayedSender extends Plexus {
     synapse.kept = neuron?.isKept ? neuron : undefined;
     // Without the neuron, which the outer plexus would adopt.
     const impulse = Impulse.ofBytes(topic, payload);
-    // The order of the replay counts, not that of the recorded clocks.
-    const version = cacheKey === undefined ? undefined : isOlder ? 1 : nextVersion();
-    const fields = isOlder ? encodeFields({ key, sentAtMs, version, isStored: true }) : undefined;
-    if ((key ?? sentAtMs ?? version) !== undefined)
-      impulse.mark({ key, sentAtMs, version, fields });
-    if (cacheKey === undefined) impulse.label = this.impulseOrigin.label(synapse.sequence++);
-    else this.#internals.cache().keepInMemory(synapse, cacheKey, impulse);
+    const version = kept?.version;
+    if ((key ?? sentAtMs ?? version) !== undefined) impulse.mark({ key, sentAtMs, version });
+    if (kept === undefined) impulse.label = this.impulseOrigin.label(synapse.sequence++);
+    else this.#internals.cache().keepInMemory(synapse, kept.cacheKey, impulse);
     // A recording usually has types that nobody wants now.
     impulse.claim();
     return impulse;

@@ -1,15 +1,17 @@
 /** The kept values of a replay: applies recorded withdrawals and staleness to their senders. */
 import type { Impulse } from "../../../core/impulse.ts";
 import type { Neuron } from "../../../core/neuron.ts";
+import { nextVersion } from "../../../plexus/kept/next-version.ts";
 import type { StatusEvent } from "../../monitor/events.ts";
 import type { ReplayedSender, Value } from "./replayed-sender.ts";
 
 type Status = Exclude<StatusEvent["status"], "withdrawn">;
 
-interface Held extends Omit<Value, "payload"> {
+interface Held extends Omit<Value, "payload" | "olderThan"> {
   readonly sender: ReplayedSender;
   readonly neuron: Neuron | undefined;
   readonly cacheKey: string;
+  version: number;
   status: Status;
   /** True if it is left from an earlier round. */
   isOld: boolean;
@@ -20,7 +22,7 @@ const unknownKeysMax = 1_000;
 const unknownKeyPrefix = "\0\0";
 
 class TopicValues {
-  /** By cache key, with one value for each sender. */
+  /** By cache key, with one value for each sender, oldest first. */
   readonly byKey = new Map<string, readonly Held[]>();
   /** The values that were recorded without a key, by sender, oldest first. */
   readonly keyless = new Map<ReplayedSender, Set<Held>>();
@@ -33,6 +35,7 @@ export class ReplayedValues {
   readonly #freshCounts = new Map<ReplayedSender, number>();
   /** For each sender and topic, the sequence number after which values have had no message. */
   readonly #unpublished = new Map<ReplayedSender, Map<string, number>>();
+  #lastVersion = 0;
   #hasOld = false;
   #hasChanged = false;
 
@@ -55,24 +58,11 @@ export class ReplayedValues {
     neuron: Neuron | undefined,
     value: Value,
     key: string | undefined,
-    isSnapshot = false,
   ): Impulse {
     const { topic, sentAtMs } = value;
     const values = this.#topics.get(topic) ?? new TopicValues();
     this.#topics.set(topic, values);
     const cacheKey = key ?? `${unknownKeyPrefix}${values.unknownKeyCount++}`;
-    // Such as the value that a restarted program has restored.
-    const isNewer = (other: Held): boolean =>
-      other.sender !== sender &&
-      !other.isOld &&
-      (other.sentAtMs ?? 0) > (sentAtMs ?? Number.POSITIVE_INFINITY);
-    const isOlder = isSnapshot && (values.byKey.get(cacheKey) ?? []).some(isNewer);
-    const impulse = sender.prepare(neuron, value, cacheKey, isOlder);
-    for (const other of values.byKey.get(cacheKey) ?? []) {
-      if (other.sender === sender) this.#unlist(values, other);
-      // As in a state, the value of a restarted program replaces that of its predecessor.
-      else if (isOfSender(other.status) && !isOlder) this.#withdraw(values, other);
-    }
     const held: Held = {
       topic,
       key: value.key,
@@ -80,10 +70,18 @@ export class ReplayedValues {
       sender,
       neuron,
       cacheKey,
+      version: 0,
       status: "fresh",
       isOld: false,
     };
-    values.byKey.set(cacheKey, [...(values.byKey.get(cacheKey) ?? []), held]);
+    const before = values.byKey.get(cacheKey)?.find((each) => each.sender === sender);
+    if (before !== undefined) this.#unlist(values, before);
+    const impulse = this.#insert(values, held, value.payload, value.olderThan);
+    for (const older of values.byKey.get(cacheKey) ?? []) {
+      if (older === held) break;
+      // As in a state, the value of a restarted program replaces that of its predecessor.
+      if (isOfSender(older.status)) this.#withdraw(values, older);
+    }
     this.#countFresh(sender, 1);
     if (value.key !== undefined) values.hasRecordedKeys = true;
     else this.#addKeyless(values, held, key === undefined);
@@ -97,19 +95,20 @@ export class ReplayedValues {
     value: Value,
     key: string | undefined,
   ): void {
-    const { label } = this.keep(sender, neuron, value, key, true);
-    const topics = this.#unpublished.get(sender) ?? new Map<string, number>();
-    if (!topics.has(value.topic)) topics.set(value.topic, (label?.sequence ?? 0) - 1);
-    this.#unpublished.set(sender, topics);
-    this.#hasChanged = true;
+    this.#publishLater(sender, this.keep(sender, neuron, value, key));
   }
 
-  apply(sender: ReplayedSender, { topic, key, status }: StatusEvent): void {
+  apply(sender: ReplayedSender, { topic, key, status, olderThan }: StatusEvent): void {
     const values = this.#topics.get(topic);
     if (values === undefined) return;
+    if (olderThan !== undefined) {
+      const held = values.byKey.get(key ?? "")?.find((each) => each.sender === sender);
+      if (held !== undefined) this.#move(values, held, olderThan);
+      return;
+    }
     for (const held of concerned(values, sender, key, status)) {
       if (status === "withdrawn") this.#withdraw(values, held);
-      else if (status === "fresh") this.#refresh(held);
+      else if (status === "fresh") this.#refresh(values, held);
       else {
         if (held.status === "fresh") this.#countFresh(sender, -1);
         held.status = status;
@@ -140,11 +139,7 @@ export class ReplayedValues {
         }
       }
     }
-    for (const [sender, topics] of this.#unpublished) {
-      if (sender.isClosed) continue;
-      for (const [topic, after] of topics) sender.publishChanges(topic, after);
-    }
-    this.#unpublished.clear();
+    for (const sender of this.#unpublished.keys()) this.#publish(sender);
     this.#hasChanged = false;
   }
 
@@ -171,12 +166,74 @@ export class ReplayedValues {
     if (oldest !== undefined) this.#withdraw(values, oldest);
   }
 
-  /** A mark is final, so the value is kept anew. */
-  #refresh(held: Held): void {
-    const { sender, neuron, topic, cacheKey, status } = held;
-    const payload = sender.keptPayload(topic, cacheKey);
-    if (status === "fresh" || payload === undefined) return;
-    this.restore(sender, neuron, { ...held, payload }, cacheKey);
+  /**
+   * Keeps a value before that of the sender `olderThan`, or else as the newest. The newer values are
+   * kept anew, because a state would otherwise see from their ages that they were sent earlier.
+   */
+  #insert(
+    values: TopicValues,
+    held: Held,
+    payload: Uint8Array,
+    olderThan: string | undefined,
+  ): Impulse {
+    const others = values.byKey.get(held.cacheKey)?.filter((each) => each !== held) ?? [];
+    const position = others.findIndex(({ sender }) => sender.recordedId === olderThan);
+    const newer = position < 0 ? [] : others.splice(position);
+    const version = newer[0] === undefined ? this.#nextVersion() : newer[0].version - 1;
+    const impulse = this.#store(held, payload, version);
+    values.byKey.set(held.cacheKey, [...others, held, ...newer]);
+    for (const each of newer) {
+      const kept = each.sender.keptPayload(each.topic, each.cacheKey);
+      if (kept === undefined || each.sender.isClosed) continue;
+      this.#publishLater(each.sender, this.#store(each, kept, this.#nextVersion()));
+      // Before the older value, so that no state takes that for the current one meanwhile.
+      this.#publish(each.sender);
+    }
+    return impulse;
+  }
+
+  #store(held: Held, payload: Uint8Array, version: number): Impulse {
+    const { sender, neuron, topic, key, sentAtMs, cacheKey } = held;
+    held.version = version;
+    const impulse = sender.prepare(neuron, { topic, payload, key, sentAtMs }, held);
+    if (held.status !== "fresh") sender.mark(topic, cacheKey);
+    return impulse;
+  }
+
+  /** Follows the replay's clock, not the recorded ones. It leaves a gap for a value that is older. */
+  #nextVersion(): number {
+    this.#lastVersion = Math.max(nextVersion(), this.#lastVersion + 2);
+    return this.#lastVersion;
+  }
+
+  #move(values: TopicValues, held: Held, olderThan: string | undefined): void {
+    const payload = held.sender.keptPayload(held.topic, held.cacheKey);
+    if (payload === undefined) return;
+    this.#publishLater(held.sender, this.#insert(values, held, payload, olderThan));
+  }
+
+  /** A mark is final, so the value is kept anew, in the same position. */
+  #refresh(values: TopicValues, held: Held): void {
+    if (held.status === "fresh") return;
+    held.status = "fresh";
+    held.isOld = false;
+    this.#countFresh(held.sender, 1);
+    const all = values.byKey.get(held.cacheKey) ?? [];
+    this.#move(values, held, all[all.indexOf(held) + 1]?.sender.recordedId);
+  }
+
+  /** Notes a value that has no message. */
+  #publishLater(sender: ReplayedSender, { topic, label }: Impulse): void {
+    const topics = this.#unpublished.get(sender) ?? new Map<string, number>();
+    if (!topics.has(topic)) topics.set(topic, (label?.sequence ?? 0) - 1);
+    this.#unpublished.set(sender, topics);
+    this.#hasChanged = true;
+  }
+
+  #publish(sender: ReplayedSender): void {
+    const topics = sender.isClosed ? undefined : this.#unpublished.get(sender);
+    this.#unpublished.delete(sender);
+    for (const [topic, after] of topics ?? []) sender.publishChanges(topic, after);
   }
 
   #withdraw(values: TopicValues, held: Held): void {

@@ -64,7 +64,7 @@ export class Senders {
   async add(id: string | undefined, name: string | undefined): Promise<ReplayedSender> {
     await this.#makeRoom();
     const fullName = name === undefined ? "replay" : `${name} (replay)`;
-    const sender = new ReplayedSender(fullName, this.#isForbidden);
+    const sender = new ReplayedSender(fullName, this.#isForbidden, id);
     this.#byId.set(id, sender);
     this.#plexus.infuse(sender);
     await Promise.all([sender, this.#plexus].map(({ internals }) => internals.control.load()));

@@ -5,7 +5,7 @@ import { LargeFile } from "../../../io/large-file.ts";
 import { freeBytesBeside, sizeOf } from "../../../io/part-files.ts";
 import { Fields } from "../file/bytes.ts";
 import { loadZstd } from "../file/compression.ts";
-import { magic, names, packingVersion, prefixBytes } from "../file/layout.ts";
+import { magic, names, type Packing, packingVersion, prefixBytes } from "../file/layout.ts";
 import { Part } from "../file/part.ts";
 import { unlessDamaged } from "../file/record-reader.ts";
 import { isSlow, rewrite } from "../file/repair.ts";
@@ -98,7 +98,7 @@ export class Packer {
   }
 }
 
-/** Whether this version wrote the part, and it is unpacked or cut. It reads only the two ends. */
+/** Whether this or an earlier version wrote the part, and it is unpacked or cut. It reads only the two ends. */
 async function needsRewrite(path: string): Promise<boolean> {
   const file = await LargeFile.open(path);
   try {
@@ -109,9 +109,9 @@ async function needsRewrite(path: string): Promise<boolean> {
       fields.bytes(fields.uint64() + prefixBytes);
       return fields.string() === names.metadata ? fields.map() : undefined;
     });
-    if (metadata?.get("packed") !== packingVersion) {
-      return metadata?.get("unpacked") === packingVersion;
-    }
+    const isMarked = (packing: Packing): boolean =>
+      Number(metadata?.get(packing)) <= packingVersion;
+    if (!isMarked("packed")) return isMarked("unpacked");
     // A card can lose data that it has confirmed.
     const end = await file.read(file.byteCount - magic.length, magic.length);
     return !magic.every((byte, at) => byte === end[at]);

@@ -36,8 +36,11 @@ export class KeptFilter {
   }
 
   #passStatus(event: StatusEvent): StatusEvent | undefined {
+    if (event.olderThan !== undefined) return event;
     const valueKey = valueKeyOf(event);
     const before = this.#statuses.get(valueKey);
+    // The value is again as it was shown, so its next change is news.
+    if (before === "superseded" && event.status === "fresh") this.#statuses.delete(valueKey);
     if (before === event.status || before === "superseded") return undefined;
     // The end of a predecessor is no news while its successor has a fresh value.
     if (event.isSuperseded === true) {

@@ -1,0 +1,35 @@
+/** Follows the order that events report among the senders of one key. */
+import type { StatusEvent } from "./events.ts";
+
+/** The values of one key by sender, oldest first. */
+export type OrderedValues<Value> = Map<string | undefined, Value>;
+
+/**
+ * Stores a sender's value before that of the sender `olderThan`, or else as the newest.
+ * @param olderThan As in an event.
+ */
+export function placeValue<Value>(
+  values: OrderedValues<Value>,
+  sender: string | undefined,
+  value: Value,
+  olderThan: string | undefined,
+): void {
+  if (values.size > 1) values.delete(sender);
+  values.set(sender, value);
+  if (olderThan === undefined) return;
+  let isNewer = false;
+  for (const [other, otherValue] of [...values]) {
+    isNewer ||= (other ?? "") === olderThan;
+    if (!isNewer || other === sender) continue;
+    values.delete(other);
+    values.set(other, otherValue);
+  }
+}
+
+/**
+ * Whether a value ends without an event when a new sender, such as the restarted program, sends a
+ * newer one. A `replaced` value stays, because it is fresh again when the newer ones are withdrawn.
+ */
+export function yieldsToSuccessor(status: StatusEvent["status"]): boolean {
+  return status !== "fresh" && status !== "replaced";
+}
