@@ -187,6 +187,16 @@ export class KeptValues implements ControlHandler {
     return this.#replicas.has(topic);
   }
 
+  /**
+   * Passes a message to the replica of its topic, without routing or decoding it.
+   * @returns False if the topic has no replica.
+   */
+  takeMessage(value: unknown, impulse: Impulse): boolean {
+    const replica = this.#replicas.get(impulse.topic);
+    if (replica !== undefined) this.#messageReceived(replica, value, impulse);
+    return replica !== undefined;
+  }
+
   /** A live message has arrived. */
   #messageReceived(replica: Replica, value: unknown, impulse: Impulse): void {
     const { neuron } = replica;
