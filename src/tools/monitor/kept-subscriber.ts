@@ -6,6 +6,7 @@
 import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import type { Label } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import type { Control } from "../../plexus/internals.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -18,10 +19,12 @@ const payloadBytesMax = 1_024;
 const omitted = new ReportedValue(0);
 
 export class KeptSubscriber extends Plexus {
+  readonly #control: Control = this.internals.control;
+
   /** @param controlReceived Called with each heartbeat, and each part of a snapshot. */
   constructor(controlReceived: (message: Heartbeat | Snapshot) => void) {
     super({ name: "monitor", visibility: "hidden" });
-    void this.internals.control.whenLoaded(({ router }) => {
+    void this.#control.whenLoaded(({ router }) => {
       router.register({
         messageReceived: (message) => {
           if (message.kind === "beat" || message.kind === "told") controlReceived(message);
@@ -37,7 +40,7 @@ export class KeptSubscriber extends Plexus {
 
   /** The monitored plexus has another transport, whose server may have stored values. */
   transportAdded(): void {
-    void this.internals.control.whenLoaded(({ router }) => router.peersChanged());
+    void this.#control.whenLoaded(({ router }) => router.peersChanged());
   }
 
   /** Passes a message to the state of its topic. */
@@ -50,8 +53,9 @@ export class KeptSubscriber extends Plexus {
     const value =
       payload && payload.length <= payloadBytesMax ? new ReportedValue(payload) : omitted;
     const impulse = Impulse.ofBytes(neuron, value, undefined, label, metadata);
+    if (this.#control.services?.kept.takeMessage(value, impulse) === true) return;
+    // The state buffers it while its code is loading.
     impulse.claim();
-    // A replica takes each message at once.
     void super.transduce(impulse);
   }
 }
