@@ -105,7 +105,8 @@ export class TypeHistory {
   addMessage(event: MessageEvent, serial: number): void {
     const { timeMs, payload, role } = event;
     const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, serial));
-    let [line, source] = [this.#lastLine, this.#lastSource];
+    let line = this.#lastLine;
+    let source = this.#lastSource;
     let isNewSource = false;
     if (!line || !source || source.key !== key || source.sender.id !== event.sender) {
       const found = this.#senderOf(event, serial);

@@ -28,22 +28,34 @@ type Entry = SourceEntry<Uint8Array> & {
 };
 
 /** What was last reported about one sender's value of a key. */
-interface Reported {
+class Reported {
   /** Where the state has it. For values without a key, this may be a stand-in. */
-  stateKey: string;
-  sequence: number;
-  isSnapshot: boolean;
-  status: StatusEvent["status"];
+  stateKey = "";
+  sequence = 0;
+  isSnapshot = false;
+  status: StatusEvent["status"] = "fresh";
   /** False until the state has had this value. */
-  isConfirmed: boolean;
+  isConfirmed = false;
   /** Since when the state has disagreed with an unconfirmed value. */
   disputedMs: number | undefined;
   /** True if consumers have dropped it without an event; see `yieldsToSuccessor`. */
-  hasYielded: boolean;
+  hasYielded = false;
   /** The state forgets it with the sender's last value. */
   senderName: string | undefined;
   /** The id of the original message, if a restarted sender has restored the value. */
   durableId: string | undefined;
+
+  /** Updates it in place, because this runs for each message. */
+  setValue(stateKey: string, sequence: number, isSnapshot: boolean): void {
+    this.stateKey = stateKey;
+    this.sequence = sequence;
+    this.isSnapshot = isSnapshot;
+    this.status = "fresh";
+    this.isConfirmed = isSnapshot;
+    this.disputedMs = undefined;
+    this.hasYielded = false;
+    this.durableId = undefined;
+  }
 }
 
 /** As many as a replica holds. */
@@ -158,18 +170,10 @@ export class KeptTopic {
       this.#reported.set(key, (bySender = new Map<string | undefined, Reported>()));
     }
     const before = bySender.get(sender);
-    const reported: Reported = {
-      stateKey,
-      sequence,
-      isSnapshot,
-      status: "fresh",
-      isConfirmed: isSnapshot,
-      disputedMs: undefined,
-      hasYielded: false,
-      senderName: before?.senderName,
-      durableId: undefined,
-    };
-    placeValue(bySender, sender, reported, olderThan);
+    const reported = before ?? new Reported();
+    reported.setValue(stateKey, sequence, isSnapshot);
+    if (before === undefined || bySender.size > 1)
+      placeValue(bySender, sender, reported, olderThan);
     if (!isSnapshot) this.#unsettled.add(stateKey);
     if (before !== undefined) return;
     for (const older of bySender.values()) {

@@ -60,7 +60,7 @@ export function addConsole(
     )
     .option(
       "--history-mb <number>",
-      "the memory for the history, in MiB (default: 256)",
+      "MiB for the stored history; the process needs more (default: 256)",
       parseCount,
     )
     .option("--record-dir <path>", "where Record writes (default: the working directory)")

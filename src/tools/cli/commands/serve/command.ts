@@ -43,7 +43,12 @@ export function addServe(program: Command, shell: Shell, finish: (exitCode: numb
     .option("--log <file>", "record into the parts of this file")
     .option("--max-size <size>", "the limit for all parts together", sizeParser(100))
     .option("--flush-every <duration>", "write this often (default: 0.5s)", parsePositiveDuration)
-    .option("--history-mb <number>", "the console's memory, in MiB", parseCount, 128)
+    .option(
+      "--history-mb <number>",
+      "MiB for the console's stored history; the process needs more",
+      parseCount,
+      128,
+    )
     .option("--host <address>", "the address to listen on", parseHost, "127.0.0.1")
     .option("--port <number>", "the port to listen on", parsePort, portDefault)
     .option("--token-file <file>", "the token that allows everything (default: a new one)")
