@@ -34,6 +34,17 @@ test("a fast type stays within the budget, keeps its spike, and evicts nothing o
   ]);
 });
 
+test("values that arrive out of order stay within the budget, and behind the newest", () => {
+  const bytesMax = 2 ** 20;
+  const { history, queries, send } = openHistory({ bytesMax });
+  send(0, 4, { key: "A" });
+  for (let count = 1; count <= 20_000; count += 1) {
+    send(count, 20, { key: "A", sender: count % 2 === 0 ? "b" : "c", olderThan: "a" });
+  }
+  expect(history.bytes).toBeLessThanOrEqual(bytesMax);
+  expect(queries.values({ topic, limit: 1 }).entries).toMatchObject([{ text: "4" }]);
+});
+
 test("a slow key keeps its value beside a fast key", () => {
   const { queries, send } = openHistory({ bytesMax });
   send(0, { tank: "A", celsius: 4 }, { key: "A" });

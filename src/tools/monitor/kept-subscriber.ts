@@ -3,8 +3,7 @@
  * A plexus has one replica and one `keep` for each topic, so states of undecoded values would
  * conflict there with the neurons of the program.
  */
-import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
-import type { Label } from "../../core/impulse-id.ts";
+import { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { Control } from "../../plexus/internals.ts";
 import { Plexus } from "../../plexus/plexus.ts";
@@ -17,6 +16,17 @@ export class ReportedValue extends Uint8Array {}
 /** Replicas need a payload only to recognize a device's retained message as the same reading. */
 const payloadBytesMax = 1_024;
 const omitted = new ReportedValue(0);
+
+/**
+ * Copies as much of a payload as a replica needs.
+ * @param reusable The value that it replaces in the replica. It is overwritten if the length fits.
+ */
+export function reportedValueOf(payload?: Uint8Array, reusable?: ReportedValue): ReportedValue {
+  if (payload === undefined || payload.length > payloadBytesMax) return omitted;
+  if (reusable?.length !== payload.length) return new ReportedValue(payload);
+  reusable.set(payload);
+  return reusable;
+}
 
 export class KeptSubscriber extends Plexus {
   readonly #control: Control = this.internals.control;
@@ -43,19 +53,27 @@ export class KeptSubscriber extends Plexus {
     void this.#control.whenLoaded(({ router }) => router.peersChanged());
   }
 
-  /** Passes a message to the state of its topic. */
-  record(
-    neuron: Neuron<Uint8Array>,
-    label: Label | undefined,
-    metadata: ArrivalMetadata,
-    payload?: Uint8Array,
-  ): void {
-    const value =
-      payload && payload.length <= payloadBytesMax ? new ReportedValue(payload) : omitted;
-    const impulse = Impulse.ofBytes(neuron, value, undefined, label, metadata);
-    if (this.#control.services?.kept.takeMessage(value, impulse) === true) return;
+  /** Passes a message to the state of its topic, with `value` in place of its payload. */
+  record(neuron: Neuron<Uint8Array>, impulse: Impulse, value: ReportedValue): void {
+    const kept = this.#control.services?.kept;
+    const { label, key, isReplayed, isBacklog } = impulse;
+    // The replica would replace a missing key, decode a local value, and hold on to a stream's history.
+    const isUsable = key !== undefined && !impulse.holdsSentValue && !isReplayed && !isBacklog;
+    if (isUsable && kept?.takeMessage(value, impulse) === true) return;
+    const { version, sentAtMs, staleAfterMs, delivery } = impulse;
+    const metadata = {
+      key: key ?? "",
+      version,
+      sentAtMs,
+      staleAfterMs,
+      delivery,
+      isReplayed,
+      isBacklog,
+    };
+    const copy = Impulse.ofBytes(neuron, value, undefined, label, metadata);
+    if (kept?.takeMessage(value, copy) === true) return;
     // The state buffers it while its code is loading.
-    impulse.claim();
-    void super.transduce(impulse);
+    copy.claim();
+    void super.transduce(copy);
   }
 }

@@ -1,5 +1,5 @@
 /** Compares the kept values of one topic with what has been reported, and reports the differences. */
-import type { Impulse } from "../../core/impulse.ts";
+import { Impulse } from "../../core/impulse.ts";
 import { originOfText } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
@@ -8,7 +8,7 @@ import { durableIdOf } from "../../plexus/kept/store.ts";
 import type { Doubts, ValueDetails } from "../../protocol/kept/viewed-value.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
-import { type KeptSubscriber, ReportedValue } from "./kept-subscriber.ts";
+import { type KeptSubscriber, ReportedValue, reportedValueOf } from "./kept-subscriber.ts";
 import { type OrderedValues, placeValue, yieldsToSuccessor } from "./order.ts";
 import { rawNeuron } from "./raw-neuron.ts";
 import type { TopicTable } from "./topic-table.ts";
@@ -44,6 +44,9 @@ class Reported {
   senderName: string | undefined;
   /** The id of the original message, if a restarted sender has restored the value. */
   durableId: string | undefined;
+
+  /** What the state has got for the last message. */
+  value: ReportedValue | undefined;
 
   /** Updates it in place, because this runs for each message. */
   setValue(stateKey: string, sequence: number, isSnapshot: boolean): void {
@@ -110,7 +113,9 @@ export class KeptTopic {
       this.#remember("", "", sender, last, false, undefined);
       if (this.#awaitsKeys) continue;
       const label = { ...originOfText(sender), sequence: last, hops: 1 };
-      this.#owner.subscriber.record(this.#neuron, label, { key: "" });
+      const value = reportedValueOf();
+      const impulse = Impulse.ofBytes(this.#topic, value, undefined, label);
+      this.#owner.subscriber.record(this.#neuron, impulse, value);
     }
   }
 
@@ -125,14 +130,17 @@ export class KeptTopic {
   record(impulse: Impulse, sender: string | undefined): string | undefined {
     const { label, key = "" } = impulse;
     if (key !== "") this.#hasHadKey = true;
+    const last = label && this.#reported.get(key)?.get(sender);
+    // The state ignores an overtaken message, and keeps the value that it has.
+    const reusable = last && last.sequence < label.sequence ? last.value : undefined;
+    const value = reportedValueOf(key === "" ? undefined : impulse.bytes, reusable);
     if (key !== "" || label === undefined || !this.#awaitsKeys) {
-      const { version, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog } = impulse;
-      const metadata = { key, version, sentAtMs, staleAfterMs, delivery, isReplayed, isBacklog };
-      this.#owner.subscriber.record(this.#neuron, label, metadata, key ? impulse.bytes : undefined);
+      this.#owner.subscriber.record(this.#neuron, impulse, value);
     }
     if (label === undefined) return undefined;
     const olderThan = this.#olderThan(key, key, sender);
-    this.#remember(key, key, sender, label.sequence, false, olderThan);
+    const reported = this.#remember(key, key, sender, label.sequence, false, olderThan);
+    if (reported !== undefined) reported.value = value;
     return olderThan;
   }
 
@@ -163,10 +171,10 @@ export class KeptTopic {
     sequence: number,
     isSnapshot: boolean,
     olderThan: string | undefined,
-  ): void {
+  ): Reported | undefined {
     let bySender = this.#reported.get(key);
     if (bySender === undefined) {
-      if (this.#reported.size >= keysMax) return;
+      if (this.#reported.size >= keysMax) return undefined;
       this.#reported.set(key, (bySender = new Map<string | undefined, Reported>()));
     }
     const before = bySender.get(sender);
@@ -175,11 +183,12 @@ export class KeptTopic {
     if (before === undefined || bySender.size > 1)
       placeValue(bySender, sender, reported, olderThan);
     if (!isSnapshot) this.#unsettled.add(stateKey);
-    if (before !== undefined) return;
+    if (before !== undefined) return reported;
     for (const older of bySender.values()) {
       if (older === reported) break;
       older.hasYielded = yieldsToSuccessor(older.status);
     }
+    return reported;
   }
 
   #compare(stateKey: string): void {
