@@ -35,7 +35,6 @@ test("a fast type stays within the budget, keeps its spike, and evicts nothing o
 });
 
 test("values that arrive out of order stay within the budget, and behind the newest", () => {
-  const bytesMax = 2 ** 20;
   const { history, queries, send } = openHistory({ bytesMax });
   send(0, 4, { key: "A" });
   for (let count = 1; count <= 20_000; count += 1) {

@@ -75,8 +75,13 @@ export async function echo(
       return undefined;
     }
     if (event.timeMs > stopMs || received === count || event.kind === "program") return undefined;
-    const shown = filter === undefined ? event : filter.pass(event);
-    if (shown === undefined) return undefined;
+    if (filter === undefined) return print(event);
+    return filter
+      .pass(event)
+      .map(print)
+      .findLast((wait) => wait !== undefined);
+  };
+  const print = (shown: MessageEvent | StatusEvent): Promise<void> | undefined => {
     const wait = printer.print(onWallClock(shown, (monitor?.nowMs ?? Date.now()) - Date.now()));
     if (shown.kind === "message" && ++received === count) {
       void Promise.resolve(printer.caughtUp).then(full.open);

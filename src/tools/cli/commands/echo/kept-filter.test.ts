@@ -7,7 +7,7 @@ const status = { ...about, kind: "status", key: "front" };
 
 function passed(...events) {
   const filter = new KeptFilter();
-  return events.flatMap((event) => filter.pass(event) ?? []);
+  return events.flatMap((event) => filter.pass(event));
 }
 
 test("a message that came without its key is neither repeated nor withdrawn", () => {
@@ -22,4 +22,17 @@ test("a stale snapshot gets no second notice, and later ones have no id until th
   const next = { ...message, sequence: 4 };
   const shown = [stale, { ...fresh, sequence: undefined }, next, silent];
   expect(passed(stale, silent, fresh, next, silent)).toEqual(shown);
+});
+
+test("the end of a predecessor is shown only when its successor ends too", () => {
+  const closed = { ...status, status: "closed", isSuperseded: true };
+  const withdrawn = { ...status, timeMs: 9, sender: "0000000000000002", status: "withdrawn" };
+  expect(passed(message, closed)).toEqual([message]);
+  expect(passed(message, closed, withdrawn)).toEqual([
+    message,
+    { ...closed, timeMs: 9 },
+    withdrawn,
+  ]);
+  const fresh = { ...status, status: "fresh" };
+  expect(passed(message, closed, fresh, withdrawn)).toEqual([message, withdrawn]);
 });
