@@ -198,7 +198,6 @@ type Agree = (expected: string) => Promise<void>;
 
 async function twoPublishers(site: Site, agree: Agree) {
   const [panel, schedule] = [await site.start("panel"), await site.start("schedule")];
-  // The program that replies first to a late reader has the newer value.
   await schedule.set(20);
   await agree("20");
   await panel.set(4);
@@ -209,11 +208,23 @@ async function twoPublishers(site: Site, agree: Agree) {
 const cases: readonly {
   readonly name: string;
   readonly neuron: Neuron<Setting>;
-  readonly run: (site: Site, agree: Agree) => Promise<unknown>;
+  readonly run: (site: Site, agree: Agree, addReaders: () => Promise<unknown>) => Promise<unknown>;
   /** What early and late readers have in the end. */
   readonly expected: string;
 }[] = [
   { name: "two publishers", neuron: Reading, run: twoPublishers, expected: "4" },
+  {
+    name: "the older snapshot arrives last",
+    neuron: Reading,
+    async run(site, agree, addReaders) {
+      const { older } = await twoPublishers(site, agree);
+      older.relay.stall();
+      await addReaders();
+      await agree("4");
+      older.relay.resume();
+    },
+    expected: "4",
+  },
   {
     name: "the first message is delayed",
     neuron: Reading,
@@ -299,7 +310,8 @@ test.each(cases)("$name", { timeout: 90_000 }, async ({ neuron, run, expected })
       await expect.poll(dissenters, patience).toEqual([]);
     }
   };
-  await run(site, agree);
-  running.push(await startReaders(site));
+  const addReaders = async () => running.push(await startReaders(site));
+  await run(site, agree, addReaders);
+  await addReaders();
   await agree(expected);
 });
