@@ -3,9 +3,9 @@
  * A plexus has one replica and one `keep` for each topic, so states of undecoded values would
  * conflict there with the neurons of the program.
  */
-import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
-import type { Label } from "../../core/impulse-id.ts";
+import { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import type { Control } from "../../plexus/internals.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -17,11 +17,24 @@ export class ReportedValue extends Uint8Array {}
 const payloadBytesMax = 1_024;
 const omitted = new ReportedValue(0);
 
+/**
+ * Copies as much of a payload as a replica needs.
+ * @param reusable The value that it replaces in the replica. It is overwritten if the length fits.
+ */
+export function reportedValueOf(payload?: Uint8Array, reusable?: ReportedValue): ReportedValue {
+  if (payload === undefined || payload.length > payloadBytesMax) return omitted;
+  if (reusable?.length !== payload.length) return new ReportedValue(payload);
+  reusable.set(payload);
+  return reusable;
+}
+
 export class KeptSubscriber extends Plexus {
+  readonly #control: Control = this.internals.control;
+
   /** @param controlReceived Called with each heartbeat, and each part of a snapshot. */
   constructor(controlReceived: (message: Heartbeat | Snapshot) => void) {
     super({ name: "monitor", visibility: "hidden" });
-    void this.internals.control.whenLoaded(({ router }) => {
+    void this.#control.whenLoaded(({ router }) => {
       router.register({
         messageReceived: (message) => {
           if (message.kind === "beat" || message.kind === "told") controlReceived(message);
@@ -37,21 +50,30 @@ export class KeptSubscriber extends Plexus {
 
   /** The monitored plexus has another transport, whose server may have stored values. */
   transportAdded(): void {
-    void this.internals.control.whenLoaded(({ router }) => router.peersChanged());
+    void this.#control.whenLoaded(({ router }) => router.peersChanged());
   }
 
-  /** Passes a message to the state of its topic. */
-  record(
-    neuron: Neuron<Uint8Array>,
-    label: Label | undefined,
-    metadata: ArrivalMetadata,
-    payload?: Uint8Array,
-  ): void {
-    const value =
-      payload && payload.length <= payloadBytesMax ? new ReportedValue(payload) : omitted;
-    const impulse = Impulse.ofBytes(neuron, value, undefined, label, metadata);
-    impulse.claim();
-    // A replica takes each message at once.
-    void super.transduce(impulse);
+  /** Passes a message to the state of its topic, with `value` in place of its payload. */
+  record(neuron: Neuron<Uint8Array>, impulse: Impulse, value: ReportedValue): void {
+    const kept = this.#control.services?.kept;
+    const { label, key, isReplayed, isBacklog } = impulse;
+    // The replica would replace a missing key, decode a local value, and hold on to a stream's history.
+    const isUsable = key !== undefined && !impulse.holdsSentValue && !isReplayed && !isBacklog;
+    if (isUsable && kept?.takeMessage(value, impulse) === true) return;
+    const { version, sentAtMs, staleAfterMs, delivery } = impulse;
+    const metadata = {
+      key: key ?? "",
+      version,
+      sentAtMs,
+      staleAfterMs,
+      delivery,
+      isReplayed,
+      isBacklog,
+    };
+    const copy = Impulse.ofBytes(neuron, value, undefined, label, metadata);
+    if (kept?.takeMessage(value, copy) === true) return;
+    // The state buffers it while its code is loading.
+    copy.claim();
+    void super.transduce(copy);
   }
 }
