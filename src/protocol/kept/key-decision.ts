@@ -19,7 +19,7 @@ export interface KeyFacts<V> {
   readonly unusable: readonly ViewedValue<unknown>[];
 }
 
-export interface Verdict<V> {
+interface Verdict<V> {
   readonly of: V;
   readonly doubts: Doubts;
   readonly stale: ViewedStaleness | undefined;

@@ -65,7 +65,7 @@ interface DeadlineEvent {
 }
 
 /** The transition function. */
-export function nextLiveness(
+function nextLiveness(
   state: Liveness,
   event: LivenessEvent,
   nowMs: number,

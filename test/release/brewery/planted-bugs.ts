@@ -39,7 +39,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "unreadable-update-ignored",
     check: "a fresh value is the current one",
-    code: "view.putUnreadable(key, arrival);",
+    code: "view.conflicts.putUnusable(key, arrival);",
     broken: "",
   },
 ];
