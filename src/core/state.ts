@@ -370,19 +370,27 @@ export class State<T>
     const { key, value, isStale, sender, stale, details } = entry;
     const senderName = this.#source.nameOf(sender);
     const sentAtMs = details?.sentAtMs;
-    const copy = {
-      key,
-      value,
-      isStale,
-      sender,
-      isStored: stale?.reason === "restored" || details?.isStored === true,
-      ...(stale && { stale: { reason: stale.reason, since: new Date(stale.sinceMs) } }),
-      ...(sentAtMs !== undefined && { sentAt: new Date(sentAtMs) }),
-      ...(senderName !== undefined && { senderName }),
-    };
-    return Object.defineProperty(copy, "ageMs", { get: () => ageMsOf(entry) });
+    const isStored = stale?.reason === "restored" || details?.isStored === true;
+    const copy: Writable<StateEntry<T>> = { key, value, isStale, sender, isStored };
+    if (stale) copy.stale = { reason: stale.reason, since: new Date(stale.sinceMs) };
+    if (sentAtMs !== undefined) copy.sentAt = new Date(sentAtMs);
+    if (senderName !== undefined) copy.senderName = senderName;
+    Object.defineProperty(copy, original, { value: entry });
+    return Object.defineProperty(copy, "ageMs", ageProperty);
   }
 }
+
+type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
+
+/** The hidden property by which an entry refers to the one that it is a copy of. */
+const original = Symbol();
+
+/** All entries share the getter. With one for each, V8 makes every entry a slow dictionary. */
+const ageProperty = {
+  get(this: { readonly [original]: SourceEntry<unknown> }): number | undefined {
+    return ageMsOf(this[original]);
+  },
+};
 
 function ageMsOf({ keptAtMs, stale, details }: SourceEntry<unknown>): number | undefined {
   if (stale?.reason === "restored") return Math.max(0, Date.now() - stale.sinceMs);

@@ -4,6 +4,8 @@ import { decodeUtf8 } from "./utf8.ts";
 
 /** A varint of 2^53-1 has this many bytes. */
 const varintBytesMax = 8;
+/** ASCII up to this length is joined faster than `TextDecoder` is called, and gives a flat string. */
+const shortTextMax = 12;
 
 /** Each method throws a `PeerError` if the message is truncated or the value is malformed. */
 export class ByteReader {
@@ -56,8 +58,19 @@ export class ByteReader {
     return this.bytes(this.#bytes.length - this.#at);
   }
 
-  text(): string {
-    return textOf(this.block());
+  /** @param byteCount Default: the length that precedes the text. */
+  text(byteCount: number = this.varint()): string {
+    const start = this.skip(byteCount);
+    let text = "";
+    for (let at = start; at < this.#at; at++) {
+      // "as": `skip` has checked the bounds.
+      const byte = this.#bytes[at] as number;
+      if (byte > 0x7f || byteCount > shortTextMax) {
+        return textOf(this.#bytes.subarray(start, this.#at));
+      }
+      text += String.fromCharCode(byte);
+    }
+    return text;
   }
 
   /** @returns The position before the skipped bytes. */

@@ -102,8 +102,12 @@ export function encodeCommitMark(salt: number, offset: number): Uint8Array {
   return record;
 }
 
+/** Consecutive records mostly have one topic. */
+let lastAsciiTopic = "";
+
 function encodingOf({ topic, key }: Change): NameEncoding {
-  if (!beyondAscii.test(key) && !beyondAscii.test(topic)) return "ascii";
+  if (topic !== lastAsciiTopic && !beyondAscii.test(topic)) lastAsciiTopic = topic;
+  if (topic === lastAsciiTopic && !beyondAscii.test(key)) return "ascii";
   return loneSurrogate.test(key) || loneSurrogate.test(topic) ? "utf16le" : "utf8";
 }
 

@@ -220,7 +220,7 @@ export class ServerValues {
   replaced(key: string): void {
     this.#hasHadValue = true;
     const stored = this.byKey.get(key);
-    const hasValues = this.#owner.view.all(key).length > 0;
+    const hasValues = stored !== undefined && this.#owner.view.all(key).length > 0;
     if (stored && hasValues && this.#isNewest(key, stored.impulse, stored.stale?.sinceMs ?? 0)) {
       this.#hide(key);
     } else if (stored) this.#delete(key);

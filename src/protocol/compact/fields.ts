@@ -1,6 +1,6 @@
 /** Encodes and decodes the optional fields of a message, in the compact form and in envelopes. */
 import { PeerError } from "../../util/errors.ts";
-import { ByteReader, textOf } from "../byte-reader.ts";
+import { ByteReader } from "../byte-reader.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
 import { joinBytes } from "../zmtp/join-bytes.ts";
@@ -92,35 +92,42 @@ function lengthOf(value: Uint8Array | number): number {
  */
 export function decodeFields(bytes: Uint8Array): MessageFields {
   const reader = new ByteReader(bytes);
-  const fields = reader.block();
-  if (reader.isAtEnd) return readFields(fields);
-  throw new PeerError(`fields of ${fields.length} bytes, followed by unexpected bytes`, {
-    details: { fieldsByteCount: fields.length, byteCount: bytes.length },
+  const fieldsByteCount = reader.varint();
+  if (reader.position + fieldsByteCount === bytes.length) return readFields(bytes, reader);
+  reader.skip(fieldsByteCount);
+  throw new PeerError(`fields of ${fieldsByteCount} bytes, followed by unexpected bytes`, {
+    details: { fieldsByteCount, byteCount: bytes.length },
   });
 }
 
 /**
- * Reads fields that have no length prefix. Ignores unknown fields.
+ * Reads fields that have no length prefix. Ignores unknown fields. Numbers and keys are read in place,
+ * because each kept message has them, and a view costs more than the reading.
  * @throws {PeerError} if they are malformed.
  */
-export function readFields(bytes: Uint8Array): MessageFields {
+export function readFields(
+  bytes: Uint8Array,
+  reader: ByteReader = new ByteReader(bytes),
+): MessageFields {
   const fields: { -readonly [Name in keyof MessageFields]: MessageFields[Name] } = {};
-  const reader = new ByteReader(bytes);
   while (!reader.isAtEnd) {
     const key = reader.varint();
-    const value = reader.block();
-    if (key === fieldKeys.sentAt) fields.sentAtMs = new ByteReader(value).varint();
-    else if (key === fieldKeys.call && value.length > 0) fields.call = value;
-    else if (key === fieldKeys.key) fields.key = textOf(value);
-    else if (key === fieldKeys.staleAfter) fields.staleAfterMs = new ByteReader(value).varint();
-    else if (key === fieldKeys.durableId) fields.durableId = asciiText(value);
+    const length = reader.varint();
+    const end = reader.position + length;
+    if (key === fieldKeys.sentAt) fields.sentAtMs = reader.varint();
+    else if (key === fieldKeys.call && length > 0) fields.call = reader.bytes(length);
+    else if (key === fieldKeys.key) fields.key = reader.text(length);
+    else if (key === fieldKeys.staleAfter) fields.staleAfterMs = reader.varint();
+    else if (key === fieldKeys.durableId) fields.durableId = asciiText(reader.bytes(length));
     else if (key === fieldKeys.stored) fields.isStored = true;
-    else if (key === fieldKeys.version) fields.version = new ByteReader(value).varint();
+    else if (key === fieldKeys.version) fields.version = reader.varint();
     else if (key === fieldKeys.replaced) fields.isReplaced = true;
-    else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(value);
-    else if (key === fieldKeys.traceparent && value.length >= traceBytesMin) {
-      fields.traceparent = traceparentOf(value);
+    else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(reader.bytes(length));
+    else if (key === fieldKeys.traceparent && length >= traceBytesMin) {
+      fields.traceparent = traceparentOf(reader.bytes(length));
     }
+    if (reader.position > end) throw new PeerError("a field that ends too early");
+    reader.skip(end - reader.position);
   }
   return fields;
 }

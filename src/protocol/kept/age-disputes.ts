@@ -16,12 +16,16 @@ export class AgeDisputes {
   /** How many snapshots have given the age of a disputed value. */
   readonly #measuredCounts = new WeakMap<Value, number>();
 
+  get isEmpty(): boolean {
+    return this.#disputed.size === 0;
+  }
+
   has(value: Value): boolean {
     return this.#disputed.has(value);
   }
 
   of(sender: PlexusId): Value[] {
-    if (this.#disputed.size === 0) return [];
+    if (this.isEmpty) return [];
     return [...this.#disputed].filter((each) => each.sender === sender);
   }
 

@@ -94,7 +94,7 @@ export class Conflicts<T> {
     const others = this.#table.all(value.key);
     // A restored value keeps what was known about it.
     const earlier =
-      this.#table.find(value.key, value.sender) ??
+      others.find((each) => each.sender === value.sender) ??
       others.find((each) => each.origin === value.origin);
     if (earlier !== undefined) value.setTimes(earlier.provenMs);
     if (value.details.age !== "exact" || !hasTrueAge(value)) return;
@@ -194,7 +194,7 @@ export class Conflicts<T> {
   // Ages.
 
   isDisputed(key: string, sender: PlexusId): boolean {
-    const value = this.#table.find(key, sender);
+    const value = this.#disputes.isEmpty ? undefined : this.#table.find(key, sender);
     return value !== undefined && this.#disputes.has(value);
   }
 

@@ -62,7 +62,7 @@ export class SubscriberView<T> {
 
   /** In the order in which their last values arrived; sorted on demand, as in `TopicCache`. */
   get keys(): Iterable<string> {
-    const last = Array.from(this.#table.keys, (key) => this.all(key).at(-1) ?? []).flat();
+    const last = this.#table.lastValues();
     return last.sort((left, right) => left.arrival - right.arrival).map(({ key }) => key);
   }
 

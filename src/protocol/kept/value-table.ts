@@ -59,10 +59,6 @@ export class ValueTable<T> {
     return this.#byKey.size;
   }
 
-  get keys(): Iterable<string> {
-    return this.#byKey.keys();
-  }
-
   get senders(): ReadonlyMap<PlexusId | undefined, SenderValues<T>> {
     return this.#senders;
   }
@@ -70,6 +66,16 @@ export class ValueTable<T> {
   /** The values of stale senders, in the order in which they became stale. */
   get evictable(): ReadonlySet<HeldValue<T>> {
     return this.#evictable;
+  }
+
+  /** The last value of each key. */
+  lastValues(): HeldValue<T>[] {
+    const values: HeldValue<T>[] = [];
+    for (const entry of this.#byKey.values()) {
+      const last = entry instanceof SharedKey ? entry.values.at(-1) : entry;
+      if (last !== undefined) values.push(last);
+    }
+    return values;
   }
 
   all(key: string): readonly HeldValue<T>[] {
