@@ -27,8 +27,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "store-never-writes",
     check: showsCurrentValue,
-    code: "put(topic, key, { payload, fields }, id) {",
-    broken: "put(topic, key, { payload, fields }, id) { return Promise.resolve();",
+    code: "put(topic, key, value, copies) {",
+    broken: "put(topic, key, value, copies) { return Promise.resolve();",
   },
   {
     name: "order-by-arrival",
