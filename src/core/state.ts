@@ -375,7 +375,8 @@ export class State<T>
     if (stale) copy.stale = { reason: stale.reason, since: new Date(stale.sinceMs) };
     if (sentAtMs !== undefined) copy.sentAt = new Date(sentAtMs);
     if (senderName !== undefined) copy.senderName = senderName;
-    Object.defineProperty(copy, original, { value: entry });
+    // Configurable, so that a reactive proxy may wrap the value.
+    Object.defineProperty(copy, original, { value: entry, configurable: true });
     return Object.defineProperty(copy, "ageMs", ageProperty);
   }
 }

@@ -28,6 +28,9 @@ export interface Resources {
 /** A sender that has not described itself by then is hidden, and the subscribers' schema is used. */
 const descriptionWaitMs = 3_000;
 
+/** The statuses of the values that a new sender's value ends; see docs/network.md. */
+const reasonsOfSender = new Set(["closed", "connection-lost", "silent", "delayed", "restored"]);
+
 export class TypeHistory {
   readonly topic: string;
   readonly codec: PayloadFormat;
@@ -107,12 +110,12 @@ export class TypeHistory {
     const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, serial));
     let line = this.#lastLine;
     let source = this.#lastSource;
-    let isNewSource = false;
+    let isNewSource = source?.changes.at(-1)?.status === "withdrawn";
     if (!line || !source || source.key !== key || source.sender.id !== event.sender) {
       const found = this.#senderOf(event, serial);
       line = this.lines.get(key ?? found) ?? this.lines.addLine(key, found);
       source = sourceOf(line, found);
-      isNewSource = source === undefined;
+      isNewSource = source === undefined || source.changes.at(-1)?.status === "withdrawn";
       source ??= this.lines.addSource(line, found, timeMs);
       if (event.sequence !== undefined) {
         source.firstSequence ??= event.sequence + (role === "snapshot" ? 1 : 0);
@@ -317,9 +320,7 @@ export class TypeHistory {
       // The sender of a derived key may never report a status, and must not hide that the newer value
       // has become stale. A restarted sender replaces the stale value of its predecessor.
       const isReplaced =
-        status === "fresh"
-          ? source.isKeyDerived
-          : isNewSource && status !== "withdrawn" && status !== "replaced";
+        status === "fresh" ? source.isKeyDerived : isNewSource && reasonsOfSender.has(status);
       if (!isReplaced) continue;
       const change = { serial, timeMs: newer.lastMs, sinceMs: undefined, isImplied: true };
       this.#change(source, { ...change, status: "withdrawn" });

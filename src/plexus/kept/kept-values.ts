@@ -253,8 +253,10 @@ export class KeptValues implements ControlHandler {
       this.#lastSender = { ...originOfText(sender), text: sender };
     const { originHigh, originLow } = this.#lastSender;
     const label = { originHigh, originLow, sequence, hops: 0 };
-    // A reactant may get the impulse after the buffer has been reused.
-    const bytes = replica.hasReactants ? new Uint8Array(payload) : payload;
+    // A reactant may get the impulse after the buffer has been reused, and a codec may modify the
+    // bytes, which for an own value are those of the cache.
+    const needsCopy = replica.hasReactants || sender === this.#host.origin.text;
+    const bytes = needsCopy ? new Uint8Array(payload) : payload;
     const impulse = Impulse.ofBytes(neuron, bytes, undefined, label);
     let value: unknown;
     let fields: MessageFields | undefined;

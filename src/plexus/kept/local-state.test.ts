@@ -65,3 +65,31 @@ test("a message does not wait for a new state, and closing releases its sender",
   await hall.close();
   await expect(sent).resolves.toBeUndefined();
 });
+
+test("a codec that decodes in place does not change the value that its plexus keeps", async () => {
+  const flip = (bytes) => bytes.reverse();
+  const codec = {
+    name: "flipped",
+    encode: (text) => flip(new TextEncoder().encode(text)),
+    decode: (bytes) => new TextDecoder().decode(flip(bytes)),
+  };
+  const [hall, Word] = [openPlexus(), new Neuron("Word", home, codec, { keep: true })];
+  await hall.transmit(Word, "open");
+  for (let round = 0; round < 2; round++) {
+    using state = hall.state(Word);
+    await state.ready;
+    expect(state.get()).toBe("open");
+  }
+});
+
+test("an entry tells its age through a proxy that wraps nested objects, as Vue's does", async () => {
+  const reactive = (it) =>
+    typeof it === "object" && it !== null
+      ? new Proxy(it, { get: (...read) => reactive(Reflect.get(...read)) })
+      : it;
+  const hall = openPlexus();
+  await hall.transmit(Door, front);
+  const doors = hall.state(Door);
+  await doors.ready;
+  expect(reactive(doors.entry("front")).ageMs).toBeGreaterThanOrEqual(0);
+});

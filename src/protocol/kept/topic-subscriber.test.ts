@@ -268,3 +268,18 @@ test("all that a sender can repeat of its withdrawals may overtake the messages"
   }
   expect(following.view.keyCount).toBe(0);
 });
+
+test("a returning sender's values stay stale while a part of its snapshot is missing", () => {
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const beat = { kind: "beat", from: "x", intervalMs: 1_000 };
+  const told = { kind: "told", from: "x", to: ["me"], values: [], latest: 3, isLast: false };
+  following.handleMessage({ sender: "x", sequence: 0 }, 0);
+  following.put("a", 0, { sender: "x", sequence: 0 });
+  following.handleHeartbeat({ ...beat, latest: 0 }, 0);
+  for (const nowMs of [4_900, 5_000]) following.wake(nowMs);
+  following.handleHeartbeat({ ...beat, latest: 3 }, 6_000);
+  following.handleSnapshot({ ...told, after: 1, upTo: 2, alive: undefined }, 6_000);
+  expect(following.view.current("a").isStale).toBe(true);
+  following.handleSnapshot({ ...told, after: 0, upTo: 3, alive: [0], isLast: true }, 6_010);
+  expect(following.view.current("a").isStale).toBe(false);
+});

@@ -217,7 +217,8 @@ export class TopicSubscriber<T> {
     if (part.alive !== undefined) this.view.prune(id, part.alive, part.latest);
     if (gaps.hasLastingGap) this.#checkGap(sender, part.latest, nowMs);
     if (!liveness.isLate) ages.timelySnapshotArrived(part);
-    if (gaps.hasSnapshot) this.#confirm(sender);
+    // A part that is missing may have a withdrawal.
+    if (gaps.hasSnapshot && gaps.upTo >= part.latest) this.#confirm(sender);
     this.#initialSync?.handleSnapshot(id, { upTo: gaps.upTo, hadSnapshot }, nowMs);
     this.#checkInitialSync(nowMs);
   }

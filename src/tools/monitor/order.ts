@@ -26,10 +26,19 @@ export function placeValue<Value>(
   }
 }
 
+/** The reasons that concern a sender rather than one of its values. */
+const reasonsOfSender: ReadonlySet<StatusEvent["status"]> = new Set([
+  "closed",
+  "connection-lost",
+  "silent",
+  "delayed",
+  "restored",
+]);
+
 /**
  * Whether a value ends without an event when a new sender, such as the restarted program, sends a
- * newer one. A `replaced` value stays, because it is fresh again when the newer ones are withdrawn.
+ * newer one. The value of a running sender stays, and is current again when the newer ones are withdrawn.
  */
 export function yieldsToSuccessor(status: StatusEvent["status"]): boolean {
-  return status !== "fresh" && status !== "replaced";
+  return reasonsOfSender.has(status);
 }

@@ -73,9 +73,13 @@ class Site {
 
 /** The values that a log of lines or rows has for each sender, oldest first. */
 class Log {
-  #values: { sender: string; celsius: unknown; isStale: boolean }[] = [];
+  #values: { sender: string; celsius: unknown; isStale: boolean; hasClosed?: boolean }[] = [];
 
   set(sender: string, celsius: unknown, olderThan: string | undefined): void {
+    // A sender's first value also ends those of closed senders; see docs/network.md.
+    if (olderThan === undefined && !this.#values.some((each) => each.sender === sender)) {
+      this.#values = this.#values.filter(({ hasClosed }) => hasClosed !== true);
+    }
     this.setStatus(sender, "withdrawn");
     this.#values.push({ sender, celsius, isStale: false });
     if (olderThan !== undefined) this.move(sender, olderThan);
@@ -93,7 +97,10 @@ class Log {
 
   setStatus(sender: string, status: string): void {
     if (status === "withdrawn") this.#values = this.#values.filter((it) => it.sender !== sender);
-    for (const each of this.#values) if (each.sender === sender) each.isStale = status !== "fresh";
+    for (const each of this.#values.filter((it) => it.sender === sender)) {
+      each.isStale = status !== "fresh";
+      each.hasClosed = status.includes("closed");
+    }
   }
 
   /** By the table in docs/kept.md. @param senderCount A value that is still missing may change it. */
@@ -108,10 +115,18 @@ class Log {
 function logOfEcho(lines: readonly string[]): Log {
   const log = new Log();
   for (const line of lines) {
-    const { id, sender = id.split("-")[0], event, value, stale, olderThan } = JSON.parse(line);
+    const {
+      id,
+      sender = id.split("-")[0],
+      event,
+      value,
+      stale,
+      reason,
+      olderThan,
+    } = JSON.parse(line);
     if (event === undefined) log.set(sender, value.celsius, olderThan);
     else if (olderThan !== undefined) log.move(sender, olderThan);
-    log.setStatus(sender, event ?? (stale ? "stale" : "fresh"));
+    log.setStatus(sender, stale?.reason ?? event ?? "fresh");
   }
   return log;
 }
@@ -267,6 +282,38 @@ const cases: readonly {
       await older.plexus.flush();
       await agree("4");
       newer.withdraw();
+    },
+    expected: "none",
+  },
+  {
+    name: "a marked value is current again when the newer one is withdrawn",
+    neuron: Reading,
+    async run(site, agree) {
+      const [panel, schedule] = [await site.start("panel"), await site.start("schedule")];
+      await schedule.set(20);
+      schedule.plexus.markStale(site.neuron, "A");
+      await agree("20 stale");
+      await panel.set(4);
+      await agree("4");
+      panel.withdraw();
+    },
+    expected: "20 stale",
+  },
+  {
+    name: "a publisher that has withdrawn before replaces a closed one, and withdraws again",
+    neuron: Reading,
+    async run(site, agree) {
+      const [panel, schedule] = [await site.start("panel"), await site.start("schedule")];
+      await panel.set(1);
+      await agree("1");
+      panel.withdraw();
+      await schedule.set(20);
+      await agree("20");
+      await schedule.plexus.close();
+      await agree("20 stale");
+      await panel.set(4);
+      await agree("4");
+      panel.withdraw();
     },
     expected: "none",
   },
