@@ -9,7 +9,7 @@ import type { Doubts, ValueDetails } from "../../protocol/kept/viewed-value.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
 import { type KeptSubscriber, ReportedValue, reportedValueOf } from "./kept-subscriber.ts";
-import { type OrderedValues, placeValue, yieldsToSuccessor } from "./order.ts";
+import { concernsSender, type OrderedValues, placeValue } from "./order.ts";
 import { rawNeuron } from "./raw-neuron.ts";
 import type { TopicTable } from "./topic-table.ts";
 
@@ -38,7 +38,7 @@ class Reported {
   isConfirmed = false;
   /** Since when the state has disagreed with an unconfirmed value. */
   disputedMs: number | undefined;
-  /** True if consumers have dropped it without an event; see `yieldsToSuccessor`. */
+  /** True if consumers have dropped it without an event; see `concernsSender`. */
   hasYielded = false;
   /** The state forgets it with the sender's last value. */
   senderName: string | undefined;
@@ -186,7 +186,7 @@ export class KeptTopic {
     if (before !== undefined) return reported;
     for (const older of bySender.values()) {
       if (older === reported) break;
-      older.hasYielded = yieldsToSuccessor(older.status);
+      older.hasYielded = concernsSender(older.status);
     }
     return reported;
   }

@@ -26,7 +26,6 @@ export function placeValue<Value>(
   }
 }
 
-/** The reasons that concern a sender rather than one of its values. */
 const reasonsOfSender: ReadonlySet<StatusEvent["status"]> = new Set([
   "closed",
   "connection-lost",
@@ -36,9 +35,9 @@ const reasonsOfSender: ReadonlySet<StatusEvent["status"]> = new Set([
 ]);
 
 /**
- * Whether a value ends without an event when a new sender, such as the restarted program, sends a
- * newer one. The value of a running sender stays, and is current again when the newer ones are withdrawn.
+ * Whether a status says that the sender is gone. Such a value ends without an event when a new sender,
+ * such as the restarted program, sends a newer one. That of a running sender stays.
  */
-export function yieldsToSuccessor(status: StatusEvent["status"]): boolean {
+export function concernsSender(status: StatusEvent["status"]): boolean {
   return reasonsOfSender.has(status);
 }

@@ -7,7 +7,7 @@ import type {
   StatusEvent,
   TypeEvent,
 } from "../monitor/events.ts";
-import { type OrderedValues, placeValue, yieldsToSuccessor } from "../monitor/order.ts";
+import { concernsSender, type OrderedValues, placeValue } from "../monitor/order.ts";
 
 const valuesMax = 200_000;
 const bytesMax = 128 * 1024 * 1024;
@@ -152,7 +152,7 @@ export class Moment {
     for (const [sender, { stale }] of topic.values.get(key) ?? []) {
       if (sender === successor) isOlder = false;
       if (stale === undefined) continue;
-      if (isOlder && yieldsToSuccessor(stale.status)) this.#remove(topic, key, sender);
+      if (isOlder && concernsSender(stale.status)) this.#remove(topic, key, sender);
       else topic.staleKeys.add(key);
     }
   }

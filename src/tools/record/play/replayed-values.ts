@@ -3,6 +3,7 @@ import type { Impulse } from "../../../core/impulse.ts";
 import type { Neuron } from "../../../core/neuron.ts";
 import { nextVersion } from "../../../plexus/kept/next-version.ts";
 import type { StatusEvent } from "../../monitor/events.ts";
+import { concernsSender } from "../../monitor/order.ts";
 import type { ReplayedSender, Value } from "./replayed-sender.ts";
 
 type Status = Exclude<StatusEvent["status"], "withdrawn">;
@@ -80,7 +81,7 @@ export class ReplayedValues {
     for (const older of values.byKey.get(cacheKey) ?? []) {
       if (older === held) break;
       // As in a state, the value of a restarted program replaces that of its predecessor.
-      if (isOfSender(older.status)) this.#withdraw(values, older);
+      if (concernsSender(older.status)) this.#withdraw(values, older);
     }
     this.#countFresh(sender, 1);
     if (value.key !== undefined) values.hasRecordedKeys = true;
@@ -185,7 +186,9 @@ export class ReplayedValues {
     for (const each of newer) {
       const kept = each.sender.keptPayload(each.topic, each.cacheKey);
       if (kept === undefined || each.sender.isClosed) continue;
-      this.#publishLater(each.sender, this.#store(each, kept, this.#nextVersion()));
+      // The versions stay close, or equal ages would seem to show a wrong clock, and reverse the order.
+      this.#lastVersion = Math.max(this.#lastVersion, each.version + 2);
+      this.#publishLater(each.sender, this.#store(each, kept, each.version + 2));
       // Before the older value, so that no state takes that for the current one meanwhile.
       this.#publish(each.sender);
     }
@@ -255,11 +258,6 @@ export class ReplayedValues {
   }
 }
 
-/** True if the status is that of the sender, and so holds for all its values. */
-function isOfSender(status: StatusEvent["status"]): boolean {
-  return ["closed", "connection-lost", "silent", "delayed", "restored"].includes(status);
-}
-
 /** The values that a status event is about. Without a key, it names the sender's last value. */
 function concerned(
   values: TopicValues,
@@ -270,8 +268,8 @@ function concerned(
   if (key !== undefined)
     return values.byKey.get(key)?.filter((each) => each.sender === sender) ?? [];
   const keyless = [...(values.keyless.get(sender) ?? [])];
-  if (status === "fresh") return keyless.filter((each) => isOfSender(each.status));
-  if (isOfSender(status)) return keyless.filter((each) => each.status === "fresh");
+  if (status === "fresh") return keyless.filter((each) => concernsSender(each.status));
+  if (concernsSender(status)) return keyless.filter((each) => each.status === "fresh");
   // Multicast may have left keys out. Such values are withdrawn when their keys have been fetched.
   return status === "withdrawn" && values.hasRecordedKeys ? keyless : keyless.slice(-1);
 }
