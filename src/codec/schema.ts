@@ -34,3 +34,30 @@ export interface Obstacle {
    */
   readonly change?: "unit" | "default" | "field" | "key";
 }
+
+/** A schema as a plexus announces it. */
+export interface SchemaText {
+  /** The language of `text`: `json-schema`, `avro`, `protobuf` or `capnp`. */
+  readonly notation: string;
+  /** Empty if the text is too long to send, but `descriptorSet` fits. */
+  readonly text: string;
+  /** For `protobuf`: the full name of the message. */
+  readonly typeName?: string | undefined;
+  /** For `protobuf`, from plexo 0.3 on: a `FileDescriptorSet`, in base64. */
+  readonly descriptorSet?: string | undefined;
+}
+
+/**
+ * @internal What a reader makes of the values of a writer with another schema.
+ *
+ * - `compatible`: it gets each value right, or its codec refuses the value.
+ * - `mismatch`: it is certain that it can get a wrong value without an error.
+ * - `doubtful`: the schemas do not decide that.
+ */
+export type SchemaVerdict = {
+  /** Decodes the writer's payloads, if the reader's own `decode` cannot, as with Avro. @throws {CodecError} */
+  readonly decode?: ((bytes: Uint8Array) => unknown) | undefined;
+} & (
+  | { readonly kind: "compatible" }
+  | { readonly kind: "mismatch" | "doubtful"; readonly obstacle: Obstacle }
+);

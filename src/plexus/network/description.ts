@@ -3,12 +3,15 @@
  * validation.
  */
 
+import type { SchemaText } from "../../codec/schema.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";
 import { readObject } from "../control/json-object.ts";
 import type { Trouble } from "./trouble-log.ts";
+
+export type { SchemaText };
 
 export type Description =
   | NodeDescription
@@ -184,18 +187,6 @@ interface SchemaDescription extends SchemaText {
   readonly failure?: SchemaText | undefined;
   /** Present with `failure`, which only those may see who may see the reply type. */
   readonly answerTopic?: string | undefined;
-}
-
-/** A schema as a plexus announces it. */
-export interface SchemaText {
-  /** The language of `text`: `json-schema`, `avro`, `protobuf` or `capnp`. */
-  readonly notation: string;
-  /** Empty if the text is too long to send, but `descriptorSet` fits. */
-  readonly text: string;
-  /** For `protobuf`: the full name of the message. */
-  readonly typeName?: string | undefined;
-  /** For `protobuf`, from plexo 0.3 on: a `FileDescriptorSet`, in base64. */
-  readonly descriptorSet?: string | undefined;
 }
 
 type Check = (value: unknown) => boolean;
