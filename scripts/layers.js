@@ -73,7 +73,7 @@ const forbidden = [
     because: "A plexus is a ganglion, but knows no transport.",
   },
   {
-    from: ["plexus/control/", "plexus/kept/", "plexus/network/"],
+    from: ["plexus/control/", "plexus/kept/", "plexus/network/", "plexus/schemas/"],
     to: [...requests, "plexus/plexus.ts", "plexus/control-services.ts"],
     because: "Features register a handler with the ControlRouter.",
   },
@@ -85,7 +85,7 @@ const forbidden = [
   {
     from: ["plexus/control/", "plexus/kept/", ...requests],
     to: ["plexus/network/"],
-    because: "Nothing but the plexus itself builds on the network description.",
+    because: "Nothing but the plexus and its table of schemas builds on the network description.",
   },
   {
     from: requests,
@@ -101,7 +101,13 @@ const forbidden = [
   },
   {
     from: ["plexus/", "ganglion/", "core/", "!ganglion/pair/warm-up.ts"],
-    to: ["codec/", "!codec/codec.ts", "!codec/schema.ts", "!codec/optional-package.ts"],
+    to: [
+      "codec/",
+      "!codec/codec.ts",
+      "!codec/schema.ts",
+      "!codec/optional-package.ts",
+      "!codec/schema-verdict.ts",
+    ],
     because: "Routing and transports know the Codec interface, but no format.",
   },
 ];

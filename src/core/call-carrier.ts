@@ -61,8 +61,13 @@ export interface CarrierHost<S> {
 
 /** A copy of the impulse with another call mark. */
 export function withCallMark(impulse: Impulse, call: Uint8Array): Impulse {
-  const { neuron, topic, bytes, source, label, trace, sentAtMs } = impulse;
-  return Impulse.ofBytes(neuron ?? topic, bytes, source, label, { trace, sentAtMs, call });
+  const { neuron, topic, bytes, source, label, trace, sentAtMs, schemaId } = impulse;
+  return Impulse.ofBytes(neuron ?? topic, bytes, source, label, {
+    trace,
+    sentAtMs,
+    call,
+    schemaId,
+  });
 }
 
 /**

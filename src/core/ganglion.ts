@@ -1,5 +1,6 @@
 /** The `Ganglion` interface, which every transport implements, and its interfaces to a plexus. */
 
+import type { SchemaText } from "../codec/schema.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
 import type { Wait } from "../util/waiting/wait.ts";
@@ -10,6 +11,7 @@ import type { Requests } from "./native-requests.ts";
 import type { Neuron } from "./neuron.ts";
 import type { Patience } from "./queue.ts";
 import type { RawReactant, Reactant, ReactOptions } from "./reactant.ts";
+import type { SchemaJudge } from "./schema-check.ts";
 import type { Counts, Stats } from "./stats.ts";
 import type { Subscription } from "./subscription.ts";
 import type { Talk } from "./talk.ts";
@@ -295,6 +297,10 @@ export interface Junction {
   senderFor?(from: Ganglion): LocalSender;
   /** @internal False if the plexus wants the topic only because it forwards everything (`>`). */
   asksFor?(topic: string): boolean;
+  /** @internal */
+  loadSchemaJudge?(): Promise<SchemaJudge> | undefined;
+  /** @internal The schema of an outgoing message, to store with it; undefined if it is withheld or unknown. */
+  schemaToStore?(impulse: Impulse): SchemaText | Promise<SchemaText | undefined> | undefined;
 }
 
 /** Delivers every message of a topic to the states, until the subscription ends. */

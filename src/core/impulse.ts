@@ -3,6 +3,7 @@
  */
 
 import type { Codec } from "../codec/codec.ts";
+import type { Obstacle } from "../codec/schema.ts";
 import { wrongArgument } from "../util/checks/arguments.ts";
 import { encoding } from "../util/encoding-context.ts";
 import { CodecError } from "../util/errors.ts";
@@ -12,6 +13,7 @@ import type { Delivery, Receipt } from "./delivery.ts";
 import type { Ganglion } from "./ganglion.ts";
 import type { ImpulseId, Label } from "./impulse-id.ts";
 import type { Neuron } from "./neuron.ts";
+import { schemaIdOf } from "./schema-identity.ts";
 import type { TraceContext } from "./trace-context.ts";
 
 /** Optional metadata that the sender attaches to a message. */
@@ -27,8 +29,14 @@ interface SenderMetadata {
   readonly staleAfterMs?: number | undefined;
   /** @internal Orders the values of one key among senders; see `protocol/kept/version.ts`. */
   readonly version?: number | undefined;
+  /** @internal Names the schema with which the payload was encoded. */
+  readonly schemaId?: string | undefined;
+  /** @internal See `MessageFields`. */
+  readonly unknownFields?: Uint8Array | undefined;
   /** @internal All of the above as wire fields, if they have been encoded already. */
   readonly fields?: Uint8Array | undefined;
+  /** @internal What its reader has found; see `Impulse.mismatch`. */
+  readonly mismatch?: Obstacle | undefined;
 }
 
 /** What a transport knows about an incoming message besides its payload and id. */
@@ -176,6 +184,49 @@ export class Impulse<T = unknown> {
     return this.marks?.version;
   }
 
+  /** @internal Undefined if the sender's codec has no schema, or a transport has not carried the id. */
+  get schemaId(): string | undefined {
+    const neuron = this.sentNeuron;
+    return neuron === undefined ? this.marks?.schemaId : schemaIdOf(neuron);
+  }
+
+  /**
+   * Set if the sender's schema gives the value another meaning than the handler's neuron does, as with
+   * another unit. The value is then wrong; see `NeuronOptions.mismatch`.
+   */
+  get mismatch(): Obstacle | undefined {
+    return this.marks?.mismatch;
+  }
+
+  /** @internal */
+  get unknownFields(): Uint8Array | undefined {
+    return this.marks?.unknownFields;
+  }
+
+  /** @internal Whether it has any wire field apart from its schema id. */
+  get hasMarks(): boolean {
+    return this.marks !== undefined && hasMarks(this.marks);
+  }
+
+  /** @internal A copy that owns its bytes, for a reader that gets it later, or has found a mismatch. */
+  copy(mismatch?: Obstacle): Impulse<T> {
+    const { trace, sentAtMs, call, key, staleAfterMs, version, schemaId } = this;
+    const { delivery, receipt, isRequest, isReplayed, isBacklog } = this;
+    const marks = { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, mismatch };
+    const metadata = { ...marks, delivery, receipt, isRequest, isReplayed, isBacklog };
+    const bytes = this.knownBytes && new Uint8Array(this.knownBytes);
+    const copy: Impulse<T> = new ImpulseWithMetadata(
+      this.address,
+      this.source,
+      this.label,
+      bytes,
+      metadata,
+    );
+    copy.value = this.value;
+    copy.state = this.state;
+    return copy;
+  }
+
   /** @internal See `fieldsOf`. */
   get encodedFields(): Uint8Array | undefined {
     return this.marks?.fields;
@@ -183,7 +234,9 @@ export class Impulse<T = unknown> {
 
   /** @internal Attaches metadata to a message that is sent locally. */
   mark(marks: SenderMetadata): void {
-    this.marks = marks;
+    // The schema id belongs to the bytes, so later marks do not remove it.
+    const schemaId = marks.schemaId ?? this.marks?.schemaId;
+    this.marks = schemaId === marks.schemaId ? marks : { ...marks, schemaId };
   }
 
   /** Delivery details, if the message came from a persistent stream (JetStream). */
@@ -297,6 +350,12 @@ export class Impulse<T = unknown> {
     return (this.state & states.sentValue) !== 0;
   }
 
+  /** @internal The neuron of a local sender, if the impulse holds its original value. */
+  get sentNeuron(): Neuron<T> | undefined {
+    // "as": such an impulse comes from `ofValue`.
+    return (this.state & states.sentValue) === 0 ? undefined : (this.address as Neuron<T>);
+  }
+
   /** @internal True if encoding has shown that receivers decode another value than `sentValue`. */
   get isConverted(): boolean {
     return (this.state & states.converted) !== 0;
@@ -372,7 +431,7 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
     address: Neuron<T> | string,
     source: Ganglion | undefined,
     label: Label | undefined,
-    bytes: Uint8Array,
+    bytes: Uint8Array | undefined,
     metadata: ArrivalMetadata,
   ) {
     super(address, source, label, bytes, undefined, (metadata.audience ?? 0) << audienceShift);
@@ -403,6 +462,22 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
     return this.#metadata.version;
   }
 
+  override get schemaId(): string | undefined {
+    return this.#metadata.schemaId;
+  }
+
+  override get mismatch(): Obstacle | undefined {
+    return this.#metadata.mismatch;
+  }
+
+  override get unknownFields(): Uint8Array | undefined {
+    return this.#metadata.unknownFields;
+  }
+
+  override get hasMarks(): boolean {
+    return hasMarks(this.#metadata);
+  }
+
   override get isReplayed(): boolean {
     return this.#metadata.isReplayed === true;
   }
@@ -422,6 +497,13 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
   override get isRequest(): boolean {
     return this.#metadata.isRequest === true;
   }
+}
+
+function hasMarks(marks: SenderMetadata): boolean {
+  const { trace, sentAtMs, call, key, staleAfterMs, version, unknownFields } = marks;
+  return (
+    (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version ?? unknownFields) !== undefined
+  );
 }
 
 /** Bits of an impulse's state. */

@@ -146,6 +146,8 @@ export interface OtherIncident extends IncidentBase {
     | "loopback-only"
     | "name-shortened"
     | "undeclared-member"
+    | "schema-mismatch"
+    | "schema-unchecked"
     | "commands-doubled"
     | "readings-doubled"
     | "readings-withheld"

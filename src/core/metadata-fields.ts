@@ -4,30 +4,27 @@
  */
 
 import { encodeFields, type MessageFields } from "../protocol/compact/fields.ts";
+import { IdOnlyFields, idFieldsOf } from "../protocol/schema-id.ts";
 import type { ArrivalMetadata, Impulse } from "./impulse.ts";
 import { traceContextOf } from "./trace-context.ts";
 
 /** The largest timestamp that a Date can hold. */
 const dateMsMax = 8.64e15;
 
-/** Returns undefined if there is no metadata, as for most messages. */
+/** Returns undefined if there is no metadata. */
 export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
-  const { trace, sentAtMs, call, key, staleAfterMs, version } = impulse;
-  if ((trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined) return undefined;
+  const { schemaId } = impulse;
+  if (!impulse.hasMarks) return schemaId === undefined ? undefined : idFieldsOf(schemaId).encoded;
+  const { trace, sentAtMs, call, key, staleAfterMs, version, unknownFields } = impulse;
   return (
-    impulse.encodedFields ?? encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs, version })
+    impulse.encodedFields ??
+    encodeFields({ ...trace, sentAtMs, call, key, staleAfterMs, version, schemaId, unknownFields })
   );
 }
 
-export function metadataOf({
-  traceparent,
-  tracestate,
-  sentAtMs,
-  call,
-  key,
-  staleAfterMs,
-  version,
-}: MessageFields): ArrivalMetadata {
+export function metadataOf(fields: MessageFields): ArrivalMetadata {
+  if (fields instanceof IdOnlyFields) return fields;
+  const { traceparent, tracestate, sentAtMs, call, key, staleAfterMs, version } = fields;
   const isDate = sentAtMs !== undefined && sentAtMs <= dateMsMax;
   return {
     trace: traceContextOf(traceparent, tracestate),
@@ -36,5 +33,7 @@ export function metadataOf({
     key,
     staleAfterMs,
     version,
+    schemaId: fields.schemaId,
+    unknownFields: fields.unknownFields,
   };
 }

@@ -2,11 +2,13 @@
 
 import type { Codec } from "../codec/codec.ts";
 import { checkNotFromOtherCopy, hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
+import { checkChoice } from "../util/checks/choice.ts";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { checkRange } from "../util/checks/ranges.ts";
 import { UsageError } from "../util/errors.ts";
 import { reportUnhandled } from "./incident.ts";
 import { Namespace } from "./namespace.ts";
+import type { SchemaIdentity } from "./schema-identity.ts";
 import type { Synapse, SynapseOwner } from "./synapse.ts";
 import { checkTopic, checkTopicPart } from "./topic.ts";
 
@@ -48,6 +50,12 @@ export interface NeuronOptions<T> {
    * `Impulse.key`), and calls `keep` only for values that arrive without one.
    */
   readonly usesSentKeys?: boolean | undefined;
+  /**
+   * What happens to a message whose sender's schema gives it another meaning, as with another unit.
+   * By default, handlers get it with `impulse.mismatch`, and a state has it as stale. `refuse` makes it
+   * undecodable. `accept` compares no schemas.
+   */
+  readonly mismatch?: "refuse" | "accept" | undefined;
 }
 
 const neuronOptionTable: OptionTable<NeuronOptions<never>> = {
@@ -55,6 +63,7 @@ const neuronOptionTable: OptionTable<NeuronOptions<never>> = {
   durable: "a boolean",
   staleAfterMs: "a number",
   usesSentKeys: "a boolean",
+  mismatch: "a string",
 };
 
 /** By topic, the durable neuron that this process has created; undefined if it has several. */
@@ -93,6 +102,10 @@ export class Neuron<T = unknown> {
   readonly staleAfterMs: number | undefined;
   /** @internal True if its `keep` is only a fallback, so that it cannot give a sender its keys. */
   readonly usesSentKeys: boolean;
+  /** @internal See `NeuronOptions`. */
+  readonly mismatch: NeuronOptions<never>["mismatch"];
+  /** @internal Set by `schemaIdOf`. */
+  identity: SchemaIdentity | undefined;
   /** The field that holds the key, if `keep` names one. */
   readonly keyField: string | undefined;
   // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
@@ -127,6 +140,7 @@ export class Neuron<T = unknown> {
     this.isDurable = durable;
     this.staleAfterMs = staleAfterMs;
     this.usesSentKeys = usesSentKeys;
+    this.mismatch = options.mismatch;
     this.isKept = keep !== undefined && keep !== false;
     this.keyField = typeof keep === "string" ? keep : undefined;
     if (typeof keep === "string") this.#keyOf = (value) => keyInField(value, keep, this.name);
@@ -245,7 +259,8 @@ function checkNeuronOptions<T>(options: NeuronOptions<T>): void {
   const given = (options as typeof options | null)?.keep;
   const isOther = typeof given === "boolean" || (typeof given === "string" && given !== "");
   checkOptions("Neuron", isOther ? { ...options, keep: undefined } : options, neuronOptionTable);
-  const { keep, durable, staleAfterMs, usesSentKeys } = options;
+  const { keep, durable, staleAfterMs, usesSentKeys, mismatch } = options;
+  if (mismatch !== undefined) checkChoice("mismatch", mismatch, ["refuse", "accept"]);
   if (staleAfterMs !== undefined) {
     checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
   }

@@ -1,15 +1,22 @@
 /** The local subscribers (receptors) of one topic in one ganglion, and delivery to them. */
 
 import type { Codec } from "../codec/codec.ts";
+import { HeldActions, heldBytesMax } from "../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
+import { noRoomError } from "./delivery.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason } from "./incident.ts";
+import type { Neuron } from "./neuron.ts";
 import type { Patience } from "./queue.ts";
 import type { DeliveryRecorder, Receptor } from "./receptor.ts";
+import type { SchemaCheck } from "./schema-check.ts";
+import { isOtherSchema } from "./schema-identity.ts";
 import { Counters } from "./stats.ts";
 
 // Shared by all topics, because an empty list per topic would make every message touch more memory.
 const none: readonly Receptor[] = [];
+/** The estimated memory of a held message, apart from its payload. */
+const heldOverheadBytes = 1_024;
 
 /**
  * Counts the outcome of each delivery. `Synapse`, the only direct subclass, reports the failures.
@@ -67,6 +74,8 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   abstract reactantFailed(cause: unknown, impulse?: Impulse): void;
   abstract dropped(reason: DropReason, count?: number, cause?: unknown): void;
   abstract unreadable(impulse: Impulse, cause: unknown): void;
+  /** Undefined if the neuron reads a message with this schema id as it is. */
+  abstract checkOf(neuron: Neuron, id: string | undefined): SchemaCheck | undefined;
 
   /**
    * Passes `impulse` to each receptor, in subscription order. If decoding fails, raw receptors
@@ -77,7 +86,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     const sole = this.sole;
     if (sole === undefined) return this.transduceToAll(impulse, patience);
     impulse.claim();
-    if (sole.neuron !== undefined && impulse.holdsSentValue) {
+    if (sole.neuron !== undefined && sole.neuron === impulse.sentNeuron) {
       return sole.take(impulse.sentValue, impulse, this, patience);
     }
     return this.transduceTo(sole, impulse, patience);
@@ -96,16 +105,59 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   }
 
   private transduceTo(receptor: Receptor, impulse: Impulse, patience: Patience | undefined): Wait {
+    if (needsCheck(receptor, impulse)) return this.transduceChecked(receptor, impulse, patience);
+    return this.decodeFor(receptor, impulse, patience, undefined);
+  }
+
+  private decodeFor(
+    receptor: Receptor,
+    impulse: Impulse,
+    patience: Patience | undefined,
+    check: SchemaCheck | undefined,
+  ): Wait {
     const { neuron } = receptor;
     let input: unknown;
     try {
-      input = neuron === undefined ? impulse.bytes : impulse.valueBy(neuron);
+      if (neuron === undefined) input = impulse.bytes;
+      else input = check === undefined ? impulse.valueBy(neuron) : check.read(neuron, impulse);
     } catch (cause) {
       this.unreadable(impulse, cause);
       receptor.missed?.(impulse, cause);
       return undefined;
     }
-    return receptor.take(input, impulse, this, patience);
+    const mismatch = check?.mismatch;
+    return receptor.take(input, mismatch ? impulse.copy(mismatch) : impulse, this, patience);
+  }
+
+  /** A message with an unknown schema waits for the verdict, and those after it wait for their turn. */
+  private transduceChecked(
+    receptor: Receptor,
+    impulse: Impulse,
+    patience: Patience | undefined,
+  ): Wait {
+    const check = receptor.neuron && this.checkOf(receptor.neuron, impulse.schemaId);
+    const verdict = check?.wait(impulse);
+    if (verdict === undefined && receptor.held?.idle === undefined) {
+      return this.decodeFor(receptor, impulse, patience, check);
+    }
+    const held = (receptor.held ??= new HeldActions());
+    const copy = impulse.copy();
+    const { receipt } = copy;
+    receipt?.hold();
+    this.queueDepth += 1;
+    const delivered = held.add(verdict, heldOverheadBytes + copy.heldByteCount, () => {
+      this.queueDepth -= 1;
+      const isRecalled = receipt?.isRecalled === true;
+      if (isRecalled) receipt.failed(noRoomError("closed"));
+      const wait = isRecalled ? undefined : this.decodeFor(receptor, copy, patience, check);
+      receipt?.release();
+      return wait;
+    });
+    const mayBlock =
+      copy.holdsSentValue || held.waitingCount === 0 || held.byteCount > heldBytesMax;
+    // A connection must go on reading, because the schema comes that way. Until it has been requested,
+    // the sender gets no confirmation, and so does not end.
+    return mayBlock ? delivered : check?.requested;
   }
 
   private transduceToAll(
@@ -114,7 +166,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     receptors = this.receptors,
   ): Wait {
     if (receptors.length > 0) impulse.claim();
-    const { holdsSentValue, sentValue } = impulse;
+    const { sentNeuron, sentValue } = impulse;
     let wait: Wait;
     let failed: Codec<unknown> | "bytes" | undefined;
     let failure: unknown;
@@ -123,7 +175,11 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       const receptor = receptors[index] as Receptor;
       const neuron = receptor.neuron;
       let input = sentValue;
-      if (neuron === undefined || !holdsSentValue) {
+      if (neuron === undefined || neuron !== sentNeuron) {
+        if (needsCheck(receptor, impulse)) {
+          wait = joinWaits(wait, this.transduceChecked(receptor, impulse, patience));
+          continue;
+        }
         const wanted = neuron?.codec ?? "bytes";
         if (wanted === failed) {
           receptor.missed?.(impulse, failure);
@@ -144,4 +200,9 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     }
     return wait;
   }
+}
+
+function needsCheck({ neuron, held }: Receptor, impulse: Impulse): boolean {
+  if (neuron === undefined) return false;
+  return held?.idle !== undefined || isOtherSchema(neuron, impulse.schemaId);
 }

@@ -6,6 +6,7 @@
 import { type AsyncContext, captureContext } from "../io/async-context.ts";
 import { checkCount } from "../util/checks/ranges.ts";
 import { ClosedError } from "../util/errors.ts";
+import type { HeldActions } from "../util/waiting/held-actions.ts";
 import { checkStackRoom } from "../util/waiting/stack-room.ts";
 import { isThenable } from "../util/waiting/thenable.ts";
 import type { Wait } from "../util/waiting/wait.ts";
@@ -74,6 +75,8 @@ export class Receptor {
   /** How many of the promises that the reactant returned have settled. */
   settledCount = 0;
   role: Role = roles.handler;
+  /** The messages that wait for the comparison of a schema, before they are decoded. */
+  held: HeldActions | undefined;
 
   constructor(
     neuron: Neuron | undefined,
@@ -188,6 +191,8 @@ export class Receptor {
 
   /** Resolves when no call is running and no message is queued. */
   idle(): Promise<void> {
+    const holding = this.#closed ? undefined : this.held?.idle;
+    if (holding !== undefined) return holding.then(() => this.idle());
     if (this.#isIdle) return Promise.resolve();
     return new Promise((resolve) => {
       this.needsAfterCall = true;

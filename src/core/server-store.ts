@@ -1,4 +1,5 @@
 /** The interface to a server that stores the last value of each key, such as a NATS bucket. */
+import type { SchemaText } from "../codec/schema.ts";
 import type { Impulse } from "./impulse.ts";
 
 /** @internal Receives what a server has stored for one topic, in the order in which it was stored. */
@@ -43,4 +44,6 @@ export interface ServerStore {
   delete(topic: string, key: string): Promise<void>;
   /** Reports the stored values of a topic and then each change, also across reconnects. */
   watch(topic: string, watcher: StoreWatcher): StoreWatch;
+  /** Reads a schema that was stored with the messages of a topic. Never rejects. */
+  schemaOf?(topic: string, id: string): Promise<SchemaText | undefined>;
 }

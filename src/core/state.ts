@@ -27,6 +27,8 @@ export type StaleReason =
   | "replaced"
   /** A newer value has arrived that this program's codec or schema refuses. */
   | "unreadable"
+  /** Its sender's schema gives it another meaning, such as another unit, so it is wrong here. */
+  | "mismatch"
   /** Its sender has made a later change that does not arrive, and may have replaced it. */
   | "missed"
   /** It comes from a NATS server, and its sender has not been seen. */

@@ -1,5 +1,6 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 
+import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { encoding, type Path } from "../util/encoding-context.ts";
 import { audiences, describeDelivery } from "./delivery.ts";
 import type { Ganglion } from "./ganglion.ts";
@@ -15,6 +16,8 @@ import {
 import { type DropReason, dropIncident, failureIncident, type Incident } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
 import { ReceptorSet } from "./receptor-set.ts";
+import { SchemaCheck, type SchemaJudge } from "./schema-check.ts";
+import { isOtherSchema } from "./schema-identity.ts";
 
 /** The part of a ganglion that its synapses use. */
 export interface SynapseOwner {
@@ -22,6 +25,8 @@ export interface SynapseOwner {
   /** Limits the total number of duplicate windows of the ganglion's synapses. */
   readonly repeatWindows: DuplicateWindowPool;
   report(incident: Incident): void;
+  /** Undefined without a plexus. */
+  loadSchemaJudge?(): Promise<SchemaJudge> | undefined;
 }
 
 /** No message has this number. */
@@ -29,6 +34,8 @@ const noSequence = -1;
 
 /** How many undeclared members of one topic are reported. */
 const undeclaredMax = 100;
+/** With how many other schemas of one topic a codec remembers its comparison. */
+const checksMax = 256;
 
 /**
  * One object holds all the per-topic state that a message needs, hence the chain of base classes.
@@ -59,6 +66,8 @@ export class Synapse extends ReceptorSet {
   otherCodecs: Set<Neuron["codec"]> | undefined;
   /** The names of the undeclared members that were reported. */
   #undeclared: Set<unknown> | undefined;
+  /** By the reader's codec, and by the id of the other schema. */
+  #checks: WeakMap<object, Map<string, SchemaCheck>> | undefined;
 
   constructor(topic: string, neuron: Neuron | undefined, owner: SynapseOwner) {
     super();
@@ -114,6 +123,24 @@ export class Synapse extends ReceptorSet {
       "recorders get such members, unless the codec has the option stripUndeclared";
     // Later, so that a message that a listener transmits cannot overtake this one.
     void Promise.resolve().then(() => this.#report({ kind: "undeclared-member", message }));
+  }
+
+  override checkOf(neuron: Neuron, id: string | undefined): SchemaCheck | undefined {
+    if (!isOtherSchema(neuron, id)) return undefined;
+    const { codec } = neuron;
+    this.#checks ??= new WeakMap();
+    const byId = this.#checks.get(codec) ?? new Map<string, SchemaCheck>();
+    const known = byId.get(id);
+    if (known !== undefined) return known;
+    const owner = {
+      topic: this.topic,
+      loadJudge: () => this.owner.loadSchemaJudge?.(),
+      report: (incident: Incident) => this.#report(incident),
+    };
+    const check = new SchemaCheck(owner, codec, id);
+    this.#checks.set(codec, byId.set(id, check));
+    evictOldest(byId, checksMax);
+    return check;
   }
 
   /**

@@ -31,6 +31,7 @@ import { checkNeuron, Neuron, topicOf } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import type { RawReactant, Reactant, ReactOptions } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
+import type { SchemaJudge } from "../core/schema-check.ts";
 import { Counters, type Counts, type Stats, totalOf } from "../core/stats.ts";
 import type { Subscription } from "../core/subscription.ts";
 import type { Synapse } from "../core/synapse.ts";
@@ -422,6 +423,11 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       this.junction?.left(this);
       this.junction = undefined;
     }
+  }
+
+  /** @internal */
+  loadSchemaJudge(): Promise<SchemaJudge> | undefined {
+    return this.junction?.loadSchemaJudge?.();
   }
 
   // Hooks for subclasses.

@@ -16,8 +16,10 @@ import { closeWithin, handlersEndMs } from "../core/linger.ts";
 import type { Requests } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
+import { identityOf } from "../core/schema-identity.ts";
 import type { Talk } from "../core/talk.ts";
 import { checkTopicPart, type TopicPattern } from "../core/topic.ts";
+import { isCopy } from "../protocol/requests/call-mark.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { checkCount } from "../util/checks/ranges.ts";
 import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
@@ -189,6 +191,13 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       timeoutMs: this.sendTimeoutMs,
       manager: () => dataPlane.manager,
       marksOf: (impulse) => this.#traces.marksOf(impulse),
+      schemas: {
+        find: (impulse) => {
+          if (this.junction !== undefined) return this.junction.schemaToStore?.(impulse);
+          return impulse.sentNeuron && identityOf(impulse.sentNeuron.codec).schema;
+        },
+        released: () => this.#outbox.flush(),
+      },
       report: (cause, topic) => {
         const { message } = cause;
         const incident = { kind: "store-failed", message, cause, ganglion: this.name } as const;
@@ -327,6 +336,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
     const paced = this.#core?.offered(synapse, impulse, patience);
+    // A stream does not store requests and replies.
+    if (!isCopy(impulse.call)) this.#store?.schemas.note(impulse);
     const confirmed = this.#stream?.offered(impulse, patience, this.runningJobCount);
     const queued = this.#outbox.offer(synapse, impulse, patience);
     if (confirmed === undefined) return joinWaits(queued, paced);
@@ -360,7 +371,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal For its outbox. */
   get isWritable(): boolean {
-    return this.#dataPlane.isWritable;
+    return this.#dataPlane.isWritable && this.#store?.schemas.isHolding !== true;
   }
 
   /** @internal For its outbox. */

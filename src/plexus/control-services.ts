@@ -1,6 +1,6 @@
 /**
  * Connects the control router to the features that any peer may use at any time: kept values, the
- * network description and the forwarding of call frames. They are loaded on demand, as one chunk.
+ * network description, the schemas of others and the forwarding of call frames. They are loaded on demand, as one chunk.
  */
 import type { Ganglion } from "../core/ganglion.ts";
 import { networkTopic } from "../protocol/kept/network-topic.ts";
@@ -14,6 +14,8 @@ import { KeptValues } from "./kept/kept-values.ts";
 import type { LastValueCache } from "./kept/last-value-cache.ts";
 import { AnnounceScheduler } from "./network/announce-scheduler.ts";
 import { type NodeSources, nodeInfoOf } from "./network/node-info.ts";
+import { Judge } from "./schemas/judge.ts";
+import { SchemaTable } from "./schemas/schema-table.ts";
 
 export { sendCloseNotices } from "./control/close-notice.ts";
 
@@ -21,6 +23,8 @@ export class ControlServices {
   readonly router: ControlRouter;
   readonly kept: KeptValues;
   readonly calls: CallRouter;
+  readonly schemas: SchemaTable;
+  readonly judge: Judge;
 
   /**
    * @param cache The kept values that this plexus has sent.
@@ -33,6 +37,9 @@ export class ControlServices {
       router.register(new AnnounceScheduler(nodeInfoOf(sources, cache.topics), router));
     this.kept = new KeptValues(host, router, cache);
     router.register(this.kept);
+    this.schemas = new SchemaTable(host, router, this.kept);
+    router.register(this.schemas);
+    this.judge = new Judge(this.schemas);
     cache.watcher = {
       topicAdded: (topic, topicCache) => router.publish(topic, topicCache),
       keptSilently: (topic, after) => router.publishChanges(topic, after),

@@ -1,9 +1,13 @@
 /** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
+import type { SchemaText } from "../codec/schema.ts";
+import type { Impulse } from "../core/impulse.ts";
 import { unproxiedError } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
+import { identityOf } from "../core/schema-identity.ts";
 import type { Counts } from "../core/stats.ts";
 import { Synapse, type SynapseOwner } from "../core/synapse.ts";
+import { evictOldest } from "../util/collections/evict-oldest.ts";
 import type { ArrivalSample } from "./loops/arrival-sample.ts";
 import { LoopBreaker } from "./loops/loop-breaker.ts";
 import type { Segment } from "./loops/segment.ts";
@@ -13,6 +17,8 @@ interface Responding {
   readonly responder: { serves(topic: string): boolean };
 }
 
+/** How many schemas of one topic are remembered. */
+const schemasMax = 16;
 const noRoutes = new Routes([]);
 
 export class PlexusSynapse extends Synapse {
@@ -31,6 +37,13 @@ export class PlexusSynapse extends Synapse {
    * How many sequence numbers below `sequence` belong to messages that were not transmitted here.
    */
   othersCount = 0;
+  /** The schema ids of the values that were transmitted here; `undefined` for a codec without one. */
+  sentSchemaIds: Set<string | undefined> | undefined;
+  /** By id, the schemas of the messages and stored values that it serves. */
+  servedSchemas: Map<string, SchemaText> | undefined;
+  /** Increases when one of the two changes. */
+  schemaRevision = 0;
+  #lastSentNeuron: Neuron | undefined;
   #hasReportedRequest = false;
   #breaker: LoopBreaker<Segment> | undefined;
   readonly #arrivals: ArrivalSample<Segment>;
@@ -48,6 +61,33 @@ export class PlexusSynapse extends Synapse {
   override startAt(sequence: number): void {
     super.startAt(sequence);
     this.othersCount = sequence;
+  }
+
+  override encode(impulse: Impulse): Uint8Array {
+    const bytes = super.encode(impulse);
+    const { sentNeuron } = impulse;
+    if (sentNeuron !== undefined && sentNeuron !== this.#lastSentNeuron) {
+      this.#lastSentNeuron = sentNeuron;
+      const { id, schema } = identityOf(sentNeuron.codec);
+      this.noteSent(id, schema);
+    }
+    return bytes;
+  }
+
+  /** Notes that a message with this schema is sent, so that the plexus announces it. */
+  noteSent(id: string | undefined, schema: SchemaText | undefined): void {
+    this.sentSchemaIds ??= new Set();
+    if (!this.sentSchemaIds.has(id)) this.schemaRevision += 1;
+    evictOldest(this.sentSchemaIds.add(id), schemasMax);
+    if (id !== undefined && schema !== undefined) this.noteServed(id, schema);
+  }
+
+  /** Notes that a stored value has this schema. */
+  noteServed(id: string, schema: SchemaText): void {
+    this.servedSchemas ??= new Map();
+    if (this.servedSchemas.has(id)) return;
+    evictOldest(this.servedSchemas.set(id, schema), schemasMax);
+    this.schemaRevision += 1;
   }
 
   /** How many messages were transmitted here for other processes. */

@@ -3,6 +3,7 @@
  * ganglion itself, so plexuses can be nested.
  */
 
+import type { SchemaText } from "../codec/schema.ts";
 import { Axon } from "../core/axon.ts";
 import { noRoomError } from "../core/delivery.ts";
 import {
@@ -21,6 +22,8 @@ import { type Neuron, topicOf } from "../core/neuron.ts";
 import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../core/question.ts";
 import type { Patience } from "../core/queue.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
+import type { SchemaJudge } from "../core/schema-check.ts";
+import { identityOf } from "../core/schema-identity.ts";
 import type { State, StateOptions } from "../core/state.ts";
 import { addUp, type Counts, type Stats, sumOf } from "../core/stats.ts";
 import type { Subscription } from "../core/subscription.ts";
@@ -734,6 +737,22 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       cache: () => this.#kept.obtainCache(),
       forgetKept: (topic, key) => this.#kept.forget(this.synapses.find(topic), key),
     };
+  }
+
+  // Schemas.
+
+  /** @internal */
+  override async loadSchemaJudge(): Promise<SchemaJudge> {
+    return (await this.#control.load()).judge;
+  }
+
+  /** @internal */
+  schemaToStore(impulse: Impulse): SchemaText | Promise<SchemaText | undefined> | undefined {
+    const isOwn = impulse.label === undefined || this.impulseOrigin.isOriginOf(impulse.label);
+    const isWithheld = this.#introspection.sources?.announcesSchemas !== true;
+    if (isOwn && isWithheld && impulse.source === undefined) return undefined;
+    if (isOwn && impulse.sentNeuron) return identityOf(impulse.sentNeuron.codec).schema;
+    return this.#control.load().then(({ schemas }) => schemas.obtain(impulse));
   }
 
   // Control messages.

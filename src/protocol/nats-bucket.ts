@@ -35,6 +35,14 @@ export function entryPrefixOf(subject: string): string {
 }
 
 /**
+ * The part of a schema's entry name before its id. No topic begins with that token, so earlier releases
+ * never read these entries.
+ */
+export function schemaPrefixOf(prefix: string | undefined, topic: string): string {
+  return `${prefix === undefined ? "" : entryPrefixOf(prefix)}=schema.${entryPrefixOf(topic)}`;
+}
+
+/**
  * Encodes any string as one token. Other characters than letters, digits, `-`, `_` and `/` become
  * `=XX` for each UTF-8 byte. A lone surrogate, which has no UTF-8, becomes `=uXXXX`.
  */

@@ -6,13 +6,14 @@
  * NATS/1.0
  * Plexo-Id: 8899aabbccddeeff000000000000000507
  * Plexo-Topic-Hash: 0badcafe
+ * Plexo-Schema: 0123456789abcdef
  * ```
  *
  * An id is unique only within its topic. Other clients copy a message's headers to a message of
  * another topic, to propagate a trace; the hash lets a receiver detect that. plexo 0.2 sends no
- * hash.
+ * hash. Only a message of a type with a schema has the third header.
  *
- * These headers are nearly always the whole block, which then has a fixed length and is written and
+ * These headers are nearly always the whole block, which then has one of three lengths and is written and
  * read without creating a string. Source: NATS ADR-4, "NATS Message Headers": a version line, lines
  * of name, colon and value, and an empty line.
  */
@@ -20,16 +21,25 @@ import { PeerError } from "../util/errors.ts";
 import { fnv1a } from "./hash.ts";
 import { impulseIdByteCount } from "./impulse-id-frame.ts";
 import { checkId, isId, type Label, sequenceOf } from "./message-id.ts";
+import { type IdOnlyFields, idFieldsOfWords } from "./schema-id.ts";
 import { decodeUtf8, encodeUtf8 } from "./utf8.ts";
 
 export const idHeaderName = "Plexo-Id";
 export const topicHashHeaderName = "Plexo-Topic-Hash";
+export const schemaHeaderName = "Plexo-Schema";
 
 const digitCount = 2 * impulseIdByteCount;
 const hashDigitCount = 8;
 const idLines = `NATS/1.0\r\n${idHeaderName}: ${"0".repeat(digitCount)}\r\n`;
 const bareTemplate = encodeUtf8(`${idLines}\r\n`);
-const template = encodeUtf8(`${idLines}${topicHashHeaderName}: ${topicHashTextOf(0)}\r\n\r\n`);
+const hashLines = `${idLines}${topicHashHeaderName}: ${topicHashTextOf(0)}\r\n`;
+const template = encodeUtf8(`${hashLines}\r\n`);
+const schemaDigitCount = 16;
+const schemaLine = `${schemaHeaderName}: ${"0".repeat(schemaDigitCount)}\r\n`;
+const schemaTemplate = encodeUtf8(`${hashLines}${schemaLine}\r\n`);
+const schemaAt = schemaTemplate.length - schemaDigitCount - 4;
+/** What a schema id adds to a block. */
+export const schemaLineByteCount: number = schemaLine.length;
 const digitsAt = idLines.length - digitCount - 2;
 const hashAt = template.length - hashDigitCount - 4;
 /** The length of a block with an id and the hash of its topic. */
@@ -52,7 +62,7 @@ export function topicHashTextOf(topicHash: number): string {
 }
 
 /**
- * Writes a block with an id and the hash of its topic at `offset`. The caller makes sure that there
+ * Writes a block with an id, the hash of its topic and perhaps a schema id at `offset`. The caller makes sure that there
  * is room.
  * @throws {UsageError} if a part of the id is out of its range.
  */
@@ -61,11 +71,16 @@ export function writeIdBlock(
   offset: number,
   id: Label,
   topicHash: number,
+  schema?: IdOnlyFields,
 ): void {
   checkId(id);
   const { originHigh, originLow, sequence, hops } = id;
   const at = offset + digitsAt;
-  target.set(template, offset);
+  target.set(schema === undefined ? template : schemaTemplate, offset);
+  if (schema !== undefined) {
+    writeDigits(target, offset + schemaAt, 8, schema.high);
+    writeDigits(target, offset + schemaAt + 8, 8, schema.low);
+  }
   writeDigits(target, at, 8, originHigh);
   writeDigits(target, at + 8, 8, originLow);
   writeDigits(target, at + 16, 8, sequence / highUnit);
@@ -78,12 +93,13 @@ export function writeIdBlock(
 export interface BoundId extends Label {
   /** Undefined if the block has only the id. */
   readonly topicHash: number | undefined;
+  readonly schema?: IdOnlyFields | undefined;
 }
 
 /**
  * Reads the block of `byteCount` bytes at `offset`, which may be outside `source`.
  * @returns undefined if the block contains anything but an id, with or without the hash of its
- *   topic, or a part of the id is out of its range.
+ *   topic and a schema id, or a part of the id is out of its range.
  */
 export function readIdBlock(
   source: Uint8Array,
@@ -91,15 +107,17 @@ export function readIdBlock(
   byteCount: number,
 ): BoundId | undefined {
   const isBare = byteCount === bareIdBlockByteCount;
-  if (!isBare && byteCount !== idBlockByteCount) return undefined;
+  const hasSchema = byteCount === schemaTemplate.length;
+  if (!isBare && !hasSchema && byteCount !== idBlockByteCount) return undefined;
   if (offset < 0 || offset + byteCount > source.length) return undefined;
-  const expected = isBare ? bareTemplate : template;
+  const expected = isBare ? bareTemplate : hasSchema ? schemaTemplate : template;
   const idEnd = digitsAt + digitCount;
   const fits =
     hasBytes(source, offset, expected, 0, digitsAt) &&
     hasDigits(source, offset + digitsAt, digitCount) &&
     hasBytes(source, offset, expected, idEnd, isBare ? idEnd : hashAt) &&
     (isBare || hasDigits(source, offset + hashAt, hashDigitCount)) &&
+    (!hasSchema || hasSchemaLine(source, offset)) &&
     hasBytes(source, offset, expected, byteCount - 4, byteCount);
   if (!fits) return undefined;
   const at = offset + digitsAt;
@@ -111,8 +129,20 @@ export function readIdBlock(
     sequence: sequenceOf(sequenceHigh, sequenceLow),
     hops: readDigits(source, at + 32, 2),
     topicHash: isBare ? undefined : readDigits(source, offset + hashAt, hashDigitCount),
+    schema: hasSchema ? schemaIdAt(source, offset + schemaAt) : undefined,
   };
   return isId(id) ? id : undefined;
+}
+
+function hasSchemaLine(source: Uint8Array, offset: number): boolean {
+  return (
+    hasBytes(source, offset, schemaTemplate, hashAt + hashDigitCount, schemaAt) &&
+    hasDigits(source, offset + schemaAt, schemaDigitCount)
+  );
+}
+
+function schemaIdAt(source: Uint8Array, at: number): IdOnlyFields {
+  return idFieldsOfWords(readDigits(source, at, 8), readDigits(source, at + 8, 8));
 }
 
 /** Whether the block at `offset` equals `expected` from `start` to `end`. */

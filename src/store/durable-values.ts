@@ -1,14 +1,19 @@
 /** Restores the durable values of a plexus from a log, and writes their changes to it. */
 
+import { judgeSchema } from "../codec/schema-verdict.ts";
 import { durableNeurons, type Neuron } from "../core/neuron.ts";
+import type { SchemaCheck } from "../core/schema-check.ts";
+import { identityOf } from "../core/schema-identity.ts";
 import { type ClockTimer, systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import { durableIdOf, type OpenStore, type StoreHost } from "../plexus/kept/store.ts";
+import { schemaIdIn } from "../protocol/compact/fields.ts";
 import type { KeptValue } from "../protocol/kept/control-messages.ts";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import type { Wait } from "../util/waiting/wait.ts";
-import { planMigration } from "./migration.ts";
+import { planMigration, type SeenMetadata } from "./migration.ts";
+import { SchemaRecords } from "./schema-records.ts";
 import { ownPrefix, ServerSync } from "./server-sync.ts";
 import { readMetadata, withDurableId } from "./stored-fields.ts";
 import type { LoggedValue, ValueLog } from "./value-log.ts";
@@ -23,8 +28,7 @@ const neuronWaitMs = 3_000;
 interface UncheckedTopic {
   /** A neuron that the program has created, and that has checked the values meanwhile. */
   checkedBy: Neuron | undefined;
-  /** Of all its values, so that a check need not decode their fields again. */
-  readonly staleAfterMsSeen: Set<number | undefined>;
+  readonly seen: SeenMetadata;
 }
 
 export class DurableValues implements OpenStore {
@@ -32,6 +36,7 @@ export class DurableValues implements OpenStore {
   readonly #log: ValueLog;
   readonly #host: StoreHost;
   readonly #servers: ServerSync;
+  readonly #schemas: SchemaRecords;
   readonly #unchecked = new Map<string, UncheckedTopic>();
   #neuronWait: ClockTimer | undefined;
   /** By topic and key: older records that a changed `keep` maps to the same key. */
@@ -47,6 +52,7 @@ export class DurableValues implements OpenStore {
       put: (record) => void this.#watch(log.put(record)),
       delete: (topic, key) => this.delete(topic, key),
     });
+    this.#schemas = new SchemaRecords(log, (record) => void this.#watch(log.put(record)));
     const hex = (): string => randomUint32().toString(16).padStart(8, "0");
     const [id = hex() + hex()] = log.topics.get(idTopic)?.keys() ?? [];
     this.id = id;
@@ -56,9 +62,14 @@ export class DurableValues implements OpenStore {
     try {
       for (const [topic, values] of this.#log.topics) {
         if (topic.startsWith(ownPrefix) || !this.#host.carries(topic)) continue;
-        const unchecked: UncheckedTopic = { checkedBy: undefined, staleAfterMsSeen: new Set() };
+        const seen: SeenMetadata = { staleAfterMs: new Set(), schemaIds: new Set() };
+        const unchecked: UncheckedTopic = { checkedBy: undefined, seen };
         this.#unchecked.set(topic, unchecked);
         for (const value of values.values()) this.#restore(value, unchecked);
+        for (const id of seen.schemaIds) {
+          const schema = id && this.#schemas.get(id);
+          if (schema) this.#host.serveSchema(topic, id, schema);
+        }
       }
     } catch (cause) {
       const { path } = this.#log;
@@ -94,9 +105,10 @@ export class DurableValues implements OpenStore {
     }
   }
 
-  #restore(value: LoggedValue, { staleAfterMsSeen }: UncheckedTopic): void {
+  #restore(value: LoggedValue, { seen }: UncheckedTopic): void {
     const metadata = readMetadata(value, Date.now());
-    staleAfterMsSeen.add(metadata.staleAfterMs);
+    seen.staleAfterMs.add(metadata.staleAfterMs);
+    seen.schemaIds.add(metadata.schemaId);
     this.#host.restore(value.topic, value.key, value, metadata);
   }
 
@@ -109,6 +121,10 @@ export class DurableValues implements OpenStore {
     if (!this.#log.topics.has(idTopic))
       void this.#log.put({ topic: idTopic, key: this.id, ...empty });
     if (copies.length > 0) this.#servers.noteValue(topic, key, copies);
+    const schemaId = schemaIdIn(value.fields);
+    if (schemaId !== undefined && !this.#schemas.has(schemaId)) {
+      this.#schemas.put(schemaId, this.#host.schemaOf(topic, schemaId));
+    }
     const fields = withDurableId(value.fields, durableIdOf(this.#host.origin.text, value.sequence));
     const write = this.#watch(this.#log.put({ topic, key, payload: value.payload, fields }));
     this.#deleteShadowed(topic, key);
@@ -181,7 +197,10 @@ export class DurableValues implements OpenStore {
   #migrate(neuron: Neuron, unchecked: UncheckedTopic): void {
     const { name: topic } = neuron;
     const values = this.#log.topics.get(topic) ?? new Map<string, LoggedValue>();
-    const { misfits, moves, shadowed } = planMigration(neuron, values, unchecked.staleAfterMsSeen);
+    const checks = this.#compareSchemas(neuron, unchecked.seen);
+    const { misfits, moves, shadowed } = planMigration(neuron, values, unchecked.seen, checks);
+    const { id, schema } = identityOf(neuron.codec);
+    if (id !== undefined && moves.length > 0) this.#schemas.put(id, schema);
     const retire = (value: LoggedValue, problem: string, cause: unknown): void => {
       this.#host.remove(topic, value.key);
       const which = value.key === "" ? "" : ` with the key ${JSON.stringify(value.key)}`;
@@ -202,6 +221,26 @@ export class DurableValues implements OpenStore {
     for (const { from } of moves) {
       if (this.#get(topic, from.key) === from) void this.#watch(this.#log.delete(topic, from.key));
     }
+    // Subscribers of earlier releases compare no schemas.
+    for (const { key, fields } of checks.size === 0 ? [] : values.values()) {
+      if (checks.get(schemaIdIn(fields))?.mismatch) this.#host.markStale(topic, key);
+    }
+  }
+
+  /** Settles the checks at once, because a state has the values of its own plexus without waiting. */
+  #compareSchemas(
+    neuron: Neuron,
+    { schemaIds }: SeenMetadata,
+  ): Map<string | undefined, SchemaCheck> {
+    const checks = new Map<string | undefined, SchemaCheck>();
+    for (const id of schemaIds) {
+      const check = this.#host.checkOf(neuron, id);
+      if (check === undefined) continue;
+      const schema = this.#schemas.get(check.id);
+      check.settle(schema && judgeSchema(neuron.codec, schema), `a value in ${this.#log.path}`);
+      checks.set(check.id, check);
+    }
+    return checks;
   }
 
   flush(): Promise<void> {

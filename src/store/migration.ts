@@ -1,8 +1,16 @@
 /** Compares stored values with their neuron, whose schema and options may have changed since. */
 import { Impulse } from "../core/impulse.ts";
 import type { Neuron } from "../core/neuron.ts";
-import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
+import type { SchemaCheck } from "../core/schema-check.ts";
+import { schemaIdOf } from "../core/schema-identity.ts";
+import { decodeFields, encodeFields, schemaIdIn } from "../protocol/compact/fields.ts";
 import type { LoggedValue } from "./value-log.ts";
+
+/** The metadata of all values of a topic, so that a check need not decode their fields again. */
+export interface SeenMetadata {
+  readonly staleAfterMs: Set<number | undefined>;
+  readonly schemaIds: Set<string | undefined>;
+}
 
 export interface Migration {
   /** The values that cannot be decoded, or have no key. */
@@ -16,21 +24,27 @@ export interface Migration {
 /**
  * Decodes each payload, but only the fields of values that may have to change.
  * @param values By the key under which they are stored.
- * @param staleAfterMsSeen Every `staleAfterMs` that one of the values may have.
+ * @param seen What one of the values may have.
+ * @param checks By id, the comparisons with other schemas.
  */
 export function planMigration(
   neuron: Neuron,
   values: ReadonlyMap<string, LoggedValue>,
-  staleAfterMsSeen: ReadonlySet<number | undefined>,
+  seen: SeenMetadata,
+  checks: ReadonlyMap<string | undefined, SchemaCheck>,
 ): Migration {
   const { hasKeys, staleAfterMs } = neuron;
-  const { misfits, arrivals, departed } = checkPayloads(neuron, values);
+  const { misfits, arrivals, departed } = checkPayloads(neuron, values, checks);
+  const presentId = schemaIdOf(neuron);
   const moves: Migration["moves"][number][] = [];
   const update = (from: LoggedValue, key: string): void => {
     const before = decodeFields(from.fields);
-    if (key === from.key && before.staleAfterMs === staleAfterMs) return;
+    // A value that fits and has no id is taken to have the present schema, so that a later change shows.
+    const { schemaId = presentId } = before;
+    const isSame = before.staleAfterMs === staleAfterMs && before.schemaId === schemaId;
+    if (key === from.key && isSame) return;
     const sentKey = hasKeys && before.key !== undefined ? key : undefined;
-    const fields = encodeFields({ ...before, key: sentKey, staleAfterMs });
+    const fields = encodeFields({ ...before, key: sentKey, staleAfterMs, schemaId });
     moves.push({ from, to: { ...from, key, fields } });
   };
   const shadowed = new Map<string, LoggedValue[]>();
@@ -44,7 +58,8 @@ export function planMigration(
     const older = rivals.filter((each) => each !== newest);
     if (older.length > 0) shadowed.set(key, older);
   }
-  if ([...staleAfterMsSeen].some((each) => each !== staleAfterMs)) {
+  const lacksIds = presentId !== undefined && seen.schemaIds.has(undefined);
+  if (lacksIds || [...seen.staleAfterMs].some((each) => each !== staleAfterMs)) {
     for (const [key, value] of values) {
       if (!departed.has(value) && !arrivals.has(key)) update(value, key);
     }
@@ -59,7 +74,11 @@ interface PayloadCheck extends Pick<Migration, "misfits"> {
   readonly departed: ReadonlySet<LoggedValue>;
 }
 
-function checkPayloads(neuron: Neuron, values: ReadonlyMap<string, LoggedValue>): PayloadCheck {
+function checkPayloads(
+  neuron: Neuron,
+  values: ReadonlyMap<string, LoggedValue>,
+  checks: ReadonlyMap<string | undefined, SchemaCheck>,
+): PayloadCheck {
   const misfits: Migration["misfits"][number][] = [];
   const arrivals = new Map<string, LoggedValue[]>();
   const departed = new Set<LoggedValue>();
@@ -69,10 +88,13 @@ function checkPayloads(neuron: Neuron, values: ReadonlyMap<string, LoggedValue>)
     const { payload } = value;
     if (payload.length > buffer.length) buffer = new Uint8Array(2 * payload.length);
     buffer.set(payload);
+    const check = checks.size === 0 ? undefined : checks.get(schemaIdIn(value.fields));
     try {
-      const decoded = Impulse.ofBytes(neuron, buffer.subarray(0, payload.length)).valueBy(neuron);
+      const impulse = Impulse.ofBytes(neuron, buffer.subarray(0, payload.length));
+      const decoded = check ? check.read(neuron, impulse) : impulse.valueBy(neuron);
       const key = neuron.keyOfReceived(decoded, value.key);
-      if (key === value.key) continue;
+      // A key that is read with another meaning must not move the value onto another.
+      if (key === value.key || check?.mismatch) continue;
       const rivals = arrivals.get(key) ?? [];
       rivals.push(value);
       arrivals.set(key, rivals);

@@ -5,6 +5,7 @@ import { ByteReader } from "../protocol/byte-reader.ts";
 import { fieldKeys } from "../protocol/compact/fields.ts";
 import { varintByteCount, writeVarint } from "../protocol/compact/varint.ts";
 import { unknownAgeMs, versionOf } from "../protocol/kept/version.ts";
+import { idFieldsAt, schemaIdByteCount } from "../protocol/schema-id.ts";
 import { PeerError } from "../util/errors.ts";
 import type { LoggedValue } from "./value-log.ts";
 
@@ -15,6 +16,8 @@ const stepBackMsMax = 2_000;
 export interface StoredMetadata extends RestoredMetadata {
   /** The option of the neuron that it was sent with. */
   readonly staleAfterMs: number | undefined;
+  /** Undefined if its codec had no schema, or plexo 0.4 or earlier has stored it. */
+  readonly schemaId: string | undefined;
 }
 
 /**
@@ -27,6 +30,7 @@ export function readMetadata({ fields }: LoggedValue, nowMs: number): StoredMeta
   let version: number | undefined;
   let staleAfterMs: number | undefined;
   let isReplaced = false;
+  let schemaId: string | undefined;
   const reader = new ByteReader(fields);
   const fieldsEnd = reader.varint() + reader.position;
   while (reader.position < fieldsEnd) {
@@ -36,13 +40,22 @@ export function readMetadata({ fields }: LoggedValue, nowMs: number): StoredMeta
     else if (key === fieldKeys.staleAfter) staleAfterMs = reader.varint();
     else if (key === fieldKeys.version) version = reader.varint();
     else if (key === fieldKeys.replaced) isReplaced = true;
+    else if (key === fieldKeys.schemaId && end - reader.position === schemaIdByteCount) {
+      schemaId = idFieldsAt(fields, reader.position).schemaId;
+    }
     if (reader.position > end) throw new PeerError("a field that ends inside its number");
     reader.skip(end - reader.position);
   }
   const elapsedMs = nowMs - (sentAtMs ?? nowMs);
   // A board without a real-time clock may start in the past.
   const ageMs = elapsedMs < -stepBackMsMax ? unknownAgeMs : Math.max(0, elapsedMs);
-  return { ageMs, version: versionOf({ version, sentAtMs }) ?? 0, isReplaced, staleAfterMs };
+  return {
+    ageMs,
+    version: versionOf({ version, sentAtMs }) ?? 0,
+    isReplaced,
+    staleAfterMs,
+    schemaId,
+  };
 }
 
 /**

@@ -48,7 +48,7 @@ interface PendingRequest {
   byteCount: number;
 }
 
-/** Room for the id, the send time, the header names, and the names of two peers. */
+/** Room for the id, the send time, the schema id, the header names, and the names of two peers. */
 const headersBytesMax = 256;
 
 /** @typeParam S The transport's per-topic state. */

@@ -2,13 +2,14 @@
 import type { ArrivalMetadata } from "../../core/impulse.ts";
 import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import { traceContextOf } from "../../core/trace-context.ts";
-import { idFromText, idHeaderName } from "../../protocol/nats-headers.ts";
+import { idFromText, idHeaderName, schemaHeaderName } from "../../protocol/nats-headers.ts";
+import { idFieldsOf, isSchemaId } from "../../protocol/schema-id.ts";
 import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
-/** Optional headers, which few messages have. */
+/** Optional headers. A message with nothing but a schema id has an `IdOnlyFields`. */
 export type Marks = Pick<
   ArrivalMetadata,
-  "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version"
+  "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version" | "schemaId"
 > & {
   /** See `clientHeaderName`. */
   readonly client?: string | undefined;
@@ -18,8 +19,8 @@ export type Marks = Pick<
 export const clientHeaderName = "Plexo-Client";
 
 /** Omits the headers of a kept value, which are the first to go if a message is too long. */
-export function withoutKeptMarks({ trace, sentAtMs, call }: Marks): Marks {
-  return { trace, sentAtMs, call };
+export function withoutKeptMarks({ trace, sentAtMs, call, schemaId }: Marks): Marks {
+  return { trace, sentAtMs, call, schemaId };
 }
 
 /** Carries the call mark of a request or a reply, in hexadecimal. */
@@ -27,7 +28,7 @@ export const callHeaderName = "Plexo-Call";
 
 /** Names and values, all in ASCII. */
 export function headersOf(marks: Marks): [string, string][] {
-  const { trace, sentAtMs, call, key, staleAfterMs, version, client } = marks;
+  const { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, client } = marks;
   const headers: [string, string][] = [];
   if (trace !== undefined) headers.push(["traceparent", trace.traceparent]);
   if (trace?.tracestate !== undefined) headers.push(["tracestate", trace.tracestate]);
@@ -36,6 +37,7 @@ export function headersOf(marks: Marks): [string, string][] {
   if (key !== undefined) headers.push([keyHeaderName, keyText(key)]);
   if (staleAfterMs !== undefined) headers.push([staleAfterHeaderName, `${staleAfterMs}`]);
   if (version !== undefined) headers.push([versionHeaderName, `${version}`]);
+  if (schemaId !== undefined) headers.push([schemaHeaderName, schemaId]);
   if (client !== undefined) headers.push([clientHeaderName, client]);
   return headers;
 }
@@ -76,12 +78,17 @@ export function readArrival(
   const key = keyFrom(own(keyHeaderName));
   const staleAfterMs = integerFrom(own(staleAfterHeaderName) ?? "");
   const version = integerFrom(own(versionHeaderName) ?? "");
+  const schemaText = own(schemaHeaderName);
+  const onlyId = isSchemaId(schemaText) ? idFieldsOf(schemaText) : undefined;
+  const schemaId = onlyId?.schemaId;
   const isPlain =
     (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined && !isRequest;
   return {
     bytes,
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),
-    notes: isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, version, isRequest },
+    notes: isPlain
+      ? onlyId
+      : { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, isRequest },
   };
 }
 

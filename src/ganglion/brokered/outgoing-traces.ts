@@ -1,6 +1,7 @@
 /** Finds the optional headers of an outgoing message: trace context, send time and so on. */
 import type { Impulse } from "../../core/impulse.ts";
 import { currentTrace, type TraceContext } from "../../core/trace-context.ts";
+import { idFieldsOf } from "../../protocol/schema-id.ts";
 import type { Marks } from "./marks.ts";
 
 export class OutgoingTraces {
@@ -30,13 +31,15 @@ export class OutgoingTraces {
 
   /**
    * The marks that the message got from its plexus or another ganglion; a captured trace context
-   * takes precedence. Undefined for most messages, which have none.
+   * takes precedence. Undefined if there are none.
    */
   marksOf(impulse: Impulse): Marks | undefined {
     const own = this.#current === undefined ? undefined : this.#own.get(impulse);
-    const trace = own ?? impulse.trace;
+    const { schemaId } = impulse;
+    if (own === undefined && !impulse.hasMarks) {
+      return schemaId === undefined ? undefined : idFieldsOf(schemaId);
+    }
     const { sentAtMs, call, key, staleAfterMs, version } = impulse;
-    const isPlain = (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined;
-    return isPlain ? undefined : { trace, sentAtMs, call, key, staleAfterMs, version };
+    return { trace: own ?? impulse.trace, sentAtMs, call, key, staleAfterMs, version, schemaId };
   }
 }

@@ -13,6 +13,7 @@ import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { afterMicrotasks } from "../../io/after-microtasks.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
+import { IdOnlyFields } from "../../protocol/schema-id.ts";
 import { PeerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { GroupMember, stateCopyOf } from "../brokered/group-member.ts";
@@ -126,8 +127,9 @@ export class CoreDataPlane implements DataPlane {
     const marks = isDelivered ? this.#withClient(givenMarks, bytes.length) : givenMarks;
     const hasRoom =
       bytes.length + idBlockByteCount + marksByteCount(marks) <= this.#link.messageBytesMax;
-    const isPlain = label !== undefined && marks === undefined && reply === undefined;
-    if (isPlain && hasRoom && this.#link.publishShort(synapse, label, bytes)) return;
+    const onlyId = marks instanceof IdOnlyFields ? marks : undefined;
+    const isPlain = label !== undefined && marks === onlyId && reply === undefined;
+    if (isPlain && hasRoom && this.#link.publishShort(synapse, label, bytes, onlyId)) return;
     const { subject, topicHash } = synapse;
     const headers = this.#writer.write({
       label,

@@ -8,11 +8,13 @@ import {
   idBlockByteCount,
   idHeaderName,
   idTextOf,
+  schemaLineByteCount,
   topicHashHeaderName,
   topicHashTextOf,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
 import { isCopy } from "../../protocol/requests/call-mark.ts";
+import { IdOnlyFields } from "../../protocol/schema-id.ts";
 import {
   type Arrival,
   headersOf,
@@ -106,6 +108,7 @@ function linesOf(marks: Marks): string[] {
 
 /** The length of the optional headers in bytes, including their names. */
 export function marksByteCount(marks: Marks | undefined): number {
+  if (marks instanceof IdOnlyFields) return schemaLineByteCount;
   // The lines are ASCII, and each ends with CRLF.
   return marks === undefined ? 0 : linesOf(marks).reduce((sum, { length }) => sum + length + 2, 0);
 }
@@ -219,7 +222,7 @@ export function arrivalOf(
 ): Arrival {
   if (id !== undefined) {
     const isOfTopic = id.topicHash === undefined || id.topicHash === topicHash;
-    if (isOfTopic) return { bytes, label: arrivedLabel(id), notes: undefined };
+    if (isOfTopic) return { bytes, label: arrivedLabel(id), notes: id.schema };
   }
   if (id !== undefined || headers === undefined) {
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };

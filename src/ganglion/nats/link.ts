@@ -14,6 +14,7 @@ import type {
 import type { Label } from "../../core/impulse-id.ts";
 import { systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
+import type { IdOnlyFields } from "../../protocol/schema-id.ts";
 import { ClosedError, TransportError } from "../../util/errors.ts";
 import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { SendWindow } from "../brokered/send-window.ts";
@@ -297,9 +298,14 @@ export class NatsLink {
    * Sends a message whose only header is its id. Call it only while `isWritable`.
    * @returns False if the message is too long for this fast path, and was not sent.
    */
-  publishShort(topic: ShortTopic, label: Label, payload: Uint8Array): boolean {
+  publishShort(
+    topic: ShortTopic,
+    label: Label,
+    payload: Uint8Array,
+    schema?: IdOnlyFields,
+  ): boolean {
     if (this.#shortWriter === undefined || payload.length > shortByteCountMax) return false;
-    this.#window.add(this.#shortWriter.write(topic, label, payload));
+    this.#window.add(this.#shortWriter.write(topic, label, payload, schema));
     return true;
   }
 

@@ -7,12 +7,18 @@
  */
 import type { Label } from "../../core/impulse-id.ts";
 import { allocate, SendBuffer } from "../../io/send-buffer.ts";
-import { idBlockByteCount, writeIdBlock } from "../../protocol/nats-headers.ts";
+import {
+  idBlockByteCount,
+  schemaLineByteCount,
+  writeIdBlock,
+} from "../../protocol/nats-headers.ts";
+import type { IdOnlyFields } from "../../protocol/schema-id.ts";
 
 /** Longer payloads gain nothing over the client library. */
 export const shortByteCountMax: number = 8 * 1024;
 
 const utf8 = new TextEncoder();
+const space = 0x20;
 const zero = 0x30;
 const carriageReturn = 0x0d;
 const lineFeed = 0x0a;
@@ -24,9 +30,9 @@ export interface ShortTopic {
   readonly topicHash: number;
 }
 
-/** The common start of all messages on a subject whose only header is the id. */
+/** The common start of all messages on a subject. */
 export function headOf(subject: string): Uint8Array {
-  return utf8.encode(`HPUB ${subject} ${idBlockByteCount} `);
+  return utf8.encode(`HPUB ${subject} `);
 }
 
 export class ShortMessageWriter {
@@ -54,21 +60,27 @@ export class ShortMessageWriter {
   }
 
   /** Writes a message. @returns How many bytes it takes. */
-  write({ wire: head, topicHash }: ShortTopic, label: Label, payload: Uint8Array): number {
-    const length = idBlockByteCount + payload.length;
-    const digitCount = length < 100 ? 2 : length < 1_000 ? 3 : 4;
-    const byteCount = head.length + digitCount + 2 + length + 2;
+  write(
+    { wire: head, topicHash }: ShortTopic,
+    label: Label,
+    payload: Uint8Array,
+    schema?: IdOnlyFields,
+  ): number {
+    const headersByteCount = idBlockByteCount + (schema === undefined ? 0 : schemaLineByteCount);
+    const length = headersByteCount + payload.length;
+    const lineByteCount =
+      head.length + digitCountOf(headersByteCount) + 1 + digitCountOf(length) + 2;
+    const byteCount = lineByteCount + length + 2;
     let at = this.#buffer.reserve(byteCount);
     const chunk = this.#buffer.chunk.bytes;
     chunk.set(head, at);
-    at += head.length + digitCount;
-    for (let rest = length, digitAt = at - 1; rest > 0; rest = Math.trunc(rest / 10)) {
-      chunk[digitAt--] = zero + (rest % 10);
-    }
+    at = writeNumber(chunk, at + head.length, headersByteCount);
+    chunk[at++] = space;
+    at = writeNumber(chunk, at, length);
     chunk[at++] = carriageReturn;
     chunk[at++] = lineFeed;
-    writeIdBlock(chunk, at, label, topicHash);
-    at += idBlockByteCount;
+    writeIdBlock(chunk, at, label, topicHash, schema);
+    at += headersByteCount;
     chunk.set(payload, at);
     at += payload.length;
     chunk[at++] = carriageReturn;
@@ -85,4 +97,18 @@ export class ShortMessageWriter {
   close(): void {
     this.#buffer.close();
   }
+}
+
+/** For the lengths in a short message. */
+function digitCountOf(number: number): number {
+  return number < 100 ? 2 : number < 1_000 ? 3 : 4;
+}
+
+/** @returns The position after the number. */
+function writeNumber(chunk: Uint8Array, at: number, number: number): number {
+  const end = at + digitCountOf(number);
+  for (let rest = number, digitAt = end - 1; rest > 0; rest = Math.trunc(rest / 10)) {
+    chunk[digitAt--] = zero + (rest % 10);
+  }
+  return end;
 }

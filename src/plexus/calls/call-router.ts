@@ -8,6 +8,7 @@ import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import { hopsMax, originOfText } from "../../core/impulse-id.ts";
 import { metadataOf } from "../../core/metadata-fields.ts";
 import { isTopic } from "../../core/topic.ts";
+import type { MessageFields } from "../../protocol/compact/fields.ts";
 import type { Route } from "../../protocol/kept/channel.ts";
 import type { CallAddress, CallFrame, Reply, Request } from "../../protocol/requests/call-frame.ts";
 import { reverse } from "../../protocol/requests/call-frame.ts";
@@ -16,6 +17,7 @@ import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { type FrameMessage, FrameReader } from "../../protocol/requests/frame-reader.ts";
 import { FrameWriter } from "../../protocol/requests/frame-writer.ts";
+import { IdOnlyFields } from "../../protocol/schema-id.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { PeerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
@@ -159,7 +161,7 @@ export class CallRouter {
   #impulseOf(address: CallAddress, { sequence, fields, bytes }: FrameMessage): Impulse {
     const { originHigh, originLow } = this.#infoOf(address);
     const label = { originHigh, originLow, sequence, hops: this.#hopCount };
-    const metadata = fields ? { ...metadataOf(fields), ...this.#metadata } : this.#metadata;
+    const metadata = fields ? withFields(this.#metadata, fields) : this.#metadata;
     this.#synapse = this.#host.findSynapse(address.topic);
     const neuron = this.#synapse?.neuron ?? address.topic;
     return Impulse.ofBytes(neuron, bytes, this.#source, label, metadata);
@@ -249,6 +251,12 @@ export class CallRouter {
     }
     return hop;
   }
+}
+
+function withFields({ call }: ArrivalMetadata, fields: MessageFields): ArrivalMetadata {
+  // A literal, because each typed request comes this way, and a spread is slower.
+  if (fields instanceof IdOnlyFields) return { call, schemaId: fields.schemaId };
+  return { ...metadataOf(fields), call };
 }
 
 function isNextHop(hop: Hop | undefined): hop is NextHop {

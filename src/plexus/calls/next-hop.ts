@@ -9,6 +9,7 @@ import { encodeFields } from "../../protocol/compact/fields.ts";
 import type { CallFrame } from "../../protocol/requests/call-frame.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import type { FrameWriter, MessageHead } from "../../protocol/requests/frame-writer.ts";
+import { idFieldsOf } from "../../protocol/schema-id.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
 import { TransportError, UsageError } from "../../util/errors.ts";
 import type { ControlChannel } from "../control/channel.ts";
@@ -143,11 +144,12 @@ function byteCountOf({ head, impulse }: OutgoingFrame): number {
   return frameByteCount + head.length + (impulse?.bytes.length ?? 0);
 }
 
-function headOf({ label, trace, sentAtMs }: Impulse): MessageHead {
-  const hasFields = trace !== undefined || sentAtMs !== undefined;
+function headOf({ label, trace, sentAtMs, schemaId, unknownFields }: Impulse): MessageHead {
+  const hasMarks = (trace ?? sentAtMs ?? unknownFields) !== undefined;
+  const onlyId = schemaId === undefined ? undefined : idFieldsOf(schemaId).encoded;
   return {
     sequence: label?.sequence ?? 0,
-    fields: hasFields ? encodeFields({ ...trace, sentAtMs }) : undefined,
+    fields: hasMarks ? encodeFields({ ...trace, sentAtMs, schemaId, unknownFields }) : onlyId,
   };
 }
 

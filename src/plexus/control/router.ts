@@ -34,7 +34,8 @@ import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts
 import type { TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { PeerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
-import type { Wait } from "../../util/waiting/wait.ts";
+import { HeldActions, heldBytesMax } from "../../util/waiting/held-actions.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import { AbsentClientsChannel, ClientChannel, ControlChannel } from "./channel.ts";
@@ -52,6 +53,8 @@ export interface ControlHandler {
   subscriptionReceived?(topic: string, isNew: boolean): void;
   /** A control message has arrived. The protocol has not processed it yet. */
   messageReceived?(message: KeptMessage): void;
+  /** Returns a promise if a part of a snapshot for this plexus cannot be read yet. */
+  waitBefore?(snapshot: Snapshot): Wait;
   /** A snapshot has delivered a value, which is still encoded. */
   valueReceived?(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A part of a snapshot for this plexus has been processed. */
@@ -78,6 +81,8 @@ export class ControlRouter implements ClosingRouter {
   readonly #handlers: ControlHandler[] = [];
   #channels: readonly ControlChannel[] = [];
   readonly #clientChannels = new WeakMap<Talk, ClientChannel>();
+  /** By topic, the snapshots that wait for a schema. */
+  readonly #held = new Map<string, HeldActions>();
   #isClosed = false;
   /** Runs the protocol with one channel for each ganglion. Nearly all topics use this driver. */
   readonly #perGanglion: ControlDriver;
@@ -306,6 +311,39 @@ export class ControlRouter implements ClosingRouter {
     if (channel === undefined) return;
     const message = this.#dropIfMalformed(() => decodeKeptMessage(bytes));
     if (message === undefined || (topic !== undefined && message.topic !== topic)) return;
+    const isHeld = message.kind === "told" && this.#hold(message, bytes, channel, peer);
+    if (!isHeld) this.#handle(message, channel, peer);
+  }
+
+  /**
+   * Delays a snapshot while its schema is being compared, and those of its topic that follow it. To the
+   * protocol, that is a slow network.
+   */
+  #hold(
+    snapshot: Snapshot,
+    bytes: Uint8Array,
+    channel: ControlChannel,
+    peer: string | undefined,
+  ): boolean {
+    const { topic } = snapshot;
+    if (!snapshot.to.includes(this.#id) || !channel.carries(topic)) return false;
+    let wait: Wait;
+    for (const handler of this.#handlers) wait = joinWaits(wait, handler.waitBefore?.(snapshot));
+    if (wait === undefined && !this.#held.has(topic)) return false;
+    const held = this.#held.get(topic) ?? new HeldActions();
+    // The subscriber requests a part that is dropped again.
+    if (held.byteCount > heldBytesMax) return true;
+    this.#held.set(topic, held);
+    const copy = new Uint8Array(bytes);
+    void held.add(wait, copy.length, () => {
+      if (held.byteCount === 0) this.#held.delete(topic);
+      const message = this.#isClosed ? undefined : decodeKeptMessage(copy);
+      if (message !== undefined) this.#handle(message, channel, peer);
+    });
+    return true;
+  }
+
+  #handle(message: KeptMessage, channel: ControlChannel, peer: string | undefined): void {
     const isAllowed = (each: string): boolean =>
       channel.carries(each) && this.#host.plexus.capable(each);
     if (!isReserved(message.topic) && !isAllowed(message.topic)) {

@@ -11,19 +11,26 @@ import {
 import { metadataOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { Receptor } from "../../core/receptor.ts";
+import { schemaIdOf } from "../../core/schema-identity.ts";
 import type { StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
 import { textOf } from "../../protocol/byte-reader.ts";
-import { decodeFields, type MessageFields } from "../../protocol/compact/fields.ts";
-import type { KeptValue, PlexusId, ReceivedValue } from "../../protocol/kept/control-messages.ts";
+import { decodeFields, type MessageFields, schemaIdIn } from "../../protocol/compact/fields.ts";
+import type {
+  KeptValue,
+  PlexusId,
+  ReceivedValue,
+  Snapshot,
+} from "../../protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
 import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
 import type { ArrivalDetails } from "../../protocol/kept/viewed-value.ts";
 import { ClosedError } from "../../util/errors.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { isReserved } from "../control/reserved-topics.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
@@ -203,15 +210,14 @@ export class KeptValues implements ControlHandler {
 
   /** A live message has arrived. */
   #messageReceived(replica: Replica, value: unknown, impulse: Impulse): void {
-    const { neuron } = replica;
-    const { name: topic } = neuron;
+    const { name: topic } = replica.neuron;
     const { label } = impulse;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
     if (this.#isHistory(topic, impulse, id) && replica.stored.takeReplayed(impulse)) return;
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs, impulse.version);
       if (!isNew) return;
-      const key = this.#put(replica, detached(neuron, value, impulse), impulse, id);
+      const key = this.#put(replica, detached(replica, value, impulse), impulse, id);
       if (key === undefined) return;
       // If its age is requested, the reply decides.
       if (id && replica.view.conflicts?.isDisputed(key, id.sender))
@@ -243,6 +249,21 @@ export class KeptValues implements ControlHandler {
     return this.#lastSender.text;
   }
 
+  waitBefore({ topic, from, values }: Snapshot): Wait {
+    const replica = this.#replicas.get(topic);
+    if (replica === undefined || schemaIdOf(replica.neuron) === undefined) return undefined;
+    let wait: Wait;
+    let lastId: string | undefined;
+    for (const { fields } of values) {
+      const id = schemaIdIn(fields);
+      if (id === lastId) continue;
+      lastId = id;
+      const label = { ...originOfText(from), sequence: 0, hops: 0 };
+      wait = joinWaits(wait, replica.checkOf(id)?.wait({ label }));
+    }
+    return wait;
+  }
+
   /** Decodes a value from a snapshot, and adds it to the replica. */
   valueReceived(topic: string, sender: PlexusId, received: ReceivedValue): void {
     const replica = this.#replicas.get(topic);
@@ -265,7 +286,7 @@ export class KeptValues implements ControlHandler {
         fields = decodeFields(received.fields);
         impulse.mark(metadataOf(fields));
       }
-      value = isOmitted ? unreadable : impulse.valueBy(neuron);
+      value = isOmitted ? unreadable : replica.read(impulse);
     } catch (cause) {
       replica.recorder.unreadable(impulse, cause);
       value = unreadable;
@@ -280,7 +301,8 @@ export class KeptValues implements ControlHandler {
     };
     const key = this.#put(replica, value, impulse, { sender, sequence }, history);
     if (key === undefined) return;
-    replica.valueReceived(value, impulse);
+    const mismatch = replica.hasReactants ? replica.checkOf(impulse.schemaId)?.mismatch : undefined;
+    replica.valueReceived(value, mismatch ? impulse.copy(mismatch) : impulse);
     // Reactants get each sender's value of such a type.
     if (!neuron.hasKeys && replica.view.all(key).every(({ details }) => !details.isDurable))
       replica.repeatCurrent(key, sender);
@@ -342,7 +364,7 @@ export class KeptValues implements ControlHandler {
     // Not the protocol's clock, which stops while the process is paused.
     const nowMs = systemClock.nowMs();
     const { neuron, view } = replica;
-    const details = this.#detailsOf(neuron, impulse, id, nowMs, history);
+    const details = this.#detailsOf(replica, impulse, id, nowMs, history);
     let key: string | undefined;
     try {
       if (value !== unreadable) key = neuron.keyOfReceived(value, impulse.key);
@@ -375,12 +397,14 @@ export class KeptValues implements ControlHandler {
 
   /** @param history Undefined for a message. */
   #detailsOf(
-    { name: topic, isDurable }: Neuron,
+    replica: Replica,
     impulse: Impulse,
     id: MessageId | undefined,
     nowMs: number,
     history: ValueHistory | undefined,
   ): ArrivalDetails {
+    const { name: topic, isDurable } = replica.neuron;
+    const otherSchema = replica.checkOf(impulse.schemaId);
     const {
       ageMs = waitedMsOf(impulse),
       markedAgoMs,
@@ -407,6 +431,8 @@ export class KeptValues implements ControlHandler {
       isDurable: isDurable || durableId !== undefined || hasStore,
       isReplaced,
       isOmitted: history?.isOmitted,
+      otherSchema,
+      isMismatch: otherSchema?.mismatch !== undefined,
     };
   }
 
@@ -463,10 +489,12 @@ function keyOrUndefined(neuron: Neuron, value: unknown): string | undefined {
 }
 
 /** Returns a value that its local sender cannot modify any more: what other programs receive. */
-function detached(neuron: Neuron, value: unknown, impulse: Impulse): unknown {
-  if (!impulse.holdsSentValue) return value;
+function detached(replica: Replica, value: unknown, impulse: Impulse): unknown {
+  if (!impulse.holdsSentValue || value === unreadable) return value;
   try {
-    return Impulse.ofBytes(neuron, new Uint8Array(impulse.bytes)).valueBy(neuron);
+    const encoded = Impulse.ofBytes(replica.neuron, new Uint8Array(impulse.bytes));
+    encoded.mark({ schemaId: impulse.schemaId });
+    return replica.read(encoded);
   } catch {
     // A codec need not be able to decode its own output, for example if its schema transforms.
     return value;

@@ -8,6 +8,7 @@ import { failureIncident, ignoredOptionIncident } from "../../core/incident.ts";
 import type { Replay } from "../../core/local-sender.ts";
 import { fieldsOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -83,6 +84,10 @@ export class LastValueCache {
         synapse.isRestored = true;
         if (isReplaced) this.#markReplaced(synapse, key);
       },
+      schemaOf: (topic, id) => synapseOf(topic).servedSchemas?.get(id),
+      serveSchema: (topic, id, schema) => synapseOf(topic).noteServed(id, schema),
+      checkOf: (neuron, id) => synapseOf(neuron.name).checkOf(neuron, id),
+      markStale: (topic, key) => void this.markStale(synapseOf(topic), key),
       adopt: (neuron) => void (this.#host.isClosing() || this.#host.synapseOf(neuron)),
       serversOf: (topic) => serverStoresOf(this.#host, topic),
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
@@ -128,6 +133,7 @@ export class LastValueCache {
           staleAfterMs,
           version,
           isStored: ageMs === undefined,
+          schemaId: impulse.schemaId,
         })
       : (fieldsOf(impulse) ?? noFields);
     // A copy, because the bytes may be a part of a larger buffer. The `slice` of a Buffer is a view.
@@ -327,15 +333,15 @@ export class LastValueCache {
         const details = kept.fields.length > 0 ? decodeFields(kept.fields) : undefined;
         const limitMs = staleAfterMs ?? details?.staleAfterMs;
         // A replayed value may be of any age.
-        const stale = stalenessOf(
-          kept,
-          limitMs && details?.isStored ? 0 : limitMs,
-          details?.isReplaced,
-        );
+        const check = this.#host.findSynapse(neuron.name)?.checkOf(neuron, details?.schemaId);
+        if (check?.isSettled === false) return undefined;
+        const stale = check?.mismatch
+          ? ({ reason: "mismatch", sinceMs: Date.now() } as const)
+          : stalenessOf(kept, limitMs && details?.isStored ? 0 : limitMs, details?.isReplaced);
         let entry = known.get(kept);
         if (entry && entry.stale?.reason === stale?.reason) return entry;
         try {
-          const value = decodeCopy(neuron, kept.payload);
+          const value = decodeCopy(neuron, kept.payload, check);
           const sender = this.#host.origin.text;
           const { keptAtMs } = kept;
           entry = { key, value, sender, isStale: stale !== undefined, stale, details, keptAtMs };
@@ -356,8 +362,9 @@ function asReceived(neuron: Neuron, impulse: Impulse): unknown {
 }
 
 /** Decodes a copy, because the value may share its bytes. @throws {CodecError} */
-function decodeCopy<T>(neuron: Neuron<T>, payload: Uint8Array): T {
-  return Impulse.ofBytes(neuron, new Uint8Array(payload)).valueBy(neuron);
+function decodeCopy<T>(neuron: Neuron<T>, payload: Uint8Array, check?: SchemaCheck): T {
+  const impulse = Impulse.ofBytes(neuron, new Uint8Array(payload));
+  return check ? check.read(neuron, impulse) : impulse.valueBy(neuron);
 }
 
 /** Adds the version, what subscribers without the neuron need to know, and the time of a durable value. */
@@ -379,6 +386,7 @@ function addMetadata(
     key: sentKey,
     staleAfterMs,
     version,
+    schemaId: impulse.schemaId,
   });
   impulse.mark({ trace, call, sentAtMs, key: sentKey, staleAfterMs, version, fields });
 }

@@ -6,17 +6,21 @@
 import { Impulse } from "../../core/impulse.ts";
 import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import type { DeliveryRecorder } from "../../core/receptor.ts";
+import { SchemaCheck } from "../../core/schema-check.ts";
+import { isOtherSchema } from "../../core/schema-identity.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
 import { Registration } from "../../core/subscription.ts";
+import type { Synapse } from "../../core/synapse.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CoalescedImmediate } from "../../io/immediate.ts";
 import type { ReadyOutput } from "../../protocol/kept/kept-protocol.ts";
+import { earliestOf } from "../../protocol/kept/key-decision.ts";
 import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { versionOf } from "../../protocol/kept/version.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { isSame } from "../../util/collections/is-same.ts";
 import { UsageError } from "../../util/errors.ts";
 import { callSafely } from "../../util/waiting/call-safely.ts";
@@ -30,6 +34,7 @@ import { durableIdOf } from "./store.ts";
 
 /** The most values that a replica holds, of all senders together. */
 const replicaValuesMax = 100_000;
+const awaitedMax = 256;
 
 /** Receives kept values as they arrive. */
 export type ValueListener = (value: unknown, impulse: Impulse) => void;
@@ -71,8 +76,8 @@ export function idOfValue({ sender, sequence, details }: ViewedValue<unknown>): 
 
 export class Replica {
   readonly neuron: Neuron;
-  /** Where failures are counted. */
-  readonly recorder: DeliveryRecorder;
+  /** Where failures are counted, and schemas are compared. */
+  readonly recorder: Synapse;
   readonly view: SubscriberView<unknown>;
   readonly stored: ServerValues;
   readonly ready: Promise<StateReadiness>;
@@ -95,12 +100,14 @@ export class Replica {
   /** The states and reactants that use this replica. */
   readonly #users = new Set<User>();
   readonly #contested = new Set<string>();
+  /** The comparisons whose late verdicts would correct its values, each with its listener. */
+  readonly #awaited = new Map<SchemaCheck, () => void>();
   /** By key, the highest version of the values that it could not take. An unknown key may be any. */
   readonly #unusableVersions = new Map<string, number>();
   #unknownKeyVersion = 0;
   readonly #owner: ReplicaOwner;
 
-  constructor(neuron: Neuron, recorder: DeliveryRecorder, owner: ReplicaOwner) {
+  constructor(neuron: Neuron, recorder: Synapse, owner: ReplicaOwner) {
     this.neuron = neuron;
     this.recorder = recorder;
     this.#owner = owner;
@@ -123,6 +130,7 @@ export class Replica {
       ...owner,
       neuron,
       view: this.view,
+      checkOf: (id) => this.checkOf(id),
       hasRoom: (reservedCount = 0) => {
         const hasRoom = view.keyCount + this.stored.byKey.size + reservedCount < replicaValuesMax;
         if (!hasRoom) this.droppedAsFull();
@@ -141,6 +149,38 @@ export class Replica {
     });
     // If the program never reads `ready`, its failure must not be an unhandled rejection.
     this.ready.catch(() => {});
+  }
+
+  /** Undefined if its neuron reads a value with this schema id as it is. */
+  checkOf(id: string | undefined): SchemaCheck | undefined {
+    if (!isOtherSchema(this.neuron, id)) return undefined;
+    const check = this.recorder.checkOf(this.neuron, id);
+    if (check === undefined || check.verdict !== undefined || this.#awaited.has(check))
+      return check;
+    const correct = (): void => {
+      this.#awaited.delete(check);
+      // Without the decoder of a late verdict, the values may have been misread.
+      if (check.mismatch ?? check.verdict?.decode) this.view.setMismatch(check);
+    };
+    this.#awaited.set(check, correct);
+    check.lateListeners.add(correct);
+    evictOldest(this.#awaited, awaitedMax, (oldest) => this.#stopAwaiting(oldest));
+    return check;
+  }
+
+  #stopAwaiting(check: SchemaCheck): void {
+    const listener = this.#awaited.get(check);
+    if (listener !== undefined) check.lateListeners.delete(listener);
+    this.#awaited.delete(check);
+  }
+
+  /** Decodes a value that has not come through a receptor. @throws {CodecError} */
+  read(impulse: Impulse): unknown {
+    const check = this.checkOf(impulse.schemaId);
+    if (check === undefined) return impulse.valueBy(this.neuron);
+    // Only a value that this plexus has sent with another neuron has not waited for its verdict.
+    void check.wait(impulse);
+    return check.read(this.neuron, impulse);
   }
 
   get hasReactants(): boolean {
@@ -202,7 +242,10 @@ export class Replica {
 
   /** A type without keys may have a value for each sender. Otherwise only the current one counts. */
   #admits({ expiry, withheld }: User, entry: ViewedValue<unknown>): boolean {
-    const { key, isStale } = entry;
+    const { key, stale, doubts } = entry;
+    // Handlers get a value with another meaning, as they get its message.
+    const isStale =
+      stale?.reason === "mismatch" ? earliestOf({ ...doubts, mismatch: undefined }) : stale;
     const isCurrent = !this.neuron.hasKeys || entry === expiry.current(key);
     const isAdmitted = !isStale && isCurrent && !this.stored.byKey.has(key);
     if (!isAdmitted)
@@ -233,8 +276,9 @@ export class Replica {
 
   #impulseOf({ key, value, sender, sequence, version, details }: ViewedValue<unknown>): Impulse {
     const impulse = Impulse.ofValue(this.neuron, value);
-    const { sentAtMs } = details;
-    impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs, version });
+    const { sentAtMs, otherSchema } = details;
+    const mismatch = otherSchema instanceof SchemaCheck ? otherSchema.mismatch : undefined;
+    impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs, version, mismatch });
     if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
     return impulse;
   }
@@ -302,6 +346,7 @@ export class Replica {
   end(error: Error): void {
     this.#rejectReady(error);
     this.stored.close();
+    for (const check of [...this.#awaited.keys()]) this.#stopAwaiting(check);
     const users = [...this.#users];
     this.#users.clear();
     for (const user of users) this.#removeUser(user);

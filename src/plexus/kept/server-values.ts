@@ -6,6 +6,7 @@
 import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { ServerStore, StoreWatch } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import type { Talk } from "../../core/talk.ts";
@@ -14,6 +15,7 @@ import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
 import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
+import { HeldActions } from "../../util/waiting/held-actions.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
   readonly impulse: Impulse;
@@ -24,6 +26,8 @@ export interface ServerValuesOwner {
   readonly neuron: Neuron;
   /** The values of the senders. A stored value exists only if it is newer than all of its key. */
   readonly view: SubscriberView<unknown>;
+  /** See `Replica.checkOf`. */
+  checkOf(id: string | undefined): SchemaCheck | undefined;
   /** See `TopicSubscriber.covers`. */
   covers(id: MessageId): boolean;
   /** Returns false, and counts the drop, if the replica is full. */
@@ -58,6 +62,8 @@ export class ServerValues {
   readonly #replayed = new Map<string, Impulse>();
   /** By key, so the watches limit their number. */
   readonly #awaited = new Map<string, AwaitedValue>();
+  /** The changes that wait for the comparison of a schema. */
+  readonly #held = new HeldActions();
   #isClosed = false;
 
   constructor(owner: ServerValuesOwner) {
@@ -69,7 +75,9 @@ export class ServerValues {
     if (this.#isClosed) return;
     const watches = Promise.all(stores.map((store) => this.#watch(store).ready));
     await Promise.all(carriers.flatMap((each) => (each.store ? [] : this.#fetchLast(each))));
-    this.#areServersRead = (await watches).every(Boolean);
+    const areRead = (await watches).every(Boolean);
+    await this.#held.idle;
+    this.#areServersRead = areRead;
     for (const impulse of this.#replayed.values()) this.takeReplayed(impulse);
     this.#replayed.clear();
   }
@@ -97,11 +105,17 @@ export class ServerValues {
     // What existed at the start may be older than the values of stale senders; later changes are not.
     let isUpToDate = false;
     const watch = store.watch(this.#owner.neuron.name, {
-      stored: (key, impulse, storedAt) => this.#stored(key, impulse, storedAt, isUpToDate),
+      stored: (key, impulse, storedAt) => {
+        const isNewer = isUpToDate;
+        this.#inTurn(impulse, () => this.#stored(key, impulse, storedAt, isNewer));
+      },
       deleted: (key, isWithdrawal) => {
-        this.#awaited.delete(key);
-        if (isUpToDate && isWithdrawal) this.#owner.view.conflicts?.supersede(key);
-        if (this.#delete(key)) this.#owner.removed(key);
+        const supersedes = isUpToDate && isWithdrawal;
+        this.#inTurn(undefined, () => {
+          this.#awaited.delete(key);
+          if (supersedes) this.#owner.view.conflicts?.supersede(key);
+          if (this.#delete(key)) this.#owner.removed(key);
+        });
       },
     });
     void watch.ready.then(() => (isUpToDate = true));
@@ -113,7 +127,15 @@ export class ServerValues {
     if (this.#hasHadValue) return;
     const impulse = await carrier.stored?.(this.#owner.neuron.name);
     if (impulse === undefined || this.#hasHadValue) return;
-    this.#stored("", impulse, impulse.delivery?.storedAt ?? new Date(), false);
+    const storedAt = impulse.delivery?.storedAt ?? new Date();
+    this.#inTurn(impulse, () => this.#stored("", impulse, storedAt, false));
+  }
+
+  /** Applies a change at once, unless its value or an earlier one waits for the verdict on a schema. */
+  #inTurn(impulse: Impulse | undefined, apply: () => void): void {
+    const verdict = impulse && this.#owner.checkOf(impulse.schemaId)?.wait(impulse);
+    if (verdict === undefined && this.#held.idle === undefined) apply();
+    else void this.#held.add(verdict, 0, apply);
   }
 
   #stored(
@@ -149,9 +171,12 @@ export class ServerValues {
       this.#owner.unusable(key, impulse);
       return;
     }
-    const stale = { reason: "restored", sinceMs: storedAt.getTime() } as const;
+    const mismatch = this.#owner.checkOf(impulse.schemaId)?.mismatch;
+    const reason = mismatch === undefined ? "restored" : "mismatch";
+    const stale = { reason, sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
-    const value = { ...entry, details: { sentAtMs }, impulse };
+    const details = { sentAtMs, isStored: mismatch && true };
+    const value = { ...entry, details, impulse: mismatch ? impulse.copy(mismatch) : impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);
     if (view.all(key).length > 0) this.#hide(key);
@@ -200,7 +225,8 @@ export class ServerValues {
   #decode(key: string, impulse: Impulse): { readonly value: unknown } | undefined {
     const { neuron } = this.#owner;
     try {
-      const value = impulse.valueBy(neuron);
+      const check = this.#owner.checkOf(impulse.schemaId);
+      const value = check ? check.read(neuron, impulse) : impulse.valueBy(neuron);
       const ownKey = neuron.keyOfReceived(value, key);
       if (ownKey === key) return { value };
       // The last message of a stream comes without a key. It cannot stand for a type with keys.

@@ -1,6 +1,9 @@
 /** The interface between a plexus and the local store of its durable values. */
+
+import type { SchemaText } from "../../codec/schema.ts";
 import type { Origin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { KeptValue } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -34,6 +37,13 @@ export interface StoreHost {
   restore(topic: string, key: string, message: StoredMessage, metadata: RestoredMetadata): void;
   /** Undoes `restore`. */
   remove(topic: string, key: string): void;
+  /** The schema of a value that the plexus has sent. */
+  schemaOf(topic: string, id: string): SchemaText | undefined;
+  /** Makes the plexus announce the schema of restored values. */
+  serveSchema(topic: string, id: string, schema: SchemaText): void;
+  /** Undefined if the neuron reads a value with this schema id as it is. */
+  checkOf(neuron: Neuron, id: string | undefined): SchemaCheck | undefined;
+  markStale(topic: string, key: string): void;
   /** Makes the plexus use the neuron of restored values, and so announce their schema. */
   adopt(neuron: Neuron): void;
   serversOf(topic: string): readonly ServerStore[];

@@ -2,10 +2,13 @@
  * Builds the descriptions of this plexus and its types, and stores those that have changed in a
  * cache. It polls while the plexus is observed, so that messages cost nothing extra.
  */
+
+import { identityOf } from "../../core/schema-identity.ts";
+import { lengthOfSchema } from "../../core/schema-record.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { networkTopic } from "../control/reserved-topics.ts";
-import { announcedSchemaOf, lengthOf } from "./announced-schema.ts";
+import { announcedSchemasOf } from "./announced-schemas.ts";
 import {
   type Description,
   isSender,
@@ -109,7 +112,10 @@ export class Announcer {
         type = new TypeStats(isFirst ? sentCount : 0, nowMs);
         this.#types.set(topic, type);
       }
-      const isNew = type.codec !== sample.codec || type.question !== sample.question;
+      const isNew =
+        type.codec !== sample.schemas?.neuron?.codec ||
+        type.schemaRevision !== sample.schemas?.schemaRevision ||
+        type.question !== sample.question;
       if (isNew || this.#schemaBudget.fitsNow(topic)) {
         newSchemas.push([type, sample]);
       }
@@ -169,24 +175,29 @@ export class Announcer {
     const endsMs = systemClock.nowMs() + (this.#info.mayBeMissed() ? schemasMsMax : Infinity);
     for (const [type, sample] of types) {
       if (systemClock.nowMs() > endsMs) return false;
-      type.codec = sample.codec;
+      type.codec = sample.schemas?.neuron?.codec;
+      type.schemaRevision = sample.schemas?.schemaRevision;
       type.question = sample.question;
       this.#announceSchema(sample);
     }
     return true;
   }
 
-  #announceSchema({ topic, codec, question }: TypeSample): void {
-    this.cache.withdraw(keyOf.schema(topic), this.#sequence++);
-    const schema = this.#info.announcesSchemas ? announcedSchemaOf(codec) : undefined;
-    if (schema === undefined) return this.#schemaBudget.free(topic);
+  #announceSchema({ topic, schemas: source, question }: TypeSample): void {
+    const schemas = this.#info.announcesSchemas ? source && announcedSchemasOf(source) : undefined;
     // The errors of an encrypted type carry no readable data.
     const isSecret = question?.answered.codec.isSecret === true;
-    const failure = isSecret ? undefined : announcedSchemaOf(question?.failure);
+    const failure =
+      schemas && !isSecret && question?.failure && identityOf(question.failure).schema;
     const errors = failure && { failure, answerTopic: question?.answered.name };
-    if (this.#schemaBudget.reserve(topic, lengthOf(schema) + (failure ? lengthOf(failure) : 0))) {
-      this.#keep({ kind: "schema", topic, ...schema, ...errors });
+    const all = [schemas, failure, ...(schemas?.versions ?? [])];
+    const length = all.reduce((sum, each) => sum + (each ? lengthOfSchema(each) : 0), 0);
+    if (schemas !== undefined && this.#schemaBudget.reserve(topic, length)) {
+      this.#keep({ kind: "schema", topic, ...schemas, ...errors });
+      return;
     }
+    if (schemas === undefined) this.#schemaBudget.free(topic);
+    this.cache.withdraw(keyOf.schema(topic), this.#sequence++);
   }
 
   /**

@@ -176,8 +176,21 @@ interface TroublesDescription {
   readonly toldMs?: number | undefined;
 }
 
+export interface IdentifiedSchema extends SchemaText {
+  /** As in the messages that were encoded with it. A reader must check it. */
+  readonly id: string;
+}
+
+/** The schema that describes all messages of a plexus. Its notation is "" if there is no such schema. */
+export interface AnnouncedSchemas extends SchemaText {
+  /** Absent in plexo 0.4 and earlier. */
+  readonly id?: string | undefined;
+  /** The other schemas of its messages and stored values, oldest first. */
+  readonly versions?: readonly IdentifiedSchema[] | undefined;
+}
+
 /** Separate from the type's description, which is sent again whenever its counts change. */
-interface SchemaDescription extends SchemaText {
+interface SchemaDescription extends AnnouncedSchemas {
   readonly kind: "schema";
   readonly topic: string;
   /**
@@ -242,6 +255,8 @@ const schemaTextChecks: Checks<SchemaText> = {
 
 const schemaChecks: Checks<SchemaDescription> = {
   ...schemaTextChecks,
+  id: optional(isText),
+  versions: optional(isListOf(hasShape<IdentifiedSchema>({ ...schemaTextChecks, id: isText }))),
   kind: isText,
   topic: isText,
   failure: optional(hasShape(schemaTextChecks)),

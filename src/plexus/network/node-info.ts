@@ -8,7 +8,6 @@ import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { programName } from "../program-name.ts";
 import type { ActivitySampler } from "./activity-sampler.ts";
 import type { NodeInfo } from "./announcer.ts";
-import { CommonCodecs } from "./common-codecs.ts";
 import { perSecondOf } from "./describe-activity.ts";
 import type { LinkDescription } from "./description.ts";
 import { KeptDescriber } from "./kept-describer.ts";
@@ -61,7 +60,6 @@ const unused = {
   isForwarded: false,
   receiverCount: undefined,
   answerTopic: undefined,
-  codec: undefined,
 } as const;
 
 /** The most non-plexo or plexo 0.1 peers that are listed. */
@@ -76,7 +74,6 @@ export function nodeInfoOf(
     sources;
   const host = hostName();
   const runtime = runtimeName();
-  const codecs = new CommonCodecs();
   const keptDescriber = new KeptDescriber(announcesSchemas);
   const keptOf = ({ topic, kept, neuron }: PlexusSynapse): TypeSample["kept"] =>
     keptDescriber.describe(kept, caches.get(topic)) ?? (neuron && false);
@@ -127,7 +124,7 @@ export function nodeInfoOf(
             synapse.sentCount > 0 || isForwarded ? sources.receivers(topic) : undefined,
           awaitedCount: awaited.get(topic) ?? 0,
           answerTopic: sources.answerTopic(topic),
-          codec: codecs.of(synapse),
+          schemas: synapse,
           question: sources.question(topic),
           activity: own,
           activityVersion: own?.version,

@@ -1,8 +1,9 @@
 /** Computes the rate and busy time of one type, and decides when its description is sent again. */
 
+import type { Codec } from "../../codec/codec.ts";
 import type { Question } from "../../core/question.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
-import type { AnnouncedCodec } from "./common-codecs.ts";
+import type { SchemaSource } from "./announced-schemas.ts";
 import { describeActivity } from "./describe-activity.ts";
 import type { KeptDescription, TypeDescription } from "./description.ts";
 
@@ -19,7 +20,8 @@ export interface TypeSample {
   /** 0 if no call of `ready` waits. */
   readonly awaitedCount: number;
   readonly answerTopic: string | undefined;
-  readonly codec: AnnouncedCodec | undefined;
+  /** Absent for a type without a synapse. */
+  readonly schemas?: SchemaSource | undefined;
   /** Present if the plexus has a handler for requests of this type. */
   readonly question?: Question | undefined;
   /** Present if `topic` is a pattern. */
@@ -60,8 +62,9 @@ const counted = [
 const keptMembers = ["hasKeys", "keyField", "isDurable", "staleAfterMs", "keyCount"] as const;
 
 export class TypeStats {
-  /** The codec whose schema was sent. */
-  codec: AnnouncedCodec | undefined;
+  /** The codec and the revision of the synapse when its schemas were sent. */
+  codec: Codec<unknown> | undefined;
+  schemaRevision: number | undefined;
   /** The question whose failure schema was sent with it. */
   question: Question | undefined;
   #announced: TypeSample | undefined;

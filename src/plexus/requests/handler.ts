@@ -2,6 +2,7 @@
 
 import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import type { Answerer, Question, QuestionCall } from "../../core/question.ts";
+import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { TraceContext } from "../../core/trace-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
@@ -55,11 +56,25 @@ export class HandlerRun {
   }
 
   start(): void {
-    const { question, handler, synapse } = this.#parts;
+    const { question, synapse } = this.#parts;
     const { message } = this.#call;
+    const check = synapse.checkOf(question.asked, message.schemaId);
+    const verdict = check?.wait(message);
+    if (verdict === undefined) return this.#run(message, check);
+    const copy = message.copy();
+    void verdict.then(() => {
+      // The request may have been cancelled or have expired meanwhile.
+      if (this.#call.abortReason === undefined) this.#run(copy, check);
+      else this.#finish(undefined);
+    });
+  }
+
+  #run(message: Impulse, check: SchemaCheck | undefined): void {
+    const { question, handler, synapse } = this.#parts;
     let value: unknown;
     try {
-      value = message.valueBy(question.asked);
+      check?.refuseMismatch();
+      value = check ? check.read(question.asked, message) : message.valueBy(question.asked);
     } catch (cause) {
       synapse.unreadableOnce(question.asked, message, cause);
       const text = because("the request cannot be read here", cause);

@@ -6,10 +6,12 @@
 import type { Impulse } from "../../core/impulse.ts";
 import type { AskOptions, Question } from "../../core/question.ts";
 import { timeoutMsDefault } from "../../core/question.ts";
+import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { RequestStats } from "../../core/stats.ts";
 import { systemClock } from "../../io/clock.ts";
 import { AnswerError, NoAnswerError } from "../../util/errors.ts";
 import { onAbort } from "../../util/waiting/abort.ts";
+import { HeldActions } from "../../util/waiting/held-actions.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { Collector } from "./collectors.ts";
 import type { RequestCounters } from "./counters.ts";
@@ -59,6 +61,8 @@ export class PendingRequest {
   refusedAgeMs: number = Number.NaN;
   readonly #owner: RequestOwner;
   #legs: readonly Leg[] = noLegs;
+  /** The replies that wait for the comparison of a schema. */
+  #held: HeldActions | undefined;
   #hasResult = false;
   #outcome: keyof RequestStats["asked"] = "ok";
   readonly #forgetSignal: (() => void) | undefined;
@@ -95,20 +99,51 @@ export class PendingRequest {
   }
 
   /**
-   * Decodes a reply, and passes it on.
+   * Decodes a reply, and passes it on. If its schema has yet to be compared, that happens later, and
+   * the ends of the legs wait for it.
    * @returns False if it cannot be read. The leg has failed then.
    */
   reply(leg: Leg, message: Impulse, consumed?: () => void): boolean {
+    const check = this.#owner.replySynapse.checkOf(this.question.answered, message.schemaId);
+    const verdict = check?.wait(message);
+    if (verdict === undefined && this.#held?.idle === undefined) {
+      return this.#read(leg, message, check, consumed);
+    }
+    // Flow control limits the parts of a stream, which count as consumed only afterwards.
+    const copy = message.copy();
+    this.#held ??= new HeldActions();
+    void this.#held.add(verdict, 0, () => {
+      if (!this.isOver && this.#legs.includes(leg)) this.#read(leg, copy, check, consumed);
+    });
+    return true;
+  }
+
+  #read(
+    leg: Leg,
+    message: Impulse,
+    check: SchemaCheck | undefined,
+    consumed: (() => void) | undefined,
+  ): boolean {
+    const { asked, answered } = this.question;
     let value: unknown;
     try {
-      value = message.valueBy(this.question.answered);
+      check?.refuseMismatch();
+      value = check ? check.read(answered, message) : message.valueBy(answered);
     } catch (cause) {
-      this.#owner.replySynapse.unreadableOnce(this.question.answered, message, cause);
+      this.#owner.replySynapse.unreadableOnce(answered, message, cause);
       leg.cancel();
-      this.fail(leg, unreadableReplyError(this.question.asked.name, cause, leg.responder));
+      this.error(leg.responder, unreadableReplyError(asked.name, cause, leg.responder));
+      this.#complete(leg);
       return false;
     }
     this.part(leg.responder, value, consumed);
+    return true;
+  }
+
+  /** @returns False if no reply is held, so that the caller acts at once. */
+  #afterHeld(leg: Leg, action: () => void): boolean {
+    if (this.#held?.idle === undefined) return false;
+    void this.#held.add(undefined, 0, () => (this.#legs.includes(leg) ? action() : undefined));
     return true;
   }
 
@@ -127,12 +162,20 @@ export class PendingRequest {
   }
 
   fail(leg: Leg, error: AnswerError | NoAnswerError): void {
-    this.error(leg.responder, error);
-    this.complete(leg);
+    const fail = (): void => {
+      this.error(leg.responder, error);
+      this.#complete(leg);
+    };
+    if (!this.#afterHeld(leg, fail)) fail();
   }
 
   /** No more replies will come on this leg. */
   complete(leg: Leg): void {
+    const isHeld = this.#held !== undefined && this.#afterHeld(leg, () => this.#complete(leg));
+    if (!isHeld) this.#complete(leg);
+  }
+
+  #complete(leg: Leg): void {
     if (this.isOver) return;
     if (this.#legs.length === 1 && this.#legs[0] === leg) this.#legs = noLegs;
     else this.remove(leg);

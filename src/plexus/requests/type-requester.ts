@@ -362,15 +362,27 @@ export class TypeRequester implements RequestOwner {
       // Two questions with the same topics may have different schemas.
       const { answered } = leg;
       if (failed.has(answered.codec)) continue;
-      let value: unknown;
-      try {
-        value = impulse.valueBy(answered);
-      } catch (cause) {
-        failed.add(answered.codec);
-        this.replySynapse.unreadableOnce(answered, impulse, cause);
-        continue;
-      }
-      leg.offer(value, impulse);
+      const verdict = this.replySynapse.checkOf(answered, impulse.schemaId)?.wait(impulse);
+      if (verdict !== undefined) {
+        const copy = impulse.copy();
+        void verdict.then(() => this.#offer(leg, copy));
+      } else if (!this.#offer(leg, impulse)) failed.add(answered.codec);
     }
+  }
+
+  /** @returns False if the message cannot be read. */
+  #offer(leg: MatchLeg, impulse: Impulse): boolean {
+    const { answered } = leg;
+    const check = this.replySynapse.checkOf(answered, impulse.schemaId);
+    let value: unknown;
+    try {
+      check?.refuseMismatch();
+      value = check ? check.read(answered, impulse) : impulse.valueBy(answered);
+    } catch (cause) {
+      this.replySynapse.unreadableOnce(answered, impulse, cause);
+      return false;
+    }
+    leg.offer(value, impulse);
+    return true;
   }
 }

@@ -1,6 +1,7 @@
 /** Encodes and decodes the optional fields of a message, in the compact form and in envelopes. */
 import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
+import { idFieldsAt, idFieldsOf, onlyIdIn, schemaIdByteCount } from "../schema-id.ts";
 import { encodeUtf8 } from "../utf8.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
 import { joinBytes } from "../zmtp/join-bytes.ts";
@@ -26,6 +27,10 @@ export interface MessageFields {
   readonly version?: number | undefined;
   /** True if the sender of a durable value has seen a newer one. Only snapshots have it. */
   readonly isReplaced?: boolean | undefined;
+  /** Names the schema with which the payload was encoded; see `schema-id.ts`. */
+  readonly schemaId?: string | undefined;
+  /** The fields of later releases, still encoded, so that a bridge passes them on. */
+  readonly unknownFields?: Uint8Array | undefined;
 }
 
 export const fieldKeys = {
@@ -39,8 +44,11 @@ export const fieldKeys = {
   stored: 8,
   version: 9,
   replaced: 10,
+  schemaId: 11,
 } as const;
 
+/** Further unknown fields of a message are dropped. */
+const unknownFieldsMax = 16;
 const noBytes = new Uint8Array(0);
 /** Such text is copied faster than `TextEncoder` is called. */
 const isAscii = /^[ -~]*$/;
@@ -51,7 +59,7 @@ const traceLengthMin = 55;
 
 /** Encodes the fields with a length prefix, as they appear in a message. */
 export function encodeFields(given: MessageFields): Uint8Array {
-  const { traceparent, tracestate, key, durableId } = given;
+  const { traceparent, tracestate, key, durableId, schemaId, unknownFields = noBytes } = given;
   // In the order of `fieldKeys`, which begin at 1. Each kept message has fields, so they are written
   // into one array.
   const values = [
@@ -66,7 +74,9 @@ export function encodeFields(given: MessageFields): Uint8Array {
     given.version,
     given.isReplaced ? noBytes : undefined,
   ];
-  let byteCount = 0;
+  const idField = schemaId === undefined ? noBytes : idFieldsOf(schemaId).encoded;
+  // Without the length that precedes the field.
+  let byteCount = Math.max(0, idField.length - 1) + unknownFields.length;
   for (const value of values) {
     if (value !== undefined) byteCount += 1 + varintByteCount(lengthOf(value)) + lengthOf(value);
   }
@@ -79,6 +89,8 @@ export function encodeFields(given: MessageFields): Uint8Array {
     else bytes.set(value, at);
     at += lengthOf(value);
   }
+  for (let index = 1; index < idField.length; index++) bytes[at++] = idField[index] ?? 0;
+  if (unknownFields.length > 0) bytes.set(unknownFields, at);
   return bytes;
 }
 
@@ -101,7 +113,7 @@ export function decodeFields(bytes: Uint8Array): MessageFields {
 }
 
 /**
- * Reads fields that have no length prefix. Ignores unknown fields. Numbers and keys are read in place,
+ * Reads fields that have no length prefix. Numbers and keys are read in place,
  * because each kept message has them, and a view costs more than the reading.
  * @throws {PeerError} if they are malformed.
  */
@@ -109,8 +121,12 @@ export function readFields(
   bytes: Uint8Array,
   reader: ByteReader = new ByteReader(bytes),
 ): MessageFields {
+  const onlyId = onlyIdIn(bytes, reader.position, bytes.length);
+  if (onlyId !== undefined) return onlyId;
   const fields: { -readonly [Name in keyof MessageFields]: MessageFields[Name] } = {};
+  let unknownCount = 0;
   while (!reader.isAtEnd) {
+    const start = reader.position;
     const key = reader.varint();
     const length = reader.varint();
     const end = reader.position + length;
@@ -125,11 +141,34 @@ export function readFields(
     else if (key === fieldKeys.tracestate) fields.tracestate = asciiText(reader.bytes(length));
     else if (key === fieldKeys.traceparent && length >= traceBytesMin) {
       fields.traceparent = traceparentOf(reader.bytes(length));
+    } else if (key === fieldKeys.schemaId && length === schemaIdByteCount) {
+      fields.schemaId = idFieldsAt(bytes, reader.skip(length)).schemaId;
+    } else if (key > fieldKeys.schemaId && unknownCount++ < unknownFieldsMax) {
+      fields.unknownFields = joinBytes(fields.unknownFields ?? noBytes, bytes.subarray(start, end));
     }
     if (reader.position > end) throw new PeerError("a field that ends too early");
     reader.skip(end - reader.position);
   }
   return fields;
+}
+
+/** The schema id in encoded fields; undefined if they have none, or are malformed. */
+export function schemaIdIn(fields: Uint8Array): string | undefined {
+  if (fields.length === 0) return undefined;
+  try {
+    const reader = new ByteReader(fields);
+    reader.varint();
+    while (!reader.isAtEnd) {
+      const [key, length] = [reader.varint(), reader.varint()];
+      const at = reader.skip(length);
+      if (key === fieldKeys.schemaId && length === schemaIdByteCount) {
+        return idFieldsAt(fields, at).schemaId;
+      }
+    }
+  } catch {
+    // Whoever decodes them reports that.
+  }
+  return undefined;
 }
 
 /**

@@ -1,6 +1,7 @@
 /** Reads the messages of one connection in the compact form. */
 import { PeerError } from "../../util/errors.ts";
 import type { Label } from "../message-id.ts";
+import { onlyIdIn } from "../schema-id.ts";
 import { Span } from "../span.ts";
 import { decodeFields, type MessageFields } from "./fields.ts";
 import { compactFlags } from "./form.ts";
@@ -99,7 +100,8 @@ export class CompactReader implements Label {
   get fields(): MessageFields | undefined {
     if (this.#fieldsAt === 0) return undefined;
     const { chunk, start: end } = this.#payload;
-    return decodeFields(chunk.cut(this.#fieldsAt, end));
+    const onlyId = onlyIdIn(chunk.bytes, this.#fieldsAt + 1, end);
+    return onlyId ?? decodeFields(chunk.cut(this.#fieldsAt, end));
   }
 
   /** Releases the chunk of the last message. */

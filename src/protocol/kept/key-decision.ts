@@ -45,11 +45,14 @@ export function decideKey<T, V extends ViewedValue<T>>(
   const ordered = inOrder(values);
   // Readings of several senders can all be fresh. Of durable values, only the last can.
   const onlyFresh = ordered.some(isDurable) ? ordered.at(-1) : undefined;
-  const verdicts = ordered.map((value): Verdict<V> => {
+  // A running sender's value with another meaning is newer than those before it, though it is never fresh.
+  const lastMismatch = ordered.findLastIndex(({ doubts }) => doubts.mismatch && !doubts.sender);
+  const verdicts = ordered.map((value, index): Verdict<V> => {
     const before = value.doubts;
     const isReplaced =
       before.isOutdated === true ||
       before.isUnproven === true ||
+      index < lastMismatch ||
       (onlyFresh !== undefined && !isSameMessage(value, onlyFresh)) ||
       (value.details.isStored === true && ordered.some((each) => outranks(each, value, isSame)));
     const replaced = isReplaced ? (before.replaced ?? stalenessOf("replaced", wallMs)) : undefined;
@@ -70,10 +73,12 @@ export function currentOf<V extends { readonly isStale: boolean }>(
   return values.findLast(({ isStale }) => !isStale) ?? values.at(-1);
 }
 
-/** The stale reason that a value shows. */
+/** The stale reason that a value shows. A mismatch comes first, because that value is not just old. */
 export function earliestOf(doubts: Doubts): ViewedStaleness | undefined {
-  const { replaced, hidden, own, sender, missed } = doubts;
-  return earlierOf(earlierOf(replaced, earlierOf(hidden, own)), earlierOf(sender, missed));
+  const { mismatch, replaced, hidden, own, sender, missed } = doubts;
+  return (
+    mismatch ?? earlierOf(earlierOf(replaced, earlierOf(hidden, own)), earlierOf(sender, missed))
+  );
 }
 
 export function earlierOf(

@@ -116,11 +116,12 @@ export class SubscriberView<T> {
 
   #valueOf(arrival: Arrival<T>, sequence: number): HeldValue<T> {
     const value = this.#maker.make(arrival, sequence);
-    const { markedAgoMs, isReplaced } = arrival.details ?? {};
+    const { markedAgoMs, isReplaced, isMismatch } = arrival.details ?? {};
     if (arrival.isStale) {
       const known = this.#table.senders.get(arrival.sender)?.stale;
       addDoubts(value, { sender: known ?? stalenessOf("silent", this.wallClockMs()) });
     }
+    if (isMismatch) addDoubts(value, { mismatch: stalenessOf("mismatch", this.wallClockMs()) });
     if (markedAgoMs !== undefined) {
       const reason = isReplaced === true ? "replaced" : "marked";
       addDoubts(value, { own: stalenessOf(reason, this.wallClockMs(), markedAgoMs) });
@@ -148,6 +149,18 @@ export class SubscriberView<T> {
     addDoubts(value, { own: stalenessOf(reason, this.wallClockMs(), agoMs) });
     if (this.#decide(value)) this.#changed(value.key);
     return true;
+  }
+
+  /** Makes the values stale whose `otherSchema` has turned out to give them another meaning. */
+  setMismatch(otherSchema: object): void {
+    const mismatch = stalenessOf("mismatch", this.wallClockMs());
+    for (const sender of this.#table.senders.keys()) {
+      for (const value of this.#table.valuesOf(sender)) {
+        if (value.details.otherSchema !== otherSchema) continue;
+        addDoubts(value, { mismatch });
+        if (this.#decide(value)) this.#changed(value.key);
+      }
+    }
   }
 
   /**

@@ -7,7 +7,14 @@ export type SenderStaleReason = "closed" | "connection-lost" | "silent" | "delay
 
 /** Why a value is stale, and since when, in milliseconds since 1970. */
 export interface ViewedStaleness {
-  readonly reason: SenderStaleReason | "expired" | "marked" | "replaced" | "unreadable" | "missed";
+  readonly reason:
+    | SenderStaleReason
+    | "expired"
+    | "marked"
+    | "replaced"
+    | "unreadable"
+    | "missed"
+    | "mismatch";
   readonly sinceMs: number;
 }
 
@@ -29,6 +36,8 @@ export interface ValueDetails {
   readonly isDurable?: boolean | undefined;
   /** True if its payload has not arrived. */
   readonly isOmitted?: boolean | undefined;
+  /** Set if it has another schema than the subscriber. It stands for the comparison of the two. */
+  readonly otherSchema?: object | undefined;
 }
 
 /** What may be known about a value when it arrives. */
@@ -42,6 +51,8 @@ export interface ArrivalDetails extends ValueDetails {
   readonly markedAgoMs?: number | undefined;
   /** True if its sender has marked it because of a newer value. */
   readonly isReplaced?: boolean | undefined;
+  /** True if its schema gives it another meaning. */
+  readonly isMismatch?: boolean | undefined;
 }
 
 /** A value that has arrived. */
@@ -63,6 +74,8 @@ export interface Doubts {
   readonly sender?: ViewedStaleness | undefined;
   /** Set for good when the value is marked, or a later one of its sender cannot be used. */
   readonly own?: ViewedStaleness | undefined;
+  /** Set for good if its schema gives it another meaning. */
+  readonly mismatch?: ViewedStaleness | undefined;
   /** Set while a later change by its sender does not arrive. */
   readonly missed?: ViewedStaleness | undefined;
   /** True if a later durable value has gone without a withdrawal. */
@@ -153,7 +166,7 @@ export class ValueMaker {
 
   #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
     const { sentAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
-    const { isStored, isDurable, isOmitted } = details;
+    const { isStored, isDurable, isOmitted, otherSchema } = details;
     const last = this.#lastDetails;
     const isSame =
       sentAtMs === last.sentAtMs &&
@@ -163,7 +176,8 @@ export class ValueMaker {
       durableId === last.durableId &&
       isStored === last.isStored &&
       isDurable === last.isDurable &&
-      isOmitted === last.isOmitted;
+      isOmitted === last.isOmitted &&
+      otherSchema === last.otherSchema;
     if (isSame) return last;
     this.#lastDetails = {
       sentAtMs,
@@ -174,6 +188,7 @@ export class ValueMaker {
       isStored,
       isDurable,
       isOmitted,
+      otherSchema,
     };
     return this.#lastDetails;
   }

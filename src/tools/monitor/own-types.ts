@@ -1,7 +1,7 @@
 /** Describes the types that the monitored plexus sends itself, which a hidden plexus does not announce. */
 import type { Neuron } from "../../core/neuron.ts";
+import { identityOf } from "../../core/schema-identity.ts";
 import type { PlexusInternals } from "../../plexus/internals.ts";
-import { announcedSchemaOf } from "../../plexus/network/announced-schema.ts";
 import type { PlexusSynapse } from "../../plexus/plexus-synapse.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { KeptTopics } from "./kept-topics.ts";
@@ -42,7 +42,7 @@ export class OwnTypes {
       topics.sequenceOfSender(topic, sender).isKept = true;
       kept.subscribe(topic, hasKeys);
     }
-    const schema = announcedSchemaOf(codec);
+    const schema = identityOf(codec).schema;
     const isHidden = internals.host.senderName === undefined;
     if (schema === undefined || !isHidden) return;
     queue.push({

@@ -100,6 +100,7 @@ export class Types {
     const schemas = new Map<string, SchemaText>();
     for (const { value, sender, isStale } of this.#source.all(keyOf.schema(topic))) {
       if (value.kind !== "schema" || sender === undefined || isStale !== areStale) continue;
+      if (value.notation === "") continue;
       let schema = this.#schemas.get(value);
       if (schema === undefined) {
         const { notation, text, typeName, descriptorSet } = value;

@@ -442,7 +442,9 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     const schemas = new Map<string, SchemaText>();
     for (const { value, sender } of this.#liveEntries(keyOf.schema(topic))) {
       if (value.kind !== "schema") continue;
-      const { notation, text, typeName, descriptorSet } = value;
+      const shown = value.notation === "" ? value.versions?.at(-1) : value;
+      if (shown === undefined) continue;
+      const { notation, text, typeName, descriptorSet } = shown;
       const descriptors = descriptorSet === undefined ? {} : { typeName, descriptorSet };
       schemas.set(sender, { notation, text, ...descriptors });
     }

@@ -7,7 +7,7 @@
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
 import { Origin } from "../../../core/impulse-id.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { bucketNameOf, entryPrefixOf } from "../../../protocol/nats-bucket.ts";
+import { bucketNameOf, entryPrefixOf, schemaPrefixOf } from "../../../protocol/nats-bucket.ts";
 import { StoreError } from "../../../util/errors.ts";
 import { because } from "../../../util/text/failure-reason.ts";
 import { covers } from "../../brokered/minimal-subscriptions.ts";
@@ -99,6 +99,11 @@ export class Bucket {
     return entryPrefixOf(this.#parts.subjects.of(topic));
   }
 
+  /** The part of the names of a topic's schemas before the id. */
+  schemaPrefixOf(topic: string): string {
+    return schemaPrefixOf(this.#parts.subjects.prefix, topic);
+  }
+
   /** The subject under which an entry is stored. */
   subjectOf(entryName: string): string {
     return `$KV.${this.name}.${entryName}`;
@@ -127,7 +132,10 @@ export class Bucket {
         throw cause;
       }
       if (isCurrent) this.#refusedUntilMs = systemClock.nowMs() + refusalMs;
-      const error = this.errorOf("cannot be used, so the server keeps no value per key", cause);
+      const error = this.errorOf(
+        "cannot be used, so the server keeps no value per key, and no schema",
+        cause,
+      );
       this.report("open", error);
       throw error;
     });

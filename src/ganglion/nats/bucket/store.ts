@@ -1,7 +1,8 @@
 /**
- * Stores the last value of each key in a key-value bucket beside the stream. It sends nothing to
- * the server until a kept type needs it.
+ * Stores the last value of each key, and the schemas, in a key-value bucket beside the stream. It sends
+ * nothing to the server until a type needs it.
  */
+import type { SchemaText } from "../../../codec/schema.ts";
 import type { Impulse } from "../../../core/impulse.ts";
 import type { Label } from "../../../core/impulse-id.ts";
 import type { ServerStore, StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
@@ -9,10 +10,12 @@ import type { Marks } from "../../brokered/marks.ts";
 import { Bucket, type BucketParts } from "./bucket.ts";
 import { type StoredMessage, storedAtMsOf } from "./entry.ts";
 import { type MarkerRetention, MarkerSweeper, markerRetention } from "./marker-sweeper.ts";
+import { StoredSchemas, type StoredSchemasParts } from "./schemas.ts";
 import { BucketWatch } from "./watch.ts";
 import { BucketWriter, type WriterOptions } from "./writer.ts";
 
 export interface BucketStoreParts extends BucketParts, WriterOptions {
+  readonly schemas: Pick<StoredSchemasParts, "find" | "released">;
   /** The optional headers of a message. */
   readonly marksOf: (impulse: Impulse) => Marks | undefined;
 }
@@ -20,6 +23,7 @@ export interface BucketStoreParts extends BucketParts, WriterOptions {
 export class BucketStore implements ServerStore {
   /** Tests replace it before the first change. */
   markerRetention: MarkerRetention = markerRetention;
+  readonly schemas: StoredSchemas;
   readonly #parts: BucketStoreParts;
   readonly #bucket: Bucket;
   readonly #watches = new Set<BucketWatch>();
@@ -31,11 +35,29 @@ export class BucketStore implements ServerStore {
 
   constructor(parts: BucketStoreParts) {
     this.#parts = parts;
-    this.#bucket = new Bucket(parts, () => this.#restartReaders());
+    this.#bucket = new Bucket(parts, () => {
+      this.schemas.forget();
+      this.#restartReaders();
+    });
+    this.schemas = new StoredSchemas({
+      ...parts.schemas,
+      write: (topic, id, record) => this.#obtainWriter().writeSchema(topic, id, record),
+      read: async (topic, id) => {
+        const bucket = this.#bucket;
+        const query = { last_by_subj: bucket.subjectOf(bucket.schemaPrefixOf(topic) + id) };
+        return (await parts.manager()?.streams.getMessage(bucket.streamName, query))?.data;
+      },
+    });
+  }
+
+  schemaOf(topic: string, id: string): Promise<SchemaText | undefined> {
+    // A dead letter has the payload of its original.
+    return this.schemas.read(topic.replace(/^dead-letter\./, ""), id);
   }
 
   put(topic: string, key: string, impulse: Impulse): Promise<void> {
     const { label } = impulse;
+    this.schemas.note(impulse);
     if (key === "") this.#lastLabels.set(topic, label);
     // The ganglion may capture the message's trace context only after this call.
     const marks = (): Marks | undefined => this.#parts.marksOf(impulse);
@@ -93,6 +115,7 @@ export class BucketStore implements ServerStore {
     if (this.#isClosed) return;
     this.#bucket.connectionChanged(isUsable);
     this.#writer?.connectionChanged();
+    if (isUsable) this.schemas.connected();
     this.#restartReaders();
   }
 

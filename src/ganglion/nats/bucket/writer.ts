@@ -34,6 +34,8 @@ interface TopicContent extends Content {
 
 interface TopicState {
   readonly name: string;
+  /** Names the entries in an error. */
+  readonly subject: string;
   readonly entryPrefix: string;
   readonly hash: number;
   /** Set while the server does not permit writing the topic's entries. */
@@ -63,7 +65,7 @@ export class BucketWriter {
   readonly #puts: Confirmations<Change<TopicContent>>;
   /** Without a timeout: only `flush` and `close` wait for a deletion, and they have their own. */
   readonly #deletions: Confirmations<Change<TopicContent>>;
-  /** One for each kept type that this program sends. */
+  /** One for each kept type that this program sends, and one for the schemas of each type. */
   readonly #topics = new Map<string, TopicState>();
   readonly #headers = new HeaderWriter();
   readonly #backOff = new BackOff(retryDelays);
@@ -111,9 +113,17 @@ export class BucketWriter {
 
   /** See `ServerStore`. */
   write(topicName: string, key: string, content: Content): Promise<void> {
+    return this.#write(this.#topicOf(topicName, false), key, content);
+  }
+
+  writeSchema(topicName: string, id: string, payload: Uint8Array): Promise<void> {
+    const content = { payload, label: undefined, marks: () => undefined };
+    return this.#write(this.#topicOf(topicName, true), id, content);
+  }
+
+  #write(topic: TopicState, key: string, content: Content): Promise<void> {
     if (this.#isClosed) return rejected(this.#failure("closed", "is closed"));
-    const topic = this.#topicOf(topicName);
-    const { denial } = topic;
+    const { denial, name: topicName } = topic;
     if (denial && systemClock.nowMs() < denial.untilMs) return rejected(denial.error);
     const entryName = `${topic.entryPrefix}${tokenOf(key)}`;
     if (entryName.length > entryNameLengthMax) {
@@ -133,12 +143,15 @@ export class BucketWriter {
     return (content.marks === undefined ? this.#deletions : this.#puts).wait(change);
   }
 
-  #topicOf(name: string): TopicState {
-    const known = this.#topics.get(name);
+  #topicOf(name: string, isForSchemas: boolean): TopicState {
+    const slot = isForSchemas ? `${name} schemas` : name;
+    const known = this.#topics.get(slot);
     if (known !== undefined) return known;
-    const entryPrefix = this.#bucket.entryPrefixOf(name);
-    const topic = { name, entryPrefix, hash: topicHashOf(name), denial: undefined };
-    this.#topics.set(name, topic);
+    const bucket = this.#bucket;
+    const entryPrefix = isForSchemas ? bucket.schemaPrefixOf(name) : bucket.entryPrefixOf(name);
+    const subject = isForSchemas ? `the schema of ${name}` : name;
+    const topic = { name, subject, entryPrefix, hash: topicHashOf(name), denial: undefined };
+    this.#topics.set(slot, topic);
     return topic;
   }
 
@@ -261,7 +274,7 @@ export class BucketWriter {
   #stored(change: Change<TopicContent>): void {
     const { topic, marks } = change.content;
     this.#backOff.worked(Number.POSITIVE_INFINITY);
-    if (topic.denial !== undefined) this.#bucket.ended(`denied ${topic.name}`);
+    if (topic.denial !== undefined) this.#bucket.ended(`denied ${topic.subject}`);
     topic.denial = undefined;
     if (marks === undefined) this.#markerStored(topic.name);
     this.#finish(change, undefined);
@@ -280,8 +293,8 @@ export class BucketWriter {
     if (change?.isSent !== true) return;
     const { topic } = change.content;
     const subject = this.#bucket.publishSubjectOf(`${topic.entryPrefix}*`);
-    const what = `cannot store ${topic.name} without the permission to publish to ${subject}`;
-    const error = this.#failure(`denied ${topic.name}`, what, cause, topic.name);
+    const what = `cannot store ${topic.subject} without the permission to publish to ${subject}`;
+    const error = this.#failure(`denied ${topic.subject}`, what, cause, topic.name);
     topic.denial = { error, untilMs: systemClock.nowMs() + refusalMs };
     this.#finish(change, error);
   }

@@ -5,6 +5,7 @@
  * service, or of their own message, as a duplicate.
  */
 import {
+  schemaHeaderName,
   topicHashHeaderName,
   topicHashOf,
   topicHashTextOf,
@@ -56,6 +57,7 @@ export function deadLetterHeaders(
   const causeRoom = room - "Plexo-Cause: \r\n".length;
   // On one line, because a line feed would begin another header.
   add("Plexo-Cause", cut(onOneLine(cause), Math.min(causeBytesMax, causeRoom)));
+  add(schemaHeaderName, headerIn(own, schemaHeaderName));
   add(sentAtHeaderName, headerIn(own, sentAtHeaderName));
   add("traceparent", headerIn(headers, "traceparent"));
   add("tracestate", traceStateIn(headers));

@@ -8,7 +8,7 @@ import { z } from "zod";
 import { goldenEvents } from "../../../../test/support/record/golden-events.ts";
 import { reading, temporaryPath, writeChunks } from "../../../../test/support/recording-files.ts";
 import { protobufCodec } from "../../../codec/protobuf.ts";
-import { announcedSchemaOf } from "../../../plexus/network/announced-schema.ts";
+import { identityOf } from "../../../core/schema-identity.ts";
 import { viewerSchemaOf } from "./viewer-schema.ts";
 
 /** The rules by which Lichtblick accepts a JSON Schema; see parseJsonSchema.ts in its mcap-support. */
@@ -119,7 +119,7 @@ test("references that double at each level do not expand without end", () => {
 
 test("protobuf gets a binary FileDescriptorSet", () => {
   const codec = protobufCodec(TimestampSchema);
-  const announced = announcedSchemaOf(codec);
+  const announced = identityOf(codec).schema;
   const { name, encoding, data } = viewerSchemaOf(`dev.Time.${codec.name}`, announced);
   expect(encoding).toBe("protobuf");
   const registry = createFileRegistry(fromBinary(FileDescriptorSetSchema, data));

@@ -1,0 +1,208 @@
+/**
+ * Maps ids to schemas, for all readers of a plexus. It looks for a missing schema in this plexus, in
+ * the descriptions of the others, and on servers. It follows the descriptions only while it lacks one.
+ */
+
+import type { SchemaText } from "../../codec/schema.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { identityOf } from "../../core/schema-identity.ts";
+import { lengthOfSchema, verifiedSchema } from "../../core/schema-record.ts";
+import type { StateSource } from "../../core/state.ts";
+import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import type { ControlHandler, ControlRouter } from "../control/router.ts";
+import type { PlexusHost } from "../host.ts";
+import type { KeptValues } from "../kept/kept-values.ts";
+import { serverStoresOf } from "../kept/server-stores.ts";
+import { type Description, keyOf, networkNeuron } from "../network/description.ts";
+
+/** Messages wait this long for their schema, once for each id. */
+const waitMs = 1_000;
+/** A search lasts this long. A later message starts another, after a pause that doubles each time. */
+const searchMs = 10_000;
+const pauseMsMax = 3_600_000;
+/** Beyond this many searches at a time, a further schema counts as unavailable until one has ended. */
+const searchesMax = 1_024;
+/** The limits of the table, in schemas and in characters. The oldest schema goes first. */
+const countMax = 16_384;
+const lengthTotalMax = 16 * 2 ** 20;
+
+/** A schema that is missing. */
+interface Lack {
+  readonly topic: string;
+  readonly id: string;
+  /** A promise during the one wait. */
+  wait: Wait;
+  readonly endWait: () => void;
+  /** Set during a search. */
+  timer: Pick<ClockTimer, "cancel"> | undefined;
+  pauseMs: number;
+  nextSearchMs: number;
+  readonly listeners: Set<(schema: SchemaText) => void>;
+}
+
+export class SchemaTable implements ControlHandler {
+  readonly #host: PlexusHost;
+  readonly #router: ControlRouter;
+  readonly #kept: KeptValues;
+  readonly #schemas = new Map<string, SchemaText>();
+  #lengthTotal = 0;
+  /** By topic and id. */
+  readonly #lacks = new Map<string, Lack>();
+  readonly #searches = new Set<Lack>();
+  #descriptions: StateSource<Description> | undefined;
+
+  constructor(host: PlexusHost, router: ControlRouter, kept: KeptValues) {
+    this.#host = host;
+    this.#router = router;
+    this.#kept = kept;
+  }
+
+  /** The same object for as long as the table has the schema. */
+  get(id: string): SchemaText | undefined {
+    return this.#schemas.get(id);
+  }
+
+  /**
+   * Takes a schema from any source.
+   * @returns Undefined if it is malformed or too large, or does not have this id.
+   */
+  add(id: string, given: unknown): SchemaText | undefined {
+    const known = this.#schemas.get(id);
+    if (known !== undefined) return known;
+    const schema = verifiedSchema(id, given);
+    if (schema === undefined) return undefined;
+    this.#schemas.set(id, schema);
+    this.#lengthTotal += lengthOfSchema(schema);
+    for (const [oldId, old] of this.#schemas) {
+      if (this.#schemas.size <= countMax && this.#lengthTotal <= lengthTotalMax) break;
+      this.#schemas.delete(oldId);
+      this.#lengthTotal -= lengthOfSchema(old);
+    }
+    for (const lack of [...this.#lacks.values()]) if (lack.id === id) this.#found(lack, schema);
+    return schema;
+  }
+
+  /**
+   * Looks for a schema, unless the table has it. Call it for each message whose schema is missing.
+   * @param found Called if the schema is missing now, and arrives later. Pass the same function each time.
+   * @returns A promise if the caller should wait before it calls `get`. It never rejects.
+   */
+  find(topic: string, id: string, found?: (schema: SchemaText) => void): Wait {
+    if (this.#schemas.has(id) || this.#host.isClosing()) return undefined;
+    const lack = this.#lacks.get(`${topic} ${id}`) ?? this.#noteLack(topic, id);
+    if (lack === undefined) return undefined;
+    if (found !== undefined) lack.listeners.add(found);
+    const isDue = lack.timer === undefined && systemClock.nowMs() >= lack.nextSearchMs;
+    if (isDue && this.#searches.size < searchesMax) this.#search(lack);
+    return lack.wait;
+  }
+
+  /** Resolves with the schema of a message, or with undefined after one search. */
+  obtain({ topic, schemaId: id = "" }: Impulse): Promise<SchemaText | undefined> {
+    return new Promise((resolve) => {
+      void this.find(topic, id, resolve);
+      const known = this.get(id);
+      if (known !== undefined) resolve(known);
+      else background.startTimer(searchMs, () => resolve(undefined));
+    });
+  }
+
+  /** The name of a plexus, while the descriptions are being followed. */
+  nameOf(sender: string): string | undefined {
+    return this.#descriptions?.nameOf(sender);
+  }
+
+  /** @returns Undefined if this plexus has the schema itself. */
+  #noteLack(topic: string, id: string): Lack | undefined {
+    const synapse = this.#host.findSynapse(topic);
+    const codecs = [synapse?.neuron?.codec, ...(synapse?.otherCodecs ?? [])];
+    const identities = codecs.map((codec) => codec && identityOf(codec));
+    const own = synapse?.servedSchemas?.get(id) ?? identities.find((it) => it?.id === id)?.schema;
+    if (own !== undefined && this.add(id, own) !== undefined) return undefined;
+    const waiting = makeLatch();
+    const timer = systemClock.startTimer(waitMs, () => {
+      lack.endWait();
+      // A bridge stores the schema of a message that it forwards only once it has found it.
+      this.#readServers(lack);
+    });
+    const lack: Lack = {
+      topic,
+      id,
+      wait: waiting.opened,
+      endWait: () => {
+        timer.cancel();
+        lack.wait = undefined;
+        waiting.open();
+      },
+      timer: undefined,
+      pauseMs: searchMs,
+      nextSearchMs: 0,
+      listeners: new Set(),
+    };
+    this.#lacks.set(`${topic} ${id}`, lack);
+    evictOldest(this.#lacks, countMax);
+    return lack;
+  }
+
+  #search(lack: Lack): void {
+    this.#searches.add(lack);
+    lack.timer = background.startTimer(searchMs, () => {
+      lack.nextSearchMs = systemClock.nowMs() + lack.pauseMs;
+      lack.pauseMs = Math.min(2 * lack.pauseMs, pauseMsMax);
+      this.#endSearch(lack);
+    });
+    this.#readServers(lack);
+    // Behind a broker, a new sender has missed an earlier subscription.
+    if (this.#kept.hasReplica(networkNeuron.name)) this.#router.renew(networkNeuron.name);
+    if (this.#descriptions === undefined) {
+      this.#descriptions = this.#kept.sourceOf(networkNeuron);
+      this.#descriptions.watch((key) => this.#readDescriptions(key));
+    }
+    this.#readDescriptions(keyOf.schema(lack.topic));
+  }
+
+  #readServers({ topic, id }: Lack): void {
+    for (const server of serverStoresOf(this.#host, topic)) {
+      void server.schemaOf?.(topic, id).then((schema) => this.add(id, schema));
+    }
+  }
+
+  #readDescriptions(key: string): void {
+    for (const { topic, id } of [...this.#searches]) {
+      if (key !== keyOf.schema(topic)) continue;
+      for (const { value } of this.#descriptions?.all(key) ?? []) {
+        if (value.kind !== "schema") continue;
+        const schema = [value, ...(value.versions ?? [])].find((each) => each.id === id);
+        if (schema !== undefined && this.add(id, schema) !== undefined) break;
+      }
+    }
+  }
+
+  #found(lack: Lack, schema: SchemaText): void {
+    this.#lacks.delete(`${lack.topic} ${lack.id}`);
+    for (const listener of lack.listeners) listener(schema);
+    lack.endWait();
+    this.#endSearch(lack);
+  }
+
+  #endSearch(lack: Lack): void {
+    lack.timer?.cancel();
+    lack.timer = undefined;
+    this.#searches.delete(lack);
+    if (this.#searches.size > 0) return;
+    this.#descriptions?.close();
+    this.#descriptions = undefined;
+  }
+
+  close(): void {
+    for (const lack of this.#lacks.values()) {
+      lack.timer?.cancel();
+      lack.endWait();
+    }
+    this.#lacks.clear();
+    this.#searches.clear();
+  }
+}
