@@ -1,4 +1,5 @@
 /** A position in the values of a type, such as `cone.celsius`. Fields form a tree. */
+import type { SchemaField } from "plexo/schemas";
 import { limits } from "./limits.ts";
 
 /** `state`: a string from a small set. `text`: any other string, which is not plotted. */
@@ -24,12 +25,25 @@ export class FieldNode {
   isKey = true;
   /** True if its first value looks like milliseconds or seconds since 1970. */
   isTime = false;
+  /** By the schema of the whole value. Undefined if the unit does not depend on the variant. */
+  readonly #varying = new Map<SchemaField, SchemaField | undefined>();
 
   constructor(parent?: FieldNode, name = "") {
     this.parent = parent;
     this.name = name;
     this.names = parent === undefined ? [] : [...parent.names, name];
     this.path = this.names.join(".");
+  }
+
+  /** The unit in `whole`, for a field whose unit differs between the variants of a union. */
+  variantUnitOf(hints: SchemaField | undefined, whole: unknown): string | undefined {
+    if (hints === undefined) return undefined;
+    if (!this.#varying.has(hints)) {
+      const declared = hints.at(this.names);
+      const varies = declared.unit === undefined && declared.units.length > 0;
+      this.#varying.set(hints, varies ? declared : undefined);
+    }
+    return this.#varying.get(hints)?.unitIn(whole);
   }
 
   /**

@@ -40,6 +40,7 @@ export class Plots {
   #plottedCount = 0;
   /** Of the value that is being visited. */
   #isKept = false;
+  #whole: unknown;
 
   constructor(options: PlotsOptions) {
     this.#options = options;
@@ -165,7 +166,9 @@ export class Plots {
     track.lastMs = timeMs;
     track.count += 1;
     this.#isKept = isKept;
+    this.#whole = value;
     this.#visit(this.root, value, track, timeMs);
+    this.#whole = undefined;
   }
 
   /** @param unit The member `unit` beside the value. */
@@ -246,7 +249,7 @@ export class Plots {
     value: number,
     track: Track,
     timeMs: number,
-    unit?: string,
+    unitMember?: string,
   ): void {
     // A sensor may report "unavailable" before its first number.
     if (field.kind === undefined || (kind === "number" && isStringKind(field.kind))) {
@@ -266,6 +269,7 @@ export class Plots {
       this.#plottedCount += 1;
       this.#options.onChange();
     }
+    const unit = field.variantUnitOf(track.origin.meaning.schema?.hints, this.#whole) ?? unitMember;
     let series = track.series[field.index];
     if (series === undefined || series.unit !== unit) {
       if (this.#isKept) this.#beginGap(field, track, timeMs);

@@ -2,7 +2,7 @@
 import type { SchemaField } from "plexo/schemas";
 
 export interface Hint {
-  readonly unit: string | undefined;
+  readonly hasUnit: boolean;
   readonly description: string | undefined;
   /** The strings of an enumeration. */
   readonly states: readonly string[] | undefined;
@@ -12,12 +12,12 @@ export interface Hint {
 
 const statesMax = 64;
 
-export function hintOf({ unit, description, variants }: SchemaField): Hint {
+export function hintOf({ units, description, variants }: SchemaField): Hint {
   const choices = variants.flatMap((each) => [...listOf(each["enum"]), each["const"]]);
   const states = [...new Set(choices.filter((each) => typeof each === "string"))];
   const isText = variants.some(({ type }) => [type].flat().includes("string"));
   return {
-    unit: unit?.slice(0, 32),
+    hasUnit: units.length > 0,
     description: description?.slice(0, 500),
     states: states.length > 0 ? states.slice(0, statesMax) : undefined,
     isFreeText: isText && states.length === 0,

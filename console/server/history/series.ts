@@ -65,7 +65,7 @@ export class Series {
   isAbsent = false;
   /** That of its field. */
   readonly index: number;
-  /** The member `unit` beside its values. */
+  /** The unit of its values' variant, or else the member `unit` beside them. */
   readonly unit: string | undefined;
   /** The times of its first and its last value. */
   firstMs: number = Infinity;

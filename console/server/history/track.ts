@@ -52,7 +52,7 @@ export class Track {
     return this.count >= 5 && pauseMs > Math.max(2_000, 8 * this.usualMs);
   }
 
-  /** @param unit The member `unit` beside the value. */
+  /** @param unit That of the value's variant, or else the member `unit` beside the value. */
   seriesOf(index: number, unit: string | undefined): Series {
     let series = this.allSeries.find((each) => each.index === index && each.unit === unit);
     if (series === undefined) {

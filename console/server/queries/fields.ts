@@ -48,7 +48,7 @@ export function rankedFields(type: TypeHistory): RankedFields {
 function scoreOf(type: TypeHistory, field: FieldNode): number {
   const word = wordsOf(field.name).at(-1) ?? "";
   let score = { number: 3, boolean: 2, state: 2, text: 0 }[field.kind ?? "text"];
-  if (type.plots.hintOf(field)?.unit !== undefined) score += 4;
+  if (type.plots.hintOf(field)?.hasUnit === true) score += 4;
   if (primary.test(word)) score += word === "value" ? 8 : 2.5;
   if (secondary.test(word)) score -= 2;
   if (bookkeeping.test(word) || field.isTime) score -= 10;
@@ -81,7 +81,7 @@ export function describeField(
 
 /**
  * @param schema That of the value's sender.
- * @param unit The member `unit` beside the value.
+ * @param unit That of the value's variant, or else the member `unit` beside the value.
  */
 export function unitOf(
   type: TypeHistory,
@@ -90,7 +90,8 @@ export function unitOf(
   unit: string | undefined,
 ): string | undefined {
   if (field.kind !== "number") return undefined;
-  const declared = schema?.hints?.at(field.names).unit?.slice(0, 32);
+  const hint = schema?.hints?.at(field.names);
+  const declared = (hint?.unit ?? hint?.units.find((each) => each === unit))?.slice(0, 32);
   const { parent } = field;
   if (declared !== undefined || parent === undefined || unit === undefined) return declared;
   const isMeant = parent.children.has("value")

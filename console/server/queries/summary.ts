@@ -43,7 +43,8 @@ function summaryOfValue(
     const member = field.names.reduce(memberOf, value);
     if (member === null) return { text: "no value", tone: "note" };
     const unitMember = unitMemberOf(field.parent?.names.reduce(memberOf, value));
-    const summary = summaryOfMember(type, field, member, unitOf(type, field, schema, unitMember));
+    const unit = field.variantUnitOf(schema?.hints, value) ?? unitMember;
+    const summary = summaryOfMember(type, field, member, unitOf(type, field, schema, unit));
     if (summary !== undefined) return summary;
   }
   return undefined;

@@ -103,3 +103,23 @@ test("another notation has no fields, and a malformed or cyclic schema declares 
     }),
   );
 });
+
+test("a value has the unit of its variant, and none if it fits variants that disagree", () => {
+  const variant = (name, list) => ({ required: [name], properties: { list } });
+  const element = read({
+    anyOf: [
+      variant("a", { type: "array", unit: "m", items: { type: "number" } }),
+      variant("b", { type: "array", items: { type: "number", unit: "s" } }),
+      variant("c", { type: "array", items: { type: "number" } }),
+    ],
+  }).at(["list", "0"]);
+  expect([element.unit, element.units.toSorted()]).toEqual([undefined, ["m", "s"]]);
+  const tags = [{ a: 1 }, { b: 1 }, { c: 1 }, { a: 1, b: 1 }, {}];
+  const units = tags.map((tag) => element.unitIn({ ...tag, list: [1] }));
+  expect(units).toEqual(["m", "s", undefined, undefined, undefined]);
+});
+
+test("a text beside a number does not get its unit", () => {
+  const field = read({ anyOf: [{ type: "string" }, { type: "number", unit: "m" }] });
+  expect([field.unit, field.unitIn(1), field.unitIn("none")]).toEqual(["m", "m", undefined]);
+});

@@ -1,7 +1,9 @@
 /** Reads the fields of a JSON Schema, with their types, units and ranges. The schema may be malformed. */
 import { wrongArgument } from "../../util/checks/arguments.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { branchesOf, childOf, listOf } from "./children.ts";
 import { type Keywords, lookUp, memberOf } from "./subschema.ts";
+import { anyValue, type Finding, searchUnits } from "./unit-search.ts";
 
 /** What a JSON Schema declares about a value, or about one of its fields. */
 export interface SchemaField {
@@ -9,8 +11,13 @@ export interface SchemaField {
   readonly types: readonly string[];
   /** True for a union with null. `types`, `keywords` and `fields` then describe the other values. */
   readonly isNullable: boolean;
-  /** The first `unit` among the `variants`. An element without one has the unit of its array. */
+  /**
+   * The unit of every number in this field; undefined if the variants of a union disagree. An element
+   * without one has the unit of its array.
+   */
   readonly unit: string | undefined;
+  /** The distinct units that the field has in the variants of unions. */
+  readonly units: readonly string[];
   /** The first `description` among the `variants`. */
   readonly description: string | undefined;
   /**
@@ -22,6 +29,11 @@ export interface SchemaField {
   readonly variants: readonly Readonly<Record<string, unknown>>[];
   /** The names of the required fields. */
   readonly required: readonly string[];
+  /**
+   * The field's unit in one value; undefined if the value fits variants that disagree.
+   * @param whole The value that `readFields` or `read` describes, since any member may decide its variant.
+   */
+  unitIn(whole: unknown): string | undefined;
   /** Lists the fields of an object by name. In a recursive schema, their depth has no end. */
   fields(): ReadonlyMap<string, SchemaField>;
   /** Finds a nested field by property names and array indexes, also in unions and records. */
@@ -54,28 +66,50 @@ export function readFields(
   } catch {
     // A peer can announce any text.
   }
-  return new Field(root, [root], [root]);
+  return new Field(root, [root], [root], { schema: root, path: [] });
 }
 
 /** Bounds the work for schemas with many alternatives, or with cycles. */
 const variantsMax = 64;
 
+/** Where a field is, within the schema of the whole value. */
+interface Place {
+  readonly schema: unknown;
+  readonly path: readonly string[];
+  /** Present for an element. */
+  readonly array?: Field | undefined;
+}
+
 class Field implements SchemaField {
   readonly variants: readonly Keywords[];
-  readonly unit: string | undefined;
   readonly description: string | undefined;
   readonly #root: unknown;
   /** The variants that apply to every value except null. */
   readonly #common: readonly Keywords[];
+  readonly #place: Place;
   #keywords: Keywords | undefined;
+  #allFindings: readonly Finding[] | undefined;
 
   /** @param all The field's schemas in all alternatives of its parents. @param common Those that always apply. */
-  constructor(root: unknown, all: unknown[], common: unknown[], arrayUnit?: string) {
+  constructor(root: unknown, all: unknown[], common: unknown[], place: Place) {
     this.#root = root;
     this.variants = this.#expand(all, branchesOf);
     this.#common = this.#expand(common, (node) => this.#onlyBranchOf(node));
-    this.unit = firstTextOf(this.variants, "unit") ?? arrayUnit;
+    this.#place = place;
     this.description = firstTextOf(this.variants, "description");
+  }
+
+  get unit(): string | undefined {
+    return agreedUnitOf(this.#findings);
+  }
+
+  get units(): readonly string[] {
+    return stringsIn(this.#findings).filter((unit) => unit !== "");
+  }
+
+  get #findings(): readonly Finding[] {
+    this.#allFindings ??= this.#search(anyValue);
+    return this.#allFindings;
   }
 
   get types(): readonly string[] {
@@ -102,6 +136,12 @@ class Field implements SchemaField {
     return this.#keywords;
   }
 
+  unitIn(whole: unknown): string | undefined {
+    const findings = this.#findings;
+    const dependsOnValue = findings.length > 1 && findings.some(Boolean);
+    return agreedUnitOf(dependsOnValue ? this.#search(whole) : findings);
+  }
+
   fields(): ReadonlyMap<string, SchemaField> {
     const names = this.#common.flatMap(({ properties }) =>
       isObject(properties) ? Object.keys(properties) : [],
@@ -116,18 +156,24 @@ class Field implements SchemaField {
   }
 
   read(subschema: unknown): SchemaField {
-    return new Field(this.#root, [subschema], [subschema]);
+    return new Field(this.#root, [subschema], [subschema], { schema: subschema, path: [] });
   }
 
   #child(name: string): Field {
-    const childOf = ({ properties, prefixItems, items, additionalProperties }: Keywords): unknown =>
-      memberOf(properties, name) ??
-      memberOf(prefixItems, name) ??
-      (Array.isArray(items) ? memberOf(items, name) : items) ??
-      additionalProperties;
+    const below = (node: Keywords): unknown => childOf(node, name);
     const isArray = this.variants.some(({ type }) => [type].flat().includes("array"));
-    const arrayUnit = isArray && /^\d+$/.test(name) ? this.unit : undefined;
-    return new Field(this.#root, this.variants.map(childOf), this.#common.map(childOf), arrayUnit);
+    const array = isArray && /^\d+$/.test(name) ? this : undefined;
+    const place = { schema: this.#place.schema, path: [...this.#place.path, name], array };
+    return new Field(this.#root, this.variants.map(below), this.#common.map(below), place);
+  }
+
+  #search(whole: unknown): readonly Finding[] {
+    const { schema, path, array } = this.#place;
+    const own = searchUnits(this.#root, schema, path, whole);
+    const inherits = array !== undefined && (own.includes("") || !own.some(Boolean));
+    if (!inherits) return own;
+    const inherited = array.#search(whole);
+    return inherited.some(Boolean) ? [...new Set([...own.filter(Boolean), ...inherited])] : own;
   }
 
   /** Adds what the schemas refer to, their `allOf`, and the chosen branches of their unions. */
@@ -165,8 +211,9 @@ class Field implements SchemaField {
   }
 }
 
-function branchesOf(node: unknown): readonly unknown[] {
-  return [...listOf(memberOf(node, "anyOf")), ...listOf(memberOf(node, "oneOf"))];
+function agreedUnitOf(findings: readonly Finding[]): string | undefined {
+  const [unit, other] = findings.filter((each) => each !== undefined);
+  return unit === "" || other !== undefined ? undefined : unit;
 }
 
 /** Whether `keyword` is a limit, such as `minimum` or `maxLength`, and `value` allows less than `other`. */
@@ -183,8 +230,4 @@ function firstTextOf(nodes: readonly Keywords[], keyword: string): string | unde
 /** The strings of an array, such as that of `enum` or `required`. */
 export function stringsIn(list: unknown): readonly string[] {
   return listOf(list).filter((each) => typeof each === "string");
-}
-
-function listOf(value: unknown): readonly unknown[] {
-  return Array.isArray(value) ? value : [];
 }

@@ -3,7 +3,6 @@ import { Buffer } from "node:buffer";
 import { bytesCodec } from "../../codec/bytes.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
-import type { Part } from "../../codec/json-schema/subschema.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";
@@ -52,11 +51,9 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     const toBytes = codecName === "json" ? (json: string) => Buffer.from(json) : fromJson;
     const check = schema?.notation === "json-schema" ? new JsonCheck(schema.text) : undefined;
     const fields = readFields(schema);
-    const hasUnions =
-      /"(?:anyOf|oneOf)"/.test(schema?.text ?? "") && schema?.text.includes('"unit"');
     return {
       fields,
-      leavesOf: (value) => leavesOf(value, fields, hasUnions ? check : undefined),
+      leavesOf: (value) => leavesOf(value, fields),
       misfitsOf({ json, value }) {
         try {
           if (needsSchema) fromJson(json);
@@ -75,37 +72,17 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
   }
 }
 
-/** @param check Chooses the branch of a union, on which the units depend. */
+/** @param whole The value of the message, on which the units in a union depend. */
 export function leavesOf(
   value: unknown,
-  declared?: SchemaField,
-  check?: JsonCheck,
+  field?: SchemaField,
+  whole: unknown = value,
   path: readonly string[] = [],
   siblingUnit?: string,
 ): Leaf[] {
-  const field = declared && check ? branchOf(declared, value, check) : declared;
   if (!isObject(value) || Array.isArray(value) || path.length >= depthMax)
-    return [{ name: path.join("."), value, unit: siblingUnit ?? field?.unit }];
+    return [{ name: path.join("."), value, unit: siblingUnit ?? field?.unitIn(whole) }];
   return Object.entries(value).flatMap(([name, each]) =>
-    leavesOf(each, field?.at([name]), check, [...path, name], siblingUnitOf(value, name)),
+    leavesOf(each, field?.at([name]), whole, [...path, name], siblingUnitOf(value, name)),
   );
-}
-
-/** Narrows a union to its first branch that accepts the value, as validators do. */
-function branchOf(
-  field: SchemaField,
-  value: unknown,
-  check: JsonCheck,
-  depth = 0,
-): SchemaField | undefined {
-  const union = field.variants.find((each) => each["anyOf"] ?? each["oneOf"]);
-  if (union === undefined) return field;
-  const { anyOf, oneOf, ...common } = union;
-  // "as": the check reads anything else as a schema without rules.
-  const branch = ([anyOf ?? oneOf].flat() as Part[]).find(
-    (each) => check.misfitsOf(value, each).length === 0,
-  );
-  if (branch === undefined || depth >= depthMax) return undefined;
-  const narrowed = field.read({ unit: field.variants[0]?.["unit"], allOf: [common, branch] });
-  return branchOf(narrowed, value, check, depth + 1);
 }

@@ -105,3 +105,57 @@ test("the form takes a nullable field as JSON, so that null can be entered", () 
     { kind: "other", typeText: "number or null", unit, range: "−2 to 30" },
   ]);
 });
+
+describe("variants with different units", () => {
+  const variant = (kind, value) => z.object({ kind: z.literal(kind), value });
+  const bar = z.number().meta({ unit: "bar" });
+  const { text } = jsonCodec(
+    z.discriminatedUnion("kind", [
+      variant("heat", celsius),
+      variant("pressure", bar),
+      variant("ratio", z.number()),
+    ]),
+  ).schema;
+  const schema = { notation: "json-schema", text };
+  const values = [
+    { kind: "heat", value: 20 },
+    { kind: "ratio", value: 3 },
+    { kind: "pressure", value: 1.2 },
+  ];
+
+  test("have their own lines and labels in the console", () => {
+    const { describe: announce, send, queries } = openHistory();
+    announce(0, { schema });
+    for (const [index, value] of values.entries()) send(1 + index, value);
+    const { lines } = queries.plot({ topic, field: "value", bucketCount: 5000 });
+    expect(lines.map((line) => [line.unit, line.values])).toEqual([
+      [unit, [20]],
+      [undefined, [3]],
+      ["bar", [1.2]],
+    ]);
+    expect(queries.rows({ rows: [{ topic }] })).toMatchObject([{ text: "1.2", unit: "bar" }]);
+  });
+
+  test("have their own columns in an export", async () => {
+    const messages = values.map((value, index) => message(1 + index, value));
+    const { lines } = await csvOf([described(0, schema), ...messages]);
+    expect(lines.slice(0, 4).map((line) => line.split(",").slice(-3))).toEqual([
+      ['"value (°C)"', '"value"', '"value (bar)"'],
+      ["20", "", ""],
+      ["", "3", ""],
+      ["", "", "1.2"],
+    ]);
+  });
+
+  test("give a Home Assistant entity no unit", () => {
+    const inUnit = (name) => ({ properties: { t: { unit: name } } });
+    const codec = jsonSchemaCodec(
+      { type: "object", properties: { t: $defs.plain }, anyOf: [inUnit(unit), inUnit("bar")] },
+      { ajv: new Ajv({ strict: false }) },
+    );
+    const state = new Neuron("Tank", new Namespace("dev"), codec, { keep: true });
+    const config = new DeviceType({ state }).configOf("", new Topics("cellar", "homeassistant"));
+    expect(config).toContain('"platform":"sensor"');
+    expect(config).not.toContain("unit_of_measurement");
+  });
+});

@@ -1,6 +1,6 @@
 /** Flattens the values of one type into cells, and adds a column for each new field and unit. */
 
-import { readFields } from "../../../codec/json-schema/fields.ts";
+import { readFields, type SchemaField } from "../../../codec/json-schema/fields.ts";
 import type { SchemaText } from "../../../plexus/network/description.ts";
 import { isUnit, siblingUnitOf } from "../../schemas/sibling-unit.ts";
 import { jsonOfValue } from "../../schemas/value-to-json.ts";
@@ -18,7 +18,7 @@ class FieldNode {
   readonly children = new Map<string, FieldNode>();
   /** The column for each unit. Values of different units never share one. */
   readonly columns = new Map<string | undefined, number>();
-  readonly declaredUnits = new Map<SchemaText, string | undefined>();
+  readonly declared = new Map<SchemaText, SchemaField | undefined>();
 
   constructor(path: readonly string[]) {
     this.path = path;
@@ -40,6 +40,7 @@ export class Fields {
   // The state of the current call of `flatten`.
   #cells: Cell[] = [];
   #schema: SchemaText | undefined;
+  #value: unknown;
   #rest: [string, unknown][] = [];
 
   /** True if some fields have no column of their own. */
@@ -52,6 +53,7 @@ export class Fields {
     this.#cells = [];
     if (this.#rest.length > 0) this.#rest = [];
     this.#schema = schema;
+    this.#value = value;
     this.#visit(this.#root, value, undefined);
     if (this.#rest.length > 0) {
       this.#restColumn ??= this.columns.push({ name: "other fields" }) - 1;
@@ -95,11 +97,12 @@ export class Fields {
     return child;
   }
 
-  #declaredUnitOf({ declaredUnits, path }: FieldNode): string | undefined {
+  #declaredUnitOf({ declared, path }: FieldNode): string | undefined {
     const schema = this.#schema;
     if (schema === undefined) return undefined;
-    if (!declaredUnits.has(schema)) declaredUnits.set(schema, declaredUnitOf(schema, path));
-    return declaredUnits.get(schema);
+    if (!declared.has(schema)) declared.set(schema, declaredFieldOf(schema, path));
+    const unit = declared.get(schema)?.unitIn(this.#value);
+    return isUnit(unit) ? unit : undefined;
   }
 
   #columnOf(node: FieldNode, unit: string | undefined): number | undefined {
@@ -124,10 +127,8 @@ function cellOf(value: unknown): Cell {
   return size >= 1e15 && size <= 2 ** 64 && Number.isInteger(value) ? `${BigInt(value)}` : value;
 }
 
-// Finds the unit of a field: in the sender's JSON Schema, or in a sibling field named `unit`.
-
-/** Returns the `unit` keyword at a path. The schema may be malformed. */
-function declaredUnitOf(schema: SchemaText, path: readonly string[]): string | undefined {
-  const unit = schema.text.includes('"unit"') ? readFields(schema)?.at(path).unit : undefined;
-  return isUnit(unit) ? unit : undefined;
+/** Returns the field at a path, if it can have a unit. The schema may be malformed. */
+function declaredFieldOf(schema: SchemaText, path: readonly string[]): SchemaField | undefined {
+  const field = schema.text.includes('"unit"') ? readFields(schema)?.at(path) : undefined;
+  return field?.units.length === 0 ? undefined : field;
 }
