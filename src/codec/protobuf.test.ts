@@ -10,7 +10,7 @@ import { expect, test } from "vitest";
 import { type Specimen, SpecimenSchema } from "../../test/support/protobuf/specimen_pb.ts";
 import { empty, everything } from "../../test/support/protobuf/specimens.ts";
 import { CodecError, UsageError } from "../util/errors.ts";
-import { protobufCodec } from "./protobuf.ts";
+import { messageSchema, protobufCodec } from "./protobuf.ts";
 
 const codec = protobufCodec(SpecimenSchema);
 
@@ -161,3 +161,38 @@ test.each([SpecimenSchema, TimestampSchema, FileDescriptorSetSchema])(
     expect(schema?.obstaclesFrom(schema)).toEqual([]);
   },
 );
+
+const codecWith = (field: string, inner = "float") =>
+  protobufCodec(
+    messageSchema(
+      `// p.Heat\n\nsyntax = "proto3";\n\npackage p;\n\nmessage Heat {\n  ${field} a = 1;\n  string relay = 2;\n}\n\nmessage Inner {\n  ${inner} b = 1;\n}\n`,
+    ),
+  );
+const inner = { $typeName: "p.Inner", b: 20.5 };
+
+test.each([
+  ["float", "double", 20.5, "p.Heat.a has the wire type I32 instead of I64"],
+  ["float", "repeated double", 20.5, "p.Heat.a has the wire type I32 instead of I64"],
+  ["string", "int32", "x", "p.Heat.a has the wire type LEN instead of VARINT"],
+  ["repeated float", "repeated double", [20.5], "p.Heat.a ends within a packed element"],
+  ["p.Inner", "p.Inner", inner, "p.Inner.b has the wire type I32"],
+  ["repeated p.Inner", "repeated p.Inner", [inner], "p.Inner.b has the wire type I32"],
+  ["map<string, p.Inner>", "map<string, p.Inner>", { k: inner }, "p.Inner.b has the wire type I32"],
+  ["map<string, float>", "map<string, double>", { k: 20.5 }, "a value of p.Heat.a has the wire"],
+  ["map<fixed32, bool>", "map<int32, bool>", { 1: true }, "a key of p.Heat.a has the wire"],
+])("a %s is not reinterpreted as a %s of another wire type", (writer, reader, a, reason) => {
+  const payload = codecWith(writer).encode({ $typeName: "p.Heat", a, relay: "on" } as never);
+  const decode = () => codecWith(reader, "double").decode(payload);
+  expect(decode).toThrow(CodecError);
+  expect(decode).toThrow(reason);
+});
+
+test("repeated numbers may be packed or not, and an unknown group is skipped", () => {
+  const [unpacked, packed, group] = [
+    [0x08, 1],
+    [0x0a, 2, 2, 3],
+    [0x1b, 0x0d, 0, 0, 0, 0, 0x1c],
+  ];
+  const payload = Uint8Array.of(...unpacked, ...group, ...packed);
+  expect(codecWith("repeated int32").decode(payload)).toMatchObject({ a: [1, 2, 3] });
+});

@@ -16,6 +16,7 @@ import { messageDescriptor } from "./descriptor-from-proto.ts";
 import { protobuf } from "./library.ts";
 import { type MessageDescriptors, messageInSet } from "./linking.ts";
 import { ValueCheck } from "./value-check.ts";
+import { checkWireTypes, layoutOf } from "./wire-check.ts";
 
 /** Options of `protobufCodec`. */
 export interface ProtobufOptions {
@@ -50,6 +51,7 @@ export function messageCodec<const Type extends DescMessage>(
   if ((type as DescMessage | undefined)?.kind !== "message") {
     throw wrongArgument("the type given to protobufCodec", type, "the schema of a message");
   }
+  const layout = layoutOf(type);
   return {
     name: "protobuf",
 
@@ -65,6 +67,7 @@ export function messageCodec<const Type extends DescMessage>(
 
     decode(bytes) {
       try {
+        checkWireTypes(layout, bytes, depthMax);
         // A copy, because fields of bytes are views into the buffer that is read.
         return fromBinary(type, Uint8Array.from(bytes), {
           readUnknownFields: keepUnknown,
