@@ -46,6 +46,15 @@ export function hasZodCodec(schema: StandardSchemaV1): boolean {
   return has;
 }
 
+/** True if a part of a zod schema is a `z.codec`, or a transform that `toWire` inverts. */
+export function hasZodConversion(schema: StandardSchemaV1, toWire: unknown): boolean {
+  return somePart(
+    schema as Zod,
+    zodChildren,
+    (part) => isCodec(part) || (!!toWire && part._zod.def.type === "transform"),
+  );
+}
+
 /** True if a `z.codec` produces the part of the output at `path`, with no transform of its own around it. */
 export function isByZodCodec(schema: StandardSchemaV1 | undefined, path: Path): boolean {
   if (!schema || !hasZodCodec(schema)) return false;

@@ -167,7 +167,12 @@ export function stepsWith(
       validate === "none"
         ? (wire) => (inspected(() => hasZodCodec(schema)) ? parse(wire) : wire)
         : parse,
-    schema: (binary) => documentOf(schema, { binary, isLenient: validate === "none" }),
+    schema: (binary) =>
+      documentOf(schema, {
+        binary,
+        isLenient: validate === "none",
+        toWire,
+      }),
   };
 }
 

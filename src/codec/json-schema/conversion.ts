@@ -11,6 +11,8 @@ export interface BinaryValues {
 export interface Conversion {
   /** Undefined for JSON. */
   readonly binary: BinaryValues | undefined;
+  /** The codec's option. Without it, the sender refuses a number that a transform would change. */
+  readonly toWire: unknown;
   /** Whether the schema has a regular expression with flags that change what it matches. */
   hasFlags: boolean;
 }

@@ -34,6 +34,7 @@ interface DocumentOptions {
   readonly binary: BinaryValues | undefined;
   /** True if the program does not validate what it receives. */
   readonly isLenient: boolean;
+  readonly toWire: unknown;
 }
 
 /**
@@ -44,12 +45,12 @@ interface DocumentOptions {
  */
 export function documentOf(
   schema: StandardSchemaV1,
-  { binary, isLenient }: DocumentOptions,
+  { binary, isLenient, toWire }: DocumentOptions,
 ): Schema | undefined {
   const { jsonSchema, vendor } = schema["~standard"] as Partial<StandardJSONSchemaV1.Props>;
   if (typeof jsonSchema?.input !== "function") return undefined;
   try {
-    const conversion = { binary, hasFlags: false };
+    const conversion = { binary, toWire, hasFlags: false };
     const libraryOptions = libraries.get(vendor ?? "")?.(schema, conversion);
     const target = "draft-2020-12";
     const definition = {

@@ -4,11 +4,13 @@
  */
 /* oxlint-disable no-underscore-dangle -- `_zod` is where zod shows its schemas to libraries. */
 
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { hasZodConversion } from "../data/schema-inspection.ts";
 import { type Conversion, instanceOf, type Library, noteFlags } from "./conversion.ts";
 import { addHint, type Draft } from "./hints.ts";
 
 /** The parts of zod's schemas and checks that are read. */
-interface ZodPart {
+interface ZodPart extends StandardSchemaV1 {
   readonly _zod: {
     readonly def: {
       readonly type?: string;
@@ -19,16 +21,33 @@ interface ZodPart {
       readonly values?: readonly unknown[];
       readonly format?: string;
       readonly in?: ZodPart;
+      readonly innerType?: ZodPart;
       readonly keyType?: ZodPart;
     };
+    /** Of a lazy schema. */
+    readonly innerType?: ZodPart;
     readonly bag?: { readonly Class?: { readonly name: string } };
   };
 }
 
+/** `unit`, and the four limits of a number. */
+const quantityKeyword = /^unit$|imum$/;
+
+/** The JSON Schema that zod has last generated for each part. Inner parts come first. */
+const drafts = new WeakMap<ZodPart, Draft>();
+
 const zod: Library = (_, conversion) => ({
   unrepresentable: "any",
   override({ zodSchema, jsonSchema }: { zodSchema: ZodPart; jsonSchema: Draft }) {
-    const { def } = zodSchema._zod;
+    const { def, innerType = def.innerType ?? def.in } = zodSchema._zod;
+    // A unit or range around a conversion describes its output. Only those of its input fit the payload.
+    for (const keyword of Object.keys(jsonSchema)) {
+      if (quantityKeyword.test(keyword) && hasZodConversion(zodSchema, conversion.toWire)) {
+        // The schema's text omits a keyword that is undefined.
+        jsonSchema[keyword] = innerType && drafts.get(innerType)?.[keyword];
+      }
+    }
+    drafts.set(zodSchema, jsonSchema);
     const checks = zodChecksOf(zodSchema);
     for (const { pattern } of [...checks, ...zodChecksOf(def.keyType)]) {
       noteFlags(conversion, pattern?.flags);
