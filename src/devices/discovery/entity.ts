@@ -42,6 +42,8 @@ export class TrackedEntity {
   #problem: string | undefined;
   /** The payload that gave the value, and what it said. `off_delay` does not change it. */
   #source: (Pick<Payload, "isReplay" | "arrival"> & { readonly value: Value }) | undefined;
+  /** Messages up to this serial number were sent in an earlier unit. */
+  #oldUnitSerial = -1;
   /** True if an earlier value was replayed. The device may have returned to it during an outage. */
   #isInDoubt = false;
   /** True if a live message has given the value, on the current connection. */
@@ -133,6 +135,9 @@ export class TrackedEntity {
   redefine(definition: Definition): void {
     const old = this.#definition;
     if (old.neuron !== definition.neuron) this.withdraw();
+    const isRelabeled = unitOf(old) !== undefined && unitOf(old) !== unitOf(definition);
+    if (old.state?.topic !== definition.state?.topic) this.#oldUnitSerial = -1;
+    else if (isRelabeled) this.#oldUnitSerial = this.#owner.topics.lastSerial;
     if (meaningOf(old) !== meaningOf(definition)) {
       if (this.#value !== null) this.#problem = "its config has changed since its last value";
       this.#value = null;
@@ -233,6 +238,7 @@ export class TrackedEntity {
   }
 
   #receive(state: Source<Value>, payload: Payload, isNews: boolean): void {
+    if (payload.arrival.serial <= this.#oldUnitSerial) return;
     // An empty message deletes a retained one. Otherwise the platform decides what it means.
     const isDeleted = payload.value === "" && this.#source?.isReplay === true;
     const given = isDeleted ? new NoValueError("it was cleared") : this.#read(state, payload);
@@ -349,8 +355,12 @@ export class TrackedEntity {
   }
 }
 
-function meaningOf({ neuron, state, description }: Definition): string {
-  return JSON.stringify([neuron.name, state?.topic, "unit" in description && description.unit]);
+function meaningOf(definition: Definition): string {
+  return JSON.stringify([definition.neuron.name, definition.state?.topic, unitOf(definition)]);
+}
+
+function unitOf({ description }: Definition): unknown {
+  return "unit" in description ? description.unit : undefined;
 }
 
 /** Combines the availability topics of one entity. */

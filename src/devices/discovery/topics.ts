@@ -72,12 +72,18 @@ export class Topics {
   readonly #sending = new CoalescedImmediate(() => this.#send());
   readonly #replays = new Replays(systemClock);
   #lastLength = 0;
+  #lastSerial = 0;
   #markerCount = 0;
   #isClosed = false;
 
   constructor(host: DeviceHost, prefix: string) {
     this.#host = host;
     this.#prefix = prefix;
+  }
+
+  /** No message so far has a higher serial number, even if the broker replays it. */
+  get lastSerial(): number {
+    return this.#lastSerial;
   }
 
   hasRoomFor(filters: readonly string[]): boolean {
@@ -151,6 +157,7 @@ export class Topics {
     if (value === undefined) return;
     const { isReplay } = message;
     const arrival = this.#replays.arrivalOf(filter, message);
+    this.#lastSerial = Math.max(this.#lastSerial, arrival.serial);
     if (arrival.serial >= (topic.last?.arrival.serial ?? 0))
       this.#remember(topic, { value, isReplay, arrival });
     const payload = new Payload(value, isReplay, arrival);

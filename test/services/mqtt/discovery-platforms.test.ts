@@ -155,6 +155,22 @@ test("each live press is one message, also if its device announces an event and 
   expect(get("event/odd").problem).toContain("now()");
 });
 
+test("a retained value is not relabeled when its sensor changes the unit", async () => {
+  const { broker, announce, send, retain } = await startHouse();
+  await announce("sensor/probe", { stat_t: "probe", unit_of_meas: "°F" });
+  await retain("probe", "68");
+  const { get } = await discover(broker);
+  const reading = () => [get("sensor/probe").value, get("sensor/probe").unit];
+  await expectSoon(reading).toEqual([68, "°F"]);
+  await announce("sensor/probe", { stat_t: "probe", unit_of_meas: "°C" });
+  await expectSoon(reading).toEqual([null, "°C"]);
+  await announce("sensor/probe", { stat_t: "probe", unit_of_meas: "°C", name: "Wort" });
+  await expectSoon(() => get("sensor/probe").name).toBe("Wort");
+  expect(reading()).toEqual([null, "°C"]);
+  await send("probe", "20");
+  await expectSoon(reading).toEqual([20, "°C"]);
+});
+
 test("a null has a problem for as long as Home Assistant would show a value", async () => {
   const { broker, announce, send, retain } = await startHouse();
   const probe = { stat_t: "probe", unit_of_meas: "°C" };
