@@ -3,7 +3,7 @@
  *
  * Each message begins with the fingerprint of the schema it was written with (the specification's
  * "single-object encoding"). A reader can therefore understand senders with other versions, if it
- * knows their schemas.
+ * knows their schemas: a plexus gets them from the senders, and `writers` lists those of other clients.
  *
  * Records are plain objects, and bytes are Uint8Arrays. An undefined field gets its default. The
  * codec rejects values that do not match the schema, and unknown fields; it never changes a value.
@@ -11,7 +11,7 @@
 
 import { checkChoice } from "../util/checks/choice.ts";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
-import { type CodecError, UsageError } from "../util/errors.ts";
+import { CodecError, UsageError } from "../util/errors.ts";
 import { reasonOf } from "../util/text/failure-reason.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
@@ -20,19 +20,21 @@ import { changesOfMeaning, withUnits } from "./avro/meaning.ts";
 import { nonStandardFormsOf } from "./avro/non-standard-forms.ts";
 import { type Read, resolveTypes, Unreadable } from "./avro/schema-resolution.ts";
 import { writerOf } from "./avro/value-encoder.ts";
+import { incomparable } from "./changes.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { validationError } from "./data/validation-error.ts";
 import { ValuePath } from "./data/value-path.ts";
-import type { Schema } from "./schema.ts";
+import { parseBounded } from "./json-schema/untrusted.ts";
+import type { Obstacle, Schema } from "./schema.ts";
 
 export type { AvroSchema };
 
 /** Options of `avroCodec`. */
 export interface AvroOptions extends DepthOptions {
   /**
-   * Other versions of the schema whose messages are also accepted, by Avro's schema resolution.
-   * Default: none.
+   * Other versions of the schema whose messages are also accepted, by Avro's schema resolution. Only
+   * messages that do not name their schema need it, such as those of non-plexo clients. Default: none.
    */
   readonly writers?: readonly AvroSchema[] | undefined;
   /**
@@ -53,6 +55,8 @@ const optionTable: OptionTable<AvroOptions> = {
  */
 const mark = [0xc3, 0x01] as const;
 const headBytes = 10;
+/** Limits the resolution of a schema that another program has announced. */
+const stepsMax = 20_000;
 
 /** A schema that messages may be written with. */
 interface Version {
@@ -83,6 +87,9 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
       return { heads: headsOf(writer, each), read: readerFor(type, writer, int64) };
     }),
   ];
+  /** The version of the sender whose message is being decoded, if it differs. */
+  let announced: Version | undefined;
+  const exported = withUnits(type.schema({ exportAttrs: true }), schema);
 
   return {
     name: "avro",
@@ -100,7 +107,9 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
     },
 
     decode(bytes) {
-      const version = versions.find(({ heads }) => heads.some((each) => beginsWith(bytes, each)));
+      const isOfPayload = ({ heads }: Version): boolean =>
+        heads.some((each) => beginsWith(bytes, each));
+      const version = announced && isOfPayload(announced) ? announced : versions.find(isOfPayload);
       if (version === undefined) throw unknownWriter(bytes);
       const place = new ValuePath(depthMax);
       try {
@@ -115,7 +124,22 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
       }
     },
 
-    schema: schemaOf(avsc, type, schema),
+    schema: {
+      notation: "avro",
+      text: JSON.stringify(exported, undefined, 2),
+      obstaclesFrom: (writer) => obstaclesOf(avsc, type, exported, writer),
+      decoderFor(writer, decode) {
+        const version = announcedVersion(avsc, type, writer, int64);
+        return (bytes) => {
+          announced = version;
+          try {
+            return decode(bytes);
+          } finally {
+            announced = undefined;
+          }
+        };
+      },
+    },
   };
 }
 
@@ -164,25 +188,45 @@ function unknownWriter(bytes: Uint8Array): CodecError {
   return validationError({ subject: "payload", pointer: "", reason });
 }
 
-function schemaOf(avsc: Avsc, type: AvroType, given: AvroSchema): Schema {
-  const exported = withUnits(type.schema({ exportAttrs: true }), given);
-  return {
-    notation: "avro",
-    text: JSON.stringify(exported, undefined, 2),
-    obstaclesFrom(writer) {
-      try {
-        // Parse the text, because the schema may come from another copy of plexo.
-        const other = JSON.parse(writer.text) as AvroSchema;
-        const { gaps } = resolveTypes(type, typeOf(avsc, other), "bigint");
-        return [
-          ...gaps.map((reason) => ({ path: "", reason })),
-          ...changesOfMeaning(exported, other),
-        ];
-      } catch (cause) {
-        return [{ path: "", reason: reasonOf(cause) }];
-      }
-    },
-  };
+function obstaclesOf(avsc: Avsc, type: AvroType, exported: unknown, writer: Schema): Obstacle[] {
+  try {
+    const { gaps } = resolveTypes(type, typeOf(avsc, withoutDefaults(writer)), "bigint", stepsMax);
+    return [
+      ...gaps.map((reason) => ({ path: "", reason })),
+      ...changesOfMeaning(exported, parseBounded(writer.text)),
+    ];
+  } catch (cause) {
+    const reason = reasonOf(cause);
+    return [cause instanceof Unreadable ? { path: "", reason } : incomparable(reason)];
+  }
+}
+
+/** @throws {Error} if the writer's schema is invalid, or at a limit. */
+function announcedVersion(
+  avsc: Avsc,
+  reader: AvroType,
+  writer: Schema,
+  int64: "number" | "bigint",
+): Version {
+  const given = withoutDefaults(writer);
+  const type = typeOf(avsc, given);
+  const heads = headsOf(type, given);
+  try {
+    return { heads, read: resolveTypes(reader, type, int64, stepsMax).read };
+  } catch (cause) {
+    if (!(cause instanceof Unreadable)) throw cause;
+    const read: Read = () => {
+      throw new CodecError(`written with a schema that this one cannot read: ${cause.message}`);
+    };
+    return { heads, read };
+  }
+}
+
+/** A reader needs none of the writer's defaults, and avsc would expand nested ones exponentially. */
+function withoutDefaults({ text }: Schema): AvroSchema {
+  const revive = (key: string, value: unknown): unknown => (key === "default" ? undefined : value);
+  // "as": avsc checks it.
+  return parseBounded(text, revive) as AvroSchema;
 }
 
 // The schema fingerprint, which identifies the writer's schema in each message.

@@ -1,15 +1,32 @@
-/** The complete comparison of two schemas, for `compatible` and `loadSchema`. */
+/** The complete comparison of two schemas, for `compatible`, `loadSchema` and `judgeSchema`. */
+import { reasonOf } from "../util/text/failure-reason.ts";
+import { incomparable } from "./changes.ts";
 import { unique } from "./json-schema/compatibility.ts";
 import { changesOfMeaning } from "./json-schema/meaning.ts";
+import { refusalsOf } from "./json-schema/refusals.ts";
 import type { Obstacle, Schema } from "./schema.ts";
 
+/** Lists what the reader refuses, and what it misreads. */
 export function compareSchemas(reader: Schema, writer: Schema): readonly Obstacle[] {
-  if (reader.notation !== writer.notation) {
-    const reason = `one schema is in ${writer.notation}, the other in ${reader.notation}`;
-    return [{ path: "", reason, isDoubt: true }];
+  if (reader.notation !== "json-schema" || writer.notation !== "json-schema") {
+    return misreadingsOf(reader, writer);
   }
-  const obstacles = reader.obstaclesFrom(writer);
-  if (reader.notation !== "json-schema") return obstacles;
-  // A JSON codec's own schema leaves this out, because every page would have to load the code.
-  return unique([...obstacles, ...changesOfMeaning(reader.text, writer.text)]);
+  return unique([...refusalsOf(reader.text, writer.text), ...misreadingsOf(reader, writer)]);
+}
+
+/**
+ * Lists all obstacles with a `change`; those of the binary formats come with their other obstacles.
+ * Never throws, and takes a bounded time.
+ */
+export function misreadingsOf(reader: Schema, writer: Schema): readonly Obstacle[] {
+  if (reader.notation !== writer.notation) {
+    return [incomparable(`one schema is in ${writer.notation}, the other in ${reader.notation}`)];
+  }
+  try {
+    // A JSON codec's own schema leaves this out, because every page would have to load the code.
+    if (reader.notation === "json-schema") return changesOfMeaning(reader.text, writer.text);
+    return unique(reader.obstaclesFrom(writer));
+  } catch (cause) {
+    return [incomparable(reasonOf(cause))];
+  }
 }

@@ -19,7 +19,15 @@ export interface Schema {
    * @param writer A schema in the same notation.
    */
   obstaclesFrom(writer: Schema): readonly Obstacle[];
+  /**
+   * @internal For a format whose payloads need the writer's schema: returns a function that runs
+   * `decode` with that schema. `decode` is that of this schema's codec, or of a wrapper around it.
+   */
+  decoderFor?(writer: Schema, decode: Decode): Decode;
 }
+
+/** @internal */
+export type Decode = (bytes: Uint8Array) => unknown;
 
 /** One reason why the reader cannot read every value of the writer. */
 export interface Obstacle {
@@ -30,9 +38,10 @@ export interface Obstacle {
   readonly isDoubt?: boolean;
   /**
    * Set for a change of meaning, which causes no error: the reader gets a wrong value. `field` is a
-   * renamed or renumbered field, and `key` concerns the option `keep`.
+   * renamed, moved or renumbered field, and `key` concerns the option `keep`. `type` is another type
+   * that the reader does not refuse, or a schema that cannot be compared.
    */
-  readonly change?: "unit" | "default" | "field" | "key";
+  readonly change?: "unit" | "default" | "field" | "key" | "type";
 }
 
 /** A schema as a plexus announces it. */
@@ -56,7 +65,7 @@ export interface SchemaText {
  */
 export type SchemaVerdict = {
   /** Decodes the writer's payloads, if the reader's own `decode` cannot, as with Avro. @throws {CodecError} */
-  readonly decode?: ((bytes: Uint8Array) => unknown) | undefined;
+  readonly decode?: Decode | undefined;
 } & (
   | { readonly kind: "compatible" }
   | { readonly kind: "mismatch" | "doubtful"; readonly obstacle: Obstacle }

@@ -8,6 +8,8 @@ import { readFloat32, readFloat64 } from "./floats.ts";
  * Limits zero-length elements, such as null: a payload may have this many more elements than bytes.
  */
 const emptyElementCountMax = 10_000;
+/** Limits zero-length fields: records of such records can describe billions of them. */
+const fieldsPerElementMax = 100;
 /** Longer strings are decoded by Node. */
 const shortTextMax = 12;
 
@@ -18,6 +20,7 @@ export class AvroReader {
   /** The index of the next byte. */
   at = 0;
   #elementCount = 0;
+  #fieldCount = 0;
 
   constructor(bytes: Uint8Array, place: ValuePath) {
     this.place = place;
@@ -148,6 +151,14 @@ export class AvroReader {
       }
     }
     this.place.ascend();
+  }
+
+  /** @throws {CodecError} if the payload is too short for so many fields. */
+  countFields(count: number): void {
+    this.#fieldCount += count;
+    if (this.#fieldCount > (this.#bytes.length + emptyElementCountMax) * fieldsPerElementMax) {
+      throw this.refusal("more fields than its length allows");
+    }
   }
 
   refusal(reason: string): CodecError {

@@ -1,7 +1,8 @@
 /** Finds changed units, changed defaults and renamed fields between two Avro schemas. */
 import { isObject } from "../../util/checks/is-object.ts";
-import { below, changeOf, renames } from "../changes.ts";
+import { below, changeOf, type Outline, renames } from "../changes.ts";
 import type { Obstacle } from "../schema.ts";
+import { unitChange } from "../units.ts";
 
 /** A type or a field, of a schema that avsc has accepted. */
 interface Node {
@@ -31,7 +32,11 @@ export function changesOfMeaning(reader: unknown, writer: unknown): readonly Obs
   const taken = recordsIn(reader, []);
   const inRecords = recordsIn(writer, []).flatMap(({ record, path }) => {
     const sent = record.fields ?? [];
-    const fields = taken.find((each) => isFor(each.record, record))?.record.fields ?? [];
+    // Records of several namespaces may share a short name.
+    const alike = taken.filter((each) => isFor(each.record, record));
+    const match = alike.find((each) => each.record.name === record.name) ?? alike[0];
+    if (match === undefined) return [];
+    const fields = match.record.fields ?? [];
     const sourceOf = (field: Node): Node | undefined => sent.find((each) => isFor(field, each));
     const inFields = fields.flatMap((field) => {
       const source = sourceOf(field);
@@ -44,11 +49,8 @@ export function changesOfMeaning(reader: unknown, writer: unknown): readonly Obs
         ],
       );
     });
-    const types = new Map(fields.map((each) => [(sourceOf(each) ?? each).name, kindOf(each)]));
-    return below(path, [
-      ...inFields,
-      ...renames(types, new Map(sent.map((each) => [each.name, kindOf(each)]))),
-    ]);
+    const named = fields.map((each) => ({ ...each, name: (sourceOf(each) ?? each).name }));
+    return below(path, [...inFields, ...renames(outlineOf(named), outlineOf(sent))]);
   });
   return [...unitChanges(reader, writer), ...inRecords];
 }
@@ -84,17 +86,42 @@ function recordsIn(
 
 /** A logical type is a unit too: `timestamp-millis`, or a decimal with its scale. */
 function unitChanges(reader: unknown, writer: unknown): readonly Obstacle[] {
-  const [taken, sent] = [reader, writer].map((node) => {
-    const layers = layersOf(node).filter(isObject);
-    const { logicalType, scale = 0 } = layers.find((each) => "logicalType" in each) ?? {};
-    const logical = logicalType === "decimal" ? `decimal, scale ${Number(scale)}` : logicalType;
-    return [layers.find((each) => "unit" in each)?.["unit"], logical];
+  const taken = leavesOf(reader, {});
+  return leavesOf(writer, {}).flatMap(({ type, unit, logical }) => {
+    // A union reads a value by its branch of the same type, or else promotes it.
+    const match =
+      taken.find((each) => each.type === type) ??
+      taken.find((each) => isNumeric(each.type) === isNumeric(type));
+    return [...unitChange(match?.unit, unit), ...changeOf("unit", match?.logical, logical)];
   });
-  return [0, 1].flatMap((at) => changeOf("unit", taken?.[at], sent?.[at]));
 }
 
-function kindOf(field: Node): string {
-  return layersOf(field)
-    .filter((each) => typeof each === "string" && each !== "null")
-    .join();
+interface Leaf {
+  readonly type?: string;
+  readonly unit?: unknown;
+  readonly logical?: unknown;
+}
+
+/** The types in a field's unions, arrays and maps, each with the attributes that apply to it. */
+function leavesOf(node: unknown, outer: Leaf): readonly Leaf[] {
+  if (Array.isArray(node)) return node.flatMap((each) => leavesOf(each, outer));
+  if (typeof node === "string") return node === "null" ? [] : [{ ...outer, type: node }];
+  if (!isObject(node)) return [];
+  const { unit = outer.unit, logicalType = outer.logical, scale = 0, type, items, values } = node;
+  const logical = logicalType === "decimal" ? `decimal, scale ${Number(scale)}` : logicalType;
+  return leavesOf(items ?? values ?? type, { unit, logical });
+}
+
+function isNumeric(type = ""): boolean {
+  return /^(?:int|long|float|double)$/.test(type);
+}
+
+function outlineOf(fields: readonly Node[]): Outline {
+  const entries = fields.map((field) => {
+    const layers = layersOf(field);
+    const type = layers.filter((each) => typeof each === "string" && each !== "null").join();
+    const nested = (layers.filter(isObject) as Node[]).find((each) => each.fields)?.fields;
+    return [field.name, { type, inner: nested && (() => outlineOf(nested)) }] as const;
+  });
+  return new Map(entries);
 }

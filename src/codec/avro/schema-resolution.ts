@@ -5,6 +5,7 @@
  * symbol missing from the reader's enum, is reported when such a value arrives.
  */
 import { UsageError } from "../../util/errors.ts";
+import { tooLarge } from "../changes.ts";
 import { readUtf8 } from "../utf8.ts";
 import { AvroReader } from "./avro-reader.ts";
 import { type AvroField, type AvroType, defaultBytesOf, isWrapped, kindOf } from "./library.ts";
@@ -20,14 +21,20 @@ export interface Resolution {
 
 /**
  * @param int64 The type of a `long`.
- * @throws {Unreadable} if no value of `writer` can be read.
+ * @param stepsMax Limits the work, which unions of records can make exponential.
+ * @throws {Unreadable} if no value of `writer` can be read. @throws {Error} at the limit.
  */
 export function resolveTypes(
   reader: AvroType,
   writer: AvroType,
   int64: "number" | "bigint",
+  stepsMax: number = Infinity,
 ): Resolution {
-  const resolver = new Resolver(int64);
+  let stepCount = 0;
+  const resolver = new Resolver(int64, (count) => {
+    stepCount += count;
+    if (stepCount > stepsMax) throw new Error(tooLarge);
+  });
   return { read: resolver.readerOf(reader, writer), gaps: resolver.gaps };
 }
 
@@ -41,11 +48,16 @@ class Resolver {
   readonly #known: { readonly reader: AvroType; readonly writer: AvroType; readonly read: Read }[] =
     [];
 
-  constructor(int64: "number" | "bigint") {
+  readonly #spend: (stepCount: number) => void;
+
+  constructor(int64: "number" | "bigint", spend: (stepCount: number) => void) {
     this.#int64 = int64;
+    this.#spend = spend;
   }
 
   readerOf(reader: AvroType, writer: AvroType): Read {
+    // Fields and symbols are searched pair by pair, which is much faster than a step.
+    this.#spend(1 + (memberCountOf(reader) * memberCountOf(writer)) / 1_000);
     const kind = kindOf(reader);
     if (kindOf(writer) === "union") return this.#fromUnion(reader, writer);
     if (kind === "union") return this.#intoUnion(reader, writer);
@@ -184,7 +196,7 @@ class Resolver {
       const targets = sources.get(source) ?? [];
       if (targets.length === 0) {
         // The value is skipped. Read bigints, so that a long beyond 2^53 is no error.
-        const read = new Resolver("bigint").readerOf(source.type, source.type);
+        const read = new Resolver("bigint", this.#spend).readerOf(source.type, source.type);
         steps.push({ name: source.name, read, index: -1, isAgain: false });
       }
       for (const index of targets) {
@@ -203,6 +215,12 @@ class Resolver {
     this.gaps.push(...attempt.gaps.map((gap) => `field ${name}: ${gap}`));
     return attempt.read;
   }
+}
+
+function memberCountOf(type: AvroType): number {
+  const kind = kindOf(type);
+  if (kind === "record") return type.fields.length;
+  return kind === "enum" ? type.symbols.length : 0;
 }
 
 /** Maps one field of the writer to a field of the reader. */
@@ -231,6 +249,7 @@ function recordReader(
   return (source) => {
     const values: unknown[] = [];
     source.place.descend();
+    source.countFields(steps.length);
     let start = 0;
     for (const { name, read, index, isAgain } of steps) {
       if (isAgain) source.at = start;

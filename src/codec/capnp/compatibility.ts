@@ -3,7 +3,7 @@
  * writes.
  */
 import { PlexoError } from "../../util/errors.ts";
-import { below, renames } from "../changes.ts";
+import { below, type Outline, type OutlineField, renames, tooLarge } from "../changes.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";
 import { isSameData } from "../json-schema/deep-equal.ts";
@@ -16,6 +16,12 @@ import { ValueReader } from "./value-reader.ts";
 
 /** Generous, because defaults come from the schema and not from the network. */
 const depthMax = 1_000;
+
+/** Limits the pairs of fields, and the nesting of structs. */
+const stepsMax = 2_000_000;
+const pathLengthMax = 200;
+
+const movedReason = "the writer has it in another place";
 
 type Path = readonly string[];
 
@@ -32,43 +38,61 @@ interface Written {
 export class Comparison {
   /** Pairs that were compared, or are being compared. A struct may contain itself. */
   readonly #compared = new Map<StructLayout, Set<StructLayout>>();
+  #stepCount = 0;
 
+  /** @throws {Error} at a limit. */
   structs(reader: StructLayout, writer: StructLayout, path: Path = []): readonly Obstacle[] {
     const compared = this.#compared.get(reader) ?? new Set();
     if (compared.has(writer)) return [];
     this.#compared.set(reader, compared.add(writer));
     const written = { leaves: leavesOf(writer), unions: unionsOf(writer) };
+    if (path.length > pathLengthMax) throw new Error(tooLarge);
+    const leaves = leavesOf(reader);
+    this.#spend(leaves.length * written.leaves.length);
     return [
-      ...leavesOf(reader).flatMap((leaf) => this.#leaf(leaf, written, path)),
-      ...unknownMembers(reader, writer, path),
-      ...below(path, renames(typesOf(reader), typesOf(writer))),
+      ...leaves.flatMap((leaf) => this.#leaf(leaf, written, path)),
+      ...memberObstacles(reader, writer, path),
+      ...below(path, renames(this.#outline(reader), this.#outline(writer))),
     ];
+  }
+
+  /** Lists each field by its own name, which stays the same if the field moves into a group. */
+  #outline({ fields }: StructLayout): Outline {
+    this.#spend(fields.length * 10);
+    const entries = fields.flatMap((field): (readonly [string, OutlineField])[] => {
+      if (field.kind === "group") return [...this.#outline(field.layout)];
+      const to = field.kind === "pointer" ? field.to : undefined;
+      const inner = to?.kind === "struct" ? () => this.#outline(to.layout) : undefined;
+      return [[field.name, { type: nameOfType(field), inner }]];
+    });
+    return new Map(entries);
+  }
+
+  #spend(stepCount: number): void {
+    this.#stepCount += stepCount;
+    if (this.#stepCount > stepsMax) throw new Error(tooLarge);
   }
 
   #leaf(leaf: Leaf, { leaves, unions }: Written, path: Path): readonly Obstacle[] {
     const here = [...path, ...leaf.path];
     const others = leaves.filter((each) => collide(leaf, each));
-    const moved = leaves.find((each) => !others.includes(each) && hasNameOf(each, leaf));
+    const moved = leaves.find((each) => hasNameOf(each, leaf) && !collide(leaf, each));
     if (moved !== undefined) {
-      return [
-        { path: pointerOf(here), reason: "the writer has it in another place", change: "field" },
-      ];
+      return [{ path: pointerOf(here), reason: movedReason, change: "field" }];
     }
     if (others.some((other) => mayBeHidden(leaf, other, unions))) {
       const reason = "the writer may send it while the reader's union holds another member";
-      return [{ path: pointerOf(here), reason }];
+      return [{ path: pointerOf(here), reason, change: "field" }];
     }
     return others.flatMap((other) => this.#fields(leaf, other, here));
   }
 
   #fields({ field }: Leaf, other: Leaf, path: Path): readonly Obstacle[] {
     const { field: written } = other;
-    const at = (reason: string): readonly Obstacle[] => [{ path: pointerOf(path), reason }];
     if (nameOfKind(field) !== nameOfKind(written)) {
       const [takes, comes] = [nameOfType(field), nameOfType(written)];
-      return at(
-        `the reader takes ${takes} where the writer has ${comes} (${other.path.join(".")})`,
-      );
+      const reason = `the reader takes ${takes} where the writer has ${comes} (${other.path.join(".")})`;
+      return [{ path: pointerOf(path), reason, change: "type" }];
     }
     if (!isSameData(decodedDefault(field, field), decodedDefault(written, field))) {
       const reason = "the writer has another default, which it does not send";
@@ -86,17 +110,6 @@ export class Comparison {
     if (reader.kind !== "struct" || writer.kind !== "struct") return [];
     return this.structs(reader.layout, writer.layout, path);
   }
-}
-
-/** The type of each field by its own name, which stays the same if the field moves into a group. */
-function typesOf({ fields }: StructLayout): ReadonlyMap<string, string> {
-  return new Map(
-    fields.flatMap((field) =>
-      field.kind === "group"
-        ? [...typesOf(field.layout)]
-        : [[field.name, nameOfType(field)] as const],
-    ),
-  );
 }
 
 function hasNameOf(one: Leaf, other: Leaf): boolean {
@@ -141,8 +154,8 @@ function decodedDefault(field: Leaf["field"], reader: Leaf["field"]): unknown {
   }
 }
 
-/** Members that the writer's union may contain, but the reader does not know. */
-function unknownMembers(
+/** Members of the writer's unions that the reader does not know, or knows by another discriminant. */
+function memberObstacles(
   reader: StructLayout,
   writer: StructLayout,
   path: Path,
@@ -151,12 +164,14 @@ function unknownMembers(
   return [...unionsOf(writer)].flatMap(([start, members]) => {
     const known = unions.get(start);
     if (known === undefined) return [];
-    return [...members]
-      .filter(([member]) => !known.has(member))
-      .map(([, name]) => {
-        const reason = "the writer's union may hold it, but the reader's does not know it";
-        return { path: pointerOf([...path, ...name]), reason };
-      });
+    return [...members].flatMap(([member, name]): Obstacle[] => {
+      const here = pointerOf([...path, ...name]);
+      if ([...known].some(([other, each]) => other !== member && isSameData(each, name))) {
+        return [{ path: here, reason: movedReason, change: "field" }];
+      }
+      const reason = "the writer's union may hold it, but the reader's does not know it";
+      return known.has(member) ? [] : [{ path: here, reason }];
+    });
   });
 }
 

@@ -20,6 +20,9 @@ const numbers = new Map<string, NumberKind>(
   Object.values(numberKinds).map((kind) => [kind.name, kind]),
 );
 
+/** Of groups and unions in a struct, and of lists in a type. */
+const nestingMax = 64;
+
 const structLine = /^struct (\S+) \{ {2}# (\d+) words, (\d+) pointers$/;
 const unionLine = /^union \{ {2}# chosen from bit (\d+)$/;
 const groupLine = /^(\w+) :group \{$/;
@@ -63,6 +66,7 @@ function readLine(line: string, scopes: Scope[], structs: ReadonlyMap<string, Dr
     scopes.pop();
     return;
   }
+  if (scopes.length > nestingMax) throw new Error("its groups are nested too deeply");
   const { layout } = scope;
   const [, unionBit] = unionLine.exec(line) ?? [];
   if (unionBit !== undefined) {
@@ -94,6 +98,7 @@ function fieldTypeOf(
 ): FieldType {
   if (section === "bit") return { kind: "boolean", bitIndex: at, defaultValue: value === "true" };
   if (section === undefined) return { kind: "void" };
+  if (type.split("(").length > nestingMax) throw new Error("its lists are nested too deeply");
   const element = elementOf(type, structs);
   if (section === "from bit" && element.kind === "number") {
     return { kind: "number", start: at / 8, number: numberWith(element.number, value) };

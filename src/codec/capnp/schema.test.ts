@@ -87,6 +87,7 @@ describe("versions of a struct", () => {
       direction: "backward",
       path: "/at",
       reason: "the reader takes Point where the writer has List(Tree) (children)",
+      change: "type",
     });
   });
 
@@ -112,6 +113,7 @@ describe("versions of a struct", () => {
         direction: "backward",
         path,
         reason: "the writer may send it while the reader's union holds another member",
+        change: "field",
       },
     ]);
   });

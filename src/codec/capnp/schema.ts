@@ -1,6 +1,7 @@
 /** Prints the structs of a codec in Cap'n Proto's schema syntax. */
 
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { incomparable } from "../changes.ts";
 import type { Obstacle, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import { defaultOf } from "./field-default.ts";
@@ -30,7 +31,7 @@ export class CapnpSchema implements Schema {
       const { root = readLayout(writer.text) } = writer as Partial<CapnpSchema> & Schema;
       return new Comparison().structs(this.root, root);
     } catch (cause) {
-      return [{ path: "", reason: reasonOf(cause), isDoubt: true }];
+      return [incomparable(reasonOf(cause))];
     }
   }
 }

@@ -342,7 +342,7 @@ function namesIn(parts: readonly Keywords[]): readonly string[] {
   );
 }
 
-function requiredIn({ required }: Keywords): readonly string[] {
+export function requiredIn({ required }: Keywords): readonly string[] {
   return Array.isArray(required) ? (required as readonly string[]) : [];
 }
 

@@ -1,10 +1,21 @@
-/** Finds changed units, changed defaults and renamed properties between two JSON Schemas. */
-import { below, changeOf, renames } from "../changes.ts";
+/** Finds the differences between two JSON Schemas that the reader's validation does not catch. */
+import {
+  below,
+  changeOf,
+  incomparable,
+  type Outline,
+  type OutlineField,
+  renames,
+} from "../changes.ts";
+import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
-import { Comparison, isLikely, tagsIn, tooIntricate, unique } from "./compatibility.ts";
+import { unitChange } from "../units.ts";
+import { Comparison, isLikely, requiredIn, tagsIn, tooIntricate, unique } from "./compatibility.ts";
+import { hints } from "./hints.ts";
 import { elementsOf } from "./members.ts";
-import { type Part, partsByName, UnsupportedSchema } from "./subschema.ts";
-import { isAmong, TooComplex, type Variant, variantsOf } from "./variants.ts";
+import { type Keywords, type Part, partsByName, UnsupportedSchema } from "./subschema.ts";
+import { parseUntrusted } from "./untrusted.ts";
+import { isAmong, TooComplex, type Variant, valuesIn, variantsOf } from "./variants.ts";
 
 /** Shared definitions can multiply the paths to one change. */
 const changesMax = 100;
@@ -12,34 +23,73 @@ const depthMax = 200;
 /** A timestamp or a UUID: the result of a function such as `Date.now`, which differs in each run. */
 const generated = /^(?:\d{4}-\d\d-\d\dT|[\da-f]{8}-[\da-f]{4}-|\d{13}$)/;
 
+/** Takes a bounded time, and runs no pattern of the writer. */
 export function changesOfMeaning(readerText: string, writerText: string): readonly Obstacle[] {
   if (readerText === writerText) return [];
-  const [readerRoot, writerRoot] = [JSON.parse(readerText) as Part, JSON.parse(writerText) as Part];
-  const comparison = new Comparison(readerRoot, writerRoot);
-  /** Empty while a pair is being compared, because a recursive type returns to it. */
-  const results = new Map<string, readonly Obstacle[]>();
+  try {
+    return new MeaningComparison(readerText, writerText).changes();
+  } catch (error) {
+    if (error instanceof TooComplex) return [incomparable(tooIntricate.reason)];
+    throw error;
+  }
+}
 
-  function compare(reader: Part, writer: Part, depth: number): readonly Obstacle[] {
+class MeaningComparison {
+  readonly #reader: Part;
+  readonly #writer: Part;
+  /** Undefined if it would run a pattern that only the writer has. */
+  readonly #comparison: Comparison | undefined;
+  /** True if the reader validates nothing, or converts the whole value first. */
+  readonly #isUnchecked: boolean;
+  /** Empty while a pair is being compared, because a recursive type returns to it. */
+  readonly #results = new Map<string, readonly Obstacle[]>();
+
+  constructor(readerText: string, writerText: string) {
+    const { root, namePatterns } = parseUntrusted(writerText);
+    this.#reader = JSON.parse(readerText) as Part;
+    this.#writer = root;
+    const isSafe = namePatterns.every((each) => readerText.includes(`${JSON.stringify(each)}:`));
+    this.#comparison = isSafe ? new Comparison(this.#reader, root) : undefined;
+    this.#isUnchecked = typeof this.#reader === "object" && isLenient(this.#reader);
+  }
+
+  changes(): readonly Obstacle[] {
+    return this.#compare(this.#reader, this.#writer, 0);
+  }
+
+  #compare(reader: Part, writer: Part, depth: number): readonly Obstacle[] {
     if (reader === true || writer === true) return [];
     if (depth > depthMax) throw new TooComplex();
-    const pair = JSON.stringify([reader, writer]);
-    const known = results.get(pair);
+    const [readerText, writerText] = [JSON.stringify(reader), JSON.stringify(writer)];
+    if (readerText === writerText && !readerText.includes('"$ref"')) return [];
+    const pair = readerText + writerText;
+    const known = this.#results.get(pair);
     if (known !== undefined) return known;
-    results.set(pair, []);
-    const [taken, sent] = [knownVariants(reader, readerRoot), knownVariants(writer, writerRoot)];
+    this.#results.set(pair, []);
+    const [taken, sent] = [
+      knownVariants(reader, this.#reader),
+      knownVariants(writer, this.#writer),
+    ];
     const changes = sent.flatMap((variant) => {
-      const each = branchesFor(variant, taken).map((one) => changesIn(one, variant, depth + 1));
+      const branches = this.#branchesFor(variant, taken);
+      const each = branches.map((one) => this.#changesIn(one, variant, depth + 1));
       // Validators take the first branch that fits, unless the writer distinguishes them too.
       const isUnion = sent.some((other) => other !== variant && other.type === variant.type);
-      return isUnion && each.some(({ length }) => length === 0) ? [] : (each[0] ?? []);
+      return [
+        ...(isUnion && each.some(({ length }) => length === 0) ? [] : (each[0] ?? [])),
+        ...this.#unrefused(reader, taken, variant),
+      ];
     });
-    const result = unique(changes).slice(0, changesMax);
-    results.set(pair, result);
+    // Certain changes come first, so that the limit drops none of them in favour of a doubt.
+    const result = unique(changes)
+      .toSorted((one, other) => Number(one.isDoubt ?? false) - Number(other.isDoubt ?? false))
+      .slice(0, changesMax);
+    this.#results.set(pair, result);
     return result;
   }
 
   /** The reader's variants that may receive the writer's. */
-  function branchesFor(variant: Variant, taken: readonly Variant[]): readonly Variant[] {
+  #branchesFor(variant: Variant, taken: readonly Variant[]): readonly Variant[] {
     const tags = new Map(variant.parts.flatMap(tagsIn));
     const sent = variant.constant ? [variant.constant.value] : undefined;
     const likely = taken.filter(
@@ -48,34 +98,89 @@ export function changesOfMeaning(readerText: string, writerText: string): readon
         (!constant || !sent || isAmong(sent, constant.value)) &&
         parts.every(({ properties }) => isLikely({ properties }, variant, tags)),
     );
-    if (likely.length < 2) return likely;
-    return likely.filter(({ parts }) => comparison.accepts({ allOf: parts }, variant));
+    if (likely.length < 2 || likely.every(({ constant }) => constant)) return likely.slice(0, 1);
+    const accepting = likely.filter(({ parts }) => this.#accepts({ allOf: parts }, variant));
+    if (accepting.length > 0) return accepting;
+    // A branch with narrower limits still accepts some of the values.
+    return likely.filter(
+      (branch) => unsentOf(branch, variant).length === 0 && !excludes(branch, variant),
+    );
   }
 
-  function changesIn(reader: Variant, writer: Variant, depth: number): readonly Obstacle[] {
+  #accepts(reader: Part, variant: Variant): boolean {
+    if (this.#comparison === undefined) throw new TooComplex();
+    return this.#comparison.accepts(reader, variant);
+  }
+
+  #changesIn(reader: Variant, writer: Variant, depth: number): readonly Obstacle[] {
     const [taken, sent] = [membersOf(reader), membersOf(writer)];
     const defaults = [annotationOf(reader, "default"), annotationOf(writer, "default")];
     const isGenerated = defaults.every((each) =>
       generated.test(JSON.stringify(each ?? null).replace('"', "")),
     );
     return [
-      ...changeOf("unit", unitOf(reader, readerRoot), unitOf(writer, writerRoot)),
+      ...unitChange(unitOf(reader, this.#reader), unitOf(writer, this.#writer)),
       ...(isGenerated ? [] : changeOf("default", defaults[0], defaults[1])),
       ...[...sent].flatMap(([name, part]) =>
-        below([name], compare(taken.get(name) ?? taken.get("*") ?? true, part, depth)),
+        below([name], this.#compare(taken.get(name) ?? taken.get("*") ?? true, part, depth)),
       ),
       ...(writer.type === "object"
-        ? renames(typesOf(taken, readerRoot), typesOf(sent, writerRoot))
+        ? renames(outlineOf(taken, this.#reader), outlineOf(sent, this.#writer))
         : []),
+      ...(this.#isUnchecked ? unsentOf(reader, writer) : []).map((name) =>
+        doubt(pointerOf([name]), "the writer lacks it, and the reader does not check that"),
+      ),
     ];
   }
 
-  try {
-    return compare(readerRoot, writerRoot, 0);
-  } catch (error) {
-    if (error instanceof TooComplex) return [tooIntricate];
-    throw error;
+  /** A lenient reader passes on or replaces the values that its schema forbids. */
+  #unrefused(reader: Part, taken: readonly Variant[], variant: Variant): readonly Obstacle[] {
+    const isReplacing = taken.some(({ parts }) =>
+      parts.some((part) => isLenient(part) && (reader !== this.#reader || "default" in part)),
+    );
+    if (!isReplacing && !this.#isUnchecked) return [];
+    const alike = taken.filter(({ type }) => kindOf(type) === kindOf(variant.type));
+    if (alike.length === 0) {
+      return [
+        doubt("", `the writer sends ${variant.type}, which the reader neither expects nor refuses`),
+      ];
+    }
+    // The fallback of an enum is meant for new values.
+    const isEnum = variant.constant !== undefined && alike.every(({ constant }) => constant);
+    if (!isReplacing || isEnum || this.#accepts(reader, variant)) return [];
+    return [doubt("", "the reader may replace values of the writer that its schema forbids")];
   }
+}
+
+export function isLenient({ $comment }: Keywords): boolean {
+  return typeof $comment === "string" && $comment.includes(hints.lenient);
+}
+
+function doubt(path: string, reason: string): Obstacle {
+  return { path, reason, isDoubt: true, change: "type" };
+}
+
+/** The properties that the reader requires, and the writer never sends. */
+function unsentOf(reader: Variant, writer: Variant): readonly string[] {
+  const sent = membersOf(writer);
+  return reader.parts.flatMap(requiredIn).filter((name) => !sent.has(name) && !sent.has("*"));
+}
+
+/** Whether a property's type or its listed values keep the reader's branch from every value. */
+function excludes(reader: Variant, writer: Variant): boolean {
+  const sent = membersOf(writer);
+  return [...membersOf(reader)].some(([name, taken]) => {
+    const other = sent.get(name);
+    if (typeof taken !== "object" || typeof other !== "object") return false;
+    const [values, others] = [valuesIn(taken), valuesIn(other)];
+    if (values && others) return !others.some((each) => isAmong(values, each));
+    const [type, otherType] = [taken["type"], other["type"]];
+    return (
+      typeof type === "string" &&
+      typeof otherType === "string" &&
+      kindOf(type) !== kindOf(otherType)
+    );
+  });
 }
 
 /** The comparison of the accepted values reports an unsupported reference. */
@@ -98,7 +203,10 @@ function unitOf(variant: Variant, root: Part): unknown {
   const own = annotationOf(variant, "unit");
   if (own !== undefined || variant.type !== "array") return own;
   const elements = knownVariants(membersOf(variant).get("*") ?? true, root);
-  return elements.map((each) => annotationOf(each, "unit")).find((unit) => unit !== undefined);
+  // Elements with several units are compared one by one.
+  const units = new Set(elements.map((each) => annotationOf(each, "unit")));
+  units.delete(undefined);
+  return units.size === 1 ? [...units][0] : undefined;
 }
 
 /** The properties or elements by name or index, and all others as `*`. */
@@ -123,17 +231,21 @@ function membersOf({ type, parts }: Variant): ReadonlyMap<string, Part> {
 }
 
 /** The type of each property, regardless of null and of limits. */
-function typesOf(members: ReadonlyMap<string, Part>, root: Part): ReadonlyMap<string, string> {
-  const types = new Map<string, string>();
+function outlineOf(members: ReadonlyMap<string, Part>, root: Part): Outline {
+  const outline = new Map<string, OutlineField>();
   for (const [name, part] of members) {
-    const kinds = knownVariants(part, root).flatMap((variant) =>
-      variant.type === "null"
-        ? []
-        : `${kindOf(variant.type)} ${String(annotationOf(variant, "instanceOf"))}`,
+    if (name === "*") continue;
+    const variants = knownVariants(part, root).filter(({ type }) => type !== "null");
+    const kinds = variants.map(
+      (variant) => `${kindOf(variant.type)} ${String(annotationOf(variant, "instanceOf"))}`,
     );
-    if (name !== "*") types.set(name, [...new Set(kinds)].sort().join());
+    const [only] = variants.length === 1 ? variants : [];
+    outline.set(name, {
+      type: [...new Set(kinds)].sort().join(),
+      inner: only?.type === "object" ? () => outlineOf(membersOf(only), root) : undefined,
+    });
   }
-  return types;
+  return outline;
 }
 
 function kindOf(type: string): string {

@@ -24,7 +24,11 @@ test.each([
 });
 
 test.each([
-  ["int32 count = 1", "int64 count = 1", "the writer's is a int64, the reader's a int32"],
+  [
+    "int32 count = 1",
+    "int64 count = 1",
+    "the type is int64 for the writer and int32 for the reader",
+  ],
   [
     "string tag = 1",
     "repeated string tag = 1",
@@ -33,7 +37,7 @@ test.each([
   ["map<string, int32> tag = 1", "string tag = 1", "only one of the two is a map"],
 ])("%s does not read %s", (reader, writer, reason) => {
   expect(reading(reader).obstaclesFrom(reading(writer))).toEqual([
-    { path: expect.stringMatching(/^\/(count|tag)$/), reason },
+    { path: expect.stringMatching(/^\/(count|tag)$/), reason, change: "type" },
   ]);
 });
 
@@ -52,7 +56,11 @@ test("a number with a different name makes the result uncertain", () => {
 test("what is required has to be sent", () => {
   const reader = reading("required string tank = 1", "", "proto2");
   expect(reader.obstaclesFrom(reading("optional string tank = 1", "", "proto2"))).toEqual([
-    { path: "/tank", reason: "the reader requires it, the writer may leave it out" },
+    {
+      path: "/tank",
+      reason: "the reader requires it, the writer may leave it out",
+      change: "default",
+    },
   ]);
   expect(reader.obstaclesFrom(reader)).toEqual([]);
 });
@@ -90,7 +98,11 @@ test("a message between marks is not read as one behind its length", () => {
   const marked = reading("a.Reading next = 1 [features.message_encoding = DELIMITED]");
   expect(marked.obstaclesFrom(marked)).toEqual([]);
   expect(reading("a.Reading next = 1").obstaclesFrom(marked)).toEqual([
-    { path: "/next", reason: "only one of the two has the message encoding DELIMITED" },
+    {
+      path: "/next",
+      reason: "only one of the two has the message encoding DELIMITED",
+      change: "type",
+    },
   ]);
 });
 
@@ -111,6 +123,7 @@ test("fields that come to share a oneof displace each other", () => {
     {
       path: "/shape",
       reason: "the writer may send several of its fields, of which the reader keeps one",
+      change: "field",
     },
   ]);
   expect(reader.obstaclesFrom(reading("double radius = 1"))).toEqual([]);

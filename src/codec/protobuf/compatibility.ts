@@ -1,6 +1,6 @@
 /** Checks whether a reader's Protobuf schema can read messages written with another version. */
 
-import { below, renames } from "../changes.ts";
+import { below, type Outline, renames, tooLarge } from "../changes.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
 import type { Definition, Field } from "./proto-parser.ts";
@@ -21,6 +21,12 @@ const alsoRead: Readonly<Record<string, readonly string[]>> = {
   bytes: ["string"],
 };
 
+/** Limits the pairs of fields and of enum values, and the nesting of messages. */
+const stepsMax = 100_000;
+const depthMax = 200;
+
+const otherType = { change: "type" } as const;
+
 export class Comparison {
   readonly #reader: Definition;
   readonly #writer: Definition;
@@ -28,13 +34,19 @@ export class Comparison {
   readonly #path: string[] = [];
   /** Pairs of messages that have been compared, or are being. */
   readonly #compared = new Set<string>();
+  #stepCount = 0;
 
   constructor(reader: Definition, writer: Definition) {
     this.#reader = reader;
     this.#writer = writer;
   }
 
+  /** @throws {Error} if the writer has no root message, or at a limit. */
   obstacles(): readonly Obstacle[] {
+    const { root, messages } = this.#writer;
+    if (root !== this.#reader.root && !messages.has(root) && !root.startsWith("google.protobuf.")) {
+      throw new Error("the writer's schema defines no message");
+    }
     this.#messages(this.#reader.root, this.#writer.root);
     return this.#obstacles;
   }
@@ -47,52 +59,74 @@ export class Comparison {
     const writerFields = this.#writer.messages.get(writer);
     if (readerFields === undefined || writerFields === undefined) {
       // A well-known type, which never changes.
-      if (reader !== writer) this.#report(`the writer's is a ${writer}, the reader's a ${reader}`);
+      if (reader !== writer) this.#reportTypes(reader, writer);
       return;
     }
+    this.#spend(writerFields.size);
     for (const [number, field] of writerFields) {
       const known = readerFields.get(number);
       if (known !== undefined) this.#at(field.name, () => this.#fields(number, known, field));
     }
     for (const [number, { name, label }] of readerFields) {
       if (label !== "required" || writerFields.get(number)?.label === "required") continue;
-      this.#at(name, () => this.#report("the reader requires it, the writer may leave it out"));
+      // The decoder does not refuse such a message.
+      const reason = "the reader requires it, the writer may leave it out";
+      this.#at(name, () => this.#report(reason, { change: "default" }));
     }
+    this.#removed(readerFields, writerFields);
     this.#oneofs(readerFields, writerFields);
     const numbersOf = (fields: Fields): Numbers =>
       new Map([...fields].map(([number, { name }]) => [name, number]));
-    this.#numbers(numbersOf(readerFields), numbersOf(writerFields));
+    for (const [name, reason] of renumbered(numbersOf(readerFields), numbersOf(writerFields))) {
+      this.#at(name, () => this.#report(reason, { change: "field" }));
+    }
+    // A field whose number the reader knows has the reader's name here, because it is compared above.
+    const sent = [...writerFields].map(([number, field]) => ({
+      ...field,
+      name: readerFields.get(number)?.name ?? field.name,
+    }));
     const renamed = renames(
-      unmatched(readerFields, writerFields),
-      unmatched(writerFields, readerFields),
+      this.#outline(readerFields.values(), this.#reader),
+      this.#outline(sent, this.#writer),
     );
     this.#obstacles.push(...below(this.#path, renamed));
   }
 
-  /** Reports the fields or enum values that have another number. */
-  #numbers(reader: Numbers, writer: Numbers): void {
-    for (const [name, sent] of writer) {
-      const taken = reader.get(name) ?? sent;
-      const reason = `${name} is number ${sent} for the writer and ${taken} for the reader`;
-      if (taken !== sent) this.#report(reason, { change: "field" });
+  #outline(fields: Iterable<Field>, definition: Definition): Outline {
+    const entries = Array.from(fields, ({ name, type, label, keyType }) => {
+      const nested = definition.messages.get(type);
+      const inner = nested && (() => this.#outline(nested.values(), definition));
+      return [name, { type: `${label === "repeated"} ${keyType} ${type}`, inner }] as const;
+    });
+    if (definition === this.#writer) this.#spend(entries.length / 10);
+    return new Map(entries);
+  }
+
+  /**
+   * A reader cannot tell a missing number from 0, unless the field is optional. A writer with higher
+   * field numbers has removed the field. Any other writer may just be older than the field.
+   */
+  #removed(readerFields: Fields, writerFields: Fields): void {
+    const sent = [...writerFields];
+    for (const [number, field] of readerFields) {
+      if (writerFields.has(number) || !readsAsZero(field, this.#reader)) continue;
+      if (sent.some(([, { name }]) => name === field.name)) continue;
+      if (!sent.some(([other]) => other > number)) continue;
+      const reason = "the writer does not have it, so the reader gets 0";
+      this.#at(field.name, () => this.#report(reason, { isDoubt: true, change: "default" }));
     }
   }
 
   #fields(number: number, reader: Field, writer: Field): void {
-    if (reader.name !== writer.name) {
-      const names = `${writer.name} for the writer and ${reader.name} for the reader`;
-      this.#report(`number ${number} is ${names}: renamed, or something else`, {
-        isDoubt: true,
-        change: "field",
-      });
-    }
+    if (reader.name !== writer.name) this.#reportNames(number, reader.name, writer.name);
     const isMap = writer.label === "map";
-    if (isMap !== (reader.label === "map")) return this.#report("only one of the two is a map");
+    if (isMap !== (reader.label === "map"))
+      return this.#report("only one of the two is a map", otherType);
     if (writer.label === "repeated" && reader.label !== "repeated") {
-      return this.#report("the writer sends several, the reader takes the last");
+      return this.#report("the writer sends several, the reader takes the last", otherType);
     }
     if (writer.isDelimited !== reader.isDelimited) {
-      return this.#report("only one of the two has the message encoding DELIMITED");
+      return this.#report("only one of the two has the message encoding DELIMITED", otherType);
     }
     if (isMap) this.#types(reader.keyType ?? "", writer.keyType ?? "");
     this.#types(reader.type, writer.type);
@@ -107,20 +141,35 @@ export class Comparison {
     if (readerKind === "message" && writerKind === "message") return this.#messages(reader, writer);
     if (readerKind === "enum" && writerKind === "enum") return this.#enums(reader, writer);
     if (readerKind === writerKind || alsoRead[readerKind]?.includes(writerKind) === true) return;
-    this.#report(`the writer's is a ${writer}, the reader's a ${reader}`);
+    this.#reportTypes(reader, writer);
+  }
+
+  #reportNames(number: number, reader: string, writer: string): void {
+    const names = `${writer} for the writer and ${reader} for the reader`;
+    const reason = `number ${number} is ${names}: renamed, or something else`;
+    this.#report(reason, { isDoubt: true, change: "field" });
+  }
+
+  #reportTypes(reader: string, writer: string): void {
+    this.#report(`the type is ${writer} for the writer and ${reader} for the reader`, otherType);
   }
 
   /** An open enum takes any number. */
   #enums(reader: string, writer: string): void {
     const known = this.#reader.enums.get(reader);
-    this.#numbers(
-      known?.numbers ?? new Map(),
-      this.#writer.enums.get(writer)?.numbers ?? new Map(),
-    );
+    const taken: Numbers = known?.numbers ?? new Map();
+    const sent: Numbers = this.#writer.enums.get(writer)?.numbers ?? new Map();
+    this.#spend(sent.size / 10);
+    for (const [, reason] of renumbered(taken, sent)) this.#report(reason, { change: "field" });
+    const names = new Map([...taken].map(([name, number]) => [number, name]));
+    for (const [name, number] of sent) {
+      const other = names.get(number);
+      if (other !== undefined && !taken.has(name) && !sent.has(other)) {
+        this.#reportNames(number, other, name);
+      }
+    }
     if (known?.isClosed !== true) return;
-    const numbers = new Set(known.numbers.values());
-    const written = new Set(this.#writer.enums.get(writer)?.numbers.values());
-    const unknown = [...written].filter((number) => !numbers.has(number));
+    const unknown = [...new Set(sent.values())].filter((number) => !names.has(number));
     if (unknown.length > 0) this.#report(`the reader's enum has no ${unknown.join(", ")}`);
   }
 
@@ -136,11 +185,17 @@ export class Comparison {
     for (const [oneof, { size }] of sources) {
       if (size < 2) continue;
       const reason = "the writer may send several of its fields, of which the reader keeps one";
-      this.#at(oneof, () => this.#report(reason));
+      this.#at(oneof, () => this.#report(reason, { change: "field" }));
     }
   }
 
+  #spend(stepCount: number): void {
+    this.#stepCount += stepCount;
+    if (this.#stepCount > stepsMax || this.#path.length > depthMax) throw new Error(tooLarge);
+  }
+
   #report(reason: string, more: Pick<Obstacle, "isDoubt" | "change"> = {}): void {
+    this.#spend(this.#path.length);
     this.#obstacles.push({ path: pointerOf(this.#path), reason, ...more });
   }
 
@@ -151,15 +206,19 @@ export class Comparison {
   }
 }
 
-/** The type of each field whose number the other version lacks, by name. */
-function unmatched(fields: Fields, others: Fields): ReadonlyMap<string, string> {
-  const own = [...fields].filter(([number]) => !others.has(number));
-  return new Map(
-    own.map(([, { name, type, label, keyType }]) => [
-      name,
-      `${label === "repeated"} ${keyType} ${type}`,
-    ]),
-  );
+/** The fields or enum values that have another number, each with a sentence about it. */
+function renumbered(reader: Numbers, writer: Numbers): (readonly [name: string, reason: string])[] {
+  return [...writer].flatMap(([name, sent]) => {
+    const taken = reader.get(name) ?? sent;
+    const reason = `${name} is number ${sent} for the writer and ${taken} for the reader`;
+    return taken === sent ? [] : [[name, reason] as const];
+  });
+}
+
+/** Whether a field that was not sent looks like a measured 0 or false. */
+function readsAsZero({ type, label, oneof }: Field, definition: Definition): boolean {
+  const isNumeric = !/^(?:message|enum|string|bytes)$/.test(kindOf(type, definition));
+  return isNumeric && label === "" && oneof === undefined;
 }
 
 /**

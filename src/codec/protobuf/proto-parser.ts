@@ -42,7 +42,9 @@ const opening = /^(?:(message|enum|oneof)|.*group) (\w+)(?: = \d+)? \{$/;
 const group = /^(.*)group (\w+) = (\d+) \{$/;
 const enumValue = /^(\w+) = (-?\d+);$/;
 const field =
-  /^(?:(optional|required|repeated) )?(?:map<(\w+), ([\w.]+)>|([\w.]+)) (\w+) = (\d+)(?: \[(.*?)(?:, )?(?:default = (.*))?\])?;$/;
+  /^(?:(optional|required|repeated) )?(?:map<(\w+), ([\w.]+)>|([\w.]+)) (\w+) = (\d+)(?: \[(.*)\])?;$/;
+/** Each nested type repeats the names around it, so a short text could fill the memory. */
+const nameLengthMax = 1_000;
 
 /** Reads the output of `definitionOf` line by line. It cannot read other `.proto` files. */
 export function readDefinition(text: string): Definition {
@@ -93,6 +95,7 @@ function opened(
   if (kind === "oneof" && outer !== undefined) return { ...outer, kind: `oneof ${name}` };
   const prefix = outer?.name ?? packageName;
   const fullName = prefix === "" ? name : `${prefix}.${name}`;
+  if (fullName.length > nameLengthMax) throw new Error("the name of a type is too long");
   return { kind, name: fullName, fields: new Map(), numbers: new Map(), isClosed };
 }
 
@@ -105,9 +108,17 @@ function readInner(line: string, scope: Scope): void {
   }
   const found = field.exec(line);
   if (found === null) return;
-  const [, label = "", keyType, valueType, type = valueType ?? "", name = "", number, ...options] =
-    found;
-  const [features = "", defaultValue] = options;
+  const [
+    ,
+    label = "",
+    keyType,
+    valueType,
+    type = valueType ?? "",
+    name = "",
+    number,
+    options = "",
+  ] = found;
+  const [features = "", defaultValue] = options.split(/default = (.*)/);
   const isRequired = features.includes("LEGACY_REQUIRED");
   scope.fields.set(Number(number), {
     name,

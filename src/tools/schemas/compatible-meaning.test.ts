@@ -137,7 +137,7 @@ test.each([
 });
 
 test.each([
-  ["another number", "double a = 1;", "double a = 2;", ["field "]],
+  ["another number", "double a = 1;", "double a = 2;", ["field /a"]],
   ["another name and number", "double a = 1;", "double b = 2;", ["field /a"]],
   ["a field for one of another type", "double a = 1;", "string b = 2;", []],
   [

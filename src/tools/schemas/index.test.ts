@@ -264,6 +264,11 @@ test("schemas of different notations are not reported as compatible", async () =
   const reader = await loadSchema({ notation: "json-schema", text: "{}" });
   const writer = await loadSchema({ notation: "avro", text: '"int"' });
   expect(reader.obstaclesFrom(writer)).toEqual([
-    { path: "", reason: "one schema is in avro, the other in json-schema", isDoubt: true },
+    {
+      path: "",
+      reason: "one schema is in avro, the other in json-schema",
+      isDoubt: true,
+      change: "type",
+    },
   ]);
 });

@@ -1,0 +1,61 @@
+/** Finds the values of a writer that a reader refuses, by its JSON Schema and the hints in it. */
+import { isObject } from "../../util/checks/is-object.ts";
+import type { Obstacle } from "../schema.ts";
+import { Comparison } from "./compatibility.ts";
+import { isLenient } from "./meaning.ts";
+import { type Keywords, type Part, partsIn, without } from "./subschema.ts";
+
+/** A pattern of this length helps nobody who reads a finding. */
+const longPattern = /^the reader has pattern ".{60,}", which/;
+
+export function refusalsOf(readerText: string, writerText: string): readonly Obstacle[] {
+  if (readerText === writerText) return [];
+  const patterns = new Set<string>();
+  const reader = parseWith(readerText, (part) => {
+    if (typeof part["pattern"] === "string") patterns.add(part["pattern"]);
+    // An enum with a fallback reads new values too.
+    const hasFallback = isLenient(part) && "default" in part && "type" in part;
+    return hasFallback ? without(part, "enum") : part;
+  });
+  const writer = parseWith(writerText, (part) => {
+    const { pattern } = part;
+    if (typeof pattern !== "string") return part;
+    const implied = [...patterns].flatMap((each) =>
+      widens(each, pattern) ? { pattern: each } : [],
+    );
+    if (implied.length === 0) return part;
+    return { ...part, allOf: [...(partsIn(part, "allOf") ?? []), ...implied] };
+  });
+  return new Comparison(reader, writer).obstacles().map((each) => ({
+    ...each,
+    reason: each.reason.replace(longPattern, "the reader has a pattern that"),
+  }));
+}
+
+function parseWith(text: string, change: (part: Keywords) => Keywords): Part {
+  return JSON.parse(text, (_, value: unknown) => (isObject(value) ? change(value) : value)) as Part;
+}
+
+/** Whether `wide` is `narrow` with further alternatives in one place, so that it matches more. */
+function widens(wide: string, narrow: string): boolean {
+  // In a negative assertion an alternative matches less, and a group shifts back references.
+  if (wide.length <= narrow.length || /\(\?<?!|\\[1-9k]/.test(wide)) return false;
+  const [long, short] = [tokensOf(wide), tokensOf(narrow)];
+  const differing = short.findIndex((token, index) => token !== long[index]);
+  const start = differing < 0 ? short.length : differing;
+  const end = start + long.length - short.length;
+  const rest = short.slice(start);
+  if (long[start] !== "|" || long.slice(end).join("") !== rest.join("")) return false;
+  let depth = 0;
+  for (const token of long.slice(start, end)) {
+    if (token === "(") depth += 1;
+    if (token === ")") depth -= 1;
+    if (depth < 0) return false;
+  }
+  return depth === 0 && (rest[0] ?? ")") === ")";
+}
+
+/** An escape and a character class are one token each. */
+function tokensOf(pattern: string): readonly string[] {
+  return pattern.match(/\\.|\[(?:\\.|[^\\\]])*\]|./gs) ?? [];
+}

@@ -1,0 +1,121 @@
+/** Decides whether two spellings name the same unit. */
+import { changeOf } from "./changes.ts";
+import type { Obstacle } from "./schema.ts";
+
+/** Each entry lists the spellings of one unit. Case matters only in those of up to three letters. */
+const spellings: readonly string[] = [
+  "°C C °c degC Cel celsius degreeCelsius degreesCelsius",
+  "°F F °f degF [degF] fahrenheit degreeFahrenheit degreesFahrenheit",
+  "K °K kelvin",
+  "ns nanosecond",
+  "μs us microsecond",
+  "ms msec millis millisecond",
+  "s sec second",
+  "min minute",
+  "h hr hour",
+  "d day",
+  "μm um micrometer",
+  "mm millimeter",
+  "cm centimeter",
+  "m meter",
+  "km kilometer",
+  "in inch inches",
+  "ft foot feet",
+  "mi mile",
+  "ml mL cm3 milliliter",
+  "cl cL centiliter",
+  "dl dL deciliter",
+  "l L dm3 liter",
+  "hl hL hectoliter",
+  "m3 kl kL cubicMeter",
+  "gal gallon",
+  "μg ug microgram",
+  "mg milligram",
+  "g gram",
+  "kg kilogram",
+  "t tonne",
+  "oz ounce",
+  "lb lbs pound",
+  "Pa pascal",
+  "hPa mbar millibar hectopascal",
+  "kPa kilopascal",
+  "MPa megapascal",
+  "bar Bar",
+  "psi PSI",
+  "atm",
+  "mmHg",
+  "inHg",
+  "mV millivolt",
+  "V volt",
+  "kV kilovolt",
+  "mA milliampere",
+  "A amp ampere",
+  "mW milliwatt",
+  "W watt",
+  "kW kilowatt",
+  "MW megawatt",
+  "J Ws joule",
+  "kJ kilojoule",
+  "Wh wattHour",
+  "kWh kwh kilowattHour",
+  "MWh megawattHour",
+  "Hz hertz",
+  "kHz kilohertz",
+  "MHz megahertz",
+  "rpm RPM",
+  "km/h kph kmh",
+  "mi/h mph",
+  "kn knot",
+  "° deg degree",
+  "rad radian",
+  "% pct percent %RH",
+  "‰ permille",
+  "ppm",
+  "ppb",
+  "bit",
+  "B By byte",
+  "kB kilobyte",
+  "KiB kibibyte",
+  "MB megabyte",
+  "MiB mebibyte",
+  "GB gigabyte",
+  "GiB gibibyte",
+];
+
+/** A change is certain only between known units. A unit that only one version has is no change. */
+export function unitChange(reader: unknown, writer: unknown): readonly Obstacle[] {
+  const areTexts = typeof reader === "string" && typeof writer === "string";
+  const result = areTexts ? compareUnits(reader, writer) : "unknown";
+  if (result === "same") return [];
+  const changes = changeOf("unit", reader, writer);
+  return result === "different" ? changes : changes.map((each) => ({ ...each, isDoubt: true }));
+}
+
+/** `unknown` if the texts differ, but may still name one unit. */
+function compareUnits(one: string, other: string): "same" | "different" | "unknown" {
+  const [left, right] = [partsOf(one), partsOf(other)];
+  if (left.join("/") === right.join("/")) return "same";
+  if (![...left, ...right].every((part) => symbolOf(part) !== undefined)) return "unknown";
+  // Two changes in a quotient can cancel out, as in g/l and kg/m3.
+  const changedCount = left.filter((part, index) => part !== right[index]).length;
+  return left.length === right.length && changedCount === 1 ? "different" : "unknown";
+}
+
+/** The parts of a quotient such as `l/min`, each in its first spelling if it is known. */
+function partsOf(unit: string): readonly string[] {
+  // NFKC turns ℃ into °C, and m³ into m3. It would turn the look-alike º into a letter.
+  const plain = unit
+    .replaceAll("º", "°")
+    .normalize("NFKC")
+    .replace(/[\s_^]/g, "");
+  return (symbolOf(plain) ?? plain).split("/", 4).map((part) => symbolOf(part) ?? part);
+}
+
+function symbolOf(text: string): string | undefined {
+  const word = text.toLowerCase().replace(/(met|lit)re/, "$1er");
+  const isSpelledAs = (spelling: string): boolean =>
+    spelling === text ||
+    (spelling.length > 3 && spelling.toLowerCase() === word) ||
+    (spelling.length > 2 && `${spelling.toLowerCase()}s` === word);
+  return spellings.find((entry) => entry.split(" ").some(isSpelledAs))?.split(" ")[0];
+}
