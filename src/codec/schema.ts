@@ -57,7 +57,7 @@ export interface SchemaText {
 }
 
 /**
- * @internal What a reader makes of the values of a writer with another schema.
+ * What a reader makes of the values of a writer with another schema.
  *
  * - `compatible`: it gets each value right, or its codec refuses the value.
  * - `mismatch`: it is certain that it can get a wrong value without an error.

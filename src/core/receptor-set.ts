@@ -74,7 +74,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   abstract reactantFailed(cause: unknown, impulse?: Impulse): void;
   abstract dropped(reason: DropReason, count?: number, cause?: unknown): void;
   abstract unreadable(impulse: Impulse, cause: unknown): void;
-  /** Undefined if the neuron reads a message with this schema id as it is. */
+  /** @internal Undefined if the neuron reads a message with this schema id as it is. */
   abstract checkOf(neuron: Neuron, id: string | undefined): SchemaCheck | undefined;
 
   /**
