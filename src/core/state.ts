@@ -133,7 +133,7 @@ export interface SourceEntry<T>
   extends Pick<StateEntry<T>, "key" | "value" | "isStale" | "sender"> {
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
   readonly details?:
-    | (Pick<MessageFields, "sentAtMs" | "isStored"> & {
+    | (Pick<MessageFields, "sentAtMs" | "isStored" | "schemaId"> & {
         readonly age?: "exact" | "unknown" | undefined;
         readonly recordedAgeMs?: (() => number) | undefined;
       })

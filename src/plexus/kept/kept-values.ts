@@ -431,6 +431,7 @@ export class KeptValues implements ControlHandler {
       isDurable: isDurable || durableId !== undefined || hasStore,
       isReplaced,
       isOmitted: history?.isOmitted,
+      schemaId: impulse.schemaId,
       otherSchema,
       isMismatch: otherSchema?.mismatch !== undefined,
     };

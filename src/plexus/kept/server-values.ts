@@ -175,7 +175,7 @@ export class ServerValues {
     const reason = mismatch === undefined ? "restored" : "mismatch";
     const stale = { reason, sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };
-    const details = { sentAtMs, isStored: mismatch && true };
+    const details = { sentAtMs, schemaId: impulse.schemaId, isStored: mismatch && true };
     const value = { ...entry, details, impulse: mismatch ? impulse.copy(mismatch) : impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);

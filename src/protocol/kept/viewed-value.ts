@@ -36,6 +36,7 @@ export interface ValueDetails {
   readonly isDurable?: boolean | undefined;
   /** True if its payload has not arrived. */
   readonly isOmitted?: boolean | undefined;
+  readonly schemaId?: string | undefined;
   /** Set if it has another schema than the subscriber. It stands for the comparison of the two. */
   readonly otherSchema?: object | undefined;
 }
@@ -166,7 +167,7 @@ export class ValueMaker {
 
   #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
     const { sentAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
-    const { isStored, isDurable, isOmitted, otherSchema } = details;
+    const { isStored, isDurable, isOmitted, schemaId, otherSchema } = details;
     const last = this.#lastDetails;
     const isSame =
       sentAtMs === last.sentAtMs &&
@@ -177,6 +178,7 @@ export class ValueMaker {
       isStored === last.isStored &&
       isDurable === last.isDurable &&
       isOmitted === last.isOmitted &&
+      schemaId === last.schemaId &&
       otherSchema === last.otherSchema;
     if (isSame) return last;
     this.#lastDetails = {
@@ -188,6 +190,7 @@ export class ValueMaker {
       isStored,
       isDurable,
       isOmitted,
+      schemaId,
       otherSchema,
     };
     return this.#lastDetails;
