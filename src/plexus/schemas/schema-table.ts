@@ -112,7 +112,8 @@ export class SchemaTable implements ControlHandler {
 
   /** The name of a plexus, while the descriptions are being followed. */
   nameOf(sender: string): string | undefined {
-    return this.#descriptions?.nameOf(sender);
+    const { value } = this.#descriptions?.all(keyOf.node).find((it) => it.sender === sender) ?? {};
+    return value?.kind === "node" ? value.name : undefined;
   }
 
   /** @returns Undefined if this plexus has the schema itself. */

@@ -1,0 +1,276 @@
+/** How a message's schema id travels, and how a subscriber finds the schema. */
+import { describe, expect, test } from "vitest";
+import { z } from "zod";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Impulse } from "../../../src/core/impulse.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
+import { identityOf } from "../../../src/core/schema-identity.ts";
+import { InprocGanglion } from "../../../src/ganglion/inproc.ts";
+import { schemaIdIn } from "../../../src/protocol/compact/fields.ts";
+import { ValueTable } from "../../../src/store/value-table.ts";
+import { openPair } from "../../support/joined.ts";
+import { memoryStore } from "../../support/memory-store.ts";
+import { incidentsOf } from "../../support/pairs.ts";
+import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
+
+const brewery = new Namespace("dev.brewery");
+
+function temperatureIn(unit, options = {}, more = {}) {
+  const schema = z.object({ tank: z.string(), degrees: z.number().meta({ unit }), ...more });
+  return new Neuron("Temperature", brewery, jsonCodec(schema), { keep: "tank", ...options });
+}
+
+const withNote = (options) => temperatureIn("°C", options, { note: z.string().optional() });
+const reading = (degrees, tank = "A") => ({ tank, degrees });
+const patience = { timeout: 10_000 };
+
+/** Lists the degrees that a handler gets, with "!" for a mismatch. */
+function handled(plexus, neuron, options) {
+  const got = [];
+  const note = ({ degrees }, { mismatch }) => void got.push(mismatch ? `${degrees}!` : degrees);
+  plexus.react(neuron, note, options);
+  return got;
+}
+
+function programs(senderOptions) {
+  const [sender, panel] = [quietPlexus({ name: "probe", ...senderOptions }), quietPlexus()];
+  const incidents = [];
+  panel.on("incident", (incident) => incidents.push(incident));
+  const kinds = () => incidents.map(({ kind }) => kind).filter((kind) => kind.startsWith("schema"));
+  return { sender, panel, incidents, kinds };
+}
+
+describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
+  test("another unit is reported once, marked for handlers, and never fresh", async () => {
+    const { sender, panel, incidents } = programs();
+    const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
+    const [got, state, statuses] = [handled(panel, Celsius), panel.state(Celsius), new Set()];
+    state.on("change", ({ stale }) => statuses.add(stale?.reason));
+    await wire(sender, panel, transport);
+    await sender.ready(Fahrenheit);
+    for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
+    await expect.poll(() => [got, state.get("A")], patience).toEqual([["68!", "69!"], reading(69)]);
+    expect([...statuses]).toEqual(["mismatch"]);
+    expect(incidents).toMatchObject([{ kind: "schema-mismatch", topic: Celsius.name }]);
+    expect(incidents[0].message).toMatch(/probe.*\/degrees.*°F/);
+  });
+
+  test("a burst of two versions from one program arrives whole and in order", async () => {
+    const { sender, panel, incidents } = programs();
+    const versions = ["°F", "°C"].map((unit) => temperatureIn(unit, { keep: false }));
+    const got = handled(panel, withNote({ keep: false }));
+    await wire(sender, panel, transport);
+    await sender.ready(versions[0]);
+    const numbers = Array.from({ length: 5_000 }, (_, index) => index);
+    for (const each of numbers) await sender.transmit(versions[each % 2], reading(each));
+    await expect.poll(() => got.length, patience).toBe(numbers.length);
+    expect(got).toEqual(numbers.map((each) => (each % 2 === 0 ? `${each}!` : each)));
+    expect(incidents).toHaveLength(1);
+  });
+
+  test("a sender that closes after one message is still compared", async () => {
+    const { sender, panel, kinds } = programs({ lingerMs: 5_000 });
+    const got = handled(panel, temperatureIn("°C", { keep: false }));
+    const Fahrenheit = temperatureIn("°F", { keep: false });
+    await wire(sender, panel, transport);
+    await sender.ready(Fahrenheit);
+    await sender.transmit(Fahrenheit, reading(68));
+    await sender.close();
+    await expect.poll(() => got, patience).toEqual(["68!"]);
+    expect(kinds()).toEqual(["schema-mismatch"]);
+  });
+});
+
+test.each([
+  [undefined, ["68!"], "mismatch", ["schema-mismatch"]],
+  ["refuse", [], "none", ["schema-mismatch"]],
+  ["accept", [68], undefined, []],
+])("a late subscriber with mismatch: %s", async (mismatch, expected, reason, incidentKinds) => {
+  const { sender, panel, kinds } = programs();
+  await sender.transmit(temperatureIn("°F"), reading(68));
+  await wire(sender, panel);
+  const Celsius = temperatureIn("°C", { mismatch });
+  const [got, state] = [handled(panel, Celsius, { kept: true }), panel.state(Celsius)];
+  await state.ready;
+  expect(state.size === 0 ? "none" : state.entry("A").stale?.reason).toBe(reason);
+  await expect.poll(() => got).toEqual(expected);
+  expect(kinds()).toEqual(incidentKinds);
+});
+
+test("the subscriber follows the descriptions only until it has the schema", async () => {
+  const { sender, panel, incidents } = programs();
+  await sender.transmit(withNote(), reading(20));
+  await wire(sender, panel);
+  const state = panel.state(temperatureIn("°C"));
+  expect(await state.ready).toMatchObject({ isComplete: true });
+  expect([state.entry("A").isStale, incidents]).toEqual([false, []]);
+  await expect.poll(() => sender.internals.control.services.isObserved).toBe(false);
+});
+
+test("a withheld schema costs one wait and one incident, and a later one corrects the state", async () => {
+  const { sender, panel, kinds } = programs({ visibility: "no-schemas" });
+  const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
+  const [got, state] = [handled(panel, Celsius), panel.state(Celsius)];
+  await wire(sender, panel);
+  await sender.ready(Fahrenheit);
+  for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
+  await expect.poll(() => got, patience).toEqual([68, 69]);
+  expect([state.entry("A").isStale, kinds()]).toEqual([false, ["schema-unchecked"]]);
+  const other = quietPlexus();
+  other.react(temperatureIn("°F"), () => {});
+  await wire(other, panel);
+  await untilStatus(state, "A", "mismatch");
+  expect(kinds()).toEqual(["schema-unchecked", "schema-mismatch"]);
+});
+
+test("a newer value with another unit makes the older one of another sender stale", async () => {
+  const { sender, panel } = programs();
+  const Celsius = temperatureIn("°C");
+  const state = panel.state(Celsius);
+  await panel.transmit(Celsius, reading(20));
+  await wire(sender, panel);
+  await sender.ready(Celsius);
+  await sender.transmit(temperatureIn("°F"), reading(50));
+  await untilStatus(state, "A", "mismatch");
+  expect(state.all("A").map(({ stale }) => stale.reason)).toEqual(["replaced", "mismatch"]);
+});
+
+test("a bridge passes on the id, the schema, and fields that it does not know", async () => {
+  const { sender, panel } = programs();
+  const [bridge, Fahrenheit] = [quietPlexus(), temperatureIn("°F", { keep: false })];
+  await bridge.adapt(">");
+  await wire(sender, bridge);
+  await wire(bridge, panel);
+  const [got, unknown] = [handled(panel, temperatureIn("°C", { keep: false })), []];
+  panel.reactRaw(Fahrenheit, (_, { unknownFields }) => void unknown.push([...unknownFields]));
+  await Promise.all([sender.ready(Fahrenheit), bridge.ready(Fahrenheit, { receivers: 2 })]);
+  const impulse = Impulse.ofValue(Fahrenheit, reading(68));
+  impulse.mark({ unknownFields: Uint8Array.of(40, 2, 7, 8) });
+  const { host } = sender.internals;
+  await host.transmit(host.synapseOf(Fahrenheit), impulse);
+  await expect.poll(() => [got, unknown], patience).toEqual([["68!"], [[40, 2, 7, 8]]]);
+});
+
+test.each(["plexus", "ganglion"])("two versions in one process, sent on a %s", async (where) => {
+  const ganglion = new InprocGanglion();
+  const plexus = quietPlexus({ ganglia: [ganglion] });
+  const Celsius = temperatureIn("°C");
+  const [got, state] = [handled(plexus, Celsius), plexus.state(Celsius)];
+  await state.ready;
+  await (where === "plexus" ? plexus : ganglion).transmit(temperatureIn("°F"), reading(68));
+  expect([got, state.entry("A").stale.reason]).toEqual([["68!"], "mismatch"]);
+});
+
+test("a ganglion without a plexus delivers at once, and says that it cannot compare", async () => {
+  const [near, far] = await openPair();
+  await using _ = near;
+  await using __ = far;
+  const [got, incidents] = [handled(far, temperatureIn("°C")), incidentsOf(far)];
+  await near.ready(temperatureIn("°F"));
+  await near.transmit(temperatureIn("°F"), reading(68));
+  await incidents.next("schema-unchecked");
+  expect(got).toEqual([68]);
+});
+
+test("the table refuses a schema that does not have the id, or is too large", async () => {
+  const { schemas } = await quietPlexus().internals.control.load();
+  const [celsius, fahrenheit] = ["°C", "°F"].map((unit) => identityOf(temperatureIn(unit).codec));
+  const large = { name: "text", schema: { notation: "text", text: "x".repeat(70_000) } };
+  expect(schemas.add(fahrenheit.id, celsius.schema)).toBeUndefined();
+  expect(schemas.add(identityOf(large).id, large.schema)).toBeUndefined();
+  expect(schemas.add(fahrenheit.id, fahrenheit.schema)).toEqual(fahrenheit.schema);
+});
+
+describe("requests", () => {
+  const volumeIn = (name, unit) => new Neuron(name, brewery, jsonCodec(z.number().meta({ unit })));
+  const dosingIn = (asked, answered) =>
+    new Question(volumeIn("Dose", asked), volumeIn("Dosed", answered));
+
+  async function dosing(handler) {
+    const [panel, pump] = [quietPlexus(), quietPlexus()];
+    pump.answer(dosingIn("l", "l"), handler);
+    await wire(panel, pump);
+    return panel;
+  }
+
+  test("one with another unit fails before its handler", async () => {
+    const doses = [];
+    const panel = await dosing((litres) => doses.push(litres));
+    await expect(panel.ask(dosingIn("ml", "l"), 500)).rejects.toMatchObject({ status: 400 });
+    expect(doses).toEqual([]);
+  });
+
+  test("ask rejects a reply with another unit", async () => {
+    const panel = await dosing((litres) => litres);
+    await expect(panel.ask(dosingIn("l", "ml"), 2)).rejects.toThrow(/another schema/);
+  });
+
+  test("the parts of a reply and its error stay in order while the schema is fetched", async () => {
+    const panel = await dosing(async function* () {
+      yield* [1, 2, 3];
+      throw new Error("empty");
+    });
+    const parts = [];
+    for await (const { value, error } of panel.askAll(dosingIn("l", "L"), 2)) {
+      parts.push(value ?? error.message.includes("empty"));
+    }
+    expect(parts).toEqual([1, 2, 3, true]);
+  });
+});
+
+describe("a store", () => {
+  const durable = { durable: true };
+
+  async function stored(neuron, table = new ValueTable()) {
+    const plexus = quietPlexus({ store: memoryStore(table) });
+    await plexus.transmit(neuron, reading(50));
+    await plexus.close();
+    return table;
+  }
+
+  test("serves a value with another unit as stale, and as it was meant to an old program", async () => {
+    const table = await stored(temperatureIn("°F", durable));
+    const controller = quietPlexus({ store: memoryStore(table) });
+    const incidents = incidentsOf(controller);
+    const state = controller.state(temperatureIn("°C", durable));
+    expect(state.entry("A").stale.reason).toBe("mismatch");
+    await state.ready;
+    expect(state.entry("A").stale.reason).toBe("mismatch");
+    expect(incidents.of("schema-mismatch")).toHaveLength(1);
+    const panel = quietPlexus();
+    await wire(controller, panel);
+    await untilStatus(panel.state(temperatureIn("°C", durable)), "A", "mismatch");
+    await controller.close();
+    const older = quietPlexus({ store: memoryStore(table) }).state(temperatureIn("°F", durable));
+    expect(older.entry("A")).toMatchObject({ value: reading(50), isStale: false });
+  });
+
+  test("has a value of a compatible schema at once, without an incident", async () => {
+    const table = await stored(temperatureIn("°C", durable));
+    const controller = quietPlexus({ store: memoryStore(table) });
+    const incidents = [];
+    controller.on("incident", (incident) => incidents.push(incident));
+    const state = controller.state(withNote(durable));
+    expect(state.entry("A")).toMatchObject({ value: reading(50), isStale: false });
+    await state.ready;
+    expect([state.entry("A").isStale, incidents]).toEqual([false, []]);
+  });
+
+  test("gives a value without an id the present one, so that the next change shows", async () => {
+    const table = await stored(temperatureIn("°F", durable));
+    const untyped = new Neuron("Temperature", brewery, jsonCodec(), { keep: "tank", ...durable });
+    await stored(untyped, table);
+    const idOnDisk = () => schemaIdIn(table.get(untyped.name, "A").fields);
+    expect(idOnDisk()).toBeUndefined();
+    for (const [unit, reason] of [
+      ["K", undefined],
+      ["°C", "mismatch"],
+    ]) {
+      await using plexus = quietPlexus({ store: memoryStore(table) });
+      expect(plexus.state(temperatureIn(unit, durable)).entry("A").stale?.reason).toBe(reason);
+      expect(idOnDisk()).toBe(identityOf(temperatureIn("K").codec).id);
+    }
+  });
+});
