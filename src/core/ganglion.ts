@@ -37,6 +37,8 @@ export interface TransmitOptions {
    * window, by default two minutes. At most 256 characters.
    */
   readonly idempotencyKey?: string | undefined;
+  /** @internal For `transmitRaw`: the schema that has encoded the bytes. The message gets its id. */
+  readonly schema?: SchemaText | undefined;
 }
 
 /**

@@ -149,12 +149,15 @@ export interface AskOptions<Asked = unknown, Answered = unknown> {
    * its type. The ganglion's `prefix` is not added.
    */
   readonly subject?: string | undefined;
+  /** @internal Gets the schema id of each reply that names one, before the caller gets its value. */
+  readonly onSchemaId?: ((answer: unknown, schemaId: string) => void) | undefined;
 }
 
 export const askOptionTable: OptionTable<AskOptions> = {
   timeoutMs: "a number",
   signal: "an AbortSignal",
   match: "a function",
+  onSchemaId: "a function",
   subject: "a string",
 };
 

@@ -20,6 +20,7 @@ export const schemaTextLengthMax: number = 64 * 1024;
 export const descriptorSetLengthMax: number = 256 * 1024;
 
 const identities = new WeakMap<Codec<unknown>, SchemaIdentity>();
+const ids = new WeakMap<SchemaText, string>();
 
 /** The first call for a codec serializes its schema. */
 export function identityOf(codec: Codec<unknown>): SchemaIdentity {
@@ -41,11 +42,19 @@ export function isOtherSchema(neuron: Neuron, id: string | undefined): id is str
   return id !== own && own !== undefined && neuron.mismatch !== "accept" && !neuron.codec.isRaw;
 }
 
-/** The first 64 bits of the SHA-256 of the four members, joined by NUL. */
-export function idOfSchema({ notation, text, typeName, descriptorSet }: SchemaText): string {
+/**
+ * The id of an announced schema, as in the messages that it has encoded: the first 64 bits of the
+ * SHA-256 of its four members, joined by NUL. It is computed once for each object.
+ */
+export function idOfSchema(schema: SchemaText): string {
+  const known = ids.get(schema);
+  if (known !== undefined) return known;
+  const { notation, text, typeName, descriptorSet } = schema;
   const joined = [notation, text, typeName, descriptorSet].join("\0");
   const [high = 0, low = 0] = sha256(encodeUtf8(joined));
-  return idFieldsOfWords(high, low).schemaId;
+  const id = idFieldsOfWords(high, low).schemaId;
+  ids.set(schema, id);
+  return id;
 }
 
 function identify(codec: Codec<unknown>): SchemaIdentity {

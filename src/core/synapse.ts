@@ -1,5 +1,6 @@
 /** Synapse: the per-topic state of one ganglion: subscribers, counters and duplicate detection. */
 
+import type { SchemaText } from "../codec/schema.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { encoding, type Path } from "../util/encoding-context.ts";
 import { audiences, describeDelivery } from "./delivery.ts";
@@ -17,7 +18,7 @@ import { type DropReason, dropIncident, failureIncident, type Incident } from ".
 import type { Neuron } from "./neuron.ts";
 import { ReceptorSet } from "./receptor-set.ts";
 import { SchemaCheck, type SchemaJudge } from "./schema-check.ts";
-import { isOtherSchema } from "./schema-identity.ts";
+import { idOfSchema, isOtherSchema } from "./schema-identity.ts";
 
 /** The part of a ganglion that its synapses use. */
 export interface SynapseOwner {
@@ -89,6 +90,11 @@ export class Synapse extends ReceptorSet {
   /** True if no message is queued, so the ganglion may evict the topic until its next message. */
   get isIdle(): boolean {
     return this.queueDepth === 0;
+  }
+
+  /** @internal Gives a message of bytes the id of the schema that has encoded them. */
+  markSchema(impulse: Impulse, schema: SchemaText): void {
+    impulse.mark({ schemaId: idOfSchema(schema) });
   }
 
   /**

@@ -20,6 +20,7 @@ const transmitOptionTable: OptionTable<TransmitOptions> = {
   timeoutMs: "a number",
   confirm: "a boolean",
   idempotencyKey: "a string",
+  schema: "an object",
 };
 
 const keyLengthMax = 256;

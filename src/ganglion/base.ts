@@ -248,7 +248,9 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       checkPayload(bytes);
       const synapse = this.#synapseToSend(target);
       const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, bytes);
-      return this.launch(synapse, impulse, this.#patienceFor("transmitRaw", synapse, options));
+      const patience = this.#patienceFor("transmitRaw", synapse, options);
+      if (options?.schema !== undefined) synapse.markSchema(impulse, options.schema);
+      return this.launch(synapse, impulse, patience);
     } catch (cause) {
       return this.failed(undefined, cause);
     }

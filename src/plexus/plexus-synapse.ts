@@ -74,6 +74,11 @@ export class PlexusSynapse extends Synapse {
     return bytes;
   }
 
+  override markSchema(impulse: Impulse, schema: SchemaText): void {
+    super.markSchema(impulse, schema);
+    this.noteSent(impulse.schemaId, schema);
+  }
+
   /** Notes that a message with this schema is sent, so that the plexus announces it. */
   noteSent(id: string | undefined, schema: SchemaText | undefined): void {
     this.sentSchemaIds ??= new Set();

@@ -136,6 +136,8 @@ export class PendingRequest {
       this.#complete(leg);
       return false;
     }
+    const { schemaId } = message;
+    if (schemaId !== undefined) this.options.onSchemaId?.(value, schemaId);
     this.part(leg.responder, value, consumed);
     return true;
   }

@@ -19,7 +19,7 @@ import { serverStoresOf } from "../kept/server-stores.ts";
 import { type Description, keyOf, networkNeuron } from "../network/description.ts";
 
 /** Messages wait this long for their schema, once for each id. */
-const waitMs = 1_000;
+export const schemaWaitMs = 1_000;
 /** A search lasts this long. A later message starts another, after a pause that doubles each time. */
 const searchMs = 10_000;
 const pauseMsMax = 3_600_000;
@@ -124,7 +124,7 @@ export class SchemaTable implements ControlHandler {
     const own = synapse?.servedSchemas?.get(id) ?? identities.find((it) => it?.id === id)?.schema;
     if (own !== undefined && this.add(id, own) !== undefined) return undefined;
     const waiting = makeLatch();
-    const timer = systemClock.startTimer(waitMs, () => {
+    const timer = systemClock.startTimer(schemaWaitMs, () => {
       lack.endWait();
       // A bridge stores the schema of a message that it forwards only once it has found it.
       this.#readServers(lack);
