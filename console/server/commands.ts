@@ -1,4 +1,5 @@
 /** The commands `send`, `withdraw` and `ask`: the only code of the console that acts on the network. */
+
 import {
   AnswerError,
   bytesCodec,
@@ -10,7 +11,8 @@ import {
   UsageError,
 } from "plexo";
 import type { Monitor } from "plexo/monitor";
-import type { Network, NetworkType, TypeListener, TypeSender } from "plexo/network";
+import type { Network, NetworkType, SchemaText, TypeListener, TypeSender } from "plexo/network";
+import { idOfSchema } from "plexo/schemas";
 import type { Asked, Commands, Input, Sent } from "../api.ts";
 import type { Handlers } from "./calls.ts";
 import { contentOf, encode, type Reader, type SchemaLoader } from "./payloads.ts";
@@ -44,14 +46,14 @@ async function send(
   const { topic } = input;
   const { network } = monitor;
   const { listeners, senders, kept } = typeOf(topic, network);
-  const hasSchema = listeners.some(({ schema }) => schema !== undefined);
+  const hasSchema = listeners.some((each) => each.schema !== undefined);
   const readers = readersOf(hasSchema ? listeners : senders, network);
-  const { payload, warnings: refusals } = await encode(input, readers, readSchema);
+  const { payload, schema, warnings: refusals } = await encode(input, readers, readSchema);
   const warnings = transportCount > 1 ? [...refusals, oneTransportWarning] : refusals;
   const key = keyOf(input, kept?.hasKeys ? kept.keyField : undefined);
   // A kept value needs no receiver yet.
   if (kept === undefined) await awaitReceiver(plexus, topic);
-  await monitor.send(topic, payload, { key });
+  await monitor.send(topic, payload, { key, schema });
   return {
     timeMs: monitor.nowMs,
     ...((kept !== undefined || key !== undefined) && { kept: key === undefined ? {} : { key } }),
@@ -89,21 +91,19 @@ async function ask(
 ): Promise<Asked> {
   const { topic } = input;
   const { listeners } = typeOf(topic, network);
-  const { answerTopic, answerSchema } = listeners.find((each) => each.answerTopic) ?? {};
+  const { answerTopic } = listeners.find((each) => each.answerTopic) ?? {};
   if (answerTopic === undefined) {
     return { durationMs: 0, reason: "nobody", message: `no program handles requests of ${topic}` };
   }
-  const responders = readersOf(
-    listeners.filter((each) => each.answerTopic === answerTopic),
-    network,
-  );
-  const { payload } = await encode(input, responders, readSchema);
-  const question = new Question(rawNeuron(topic), rawNeuron(answerTopic));
+  const handlers = listeners.filter((each) => each.answerTopic === answerTopic);
+  const responders = readersOf(handlers, network);
+  const { payload, schema } = await encode(input, responders, readSchema);
+  const question = new Question(rawNeuron(topic, schema), rawNeuron(answerTopic));
   const startMs = performance.now();
   try {
     const bytes = await plexus.ask(question, payload, { timeoutMs });
     const durationMs = performance.now() - startMs;
-    const reply = await contentOf(answerTopic, answerSchema, bytes);
+    const reply = await contentOf(answerTopic, commonAnswerSchemaOf(handlers), bytes);
     // `ask` does not say which of several responders has replied.
     const responderName = responders.length === 1 ? responders[0]?.name : undefined;
     return { durationMs, reply, ...(responderName !== undefined && { responderName }) };
@@ -118,6 +118,12 @@ async function ask(
   }
 }
 
+/** Undefined if the responders have different ones, because any of them may have replied. */
+function commonAnswerSchemaOf(handlers: readonly TypeListener[]): SchemaText | undefined {
+  const ids = new Set(handlers.map(({ answerSchema }) => answerSchema && idOfSchema(answerSchema)));
+  return ids.size === 1 ? handlers[0]?.answerSchema : undefined;
+}
+
 function typeOf(topic: string, network: Network): NetworkType {
   const type = network.type(topic);
   if (type !== undefined) return type;
@@ -129,8 +135,15 @@ function readersOf(uses: readonly (TypeListener | TypeSender)[], network: Networ
   return uses.map(({ node, schema }) => ({ name: names.get(node) ?? node, schema }));
 }
 
-function rawNeuron(topic: string): Neuron<Uint8Array> {
+/** @param announced The schema whose id its messages get. */
+function rawNeuron(topic: string, announced?: SchemaText): Neuron<Uint8Array> {
   const parts = topic.split(".");
   const [type = "", name = ""] = parts.splice(-2);
-  return new Neuron(type, new Namespace(parts.join(".")), { ...bytesCodec, name });
+  const descriptors = announced?.descriptorSet;
+  const schema = announced && {
+    ...announced,
+    descriptorSet: descriptors === undefined ? undefined : Buffer.from(descriptors, "base64"),
+    obstaclesFrom: () => [],
+  };
+  return new Neuron(type, new Namespace(parts.join(".")), { ...bytesCodec, name, schema });
 }

@@ -28,6 +28,8 @@ export interface Reader {
 
 export interface Encoded {
   readonly payload: Uint8Array;
+  /** The schema that has encoded the value or, for a codec that needs none, the first that it fits. */
+  readonly schema: SchemaText | undefined;
   /** A sentence for each reader that will refuse the payload, although another accepts it. */
   readonly warnings: readonly string[];
 }
@@ -47,17 +49,21 @@ export async function encode(
 ): Promise<Encoded> {
   const described = readers.filter(({ schema }) => schema !== undefined);
   const { innerTopic, codecName, packing } = layersOf(topic);
-  const payload = await payloadOf(innerTopic, json, described);
+  const { payload, schema: encodedBy } = await payloadOf(innerTopic, json, described);
+  let used = payloadFormatOf(topic).needsSchema ? encodedBy : undefined;
   const refusals: string[] = [];
   for (const { name, schema } of described) {
     const misfit = schema && (await misfitOf(payload, readSchema(codecName, schema)));
-    if (misfit === undefined) continue;
+    if (misfit === undefined) {
+      used ??= schema;
+      continue;
+    }
     const place = misfit.pointer.slice(1).replaceAll("/", ".") || "the value";
     refusals.push(`${name} does not accept this: ${place} ${misfit.reason}`);
   }
   const [refusal] = refusals;
   if (refusal !== undefined && refusals.length === described.length) throw new Error(refusal);
-  return { payload: packing.encode(payload), warnings: refusals };
+  return { payload: packing.encode(payload), schema: used, warnings: refusals };
 }
 
 interface Layers {
@@ -78,9 +84,10 @@ async function payloadOf(
   topic: string,
   json: string,
   [reader, ...others]: readonly Reader[],
-): Promise<Uint8Array> {
+): Promise<Omit<Encoded, "warnings">> {
+  const schema = reader?.schema;
   try {
-    return (await loadTranscoder(topic, reader?.schema)).fromJson(json);
+    return { payload: (await loadTranscoder(topic, schema)).fromJson(json), schema };
   } catch (error) {
     if (others.length === 0) throw error;
     return await payloadOf(topic, json, others);

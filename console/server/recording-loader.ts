@@ -227,7 +227,7 @@ export class RecordingLoader {
           this.#problems.add("Some of its messages are damaged.").add(repairHint);
         }
         // A type may need a codec library. Its messages would be dropped unplotted while that loads.
-        if (event.kind === "type") await eras.store.schemas.settled();
+        if (eras.store.schemas.isLoading) await eras.store.schemas.settled();
         if (++count % 64 !== 0 || !pauses.isDue) continue;
         onPause?.(event.timeMs);
         await eras.current.settled();

@@ -13,6 +13,7 @@ export const staleReasons: Record<StaleReason, { readonly short: string; readonl
     marked: { short: "lost the source", long: "reported its device or source as unavailable" },
     replaced: { short: "was overruled", long: "has an older value than another sender had" },
     unreadable: { short: "sent a bad update", long: "sent a newer value that cannot be read" },
+    mismatch: { short: "has another schema", long: "sent it with a schema of another meaning" },
     missed: { short: "sent a lost update", long: "made a later change that has not arrived" },
     restored: { short: "not seen", long: "has not been seen since it was stored" },
   };

@@ -1,5 +1,7 @@
 /** A slab of encoded messages of one type, oldest first. Written bytes never change. */
+
 import type { MessageEvent } from "plexo/monitor";
+import type { Format } from "./schemas.ts";
 import type { Source } from "./source.ts";
 
 /** The position of a value that is older than another sender's value of its key. */
@@ -15,6 +17,7 @@ export interface StoredMessage {
   readonly serial: number;
   readonly timeMs: number;
   readonly source: Source;
+  readonly format: Format;
   readonly role: MessageEvent["role"];
   readonly sequence: number | undefined;
   readonly sentAtMs: number | undefined;
@@ -35,8 +38,9 @@ const at = {
   stored: 36,
   slot: 40,
   role: 42,
+  format: 43,
 };
-export const headerBytes = 43;
+export const headerBytes = 45;
 
 export class Chunk {
   readonly firstMs: number;
@@ -47,6 +51,8 @@ export class Chunk {
   count = 0;
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
+  /** The formats of its messages. A record holds an index into this list. */
+  readonly #formats: Format[] = [];
   #end = 0;
   /** By offset. Few messages have one. */
   #placements: Map<number, Placement> | undefined;
@@ -67,7 +73,13 @@ export class Chunk {
    * @param payload The part of the event's payload that is stored.
    * @returns The offset of the record.
    */
-  add(event: MessageEvent, serial: number, slot: number, payload: Uint8Array): number {
+  add(
+    event: MessageEvent,
+    serial: number,
+    slot: number,
+    format: Format,
+    payload: Uint8Array,
+  ): number {
     const view = this.#view;
     const start = this.#end;
     view.setFloat64(start + at.serial, serial, true);
@@ -78,6 +90,8 @@ export class Chunk {
     view.setUint32(start + at.stored, payload.length, true);
     view.setUint16(start + at.slot, slot, true);
     view.setUint8(start + at.role, roles.indexOf(event.role));
+    const known = this.#formats.lastIndexOf(format);
+    view.setUint16(start + at.format, known >= 0 ? known : this.#formats.push(format) - 1, true);
     this.#bytes.set(payload, start + headerBytes);
     this.#end = start + headerBytes + payload.length;
     this.count += 1;
@@ -116,6 +130,8 @@ export class Chunk {
       serial: view.getFloat64(start + at.serial, true),
       timeMs: view.getFloat64(start + at.time, true),
       source: this.sourceAt(start),
+      // "as": `add` has stored it.
+      format: this.#formats[view.getUint16(start + at.format, true)] as Format,
       role: roles[view.getUint8(start + at.role)] ?? "message",
       sequence: Number.isNaN(sequence) ? undefined : sequence,
       sentAtMs: Number.isNaN(sentAtMs) ? undefined : sentAtMs,

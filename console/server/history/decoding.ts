@@ -18,6 +18,10 @@ export class Decoding {
     });
   }
 
+  get isLoading(): boolean {
+    return this.decoder === undefined && this.failure === undefined;
+  }
+
   async #load(codec: string, schema: SchemaText | undefined): Promise<void> {
     const { codecName, isDecodable } = payloadFormatOf(codec);
     if (!isDecodable) {

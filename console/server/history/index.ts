@@ -128,10 +128,8 @@ export class History {
    * waited for them are plotted. A reader of a recording awaits it now and then, and at the end.
    */
   async settled(): Promise<void> {
-    // The first round may choose a schema for a hidden sender, and so start to load a decoder.
-    for (const type of this.#types.values()) type.catchUp(this.#lastMs);
     await this.schemas.settled();
-    for (const type of this.#types.values()) type.catchUp(this.#lastMs);
+    for (const type of this.#types.values()) type.catchUp();
   }
 
   /**

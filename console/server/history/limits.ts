@@ -22,8 +22,8 @@ export const limits = {
   /** Text fields of one type by which lines can be split, and the values of each in one line. */
   splitFieldsMax: 16,
   splitValuesMax: 64,
-  /** Schemas of one sender. */
-  meaningsMax: 16,
+  /** The recent schemas of one type, whose messages share a `Format`. */
+  formatsMax: 64,
   /** Larger payloads are neither shown in full nor plotted. */
   decodedBytesMax: 64 * 1024,
   /** Of a larger payload, only `startBytes` are stored. */
@@ -41,7 +41,7 @@ const sentences = {
   fields:
     `Only ${limits.fieldsMax} fields of a type are plotted, with ${limits.depthMax} levels of ` +
     `nesting and the first ${limits.elementsMax} elements of an array`,
-  undecoded: "Messages were dropped before their schema arrived, and are missing from plots",
+  undecoded: "Messages were dropped before their codec had loaded, and are missing from plots",
   huge: `Payloads above ${limits.decodedBytesMax / 1024} KiB are not plotted`,
   truncated: "Only the beginning of very large payloads is kept",
   types: "There are too many types, so further ones are ignored",

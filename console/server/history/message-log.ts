@@ -1,7 +1,9 @@
 /** The recent messages of one type, still encoded. */
+
 import type { MessageEvent } from "plexo/monitor";
 import { Chunk, headerBytes, type Placement, type StoredMessage } from "./chunk.ts";
 import type { Share } from "./pool.ts";
+import type { Format } from "./schemas.ts";
 import { countEarly } from "./sorted.ts";
 import { type Source, sourceBytes } from "./source.ts";
 
@@ -29,6 +31,7 @@ export class MessageLog {
     event: MessageEvent,
     serial: number,
     source: Source,
+    format: Format,
     payload: Uint8Array,
     placement: Placement | undefined,
   ): void {
@@ -54,7 +57,7 @@ export class MessageLog {
       source.slot = chunk.sources.push(source) - 1;
       source.chunks.push(chunk);
     }
-    source.lastOffset = chunk.add(event, serial, source.slot, payload);
+    source.lastOffset = chunk.add(event, serial, source.slot, format, payload);
     if (placement === undefined) return;
     chunk.place(source.lastOffset, placement);
     this.#charge(chunk, placementBytes);

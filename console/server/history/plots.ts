@@ -141,13 +141,13 @@ export class Plots {
     const { programs } = this.#options;
     const latest = new Map<string | undefined, Track>();
     return tracks.filter((track) => {
-      const { sender, meaning } = track.origin;
+      const { sender, schema } = track.origin;
       const name = programs.nameOf(sender.id);
       if (name === undefined || !programs.hadGone(sender.id, Infinity)) return true;
       const before = latest.get(name);
       const follows =
         before !== undefined &&
-        before.origin.meaning.schema === meaning.schema &&
+        before.origin.schema === schema &&
         before.lastMs <= sender.firstMs &&
         programs.hadGone(before.origin.sender.id, sender.firstMs);
       if (follows) before.absorb(track);
@@ -269,7 +269,7 @@ export class Plots {
       this.#plottedCount += 1;
       this.#options.onChange();
     }
-    const unit = field.variantUnitOf(track.origin.meaning.schema?.hints, this.#whole) ?? unitMember;
+    const unit = field.variantUnitOf(track.origin.schema?.hints, this.#whole) ?? unitMember;
     let series = track.series[field.index];
     if (series === undefined || series.unit !== unit) {
       if (this.#isKept) this.#beginGap(field, track, timeMs);

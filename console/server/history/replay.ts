@@ -122,8 +122,7 @@ function otherEventsOf(type: TypeHistory): readonly Numbered[] {
 function descriptionsOf({ topic, lines }: TypeHistory): readonly Numbered[] {
   return [...lines.senders.values()].flatMap(({ id, firstMs, serial, description }) => {
     if (description === undefined) return [];
-    const { schema, kept, answerTopic } = description;
-    const about = { topic, sender: id, schema: schema?.text, kept, answerTopic };
+    const about = { ...description, topic, sender: id, schema: description.schema?.text };
     return { serial: serial - 0.5, event: { kind: "type", timeMs: firstMs, ...about } } as const;
   });
 }
@@ -134,7 +133,7 @@ function sourcesOf(type: TypeHistory): readonly Source[] {
 
 /** A truncated payload would be a wrong message, so it becomes a loss. */
 function eventOf(topic: string, message: StoredMessage): MonitorEvent {
-  const { timeMs, payload, source, sequence, sentAtMs, role } = message;
+  const { timeMs, payload, source, sequence, sentAtMs, role, format } = message;
   if (payload.length < message.byteCount) {
     return { kind: "loss", timeMs, topic, count: 1, reason: droppedReason };
   }
@@ -150,14 +149,26 @@ function eventOf(topic: string, message: StoredMessage): MonitorEvent {
     key,
     sentAtMs,
     role,
+    ...(format.schemaId !== undefined && { schemaId: format.schemaId }),
+    ...(format.schema && { schema: format.schema.text }),
     ...order,
   };
 }
 
 function statusOf(topic: string, { key, sender }: Source, change: StatusChange): StatusEvent {
-  const { timeMs, status, sinceMs, placement } = change;
+  const { timeMs, status, sinceMs, placement, isSuperseded } = change;
   const order = placement && { olderThan: placement.olderThan };
-  return { kind: "status", timeMs, topic, key, sender: sender.id, status, sinceMs, ...order };
+  return {
+    kind: "status",
+    timeMs,
+    topic,
+    key,
+    sender: sender.id,
+    status,
+    sinceMs,
+    ...order,
+    ...(isSuperseded && { isSuperseded }),
+  };
 }
 
 interface Cursor<T> {

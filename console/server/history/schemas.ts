@@ -1,12 +1,21 @@
 /** Stores each announced schema once, and loads one decoder for each codec and schema. */
 import type { SchemaText } from "plexo/network";
-import { type PayloadFormat, readFields, type SchemaField } from "plexo/schemas";
+import { idOfSchema, type PayloadFormat, readFields, type SchemaField } from "plexo/schemas";
 import { Decoding } from "./decoding.ts";
 
 export interface KnownSchema {
   readonly text: SchemaText;
   /** Present for a JSON Schema. */
   readonly hints: SchemaField | undefined;
+}
+
+/** How the messages of one type and schema are read. */
+export interface Format {
+  /** The id that the messages name. */
+  readonly schemaId: string | undefined;
+  readonly schema: KnownSchema | undefined;
+  /** Undefined if the codec is encrypted, or needs a schema and there is none. */
+  readonly decoding: Decoding | undefined;
 }
 
 export class Schemas {
@@ -29,8 +38,8 @@ export class Schemas {
     const id = idOfSchema(text);
     let known = this.#known.get(id);
     if (known !== undefined) return known;
-    // The id, the text, and its parsed form.
-    const bytes = 4 * id.length + 500;
+    // The text, and its parsed form.
+    const bytes = 4 * (text.text.length + (text.descriptorSet?.length ?? 0)) + 700;
     if (this.#bytes + bytes > this.#bytesMax) return undefined;
     this.#bytes += bytes;
     known = { text, hints: readFields(text) };
@@ -57,13 +66,12 @@ export class Schemas {
     return decoding;
   }
 
+  get isLoading(): boolean {
+    return this.#loading.size > 0;
+  }
+
   /** Resolves when the decoders that are loading now have loaded or failed. */
   async settled(): Promise<void> {
     await Promise.all(this.#loading);
   }
-}
-
-/** Equal for equal schemas. */
-export function idOfSchema({ notation, text, typeName, descriptorSet }: SchemaText): string {
-  return JSON.stringify([notation, text, typeName, descriptorSet]);
 }

@@ -7,7 +7,8 @@ import type { Sender } from "./sender.ts";
 import { countEarly, lastAt } from "./sorted.ts";
 import type { Track } from "./track.ts";
 
-export interface StatusChange extends Pick<StatusEvent, "timeMs" | "status" | "sinceMs"> {
+export interface StatusChange
+  extends Pick<StatusEvent, "timeMs" | "status" | "sinceMs" | "isSuperseded"> {
   readonly serial: number;
   /** True if it follows from a new value, and had no event of its own. */
   readonly isImplied?: boolean;

@@ -2,13 +2,14 @@
 import type { FieldNode } from "./field.ts";
 import { limits } from "./limits.ts";
 import type { Share } from "./pool.ts";
-import type { Meaning, Sender } from "./sender.ts";
+import type { KnownSchema } from "./schemas.ts";
+import type { Sender } from "./sender.ts";
 import { Series } from "./series.ts";
 
 export interface Origin {
   readonly key: string | undefined;
   readonly sender: Sender;
-  readonly meaning: Meaning;
+  readonly schema: KnownSchema | undefined;
 }
 
 /** An estimate of the JavaScript objects. */

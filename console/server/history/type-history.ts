@@ -1,9 +1,9 @@
 /** Everything that is known about one topic. */
 import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
-import type { KeptDescription } from "plexo/network";
-import { type Decoder, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
+import type { KeptDescription, SchemaText } from "plexo/network";
+import { idOfSchema, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
 import type { Placement, StoredMessage } from "./chunk.ts";
-import { isTooLargeUnpacked } from "./decoding.ts";
+import { type Decoding, isTooLargeUnpacked } from "./decoding.ts";
 import { limits } from "./limits.ts";
 import { type Line, placementAmong } from "./line.ts";
 import { Lines } from "./lines.ts";
@@ -11,7 +11,7 @@ import { MessageLog } from "./message-log.ts";
 import { Plots } from "./plots.ts";
 import type { Programs } from "./programs.ts";
 import { memberOf } from "./schema-hints.ts";
-import type { KnownSchema } from "./schemas.ts";
+import type { Format, KnownSchema } from "./schemas.ts";
 import type { Sender } from "./sender.ts";
 import type { Source, StatusChange } from "./source.ts";
 import type { Store } from "./store.ts";
@@ -24,9 +24,6 @@ export interface Resources {
   /** Called when a key, sender, field or description appears or goes. */
   readonly onChange: () => void;
 }
-
-/** A sender that has not described itself by then is hidden, and the subscribers' schema is used. */
-const descriptionWaitMs = 3_000;
 
 /** The statuses of the values that a new sender's value ends; see docs/network.md. */
 const reasonsOfSender = new Set(["closed", "connection-lost", "silent", "delayed", "restored"]);
@@ -55,6 +52,10 @@ export class TypeHistory {
   readonly #resources: Resources;
   /** The sources with messages that wait for a decoder. */
   readonly #waiting = new Set<Source>();
+  /** The decoders that they wait for. */
+  readonly #loading = new Set<Decoding>();
+  /** By the id of the schema that a message names, or else that describes it. */
+  readonly #formats = new Map<string | undefined, Format>();
   /** Of the last message. The next usually has the same, which saves the look-ups. */
   #lastLine: Line | undefined;
   #lastSource: Source | undefined;
@@ -107,7 +108,8 @@ export class TypeHistory {
 
   addMessage(event: MessageEvent, serial: number): void {
     const { timeMs, payload, role } = event;
-    const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, serial));
+    const format = this.#formatOf(event);
+    const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, format));
     let line = this.#lastLine;
     let source = this.#lastSource;
     let isNewSource = source?.changes.at(-1)?.status === "withdrawn";
@@ -149,19 +151,19 @@ export class TypeHistory {
     this.messageCount += 1;
     this.payloadBytes += payload.length;
 
-    if (sender.decoding === undefined) this.#borrowSchema(sender, timeMs);
-    const decoder = sender.decoding?.decoder;
-    if (decoder !== undefined && source.undecodedSerial !== undefined) this.catchUp(timeMs);
+    if (format.decoding?.isLoading) this.#loading.add(format.decoding);
+    this.catchUp();
     const isWhole = payload.length <= this.#resources.store.storedBytesMax;
     if (!isWhole) this.#resources.store.thinning.note("truncated", this.topic);
     const stored = isWhole ? payload : payload.subarray(0, limits.startBytes);
     const placement = this.#placementOf(source, event);
     source.rank = placement?.rank ?? serial;
-    this.log.add(event, serial, source, stored, placement);
+    this.log.add(event, serial, source, format, stored, placement);
 
     if (line.sources.length > 1) this.#withdrawReplaced(line, source, serial, isNewSource);
-    if (decoder !== undefined) this.#plot(decoder, source, event, payload.length);
-    else if (!this.codec.isEncrypted && sender.decoding?.failure === undefined) {
+    if (!format.decoding?.isLoading && source.undecodedSerial === undefined) {
+      this.#plot(format, source, event, payload.length);
+    } else {
       source.undecodedSerial ??= serial;
       this.#waiting.add(source);
     }
@@ -186,9 +188,10 @@ export class TypeHistory {
     }
   }
 
-  #setStatus(source: Source, { timeMs, status, sinceMs }: StatusEvent, serial: number): void {
+  #setStatus(source: Source, event: StatusEvent, serial: number): void {
+    const { timeMs, status, sinceMs, isSuperseded } = event;
     this.seemsKept = true;
-    this.#change(source, { serial, timeMs, status, sinceMs });
+    this.#change(source, { serial, timeMs, status, sinceMs, isSuperseded });
   }
 
   #correctOrder(source: Source, event: StatusEvent, serial: number): void {
@@ -211,33 +214,26 @@ export class TypeHistory {
   }
 
   describe(event: TypeEvent, serial: number): void {
-    const { schemas, thinning } = this.#resources.store;
     const sender = this.#senderOf(event, serial);
-    const announced = event.schema && schemas.intern(event.schema);
-    if (event.schema && !announced) thinning.note("schemas", this.topic);
-    const schema = announced ?? sender.description?.schema;
+    const schema = this.#intern(event.schema);
     const { kept, answerTopic } = event;
     sender.description = { schema, kept, answerTopic };
-    if (schema !== undefined) sender.useSchema(schema, event.timeMs);
     const isSender = event.sender !== undefined;
     this.schema = isSender ? (schema ?? this.schema) : (this.schema ?? schema);
     this.kept = isSender ? (kept ?? this.kept) : (this.kept ?? kept);
     this.answerTopic = answerTopic ?? this.answerTopic;
     if (this.schema?.hints !== undefined) this.plots.useHints(this.schema.hints);
-    if (schema !== undefined) sender.decoding = schemas.decodingOf(this.codec, schema);
+    // Its codec library loads before the first message.
+    this.#resources.store.schemas.decodingOf(this.codec, schema);
     this.#changed();
   }
 
   /** Plots the messages that arrived before their decoder was available. */
-  catchUp(nowMs: number): void {
+  catchUp(): void {
     if (this.#waiting.size === 0) return;
-    const ready = new Set<Source>();
-    for (const source of this.#waiting) {
-      if (source.sender.decoding === undefined) this.#borrowSchema(source.sender, nowMs);
-      if (source.sender.decoding?.failure !== undefined) this.#waiting.delete(source);
-      if (source.sender.decoding?.decoder !== undefined) ready.add(source);
-    }
-    if (ready.size === 0) return;
+    for (const decoding of this.#loading) if (decoding.isLoading) return;
+    this.#loading.clear();
+    const ready = new Set(this.#waiting);
     const fromMs = [...ready].reduce((min, { firstMs }) => Math.min(min, firstMs), Infinity);
     const bases = [...ready].flatMap(({ base }) => base ?? []);
     const isAbandoned = this.log.droppedUntilMs === Infinity;
@@ -249,10 +245,9 @@ export class TypeHistory {
     }
     for (const messages of [bases, this.log.between(fromMs, Infinity)]) {
       for (const message of messages) {
-        const { source, serial, byteCount } = message;
+        const { source, serial, format, byteCount } = message;
         if (!ready.has(source) || serial < (source.undecodedSerial ?? Infinity)) continue;
-        const decoder = source.sender.decoding?.decoder;
-        if (decoder) this.#plot(decoder, source, message, byteCount);
+        this.#plot(format, source, message, byteCount);
       }
     }
     for (const source of ready) this.#finishWaiting(source);
@@ -269,13 +264,15 @@ export class TypeHistory {
     this.#waiting.delete(source);
   }
 
-  /** A payload that is too large, truncated or malformed begins a gap. */
+  /** A payload that is too large, truncated, malformed or unreadable begins a gap. */
   #plot(
-    decoder: Decoder,
+    { schema, decoding }: Format,
     source: Source,
     { timeMs, payload, role, sequence }: MessageEvent | StoredMessage,
     byteCount: number,
   ): void {
+    const decoder = decoding?.decoder;
+    if (decoder === undefined) return this.plots.addGap(source.track, timeMs);
     let isHuge = byteCount > limits.decodedBytesMax;
     let value: unknown = null;
     try {
@@ -287,10 +284,16 @@ export class TypeHistory {
     if (isHuge) this.#resources.store.thinning.note("huge", this.topic);
     const { key, sender } = source;
     let { track } = source;
-    if (track === undefined || track.isReleased || track.origin.meaning !== sender.meaning) {
+    if (track === undefined || track.isReleased || track.origin.schema !== schema) {
       if (this.isKept) this.plots.addGap(track, timeMs);
-      track = this.plots.addTrack({ key, sender, meaning: sender.meaning });
-      if (role === "snapshot") track.snapshot = { timeMs, sequence };
+      // A sender that alternates between two versions must not cost a track for each message.
+      track &&= this.plots.tracks
+        .get(key)
+        ?.findLast(({ origin }) => origin.sender === sender && origin.schema === schema);
+      if (track === undefined || track.isReleased) {
+        track = this.plots.addTrack({ key, sender, schema });
+        if (role === "snapshot") track.snapshot = { timeMs, sequence };
+      }
       source.track = track;
     }
     track.lastSequence = sequence;
@@ -298,13 +301,12 @@ export class TypeHistory {
   }
 
   /** `plexo send` and non-plexo clients send no keys. Subscribers then read them from the values. */
-  #derivedKeyOf(event: MessageEvent, serial: number): string | undefined {
+  #derivedKeyOf(event: MessageEvent, { decoding }: Format): string | undefined {
     const keyField = this.kept?.keyField;
     if (keyField === undefined || event.payload.length > limits.decodedBytesMax) return undefined;
     if (event.role === "request" || event.role === "reply") return undefined;
-    const decoder = this.#senderOf(event, serial).decoding?.decoder;
     try {
-      const key = memberOf(decoder?.toValue(event.payload), keyField);
+      const key = memberOf(decoding?.decoder?.toValue(event.payload), keyField);
       return typeof key === "string" || Number.isSafeInteger(key) ? String(key) : undefined;
     } catch {
       // The list of messages shows the reason.
@@ -327,19 +329,35 @@ export class TypeHistory {
     }
   }
 
-  #borrowSchema(sender: Sender, nowMs: number): void {
-    if (nowMs - sender.firstMs < descriptionWaitMs && sender.description === undefined) return;
-    const schema = this.lines.senders.get(undefined)?.description?.schema;
-    sender.decoding = this.#resources.store.schemas.decodingOf(this.codec, schema);
+  #formatOf({ schemaId, schema: text }: MessageEvent): Format {
+    const id = schemaId ?? (text && idOfSchema(text));
+    const known = this.#formats.get(id);
+    const isSame =
+      known?.schemaId === schemaId && (known?.schema === undefined) === (text === undefined);
+    if (known !== undefined && isSame) return known;
+    const schema = this.#intern(text);
+    if (this.schema === undefined && schema !== undefined) {
+      // The sender has ended, or is hidden.
+      this.schema = schema;
+      if (schema.hints !== undefined) this.plots.useHints(schema.hints);
+      this.#changed();
+    }
+    const decoding = this.#resources.store.schemas.decodingOf(this.codec, schema);
+    const format = { schemaId, schema, decoding };
+    if (this.#formats.size >= limits.formatsMax) this.#formats.clear();
+    this.#formats.set(id, format);
+    return format;
+  }
+
+  #intern(text: SchemaText | undefined): KnownSchema | undefined {
+    const { schemas, thinning } = this.#resources.store;
+    const schema = text && schemas.intern(text);
+    if (text && !schema) thinning.note("schemas", this.topic);
+    return schema;
   }
 
   #senderOf({ sender: id, timeMs }: MessageEvent | TypeEvent, serial: number): Sender {
-    let sender = this.lines.senders.get(id);
-    if (sender === undefined) {
-      sender = this.lines.addSender(id, timeMs, serial);
-      sender.decoding = this.#resources.store.schemas.decodingOf(this.codec, undefined);
-    }
-    return sender;
+    return this.lines.senders.get(id) ?? this.lines.addSender(id, timeMs, serial);
   }
 
   #keyOf(key: string | undefined): string | undefined {

@@ -24,14 +24,14 @@ export function contentReader(type: TypeHistory): (message: StoredMessage) => Co
 }
 
 export function contentOf({ topic, codec }: TypeHistory, message: StoredMessage): Content {
-  const { payload, byteCount, source } = message;
+  const { payload, byteCount, format } = message;
   const asBytes = (why?: string): Content => {
     const hex = Buffer.from(payload.subarray(0, hexBytesMax)).toString("hex");
     return { kind: "bytes", byteCount, hex, ...(why !== undefined && { why }) };
   };
   if (codec.isEncrypted) return asBytes();
-  const { decoding } = source.sender;
-  if (decoding === undefined) return asBytes("its sender has not announced a schema");
+  const { decoding } = format;
+  if (decoding === undefined) return asBytes("its schema is unavailable");
   if (decoding.decoder === undefined) return asBytes(decoding.failure ?? "its codec is loading");
   if (isHuge(message)) {
     if (textDecoderOf(topic) === undefined) return asBytes("it is too large to decode");

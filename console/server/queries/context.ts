@@ -93,7 +93,7 @@ export class Context {
   /** Returns the history of a type, with everything plotted that can be. */
   pastOf(topic: string): TypeHistory | undefined {
     const past = this.history.types.get(topic);
-    past?.catchUp(this.nowMs);
+    past?.catchUp();
     return past;
   }
 

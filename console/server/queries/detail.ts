@@ -60,9 +60,9 @@ function fieldsOf(type: TypeHistory): TypeDetail["fields"] {
   return rankedFields(type).plotted.map((field) => {
     const units = new Map<KnownSchema | undefined, Set<string | undefined>>();
     for (const { origin, allSeries } of tracks) {
-      const members = units.get(origin.meaning.schema) ?? new Set();
+      const members = units.get(origin.schema) ?? new Set();
       for (const { index, unit } of allSeries) if (index === field.index) members.add(unit);
-      units.set(origin.meaning.schema, members);
+      units.set(origin.schema, members);
     }
     const all = [...units].flatMap(([schema, members]) =>
       [...members].map((unit) => unitOf(type, field, schema, unit)),

@@ -21,7 +21,7 @@ export function entityNameOf(type: TypeHistory, line: Line, atMs: number): { nam
   const message = entityTopic.test(type.topic) ? line.readingAt(atMs)?.message : undefined;
   if (message === undefined || isHuge(message)) return {};
   try {
-    const value = message.source.sender.decoding?.decoder?.toValue(message.payload);
+    const value = message.format.decoding?.decoder?.toValue(message.payload);
     const name = memberOf(value, "name");
     return typeof name === "string" && name.trim() !== "" ? { name: formatLine(name) } : {};
   } catch {

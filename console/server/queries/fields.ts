@@ -80,7 +80,7 @@ export function describeField(
 }
 
 /**
- * @param schema That of the value's sender.
+ * @param schema That of the value's message.
  * @param unit That of the value's variant, or else the member `unit` beside the value.
  */
 export function unitOf(

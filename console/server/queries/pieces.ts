@@ -39,14 +39,14 @@ export function piecesOf(
   const by = fields.find(({ path }) => path === query.by);
   const wanted = query.key === undefined ? [...tracks.values()].flat() : tracks.get(query.key);
   return (wanted ?? []).flatMap((whole) => {
-    const { key, sender, meaning } = whole.origin;
+    const { key, sender, schema } = whole.origin;
     if (key === undefined && sender.hasKeys) return [];
     const texts = by && whole.texts.get(by);
     const parts = typeof texts === "object" ? [...texts] : [[texts, whole] as const];
     return parts.flatMap(([text, track]) =>
       track.allSeries.flatMap((series) => {
         if (series.index !== field.index || series.firstMs > toMs) return [];
-        const unit = unitOf(type, field, meaning.schema, series.unit);
+        const unit = unitOf(type, field, schema, series.unit);
         return { context, type, field, whole, track, series, key, senderId: sender.id, text, unit };
       }),
     );

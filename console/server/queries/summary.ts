@@ -17,7 +17,7 @@ export function summaryOf(type: TypeHistory, reading: Reading, atMs: number): Su
   const { message } = reading;
   if (message === undefined) return summaryFromPlot(type, reading, atMs);
   const size = formatRoughBytes(message.byteCount);
-  const { decoding } = message.source.sender;
+  const { decoding } = message.format;
   if (type.codec.isEncrypted) return { text: `encrypted, ${size}`, tone: "note" };
   if (decoding === undefined) return { text: `no schema, ${size}`, tone: "note" };
   if (decoding.decoder === undefined || isHuge(message)) return { text: size, tone: "note" };
@@ -36,7 +36,7 @@ function summaryOfValue(
   message: StoredMessage,
   value: unknown,
 ): Summary | undefined {
-  const schema = message.source.sender.schemaAt(message.timeMs);
+  const { schema } = message.format;
   const { shown, plotted } = rankedFields(type);
   // Another sender's schema, or an optional field, may lack the first choice.
   for (const field of shown === undefined ? [] : [shown, ...plotted]) {
@@ -73,9 +73,9 @@ function summaryOfMember(
   };
 }
 
-function summaryOfJson({ source, payload }: StoredMessage): Summary {
+function summaryOfJson({ format, payload }: StoredMessage): Summary {
   return {
-    text: formatLine(source.sender.decoding?.decoder?.toJson(payload) ?? ""),
+    text: formatLine(format.decoding?.decoder?.toJson(payload) ?? ""),
     tone: "value",
   };
 }
@@ -88,7 +88,7 @@ function summaryFromPlot(type: TypeHistory, { track }: Reading, atMs: number): S
   const value = series?.valueAt(atMs);
   if (field === undefined || value === undefined) return missing;
   const member = field.kind === "state" ? field.states[value] : value;
-  const unit = unitOf(type, field, track?.origin.meaning.schema, series?.unit);
+  const unit = unitOf(type, field, track?.origin.schema, series?.unit);
   return (
     summaryOfMember(type, field, field.kind === "boolean" ? value === 1 : member, unit) ?? missing
   );

@@ -76,9 +76,9 @@ function split(
   if (field === undefined || parts === undefined) return [{ reading }];
   if (typeof parts === "string") return [{ reading, label: parts }];
   const { source } = reading;
-  const hasText = ({ payload }: StoredMessage, text: string): boolean => {
+  const hasText = ({ payload, format }: StoredMessage, text: string): boolean => {
     try {
-      return textOf(field, source.sender.decoding?.decoder?.toValue(payload)) === text;
+      return textOf(field, format.decoding?.decoder?.toValue(payload)) === text;
     } catch {
       // The list of messages shows the reason.
       return text === "";

@@ -1,8 +1,7 @@
 /** Explains whether the messages of a type arrive. */
 import type { Schema } from "plexo";
 import { explain, type Finding, type Network, type SchemaText } from "plexo/network";
-import { loadSchema } from "plexo/schemas";
-import { idOfSchema } from "../history/schemas.ts";
+import { idOfSchema, loadSchema } from "plexo/schemas";
 
 const schemasMax = 64;
 

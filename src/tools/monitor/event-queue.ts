@@ -13,6 +13,8 @@ interface Length {
 const waitAt = { count: 1_000, bytes: 4 * 2 ** 20 } as const;
 /** From here on, messages are dropped. It leaves room for the largest snapshot of a topic. */
 const dropAt = { count: 200_000, bytes: 128 * 2 ** 20 } as const;
+/** During a pause, the transports wait only from here on, because its end may arrive on them. */
+const pausedWaitAt = { count: dropAt.count / 2, bytes: dropAt.bytes / 2 } as const;
 /** Other events are rare and explain the messages, so they have more room. */
 const eventsMax = 2 * dropAt.count;
 /** `Date.now` has no fractions, so a smaller difference from it is no drift. */
@@ -26,7 +28,10 @@ export class EventQueue {
   readonly #consume: (event: MonitorEvent) => unknown;
   readonly #failed: (cause: unknown) => void;
   readonly #longAt: Length;
-  #events: (MonitorEvent | undefined)[] = [];
+  /** A promise is a pause. */
+  #events: (MonitorEvent | Promise<void> | undefined)[] = [];
+  /** The pauses that have not ended. */
+  readonly #pauses = new Set<Promise<void>>();
   #head = 0;
   #byteCount = 0;
   #isBusy = false;
@@ -96,10 +101,26 @@ export class EventQueue {
     }
   }
 
+  /** Holds all later events back until `end` resolves. It must not reject. */
+  pause(end: Promise<void>): void {
+    if (this.#pauses.has(end)) return;
+    this.#pauses.add(end);
+    void end.then(() => this.#pauses.delete(end));
+    this.#events.push(end);
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    this.#drain();
+  }
+
+  /** Resolves when the pauses so far have ended; undefined if there is none. */
+  get pausesEnded(): Promise<unknown> | undefined {
+    return this.#pauses.size === 0 ? undefined : Promise.all(this.#pauses);
+  }
+
   /** A promise while the queue is so long that senders should wait. */
   get wait(): Wait {
-    const isLong = this.#count >= this.#longAt.count || this.#byteCount >= this.#longAt.bytes;
-    return isLong ? this.idle() : undefined;
+    const { count, bytes } = this.#pauses.size > 0 ? pausedWaitAt : this.#longAt;
+    return this.#count >= count || this.#byteCount >= bytes ? this.idle() : undefined;
   }
 
   /** Resolves when the consumer has finished all events. */
@@ -163,6 +184,7 @@ export class EventQueue {
 
   #drain(): void {
     for (let event = this.#shift(); event !== undefined; event = this.#shift()) {
+      if (event instanceof Promise) return void event.then(() => this.#drain());
       if (!this.#call(event)) return;
     }
     this.#isBusy = false;
@@ -170,7 +192,7 @@ export class EventQueue {
     this.#idle = undefined;
   }
 
-  #shift(): MonitorEvent | undefined {
+  #shift(): MonitorEvent | Promise<void> | undefined {
     if (this.#dropped.size > 0 && this.#count < dropAt.count / 2) {
       for (const [topic, count] of this.#dropped) {
         const loss = { timeMs: this.nowMs(), topic, count, reason: "queue-full" };
@@ -181,7 +203,8 @@ export class EventQueue {
     if (this.#count === 0) return undefined;
     const event = this.#events[this.#head];
     this.#events[this.#head++] = undefined;
-    if (event?.kind === "message") this.#byteCount -= event.payload.length;
+    if (!(event instanceof Promise) && event?.kind === "message")
+      this.#byteCount -= event.payload.length;
     if (this.#head >= waitAt.count && this.#head >= this.#count) {
       this.#events = this.#events.slice(this.#head);
       this.#head = 0;

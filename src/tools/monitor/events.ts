@@ -40,6 +40,14 @@ export interface MessageEvent extends Timed {
   readonly olderThan?: string | undefined;
   /** When a NATS stream stored the message. */
   readonly storedAtMs?: number | undefined;
+  /** The id of the schema that has encoded the payload, if the message names one. */
+  readonly schemaId?: string | undefined;
+  /**
+   * The schema that describes the payload, with its units; undefined if it is unavailable. Decode the
+   * payload by no other. Without `schemaId`, it is the sender's only schema, or that of the subscribers
+   * if the sender has none.
+   */
+  readonly schema?: SchemaText | undefined;
   // Recordings do not store the remaining members.
   /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
@@ -73,17 +81,23 @@ export interface StatusEvent extends Timed {
   /**
    * True if subscribers are not affected: the value is stale while another sender has a newer fresh
    * one for its key, or it is withdrawn in favour of another, such as the same value with its key.
+   * Recordings store it only with `withdrawn`.
    */
   readonly isSuperseded?: true | undefined;
 }
 
-/** How one sender describes a type. It may follow the sender's first messages, and may be repeated. */
+/**
+ * How one sender describes a type. It may follow the sender's first messages, and may be repeated.
+ * Decode a message by its own `schema`, because a sender may have several.
+ */
 export interface TypeEvent extends Timed {
   readonly kind: "type";
   readonly topic: string;
   /** Undefined if only subscribers describe the type, as for the messages of a non-plexo client. */
   readonly sender: string | undefined;
   readonly schema: SchemaText | undefined;
+  /** @internal True if `schema` is undefined because no one schema describes all its messages. */
+  readonly hasSeveralSchemas?: true | undefined;
   readonly kept: KeptDescription | undefined;
   /** The reply topic, if a program handles requests of this type. */
   readonly answerTopic: string | undefined;

@@ -1,4 +1,5 @@
 /** Compares the kept values of one topic with what has been reported, and reports the differences. */
+
 import { Impulse } from "../../core/impulse.ts";
 import { originOfText } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
@@ -9,6 +10,7 @@ import type { Doubts, ValueDetails } from "../../protocol/kept/viewed-value.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { StatusEvent } from "./events.ts";
 import { type KeptSubscriber, ReportedValue, reportedValueOf } from "./kept-subscriber.ts";
+import type { MessageSchemas } from "./message-schemas.ts";
 import { concernsSender, type OrderedValues, placeValue } from "./order.ts";
 import { rawNeuron } from "./raw-neuron.ts";
 import type { TopicTable } from "./topic-table.ts";
@@ -16,6 +18,7 @@ import type { TopicTable } from "./topic-table.ts";
 export interface KeptTopicOwner {
   readonly subscriber: KeptSubscriber;
   readonly queue: EventQueue;
+  readonly schemas: MessageSchemas;
   readonly topics: TopicTable;
 }
 
@@ -296,12 +299,12 @@ export class KeptTopic {
   }
 
   #reportSnapshot(key: string, entry: Entry, sequence: number, isLast = true): void {
-    const { queue } = this.#owner;
+    const { queue, schemas } = this.#owner;
     const { value: payload, sender, details, stale } = entry;
     const isRestored = this.#isRestored(key, entry);
     const olderThan = this.#olderThan(key, entry.key, sender);
     if (isLast) this.#remember(key, entry.key, sender, sequence, true, olderThan);
-    queue.push({
+    schemas.reportMessage({
       kind: "message",
       timeMs: queue.nowMs(),
       topic: this.#topic,
@@ -311,6 +314,8 @@ export class KeptTopic {
       key: key === "" ? undefined : key,
       sentAtMs: details?.sentAtMs,
       role: "snapshot",
+      schemaId: details?.schemaId,
+      schema: undefined,
       olderThan,
       stale: stale && { reason: stale.reason, sinceMs: queue.fromWallMs(stale.sinceMs) },
       isStored: stale?.reason === "restored" || details?.isStored === true || undefined,

@@ -1,9 +1,11 @@
 /** Reports everything that happens on a network as one stream of events. */
 
+import type { SchemaText } from "../../codec/schema.ts";
 import { roles } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { failureIncident } from "../../core/incident.ts";
 import { type DeliveryRecorder, Receptor } from "../../core/receptor.ts";
+import { identityOf } from "../../core/schema-identity.ts";
 import type { StateReadiness, StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { checkPattern, isPattern, isTopic, type TopicPattern } from "../../core/topic.ts";
@@ -28,6 +30,7 @@ import type { MonitorEvent } from "./events.ts";
 import { KeptSubscriber } from "./kept-subscriber.ts";
 import { KeptTopics } from "./kept-topics.ts";
 import { Losses } from "./losses.ts";
+import { MessageSchemas } from "./message-schemas.ts";
 import { OwnTypes } from "./own-types.ts";
 import { Programs } from "./programs.ts";
 import { RawSender } from "./raw-sender.ts";
@@ -46,6 +49,7 @@ export interface MonitorOptions {
   /**
    * If true, the monitor is a plain subscriber, which requests no kept values and reports no gaps.
    * It requests types and programs only when a message needs a schema, or you read `network`.
+   * Until then, messages that can be decoded without a schema may lack theirs.
    */
   readonly onlyMessages?: boolean | undefined;
 }
@@ -62,6 +66,11 @@ interface Directory {
 export interface MonitorSendOptions {
   /** The key of the value, for a kept type with keys. It must be what `keep` returns for the value. */
   readonly key?: string | undefined;
+  /**
+   * The announced schema that has encoded the value. The message gets its id, so that a subscriber
+   * with another version can compare the two.
+   */
+  readonly schema?: SchemaText | undefined;
   /** @internal How to keep the value, whatever the network describes now. */
   readonly kept?: { readonly staleAfterMs: number | undefined } | undefined;
 }
@@ -71,7 +80,11 @@ const optionTable: OptionTable<MonitorOptions> = {
   onEvent: "a function",
   onlyMessages: "a boolean",
 };
-const sendOptionTable: OptionTable<MonitorSendOptions> = { key: "a string", kept: "an object" };
+const sendOptionTable: OptionTable<MonitorSendOptions> = {
+  key: "a string",
+  schema: "an object",
+  kept: "an object",
+};
 
 const checkIntervalMs = 250;
 /** Reading the drop counters takes milliseconds with thousands of topics. */
@@ -103,6 +116,7 @@ export class Monitor implements AsyncDisposable {
   readonly #internals: PlexusInternals;
   readonly #queue: EventQueue;
   readonly #topics: TopicTable;
+  readonly #schemas: MessageSchemas;
   /** The topics without wildcards whose kept values have not been requested yet. */
   readonly #named: string[];
   readonly #subscriber: KeptSubscriber;
@@ -146,12 +160,21 @@ export class Monitor implements AsyncDisposable {
     const consume = (event: MonitorEvent): unknown => {
       if (event.kind === "message") this.#sender?.observe(event);
       else if (event.kind === "status") this.#sender?.observeStatus(event);
-      return onEvent(event);
+      return onEvent(event.kind === "message" ? this.#schemas.complete(event) : event);
     };
     const queue = new EventQueue(consume, (cause) => failed("onEvent failed", cause));
     const topics = new TopicTable(patterns);
     this.#queue = queue;
     this.#topics = topics;
+    const schemas = new MessageSchemas({
+      id: this.id,
+      control: this.#internals.control,
+      queue,
+      topics,
+      onlyMessages,
+      programs: () => this.#directory?.programs,
+    });
+    this.#schemas = schemas;
     this.#named = patterns.filter((pattern) => !isPattern(pattern));
     this.#firstTransportCount = this.#transportCount = this.#countTransports();
     this.#losses = new Losses(plexus, topics, queue);
@@ -161,10 +184,10 @@ export class Monitor implements AsyncDisposable {
       // A sender that has restored its values may send no message.
       if (message.kind === "told") this.#requestDescription(message.from);
     });
-    const kept = new KeptTopics({ subscriber, queue, topics }, failed);
+    const kept = new KeptTopics({ subscriber, queue, schemas, topics }, failed);
     this.#subscriber = subscriber;
     this.#kept = kept;
-    this.#ownTypes = new OwnTypes({ internals: this.#internals, queue, topics, kept });
+    this.#ownTypes = new OwnTypes({ internals: this.#internals, queue, schemas, topics, kept });
     this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
     if (onlyMessages) kept.close();
     else {
@@ -251,15 +274,19 @@ export class Monitor implements AsyncDisposable {
     this.#checkOpen();
     const network = new Network(this.#plexus);
     const descriptions = this.#plexus.state(networkNeuron).source;
-    const types = new Types(this.#queue, descriptions);
+    const types = new Types(this.#queue, this.#schemas, descriptions);
     const programs = new Programs(this.#queue, (node) => this.#wasRunning(node));
     const directory = { network, descriptions, programs, types };
     this.#directory = directory;
     const watch = descriptions.watch((key) => {
       if (key === keyOf.node) programs.compare(descriptions);
       else this.#described(key, directory);
+      this.#schemas.endWaits();
     });
-    void watch.ended.then(() => this.close());
+    void watch.ended.then(() => {
+      this.#schemas.close();
+      return this.close();
+    });
     // Programs that appear after the first replies have joined, whether or not `ready` is read.
     if (this.#countTransports() > 0) this.#endDiscoveryAfter(network.ready);
     return directory;
@@ -267,11 +294,14 @@ export class Monitor implements AsyncDisposable {
 
   async #close(): Promise<void> {
     this.#timer.cancel();
-    this.#renewal?.cancel();
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
+    this.#kept.close();
+    // The last messages may still need descriptions.
+    const { pausesEnded } = this.#queue;
+    if (pausesEnded !== undefined) await pausesEnded;
+    this.#renewal?.cancel();
     this.#directory?.descriptions.close();
     this.#directory?.network.close();
-    this.#kept.close();
     this.#losses.check(systemClock.nowMs() - checkIntervalMs, true);
     await this.#subscriber.close();
     await this.#queue.idle();
@@ -314,7 +344,7 @@ export class Monitor implements AsyncDisposable {
   }
 
   #received(impulse: Impulse, patternIndex: number): Wait {
-    const { topic, label, call, key } = impulse;
+    const { topic, label, call, key, sentNeuron } = impulse;
     const record = this.#topics.obtain(topic);
     if (record.patternIndex !== patternIndex) return undefined;
     if (record.needsSchema && this.#directory === undefined && this.#closing === undefined) {
@@ -342,7 +372,7 @@ export class Monitor implements AsyncDisposable {
     }
     if (!isNew) return undefined;
     const isRequest = call === undefined ? impulse.isRequest : call[0] !== callRoles.reply;
-    this.#queue.push({
+    this.#schemas.reportMessage({
       kind: "message",
       timeMs,
       topic,
@@ -355,6 +385,9 @@ export class Monitor implements AsyncDisposable {
       olderThan,
       storedAtMs: impulse.delivery?.storedAt?.getTime(),
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
+      schemaId: impulse.schemaId,
+      // An in-process sender may be hidden.
+      schema: sentNeuron && identityOf(sentNeuron.codec).schema,
     });
     return this.#queue.wait;
   }

@@ -1,15 +1,18 @@
 /** Describes the types that the monitored plexus sends itself, which a hidden plexus does not announce. */
+
 import type { Neuron } from "../../core/neuron.ts";
 import { identityOf } from "../../core/schema-identity.ts";
 import type { PlexusInternals } from "../../plexus/internals.ts";
 import type { PlexusSynapse } from "../../plexus/plexus-synapse.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { KeptTopics } from "./kept-topics.ts";
+import type { MessageSchemas } from "./message-schemas.ts";
 import type { TopicTable } from "./topic-table.ts";
 
 interface OwnTypesOwner {
   readonly internals: PlexusInternals;
   readonly queue: EventQueue;
+  readonly schemas: MessageSchemas;
   readonly topics: TopicTable;
   readonly kept: KeptTopics;
 }
@@ -32,7 +35,7 @@ export class OwnTypes {
   }
 
   sent({ topic, neuron, kept: keptNeuron }: PlexusSynapse): void {
-    const { internals, queue, topics, kept } = this.#owner;
+    const { internals, queue, schemas, topics, kept } = this.#owner;
     const described = keptNeuron ?? neuron;
     if (described === undefined || this.#reported.has(described)) return;
     this.#reported.add(described);
@@ -45,7 +48,7 @@ export class OwnTypes {
     const schema = identityOf(codec).schema;
     const isHidden = internals.host.senderName === undefined;
     if (schema === undefined || !isHidden) return;
-    queue.push({
+    schemas.reportType({
       kind: "type",
       timeMs: queue.nowMs(),
       topic,

@@ -23,6 +23,12 @@ export class Programs {
     return true;
   }
 
+  /** Whether a program is online, and has announced all its schemas. */
+  isDescribed(id: string | undefined): boolean {
+    const node = id === undefined ? undefined : this.#online.get(id);
+    return node !== undefined && node.isPartial !== true;
+  }
+
   compare(source: StateSource<Description>): void {
     const gone = new Map(this.#online);
     for (const { value: node, sender: id, stale } of source.all(keyOf.node)) {

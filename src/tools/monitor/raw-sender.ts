@@ -1,5 +1,6 @@
 /** Sends encoded values, and keeps them as a program with their neuron would. */
 
+import type { SchemaText } from "../../codec/schema.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { checkTopic } from "../../core/topic.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
@@ -20,6 +21,7 @@ interface RawSenderOwner {
 
 interface SendOptions {
   readonly key?: string | undefined;
+  readonly schema?: SchemaText | undefined;
   readonly kept?: { readonly staleAfterMs: number | undefined } | undefined;
 }
 
@@ -47,7 +49,8 @@ export class RawSender {
   }
 
   /** @throws {UsageError | ClosedError} (rejects) */
-  async send(topic: string, payload: Uint8Array, { key, kept: given }: SendOptions): Promise<void> {
+  async send(topic: string, payload: Uint8Array, options: SendOptions): Promise<void> {
+    const { key, schema, kept: given } = options;
     const { plexus, network } = this.#owner;
     if (typeof topic !== "string")
       throw wrongArgument("the topic given to send", topic, "a string");
@@ -74,10 +77,12 @@ export class RawSender {
         details: { topic, key },
       });
     }
-    if (kept === undefined && key === undefined) return await plexus.transmitRaw(topic, payload);
+    if (kept === undefined && key === undefined)
+      return await plexus.transmitRaw(topic, payload, { schema });
     const isBytes = ArrayBuffer.isView(payload);
     if (key !== undefined && isBytes) keys.set(payload, key);
-    const sending = plexus.transmitRaw(own ?? keptNeuron(topic, key, kept?.staleAfterMs), payload);
+    const neuron = own ?? keptNeuron(topic, key, kept?.staleAfterMs);
+    const sending = plexus.transmitRaw(neuron, payload, { schema });
     if (isRaw && isBytes) this.#hold(topic, key ?? "", payload);
     await sending;
   }

@@ -1,5 +1,6 @@
 /** What the monitor remembers of each topic that has had a message. */
 
+import { stringCodec } from "../../codec/string.ts";
 import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
@@ -15,6 +16,8 @@ export interface TopicRecord {
   /** The index of the first pattern that matches. Only its subscription reports the messages. */
   readonly patternIndex: number;
   readonly needsSchema: boolean;
+  /** False for text, and for payloads that no tool decodes. */
+  readonly mayHaveSchema: boolean;
   /** By the lower half of the sender's id, which needs no string to be built for each message. */
   readonly sequences: Map<number, Sequence>;
   /** True for requests and replies. They go to one peer, so a monitor need not get all. */
@@ -45,11 +48,12 @@ export class TopicTable {
     const known = this.#records.get(topic);
     if (known !== undefined) return known;
     const patternIndex = this.#patterns.findIndex((each) => matches(each, topic));
-    const { needsSchema } = payloadFormatOf(topic);
+    const { codecName, isDecodable, needsSchema } = payloadFormatOf(topic);
     const record = {
       topic,
       patternIndex,
       needsSchema,
+      mayHaveSchema: isDecodable && codecName !== stringCodec.name,
       sequences: new Map(),
       hasCalls: false,
       reportedCount: 0,

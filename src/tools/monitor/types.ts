@@ -11,8 +11,9 @@ import {
 } from "../../plexus/network/description.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { TypeEvent } from "./events.ts";
+import type { MessageSchemas } from "./message-schemas.ts";
 
-type Described = Pick<TypeEvent, "schema" | "kept" | "answerTopic">;
+type Described = Pick<TypeEvent, "schema" | "hasSeveralSchemas" | "kept" | "answerTopic">;
 type BySender = ReadonlyMap<string | undefined, Described>;
 
 /** The descriptions of one type, by program. */
@@ -20,6 +21,7 @@ export type TypeDescriptions = ReadonlyMap<string, TypeDescription>;
 
 export class Types {
   readonly #queue: EventQueue;
+  readonly #messageSchemas: MessageSchemas;
   readonly #source: StateSource<Description>;
   /** By topic and sender. It has only what the state has too. */
   readonly #reported = new Map<string, BySender>();
@@ -28,7 +30,8 @@ export class Types {
   /** Gives each schema one object, so that comparing needs no look at its text. */
   readonly #schemas = new WeakMap<Description, SchemaText>();
 
-  constructor(queue: EventQueue, source: StateSource<Description>) {
+  constructor(queue: EventQueue, schemas: MessageSchemas, source: StateSource<Description>) {
+    this.#messageSchemas = schemas;
     this.#queue = queue;
     this.#source = source;
   }
@@ -45,7 +48,7 @@ export class Types {
 
   compare(topic: string, descriptions: TypeDescriptions): void {
     const before = this.#reported.get(topic);
-    const now = this.#describe(descriptions, this.#schemasOf(topic, false));
+    const now = this.#describe(topic, descriptions);
     this.#reportGone(topic, before);
     if (now.size === 0) this.#reported.delete(topic);
     else this.#reported.set(topic, now);
@@ -58,9 +61,11 @@ export class Types {
       if (!isStale || value.kind !== "type" || sender === undefined) continue;
       if (this.#gone.has(value) || !isSender(value)) continue;
       this.#gone.add(value);
-      const schema = this.#schemasOf(topic, true).get(sender) ?? before?.get(sender)?.schema;
+      const several = this.#severalOf(topic, sender);
+      const earlier = several ? undefined : before?.get(sender)?.schema;
+      const schema = this.#schemasOf(topic, true).get(sender) ?? earlier;
       const answerTopic = before?.get(sender)?.answerTopic ?? value.answerTopic;
-      const described = { schema, kept: value.kept || undefined, answerTopic };
+      const described = { schema, ...several, kept: value.kept || undefined, answerTopic };
       this.#report(topic, new Map([[sender, described]]), before);
     }
   }
@@ -68,14 +73,13 @@ export class Types {
   #report(topic: string, now: BySender, before: BySender | undefined): void {
     for (const [sender, described] of now) {
       if (isSame(before?.get(sender), described)) continue;
-      this.#queue.push({ kind: "type", timeMs: this.#queue.nowMs(), topic, sender, ...described });
+      const timeMs = this.#queue.nowMs();
+      this.#messageSchemas.reportType({ kind: "type", timeMs, topic, sender, ...described });
     }
   }
 
-  #describe(
-    descriptions: TypeDescriptions,
-    schemas: ReadonlyMap<string, SchemaText>,
-  ): Map<string | undefined, Described> {
+  #describe(topic: string, descriptions: TypeDescriptions): Map<string | undefined, Described> {
+    const schemas = this.#schemasOf(topic, false);
     const all = [...descriptions.values()];
     const answerTopic = all.find((each) => each.answerTopic !== undefined)?.answerTopic;
     const described = new Map<string | undefined, Described>();
@@ -84,7 +88,8 @@ export class Types {
       if (!isSender(description)) continue;
       const schema = schemas.get(sender);
       hasSenderSchema ||= schema !== undefined;
-      described.set(sender, { schema, kept: description.kept || undefined, answerTopic });
+      const kept = description.kept || undefined;
+      described.set(sender, { schema, ...this.#severalOf(topic, sender), kept, answerTopic });
     }
     // A responder announces the schema of its replies before it has sent one.
     const [schema] = schemas.values();
@@ -94,6 +99,13 @@ export class Types {
       described.set(undefined, { schema, kept, answerTopic });
     }
     return described;
+  }
+
+  #severalOf(topic: string, sender: string): Pick<Described, "hasSeveralSchemas"> | undefined {
+    const { value } =
+      this.#source.all(keyOf.schema(topic)).find((it) => it.sender === sender) ?? {};
+    const hasSeveral = value?.kind === "schema" && value.notation === "";
+    return hasSeveral ? { hasSeveralSchemas: true } : undefined;
   }
 
   #schemasOf(topic: string, areStale: boolean): ReadonlyMap<string, SchemaText> {
@@ -113,8 +125,10 @@ export class Types {
   }
 }
 
-function isSame(before: Described | undefined, { schema, kept, answerTopic }: Described): boolean {
+function isSame(before: Described | undefined, now: Described): boolean {
+  const { schema, hasSeveralSchemas, kept, answerTopic } = now;
   if (before === undefined || before.schema !== schema) return false;
+  if (before.hasSeveralSchemas !== hasSeveralSchemas) return false;
   return before.answerTopic === answerTopic && isSameKept(before.kept, kept);
 }
 

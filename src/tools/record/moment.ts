@@ -24,6 +24,8 @@ interface Value {
   length: number;
   sequence: number | undefined;
   sentAtMs: number | undefined;
+  schemaId: MessageEvent["schemaId"];
+  schema: MessageEvent["schema"];
   /** Increases with each value that arrives. */
   arrival: number;
   stale: StatusEvent | undefined;
@@ -80,12 +82,19 @@ export class Moment {
       for (const [key, bySender] of isKept ? byKey : []) {
         let arrival = 0;
         for (const [sender, value] of bySender) {
-          const { sequence, sentAtMs, stale } = value;
+          const { sequence, sentAtMs, schemaId, schema, stale } = value;
           // A newer value follows the older ones of its key, even if it has arrived before them.
           arrival = Math.max(arrival, value.arrival);
           const payload = value.buffer.slice(0, value.length);
           const fields = { topic, payload, sender, sequence, key, sentAtMs };
-          const message = { kind: "message", timeMs, ...fields, role: "snapshot" } as const;
+          const described = { ...(schemaId && { schemaId }), ...(schema && { schema }) };
+          const message = {
+            kind: "message",
+            timeMs,
+            ...fields,
+            ...described,
+            role: "snapshot",
+          } as const;
           values.push({ message, stale, arrival });
         }
       }
@@ -135,6 +144,8 @@ export class Moment {
     value.length = payload.length;
     value.sequence = event.sequence;
     value.sentAtMs = event.sentAtMs;
+    value.schemaId = event.schemaId;
+    value.schema = event.schema;
     value.arrival = this.#arrivalCount++;
     value.stale = undefined;
     this.#place(topic, event, value);
@@ -166,7 +177,13 @@ export class Moment {
     }
     this.#valueCount += 1;
     this.#byteCount = byteCount;
-    const unset = { sequence: undefined, sentAtMs: undefined, stale: undefined };
+    const unset = {
+      sequence: undefined,
+      sentAtMs: undefined,
+      schemaId: undefined,
+      schema: undefined,
+      stale: undefined,
+    };
     const value: Value = { buffer, length: 0, arrival: 0, ...unset };
     topic.values.set(key, (topic.values.get(key) ?? new Map<Sender, Value>()).set(sender, value));
     return value;

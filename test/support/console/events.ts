@@ -1,6 +1,8 @@
 /** Monitor events for tests of the console's history and queries. Times are relative to `startMs`. */
+
 import type { MonitorEvent } from "plexo/monitor";
 import { History, type HistoryOptions } from "../../../console/server/history/index.ts";
+import { SenderSchemas } from "../../../src/tools/monitor/sender-schemas.ts";
 import { createQueries } from "./queries.ts";
 
 export const startMs = 1_800_000_000_000;
@@ -9,9 +11,15 @@ export const topic = "dev.cellar.Temperature.json";
 /** Returns a history without a network, as for a recording, and functions that add events. */
 export function openHistory(options: HistoryOptions = {}) {
   const history = new History(options);
-  const add = (kind: string, ms: number, fields: object) =>
+  const senders = new SenderSchemas();
+  const add = (kind: string, ms: number, fields: object) => {
     // "as": the members that a test leaves out are undefined.
-    history.add({ kind, timeMs: startMs + ms, ...fields } as MonitorEvent);
+    const event = { kind, timeMs: startMs + ms, ...fields } as MonitorEvent;
+    if (event.kind === "type") senders.add(event);
+    // As a monitor does for a message without a schema id.
+    const isUndecided = event.kind === "message" && event.schemaId === undefined;
+    history.add(isUndecided ? { schema: senders.schemaOf(event), ...event } : event);
+  };
   return {
     history,
     queries: createQueries(history),

@@ -20,7 +20,7 @@ export function messageAsJson(event: MessageEvent, decoder?: Decoder): string {
 export function statusAsJson(status: StatusEvent): string {
   const { topic, key, sender, senderName, olderThan } = status;
   const [time, id, stale] = [new Date(status.timeMs), idOf(status), stalenessOf(status)];
-  const event = stale === undefined ? status.status : "stale";
+  const event = isSuperseded(status) ? "superseded" : stale === undefined ? status.status : "stale";
   return onOneLine(
     JSON.stringify({ time, topic, event, id, key, stale, sender, senderName, olderThan }),
   );
@@ -32,6 +32,7 @@ export function statusAsText(status: StatusEvent): string {
   const what = key === undefined ? topic : `${topic} ${JSON.stringify(key)}`;
   const from = senderName ?? sender;
   const subject = from === undefined ? what : `${what} from ${from}`;
+  if (isSuperseded(status)) return `${subject} was superseded by a newer value`;
   if (status.status === "withdrawn") return `${subject} was withdrawn`;
   if (status.olderThan !== undefined) return `${subject} is older than another sender's value`;
   const stale = stalenessOf(status);
@@ -45,6 +46,11 @@ export function idOf({ sender = "", sequence }: MessageEvent | StatusEvent): str
   return sequence !== undefined && /^[\da-f]{16}$/.test(sender)
     ? `${sender}-${sequence}`
     : undefined;
+}
+
+/** Whether a value has ended because another took its place, and not because its sender withdrew it. */
+function isSuperseded(event: StatusEvent): boolean {
+  return event.status === "withdrawn" && event.isSuperseded === true;
 }
 
 function stalenessOf({

@@ -6,8 +6,8 @@ import { onOneLine } from "../../../util/text/one-line.ts";
 import { binaryCodecNames } from "./payload-text.ts";
 
 /**
- * Loads the decoder for requests or replies, whose schemas the command does not look up. Returns
- * undefined if they are printed as bytes.
+ * Loads the decoder of a topic whose codec needs no schema. Returns undefined for any other, and if
+ * the payloads are printed as bytes.
  * @throws {UsageError} (rejects) if the library of an uncompressed codec is not installed.
  */
 export async function loadSchemalessDecoder(topic: string): Promise<Decoder | undefined> {

@@ -1,8 +1,7 @@
-/** The schemas and program names. They may follow the messages that need them, so it reads ahead. */
+/** The program names, and how senders keep their types. They may follow the messages that need them, so it reads ahead. */
 
-import type { SchemaText } from "../../../plexus/network/description.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
-import type { MonitorEvent, ProgramEvent, TypeEvent } from "../../monitor/events.ts";
+import type { MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
 import { isGone } from "../moment.ts";
 import { UniqueNames } from "./names.ts";
 
@@ -25,10 +24,6 @@ interface Program {
 /** One sender of one type. */
 interface Entry {
   readonly program: Program;
-  /** Its first schema, which also applies to earlier messages. */
-  schema: SchemaText | undefined;
-  /** Whether its description of the type was recorded, with or without a schema. */
-  isDescribed?: boolean;
   isKept: boolean;
   keyField?: string | undefined;
   /** The keys of its first 1,000 snapshot values, by sequence number. */
@@ -38,7 +33,6 @@ interface Entry {
 export class Catalog {
   readonly #entries = new Map<string, Map<Id, Entry>>();
   readonly #programs = new Map<Id, Program>();
-  readonly #distinctSchemas = new Map<string, SchemaText>();
   #eventCount = 0;
 
   /** Returns true if a sender is new, so that its description may follow. */
@@ -53,13 +47,10 @@ export class Catalog {
     const known = this.entryOf(event.topic, event.sender);
     const entry: Entry = known ?? {
       program: this.#programOf(event.sender, event.timeMs),
-      schema: undefined,
       isKept: false,
     };
     if (!known) obtain(this.#entries, event.topic, () => new Map()).set(event.sender, entry);
     if (event.kind === "type") {
-      entry.isDescribed = true;
-      entry.schema ??= this.distinct(event.schema);
       entry.keyField ??= event.kept?.keyField;
       entry.isKept ||= event.kept !== undefined && event.sender !== undefined;
     } else if (event.kind === "status" || event.role === "snapshot") entry.isKept = true;
@@ -93,14 +84,6 @@ export class Catalog {
     return one.lastAt < other.firstAt && endMs <= other.firstMs;
   }
 
-  /** Makes equal schemas identical, so that they share a decoder. */
-  distinct(schema: SchemaText | undefined): SchemaText | undefined {
-    if (schema === undefined) return undefined;
-    const { notation, text, typeName, descriptorSet } = schema;
-    const id = JSON.stringify([notation, text, typeName, descriptorSet]);
-    return obtain(this.#distinctSchemas, id, () => schema);
-  }
-
   #programOf(id: Id, firstMs: number): Program {
     const firstAt = this.#eventCount;
     return obtain(this.#programs, id, () => ({ firstMs, firstAt, lastAt: 0, event: undefined }));
@@ -111,8 +94,6 @@ export class Catalog {
 export class Senders {
   readonly catalog: Catalog;
   readonly #joinsRestarts: boolean;
-  /** The schemas that the pass has reached, by topic and sender. */
-  readonly #schemas = new Map<string, Map<Id, SchemaText>>();
   readonly #names = new Map<string, string>();
   readonly #uniqueNames = new UniqueNames();
   /** By name and host, the programs that have no successor yet. */
@@ -128,25 +109,6 @@ export class Senders {
   /** True if the catalog has learned something too late, so that the pass must be repeated. */
   get areOutdated(): boolean {
     return [...this.#answers.values()].some((holds) => !holds());
-  }
-
-  /** A changed schema applies from its announcement on. */
-  announce({ topic, sender, schema }: TypeEvent): void {
-    const distinct = this.catalog.distinct(schema);
-    if (distinct) obtain(this.#schemas, topic, () => new Map()).set(sender, distinct);
-  }
-
-  /** Returns the sender's own schema. Without a sender, it is that of the subscribers. */
-  schemaOf(topic: string, sender: Id): SchemaText | undefined {
-    return (
-      this.#schemas.get(topic)?.get(sender) ??
-      this.#ask(`schema ${sender} ${topic}`, () => this.catalog.entryOf(topic, sender)?.schema)
-    );
-  }
-
-  isDescribed(topic: string, sender: Id): boolean {
-    const read = (): boolean => this.catalog.entryOf(topic, sender)?.isDescribed === true;
-    return this.#ask(`described ${sender} ${topic}`, read);
   }
 
   isKept(topic: string, sender: Id): boolean {

@@ -2,6 +2,7 @@
 
 import { TopicSet } from "../../../core/topic.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
+import { RecordedSchemas } from "../recorded-schemas.ts";
 import type { Catalog } from "./catalog.ts";
 import type { ExportSource, Settings } from "./options.ts";
 import type { Progress } from "./progress.ts";
@@ -34,7 +35,7 @@ export async function runPass(
   const waiting: { readonly events: readonly (MonitorEvent | Tick)[]; readonly dueAt: number }[] =
     [];
   let byteCount = 0;
-  for await (const batch of batchesOf(source, settings)) {
+  for await (const batch of new RecordedSchemas().complete(batchesOf(source, settings))) {
     const events: (MonitorEvent | Tick)[] = [];
     let hasNewSender = false;
     for (const event of batch) {

@@ -1,6 +1,4 @@
 /** The table of one type: its columns, its counts, and its rows in the spool. */
-import type { SchemaText } from "../../../plexus/network/description.ts";
-import type { Decoder } from "../../schemas/payload-decoder.ts";
 import { columnsMax, Fields } from "./fields.ts";
 import { UniqueNames } from "./names.ts";
 import type { Settings } from "./options.ts";
@@ -14,11 +12,15 @@ function rankOf(heading: string): number {
   return firstHeadings.findIndex((pattern) => pattern.test(heading));
 }
 
-/** What is the same for all messages of one sender, until its schema changes. */
-export interface Source {
+/** Reads the messages of one schema. */
+export interface Reader {
   /** Why none of them can be decoded. */
   readonly failure: string | undefined;
   readonly decode: (payload: Uint8Array) => readonly Cell[];
+}
+
+/** What is the same for all messages of one sender. */
+export interface Source {
   readonly name: string | null;
   readonly isKept: boolean;
   /** That of its last message, until a value of it becomes stale. */
@@ -28,8 +30,8 @@ export interface Source {
 export class Table {
   readonly topic: string;
   readonly fields: Fields = new Fields();
-  /** A string is the reason why there is no decoder. */
-  readonly decoders: Map<SchemaText | undefined, Decoder | string> = new Map();
+  /** By the id of the schema. */
+  readonly readers: Map<string | undefined, Reader> = new Map();
   readonly sources: Map<string | undefined, Source> = new Map();
   undecodedCount = 0;
   /** Why the first undecoded message has failed. */

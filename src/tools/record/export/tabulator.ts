@@ -1,6 +1,8 @@
 /** Turns events into the rows of tables: one row per event, or per interval and series. */
 
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import type { SchemaText } from "../../../plexus/network/description.ts";
+import { obtain } from "../../../util/collections/obtain.ts";
 import { UsageError } from "../../../util/errors.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { LossEvent, MessageEvent, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
@@ -53,10 +55,8 @@ export class Tabulator {
       if (isGone(event) && !this.senders.catalog.isOneShot(event.id))
         this.#intervals?.release(event.id);
     } else if (event.kind === "type") {
-      this.senders.announce(event);
-      const sources = this.tables.get(event.topic)?.sources;
-      if (event.sender === undefined) sources?.clear();
-      else sources?.delete(event.sender);
+      // The catalog has taken it.
+      return undefined;
     } else if (event.topic === undefined) {
       if (event.kind !== "loss") return undefined;
       const { count, reason } = event;
@@ -113,29 +113,27 @@ export class Tabulator {
     return table;
   }
 
-  async #addSource(table: Table, sender: string | undefined): Promise<void> {
-    const { topic, decoders } = table;
-    const own = this.senders.schemaOf(topic, sender);
-    // Another sender's version could yield wrong values without an error.
-    const schema = own ?? this.senders.schemaOf(topic, undefined);
-    // A sender whose description is missing may have other units than the subscribers.
-    const units = own ?? (this.senders.isDescribed(topic, sender) ? schema : undefined);
-    const decoder = decoders.get(schema) ?? (await decoderOrReason(topic, schema));
-    decoders.set(schema, decoder);
-    const isKept = this.#settings.stats.length > 0 && this.senders.isKept(topic, sender);
+  async #addReader(table: Table, schema: SchemaText | undefined): Promise<void> {
+    const decoder = await decoderOrReason(table.topic, schema);
     const failure = typeof decoder === "string" ? decoder : undefined;
     const decode = (payload: Uint8Array): Cell[] =>
-      typeof decoder === "string" ? [] : table.fields.flatten(decoder.toExactValue(payload), units);
-    table.sources.set(sender, { failure, decode, name: this.senders.nameOf(sender), isKept });
+      typeof decoder === "string"
+        ? []
+        : table.fields.flatten(decoder.toExactValue(payload), schema);
+    table.readers.set(schema && idOfSchema(schema), { failure, decode });
   }
 
   #addMessage(table: Table, event: MessageEvent): Promise<void> | undefined {
-    const source = table.sources.get(event.sender);
-    if (source === undefined) return this.#addSource(table, event.sender);
+    const reader = table.readers.get(event.schema && idOfSchema(event.schema));
+    if (reader === undefined) return this.#addReader(table, event.schema);
+    const source = obtain(table.sources, event.sender, () => ({
+      name: this.senders.nameOf(event.sender),
+      isKept: this.#settings.stats.length > 0 && this.senders.isKept(table.topic, event.sender),
+    }));
     let cells: readonly Cell[] = [];
-    let { failure } = source;
+    let { failure } = reader;
     try {
-      cells = this.#cache.cellsOf(source, event.payload);
+      cells = this.#cache.cellsOf(reader, event.payload);
     } catch (cause) {
       // Besides a CodecError, a deeply nested value may overflow the stack.
       failure = shortened(reasonOf(cause), 200);
@@ -173,7 +171,7 @@ export class Tabulator {
       return;
     }
     if (status !== "fresh") delete table.sources.get(sender)?.sequence;
-    const note = status === "fresh" || status === "withdrawn" ? status : `stale: ${status}`;
+    const note = noteOfStatus(event);
     if (this.#intervals === undefined) this.#addRow(table, event, note, []);
     else this.#intervals.addStatus(table, this.senders.nameOf(sender), event, note);
   }
@@ -201,6 +199,11 @@ export class Tabulator {
     const name = this.senders.nameOf(sender);
     table.add([Math.floor(timeMs + offsetMs), offsetMs, key ?? null, name, 0, note, cells]);
   }
+}
+
+function noteOfStatus({ status, isSuperseded }: StatusEvent): string {
+  if (status === "withdrawn") return isSuperseded ? "superseded" : status;
+  return status === "fresh" ? status : `stale: ${status}`;
 }
 
 /** Returns a decoder, or the reason why no message of this topic and schema can be decoded. */

@@ -1,14 +1,20 @@
 /** Assigns MCAP channels to a writer's messages: one for each topic, sender and schema. */
 import { McapRecordBuilder, type McapTypes } from "@mcap/core";
-import type { TypeEvent } from "../../monitor/events.ts";
+import type { SchemaText } from "../../../codec/schema.ts";
+import { idOfSchema } from "../../../core/schema-identity.ts";
+import { encodeSchemaRecord } from "../../../core/schema-record.ts";
+import { evictOldest } from "../../../util/collections/evict-oldest.ts";
+import { obtain } from "../../../util/collections/obtain.ts";
+import type { MessageEvent, TypeEvent } from "../../monitor/events.ts";
+import { SenderSchemas } from "../../monitor/sender-schemas.ts";
 import { bytesOfJson } from "./bytes.ts";
-import { eventsChannelId, overflowChannelId } from "./layout.ts";
+import { eventsChannelId, names, overflowChannelId, schemaBytesMax } from "./layout.ts";
 import { messageEncodingOf, type ViewerSchema, viewerSchemaOf } from "./viewer-schema.ts";
 
 /** MCAP's ids have 16 bits. */
 const idMax = 65_535;
-const sourcesMax = 131_072;
-const schemaBytesMax = 64 * 1024 * 1024;
+const topicsMax = 65_536;
+const sendersMax = 1_024;
 
 type Schema = Omit<McapTypes.Schema, "type">;
 
@@ -16,17 +22,9 @@ export interface Channel extends Omit<McapTypes.Channel, "type"> {
   messageCount: number;
 }
 
-/** One sender of one topic. */
-interface Source {
-  schema: Schema | undefined;
-  channel: Channel | undefined;
-  hasSent: boolean;
-}
-
-interface Topic {
-  /** For the senders that have described none. */
-  schema: Schema | undefined;
-  readonly sources: Map<string | undefined, Source>;
+/** The channel of a sender's last message on a topic. The next usually has the same. */
+interface Recent extends Pick<MessageEvent, "schemaId" | "schema"> {
+  readonly channel: Channel;
 }
 
 const texts = ["kind", "topic", "sender", "key", "status", "reason", "id", "name", "host"];
@@ -40,25 +38,26 @@ const eventsSchema = {
 };
 
 export class ChannelTable {
-  readonly #topics = new Map<string, Topic>();
-  /** By their content. */
+  /** By topic and sender. */
+  readonly #recent = new Map<string, Map<string | undefined, Recent>>();
+  /** For viewers, if a message has no schema of its own. */
+  readonly #senders = new SenderSchemas();
+  /** Those for viewers by their content, and the announced ones by their id. */
   readonly #schemas = new Map<string, Schema>();
-  readonly #usedSchemas = new Set<Schema>();
   /** By topic, sender and schema. */
   readonly #channels = new Map<string, Channel>();
   readonly #define: (records: Uint8Array) => void;
-  #sourceCount = 0;
   #schemaBytes = 0;
   #events: Channel | undefined;
   #overflow: Channel | undefined;
 
-  /** @param define Gets the records of each new channel, before the channel is returned. */
+  /** @param define Gets the record of each new schema and channel, before the channel is returned. */
   constructor(define: (records: Uint8Array) => void) {
     this.#define = define;
   }
 
   get schemas(): readonly Schema[] {
-    return [...this.#usedSchemas];
+    return [...this.#schemas.values()];
   }
 
   /** Those with a schema come first, since a viewer decodes a topic by its first channel. */
@@ -74,68 +73,68 @@ export class ChannelTable {
     if (this.#events !== undefined) return this.#events;
     const data = bytesOfJson(eventsSchema);
     const schema = { id: idMax, name: "plexo.Event", encoding: "jsonschema", data };
+    this.#addSchema("events", schema);
     return (this.#events = this.#create(eventsChannelId, "plexo events", "json", schema));
   }
 
-  describe({ topic: name, sender, schema: told }: TypeEvent): void {
-    const source = this.#sourceOf(name, sender);
-    const topic = this.#topics.get(name);
-    if (source === undefined || topic === undefined) return;
-    const schema = this.#intern(viewerSchemaOf(name, told)) ?? source.schema;
-    source.schema = schema;
-    source.channel = undefined;
-    if (schema === undefined || schema === topic.schema) return;
-    topic.schema = schema;
-    for (const each of topic.sources.values()) each.channel = undefined;
+  describe(event: TypeEvent): void {
+    this.#senders.add(event);
+    this.#recent.delete(event.topic);
   }
 
-  /** True for the first message of a sender whose payloads viewers cannot decode yet. */
-  lacksSchema(topic: string, sender: string | undefined): boolean {
-    const source = sender === undefined ? undefined : this.#sourceOf(topic, sender);
-    if (source === undefined || source.hasSent) return false;
-    source.hasSent = true;
-    return source.schema === undefined && messageEncodingOf(topic) === "protobuf";
-  }
-
-  channelOf(topic: string, sender: string | undefined): Channel {
-    const source = this.#sourceOf(topic, sender);
-    if (source?.channel !== undefined) return source.channel;
-    const schema = source?.schema ?? this.#topics.get(topic)?.schema;
-    const key = JSON.stringify([topic, sender, schema?.id]);
-    let channel = this.#channels.get(key);
-    const id = overflowChannelId + 1 + this.#channels.size;
-    // UTF-8 cannot hold a lone surrogate.
-    if (channel === undefined && id <= idMax && !/\p{Cs}/u.test(`${topic} ${sender}`)) {
-      channel = this.#create(id, topic, messageEncodingOf(topic), schema, sender);
-      this.#channels.set(key, channel);
-    }
-    channel ??= this.#overflow ??= this.#create(overflowChannelId, "plexo overflow", "", undefined);
-    if (source !== undefined) source.channel = channel;
+  channelOf(event: MessageEvent): Channel {
+    const { topic, sender, schemaId, schema } = event;
+    const senders = obtain(this.#recent, topic, () => new Map());
+    const recent = senders.get(sender);
+    if (recent && recent.schemaId === schemaId && recent.schema === schema) return recent.channel;
+    const channel = this.#obtain(event);
+    evictOldest(senders.set(sender, { schemaId, schema, channel }), sendersMax);
+    evictOldest(this.#recent, topicsMax);
     return channel;
   }
 
-  #sourceOf(name: string, sender: string | undefined): Source | undefined {
-    let topic = this.#topics.get(name);
-    const known = topic?.sources.get(sender);
-    if (known !== undefined || this.#sourceCount >= sourcesMax) return known;
-    if (topic === undefined) {
-      this.#topics.set(name, (topic = { schema: undefined, sources: new Map() }));
+  #obtain(event: MessageEvent): Channel {
+    const { topic, sender, schemaId } = event;
+    const schema = event.schema && this.#store(event.schema);
+    const shown = event.schema ?? (schemaId ? undefined : this.#senders.schemaOf(event));
+    const key = JSON.stringify([topic, sender, schemaId, schema, shown && idOfSchema(shown)]);
+    const known = this.#channels.get(key);
+    if (known !== undefined) return known;
+    const id = overflowChannelId + 1 + this.#channels.size;
+    // UTF-8 cannot hold a lone surrogate.
+    if (id > idMax || /\p{Cs}/u.test(`${topic} ${sender}`)) {
+      return (this.#overflow ??= this.#create(overflowChannelId, "plexo overflow", "", undefined));
     }
-    const source = { schema: undefined, channel: undefined, hasSent: false };
-    topic.sources.set(sender, source);
-    this.#sourceCount += 1;
-    return source;
+    const viewerSchema = this.#intern(viewerSchemaOf(topic, shown));
+    const metadata = { sender, schemaId, schema };
+    const channel = this.#create(id, topic, messageEncodingOf(topic), viewerSchema, metadata);
+    this.#channels.set(key, channel);
+    return channel;
   }
 
-  #intern(given: ViewerSchema | undefined): Schema | undefined {
+  /** Stores an announced schema, unless the file has it. @returns Its id. */
+  #store(schema: SchemaText): string {
+    const name = idOfSchema(schema);
+    if (this.#schemas.has(name)) return name;
+    this.#intern({ name, encoding: names.announcedSchema, data: encodeSchemaRecord(schema) }, name);
+    return name;
+  }
+
+  #intern(given: ViewerSchema | undefined, givenKey?: string): Schema | undefined {
     if (given === undefined) return undefined;
-    const key = `${given.name} ${new TextDecoder("latin1").decode(given.data)}`;
+    const key = givenKey ?? `${given.name} ${new TextDecoder("latin1").decode(given.data)}`;
     const known = this.#schemas.get(key);
     const id = this.#schemas.size + 1;
     if (known !== undefined || id >= idMax || this.#schemaBytes > schemaBytesMax) return known;
-    const schema = { id, ...given };
-    this.#schemas.set(key, schema);
     this.#schemaBytes += key.length + given.data.length;
+    return this.#addSchema(key, { id, ...given });
+  }
+
+  #addSchema(key: string, schema: Schema): Schema {
+    this.#schemas.set(key, schema);
+    const builder = new McapRecordBuilder();
+    builder.writeSchema(schema);
+    this.#define(builder.buffer);
     return schema;
   }
 
@@ -144,16 +143,15 @@ export class ChannelTable {
     topic: string,
     messageEncoding: string,
     schema: Schema | undefined,
-    sender?: string,
+    entries: Readonly<Record<string, string | undefined>> = {},
   ): Channel {
-    const builder = new McapRecordBuilder();
-    if (schema !== undefined && !this.#usedSchemas.has(schema)) {
-      this.#usedSchemas.add(schema);
-      builder.writeSchema(schema);
+    const metadata = new Map<string, string>();
+    for (const [name, value] of Object.entries(entries)) {
+      if (value !== undefined) metadata.set(name, value);
     }
-    const metadata = new Map(sender === undefined ? [] : [["sender", sender]]);
     const schemaId = schema?.id ?? 0;
     const channel = { id, schemaId, topic, messageEncoding, metadata, messageCount: 0 };
+    const builder = new McapRecordBuilder();
     builder.writeChannel(channel);
     this.#define(builder.buffer);
     return channel;

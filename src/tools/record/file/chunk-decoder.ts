@@ -1,7 +1,9 @@
 /** Turns a chunk back into events. */
+
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { Fields, getTime, getUint64, jsonOfBytes, timeMsMax, viewOf } from "./bytes.ts";
 import { decompress, type Zstd } from "./compression.ts";
+import type { Definitions, SchemaReference } from "./definitions.ts";
 import { eventOfJson, number, object, text } from "./event-json.ts";
 import {
   detailFlags,
@@ -14,11 +16,6 @@ import {
 
 /** A chunk of 1 MiB has at most 34,000. */
 const eventsMax = 200_000;
-/** Far beyond a topic and the id of a sender. It bounds the table of 65,536 channels. */
-const channelBytesMax = 4_096;
-
-/** By id. */
-export type Channels = Map<number, { readonly topic: string; readonly sender: string | undefined }>;
 
 export interface DecodedChunk {
   readonly events: MonitorEvent[];
@@ -26,32 +23,26 @@ export interface DecodedChunk {
   readonly repeated: Set<MonitorEvent>;
 }
 
-/** @throws {RangeError} if the record is malformed. */
-export function addChannel(channels: Channels, content: Uint8Array): void {
-  const fields = new Fields(content.subarray(0, channelBytesMax));
-  const id = fields.uint16();
-  fields.uint16();
-  const topic = fields.string();
-  fields.string();
-  channels.set(id, { topic, sender: fields.map().get("sender") });
-}
-
 /**
  * @param content A chunk record without its prefix.
- * @param channels Gets the channels that the chunk defines.
+ * @param definitions Gets the channels and schemas that the chunk defines.
  * @throws {Error} if the chunk is damaged.
  */
-export function decodeChunk(zstd: Zstd, content: Uint8Array, channels: Channels): DecodedChunk {
+export function decodeChunk(
+  zstd: Zstd,
+  content: Uint8Array,
+  definitions: Definitions,
+): DecodedChunk {
   const fields = new Fields(content);
   fields.bytes(16);
   const expected = { byteCount: fields.uint64(), crc: fields.uint32() };
   if (fields.string() !== "zstd") throw new Error("the compression is unknown");
-  return decodeRecords(decompress(zstd, fields.bytes(fields.uint64()), expected), channels);
+  return decodeRecords(decompress(zstd, fields.bytes(fields.uint64()), expected), definitions);
 }
 
-function decodeRecords(bytes: Uint8Array, channels: Channels): DecodedChunk {
+function decodeRecords(bytes: Uint8Array, definitions: Definitions): DecodedChunk {
   const view = viewOf(bytes);
-  const decoder = new MessageDecoder(bytes, channels);
+  const decoder = new MessageDecoder(bytes, definitions);
   let detailsAt = 0;
   for (let end = 0; end < bytes.length; ) {
     const opcode = bytes[end];
@@ -63,7 +54,7 @@ function decodeRecords(bytes: Uint8Array, channels: Channels): DecodedChunk {
       detailsAt = 0;
     } else if (opcode === opcodes.details) detailsAt = at;
     else if (opcode === opcodes.text) decoder.addText(bytes.subarray(at, end));
-    else if (opcode === opcodes.channel) addChannel(channels, bytes.subarray(at, end));
+    else definitions.add(opcode, bytes.subarray(at, end));
   }
   return decoder.finish();
 }
@@ -75,18 +66,18 @@ class MessageDecoder {
   readonly #buffer: ArrayBufferLike;
   readonly #byteOffset: number;
   readonly #view: DataView;
-  readonly #channels: Channels;
+  readonly #definitions: Definitions;
   #lastMs = 0;
   /** For the next event. */
   #clockStepMs: number | undefined;
   /** Messages whose channel was defined in a damaged part of the file. */
   #orphanCount = 0;
 
-  constructor(bytes: Uint8Array, channels: Channels) {
+  constructor(bytes: Uint8Array, definitions: Definitions) {
     this.#buffer = bytes.buffer;
     this.#byteOffset = bytes.byteOffset;
     this.#view = viewOf(bytes);
-    this.#channels = channels;
+    this.#definitions = definitions;
   }
 
   addText(json: Uint8Array): void {
@@ -101,7 +92,7 @@ class MessageDecoder {
     if (this.#events.length >= eventsMax) throw new RangeError("a chunk has too many messages");
     const view = this.#view;
     const channelId = view.getUint16(at, true);
-    const channel = this.#channels.get(channelId);
+    const channel = this.#definitions.channels.get(channelId);
     const flags = detailsAt === 0 ? 0 : view.getUint8(detailsAt);
     let next = detailsAt + 1;
     let topic = channel?.topic;
@@ -130,6 +121,16 @@ class MessageDecoder {
       olderThan = this.#texts[view.getUint32(next, true)];
       next += 4;
     }
+    let storedAtMs: number | undefined;
+    if (flags & detailFlags.storedAt) {
+      storedAtMs = view.getFloat64(next, true);
+      next += 8;
+    }
+    let reference: SchemaReference | undefined = channel;
+    if (flags & detailFlags.address && next + 8 <= detailsAt + getUint64(view, detailsAt - 8)) {
+      const schemaId = this.#texts[view.getUint32(next, true)];
+      reference = { schemaId, schema: this.#texts[view.getUint32(next + 4, true)] };
+    }
     if (!(timeMs >= this.#lastMs && timeMs <= timeMsMax)) throw new RangeError("a time is wrong");
     this.#lastMs = timeMs;
     // Faster than subarray().
@@ -144,8 +145,8 @@ class MessageDecoder {
     else {
       const role = roles[flags & detailFlags.role] ?? "message";
       event = { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
-      if (flags & detailFlags.storedAt)
-        event = { ...event, storedAtMs: view.getFloat64(next, true) };
+      Object.assign(event, reference && this.#definitions.resolve(reference));
+      if (storedAtMs !== undefined) event = { ...event, storedAtMs };
     }
     if (event === undefined) return;
     if (this.#clockStepMs !== undefined) event = { ...event, clockStepMs: this.#clockStepMs };

@@ -2,6 +2,7 @@
  * Builds the records of one chunk, and its message indexes. The chunk builder of @mcap/core takes no
  * private records, and needs several BigInts for each message.
  */
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import type { MessageEvent } from "../../monitor/events.ts";
 import { bytesOfJson, getTime, setTime, setUint64, timeMsMax, viewOf } from "./bytes.ts";
 import {
@@ -125,7 +126,15 @@ export class ChunkEncoder {
     }
     const olderThan = flags & detailFlags.olderThan ? this.#indexOf(event.olderThan) : undefined;
     const numbersBytes = flags & detailFlags.numbers ? 24 : 0;
-    const lastBytes = (olderThan === undefined ? 0 : 4) + (flags & detailFlags.storedAt ? 8 : 0);
+    // What a channel's metadata would have. It comes last, where earlier readers skip it.
+    const reference =
+      flags & detailFlags.address
+        ? [this.#indexOf(event.schemaId), this.#indexOf(event.schema && idOfSchema(event.schema))]
+        : [];
+    const lastBytes =
+      (olderThan === undefined ? 0 : 4) +
+      (flags & detailFlags.storedAt ? 8 : 0) +
+      4 * reference.length;
     let at = this.#begin(opcodes.details, 1 + 4 * indexes.length + numbersBytes + lastBytes);
     const view = this.#view;
     this.#bytes[at++] = flags;
@@ -143,7 +152,14 @@ export class ChunkEncoder {
       view.setUint32(at, olderThan, true);
       at += 4;
     }
-    if (event.storedAtMs !== undefined) view.setFloat64(at, event.storedAtMs, true);
+    if (event.storedAtMs !== undefined) {
+      view.setFloat64(at, event.storedAtMs, true);
+      at += 8;
+    }
+    for (const index of reference) {
+      view.setUint32(at, index, true);
+      at += 4;
+    }
   }
 
   #indexOf(text: string | undefined): number {

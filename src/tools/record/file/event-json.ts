@@ -1,7 +1,9 @@
 /** Events as JSON: all but messages on the events channel, and messages too in a checkpoint. */
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import { asBuffer } from "../../../io/node-buffer.ts";
 import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
 import { bytesOfBase64 } from "../../schemas/base64.ts";
+import type { Definitions } from "./definitions.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
 
@@ -12,20 +14,26 @@ export function storedPartOf(event: MonitorEvent): MonitorEvent {
     return stored;
   }
   if (event.kind !== "status") return event;
-  const { sequence: _sequence, senderName: _name, isSuperseded: _isSuperseded, ...stored } = event;
-  return stored;
+  const { sequence: _sequence, senderName: _name, isSuperseded, ...stored } = event;
+  return isSuperseded && stored.status === "withdrawn" ? { ...stored, isSuperseded } : stored;
 }
 
 export function jsonOfEvent(event: MonitorEvent): unknown {
   if (event.kind !== "message") return event;
-  return { ...event, payload: asBuffer(event.payload).toString("base64") };
+  const schema = event.schema && idOfSchema(event.schema);
+  return { ...event, schema, payload: asBuffer(event.payload).toString("base64") };
 }
 
 /**
+ * @param definitions Has the schemas that messages refer to.
  * @returns Undefined for a kind of event that a later version has added.
  * @throws {TypeError} if a field has the wrong type.
  */
-export function eventOfJson(value: unknown, timeMs: number): MonitorEvent | undefined {
+export function eventOfJson(
+  value: unknown,
+  timeMs: number,
+  definitions?: Definitions,
+): MonitorEvent | undefined {
   const json = object(value);
   const { kind } = json;
   const topic = optional(text, json["topic"]);
@@ -38,21 +46,26 @@ export function eventOfJson(value: unknown, timeMs: number): MonitorEvent | unde
       const sequence = optional(number, json["sequence"]);
       const sentAtMs = optional(number, json["sentAtMs"]);
       const role = "snapshot";
-      return { kind, timeMs, topic: text(topic), payload, sender, sequence, key, sentAtMs, role };
+      const [schemaId, schema] = [optional(text, json["schemaId"]), optional(text, json["schema"])];
+      const fields = { topic: text(topic), payload, sender, sequence, key, sentAtMs };
+      return { kind, timeMs, ...fields, role, ...definitions?.resolve({ schemaId, schema }) };
     }
     case "status": {
       const status = text(json["status"]) as "fresh";
       const sinceMs = optional(number, json["sinceMs"]);
       const olderThan = optional(text, json["olderThan"]);
       const order = olderThan !== undefined && { olderThan };
-      return { kind, timeMs, topic: text(topic), key, sender, status, sinceMs, ...order };
+      const event = { kind, timeMs, topic: text(topic), key, sender, status, sinceMs, ...order };
+      return json["isSuperseded"] === true ? { ...event, isSuperseded: true } : event;
     }
     case "program": {
       const [id, name, host] = [text(json["id"]), text(json["name"]), text(json["host"])];
       return { kind, timeMs, id, name, host, status: text(json["status"]) as "running" };
     }
-    case "type":
-      return { kind, timeMs, topic: text(topic), sender, ...descriptionOfJson(json) };
+    case "type": {
+      const event = { kind, timeMs, topic: text(topic), sender, ...descriptionOfJson(json) };
+      return json["hasSeveralSchemas"] === true ? { ...event, hasSeveralSchemas: true } : event;
+    }
     case "loss":
       return { kind, timeMs, topic, count: number(json["count"]), reason: text(json["reason"]) };
     default:

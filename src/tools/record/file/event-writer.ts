@@ -69,8 +69,6 @@ export class EventWriter implements RecordingFile {
   readonly #counts: Counts = { messageCount: 0, lostCount: 0 };
   /** The counts at the ends of the last chunk that was written, and of the later ones. */
   readonly #chunkEnds: (Counts & { readonly offset: number })[] = [];
-  /** The events of the open chunk, while they wait for the schema of a new sender. */
-  #held: { readonly events: [MonitorEvent, boolean][]; byteCount: number } | undefined;
   #timer: ClockTimer | undefined;
   #chunkMs: number;
   #lastMs = 0;
@@ -97,8 +95,7 @@ export class EventWriter implements RecordingFile {
     const { compressionRatio, summaryBytes } = this.#container;
     const chunk = this.#chunk.byteCount * compressionRatio + this.#chunk.indexByteCount;
     const contents = this.#contents.byteCount + this.#repeated.byteCount;
-    const held = this.#held?.byteCount ?? 0;
-    return Math.ceil(this.#queue.position + chunk + held + summaryBytes + contents);
+    return Math.ceil(this.#queue.position + chunk + summaryBytes + contents);
   }
 
   /** What the whole chunks among the first bytes contain, after a failure. Undefined if there is none. */
@@ -106,7 +103,7 @@ export class EventWriter implements RecordingFile {
     return this.#chunkEnds.findLast(({ offset }) => offset <= byteCount);
   }
 
-  /** Gives its schema to the messages that precede this event. */
+  /** Gives viewers its schema for the messages that precede this event, and have none. */
   anticipate(event: TypeEvent): void {
     this.#channels.describe(event);
   }
@@ -148,7 +145,7 @@ export class EventWriter implements RecordingFile {
       this.#droppedCount += 1;
     } else {
       this.#reportDropped();
-      this.#addOrHold(event, isRepeated);
+      this.#add(event, isRepeated);
     }
     if (this.#chunkMs !== Number.POSITIVE_INFINITY) {
       this.#timer ??= this.#clock.startTimer(this.#chunkMs, () => this.#writeAll());
@@ -156,29 +153,7 @@ export class EventWriter implements RecordingFile {
     return this.#queue.queuedBytes > backpressureBytes ? this.#backpressure() : undefined;
   }
 
-  /** A channel cannot get its schema later, and a sender's description may follow its first messages. */
-  #addOrHold(event: MonitorEvent, isRepeated: boolean): void {
-    const isMessage = event.kind === "message";
-    if (this.#held === undefined) {
-      if (!isMessage || !this.#channels.lacksSchema(event.topic, event.sender)) {
-        this.#add(event, isRepeated);
-        return;
-      }
-      this.#closeChunk();
-      this.#chunkMs = this.#flushMs;
-      this.#held = { events: [], byteCount: 0 };
-    }
-    const copy = isMessage ? { ...event, payload: new Uint8Array(event.payload) } : event;
-    this.#held.events.push([copy, isRepeated]);
-    this.#held.byteCount += 100 + (isMessage ? event.payload : JSON.stringify(event)).length;
-    if (this.#held.byteCount >= chunkBytes) this.#writeAll();
-  }
-
   #writeAll(): void {
-    const events = this.#held?.events ?? [];
-    this.#held = undefined;
-    for (const [event] of events.toReversed()) if (event.kind === "type") this.anticipate(event);
-    for (const [event, isRepeated] of events) this.#add(event, isRepeated);
     this.#reportDropped();
     this.#closeChunk();
   }
@@ -191,7 +166,7 @@ export class EventWriter implements RecordingFile {
       this.#chunk.addEvent(channel.id, event.timeMs, bytesOfJson(withoutStep(event)), isRepeated);
       channel.messageCount += 1;
     } else if (event.payload.length <= payloadBytesMax) {
-      const channel = this.#channels.channelOf(event.topic, event.sender);
+      const channel = this.#channels.channelOf(event);
       this.#chunk.addMessage(channel.id, event, isRepeated);
       channel.messageCount += 1;
     } else {
@@ -211,7 +186,7 @@ export class EventWriter implements RecordingFile {
     if (count === 0) return;
     this.#droppedCount = 0;
     const timeMs = this.#lastMs;
-    this.#addOrHold({ kind: "loss", timeMs, topic: undefined, count, reason: "queue-full" }, false);
+    this.#add({ kind: "loss", timeMs, topic: undefined, count, reason: "queue-full" }, false);
   }
 
   #closeChunk(): void {

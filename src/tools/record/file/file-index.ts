@@ -1,10 +1,12 @@
 /** Finds out what a file contains and where, from its summary or else by reading all of it. */
+
 import type { ReadableFile } from "../../../io/large-file.ts";
 import { StoreError } from "../../../util/errors.ts";
 import { Fields, getTime, getUint64, viewOf } from "./bytes.ts";
-import { addChannel, type Channels, type DecodedChunk, decodeChunk } from "./chunk-decoder.ts";
+import { type DecodedChunk, decodeChunk } from "./chunk-decoder.ts";
 import { addToCrc, unpack, type Zstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
+import { Definitions } from "./definitions.ts";
 import { object } from "./event-json.ts";
 import { footerBytes, formatVersion, magic, names, opcodes, prefixBytes } from "./layout.ts";
 import { pauseMsMax } from "./periods.ts";
@@ -25,7 +27,7 @@ export interface ChunkPlace {
 }
 
 export interface FileIndex {
-  readonly channels: Channels;
+  readonly definitions: Definitions;
   readonly chunks: ChunkPlace[];
   /** Each has the moment after the chunks that precede it in the file. */
   readonly checkpoints: { readonly offset: number; readonly timeMs: number }[];
@@ -39,7 +41,7 @@ export interface FileIndex {
 
 export function emptyIndex(): FileIndex {
   const contents = { own: new Contents(), repeated: new Contents() };
-  const places = { channels: new Map(), chunks: [], checkpoints: [] };
+  const places = { definitions: new Definitions(), chunks: [], checkpoints: [] };
   return { ...places, ...contents, isComplete: false, damageCount: 0 };
 }
 
@@ -114,8 +116,8 @@ export async function readSummary(
     if (record === undefined) return undefined;
     const isValid = unlessDamaged(() => {
       const fields = new Fields(record.content);
-      if (record.opcode === opcodes.channel) addChannel(index.channels, record.content);
-      else if (record.opcode === opcodes.chunkIndex) index.chunks.push(parseChunkIndex(fields));
+      index.definitions.add(record.opcode, record.content);
+      if (record.opcode === opcodes.chunkIndex) index.chunks.push(parseChunkIndex(fields));
       else if (record.opcode === opcodes.attachmentIndex) {
         const [offset, , timeMs] = [fields.uint64(), fields.uint64(), fields.timeMs()];
         fields.bytes(16);
@@ -148,7 +150,8 @@ async function timesAroundJumps(
   for (const { offset = 0, firstMs, lastMs } of index.chunks) {
     times.push(firstMs);
     const record = lastMs - firstMs > pauseMsMax ? await reader.record(offset) : undefined;
-    const chunk = record && unlessDamaged(() => decodeChunk(zstd, record.content, index.channels));
+    const chunk =
+      record && unlessDamaged(() => decodeChunk(zstd, record.content, index.definitions));
     for (const { timeMs } of chunk?.events ?? []) times.push(timeMs);
     times.push(lastMs);
   }

@@ -12,7 +12,7 @@ export const formatVersion = 1;
  * Raise it with every addition to the format, so that an
  * earlier version does not drop what it cannot read.
  */
-export const packingVersion = 2;
+export const packingVersion = 3;
 export type Packing = "unpacked" | "packed";
 
 export const opcodes = {
@@ -49,6 +49,9 @@ export const payloadBytesMax: number = 256 * 1024 * 1024;
 /** A reader takes a longer record, compressed or not, for damage. */
 export const recordBytesMax: number = 320 * 1024 * 1024;
 
+/** The limit for the schemas of one file. */
+export const schemaBytesMax: number = 64 * 1024 * 1024;
+
 export const roles = ["message", "snapshot", "request", "reply"] as const;
 
 /** The first byte of a details record. Its two lowest bits are the index of the role. */
@@ -69,6 +72,8 @@ export const names = {
   metadata: "plexo",
   /** In the metadata of a file whose events have `olderThan` wherever it applies. */
   hasOrder: "order",
+  /** The encoding of the schema records that hold announced schemas. Their names are the ids. */
+  announcedSchema: "plexo.schema",
   checkpoint: "plexo.checkpoint",
   contents: "plexo.contents",
 } as const;

@@ -150,7 +150,7 @@ export class Part {
       for (const { offset, timeMs } of fromMs === undefined ? [] : checkpoints.toReversed()) {
         const after = chunks.findLastIndex((chunk) => (chunk.offset ?? offset) < offset) + 1;
         if (offset > firstOffset || after > first) continue;
-        const events = await this.#readCheckpoint(reader, offset, timeMs);
+        const events = await this.#readCheckpoint(reader, index, offset, timeMs);
         if (events === undefined) continue;
         if (order) for (const event of events) order.complete(event);
         yield { events, repeated: new Set() };
@@ -208,6 +208,7 @@ export class Part {
 
   async #readCheckpoint(
     reader: RecordReader,
+    { definitions }: FileIndex,
     offset: number,
     timeMs: number,
   ): Promise<MonitorEvent[] | undefined> {
@@ -215,7 +216,7 @@ export class Part {
     if (record === undefined) return undefined;
     return unlessDamaged(() => {
       const all = list(unpack(this.#zstd, parseAttachment(record.content).data));
-      return all.flatMap((json) => eventOfJson(json, timeMs) ?? []);
+      return all.flatMap((json) => eventOfJson(json, timeMs, definitions) ?? []);
     });
   }
 }
@@ -230,12 +231,12 @@ export async function lockNameOf(path: string): Promise<string | undefined> {
 async function readChunk(
   reader: RecordReader,
   zstd: Zstd,
-  { channels }: FileIndex,
+  { definitions }: FileIndex,
   { offset }: ChunkPlace,
 ): Promise<DecodedChunk | undefined> {
   const record = offset === undefined ? undefined : await reader.record(offset);
   if (record?.opcode !== opcodes.chunk) return undefined;
-  return unlessDamaged(() => decodeChunk(zstd, record.content, channels));
+  return unlessDamaged(() => decodeChunk(zstd, record.content, definitions));
 }
 
 function lostChunk({ firstMs, eventCount }: ChunkPlace): DecodedChunk {

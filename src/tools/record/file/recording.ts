@@ -7,7 +7,9 @@ import { checkOptions } from "../../../util/checks/options.ts";
 import { ClosedError, StoreError, UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { isGone } from "../moment.ts";
+import { RecordedSchemas } from "../recorded-schemas.ts";
 import { asClosed, eventsBetween, warningOfBreaks } from "./break.ts";
+import type { DecodedChunk } from "./chunk-decoder.ts";
 import { loadZstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
 import { Part } from "./part.ts";
@@ -155,6 +157,17 @@ function partsFor(
   return next ? [...found, next] : found;
 }
 
+async function* eventsOf(
+  chunks: AsyncIterable<DecodedChunk>,
+  skipsRepeated: boolean,
+): AsyncGenerator<readonly MonitorEvent[]> {
+  for await (const { events, repeated } of chunks) {
+    yield skipsRepeated && repeated.size > 0
+      ? events.filter((each) => !repeated.has(each))
+      : events;
+  }
+}
+
 class PartsRecording implements Recording {
   readonly info: RecordingInfo;
   readonly #parts: readonly Part[];
@@ -230,6 +243,7 @@ class PartsRecording implements Recording {
     const { fromMs, toMs = Number.POSITIVE_INFINITY } = options;
     const selection = new Selection(options, this.info.periods.length > 1);
     const wanted = partsFor(this.#parts, options);
+    const schemas = new RecordedSchemas();
     let before: Part | undefined;
     try {
       this.#checkOpen();
@@ -248,13 +262,8 @@ class PartsRecording implements Recording {
         if (isLast && index > 0 && !part.all.periods.some((each) => overlaps(each, span))) break;
         // The selection needs the state at the end of a part that it leaves early.
         const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
-        for await (const chunk of chunks) {
-          const { events, repeated } = chunk;
-          const batch = selection.select(
-            skipsRepeated && repeated.size > 0
-              ? events.filter((each) => !repeated.has(each))
-              : events,
-          );
+        for await (const events of schemas.complete(eventsOf(chunks, skipsRepeated))) {
+          const batch = selection.select(events);
           if (batch.length > 0) yield batch;
         }
       }

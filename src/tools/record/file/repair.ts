@@ -1,5 +1,6 @@
 /** Copies what can be read of a file into a complete one. */
 
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { lockFileName } from "../../../io/file-name-lock.ts";
 import { scheduleImmediate } from "../../../io/immediate.ts";
@@ -141,7 +142,8 @@ async function digestOf(
       onEvent?.(event);
       // The time of a damaged chunk is rounded, so the writer may have raised it.
       const timeMs = event.kind === "loss" ? 0 : event.timeMs;
-      crc = addToCrc(crc, bytesOfJson({ ...event, timeMs, payload: repeated.has(event) }));
+      const schema = "schema" in event && event.schema ? idOfSchema(event.schema) : undefined;
+      crc = addToCrc(crc, bytesOfJson({ ...event, timeMs, schema, payload: repeated.has(event) }));
       if (event.kind === "message") crc = addToCrc(crc, event.payload);
     }
   }

@@ -1,7 +1,7 @@
 /** Indexes a file by decoding all of it. It may be cut or damaged anywhere. */
 import { asBuffer } from "../../../io/node-buffer.ts";
 import { getTime, getUint64, viewOf } from "./bytes.ts";
-import { addChannel, type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
+import { type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
 import type { Zstd } from "./compression.ts";
 import { emptyIndex, type FileIndex } from "./file-index.ts";
 import { magic, names, opcodes, prefixBytes } from "./layout.ts";
@@ -82,7 +82,7 @@ export class Scan {
   async #take({ opcode, content }: FileRecord, offset: number): Promise<boolean> {
     if (opcode === opcodes.chunk) {
       if (!(await this.#isChunkAt(offset))) return false;
-      const chunk = unlessDamaged(() => decodeChunk(this.#zstd, content, this.#index.channels));
+      const chunk = unlessDamaged(() => decodeChunk(this.#zstd, content, this.#index.definitions));
       if (chunk === undefined || !this.#addChunk(chunk, offset)) this.#lostCount ??= 0;
     } else if (opcode === opcodes.messageIndex) {
       if (content.length < 6 || viewOf(content).getUint32(2, true) !== content.length - 6) {
@@ -90,11 +90,7 @@ export class Scan {
       }
       if (this.#lostCount !== undefined) this.#lostCount += Math.floor(content.length / 16);
     } else if (opcode === opcodes.channel) {
-      const found: FileIndex["channels"] = new Map();
-      unlessDamaged(() => addChannel(found, content));
-      for (const [id, channel] of found) {
-        if (!this.#index.channels.has(id)) this.#index.channels.set(id, channel);
-      }
+      unlessDamaged(() => this.#index.definitions.add(opcode, content, false));
     } else if (opcode === opcodes.attachment) {
       const name = unlessDamaged(() => parseAttachment(content).name);
       if (name === undefined) return false;
@@ -102,6 +98,7 @@ export class Scan {
         this.#index.checkpoints.push({ offset, timeMs: this.#lastMs });
       }
     } else if (opcode !== opcodes.schema || (await this.#isChunkAt(offset, opcode))) return false;
+    else unlessDamaged(() => this.#index.definitions.add(opcode, content));
     return true;
   }
 

@@ -213,7 +213,7 @@ class Player {
         return undefined;
       }
       case "type":
-        this.#typeOf(event.topic).described(event);
+        this.#typeOf(event.topic).classify(event);
         return undefined;
       case "program":
         evictOldest(this.#names.set(event.id, event.name), namesMax);
@@ -266,14 +266,16 @@ class Player {
   #playAs(sender: ReplayedSender, recorded: MessageEvent, type: RecordedType): Wait {
     // A copy, because a view would keep its whole chunk in memory, and a reactant may modify it.
     const event = { ...recorded, payload: new Uint8Array(recorded.payload) };
+    const { schemaId, schema } = event;
+    // The subscribers of this plexus then need not wait for the sender's description.
+    if (schemaId && schema) this.#internals.control.services?.schemas.add(schemaId, schema);
     if (event.role === "snapshot") {
-      const neuron = type.neuronOf(event.sender);
-      this.#senders.values.restore(sender, neuron, event, this.#keyOf(event, type));
+      this.#senders.values.restore(sender, type.neuron, event, this.#keyOf(event, type));
       this.#counts.restoredCount += 1;
       return undefined;
     }
     this.#counts.sentCount += 1;
-    const question = event.role === "request" ? type.questionOf(event.sender) : undefined;
+    const question = event.role === "request" ? type.questionOf(event) : undefined;
     if (question === undefined) return this.#send(sender, event, type);
     const pending: Promise<void> = this.#ask(sender, event, type, question)
       .catch((cause: unknown) => void (this.#failure ??= { cause }))
@@ -286,7 +288,7 @@ class Player {
   }
 
   #send(sender: ReplayedSender, event: MessageEvent, type: RecordedType): Wait {
-    const neuron = type.neuronOf(event.sender);
+    const { neuron } = type;
     const isKept = neuron?.isKept || this.#internals.synapses.find(event.topic)?.kept !== undefined;
     const impulse = isKept
       ? this.#senders.values.keep(sender, neuron, event, this.#keyOf(event, type))

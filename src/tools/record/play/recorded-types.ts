@@ -4,12 +4,13 @@ import type { Schema } from "../../../codec/schema.ts";
 import { Namespace } from "../../../core/namespace.ts";
 import { Neuron } from "../../../core/neuron.ts";
 import { Question } from "../../../core/question.ts";
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import { isTopic } from "../../../core/topic.ts";
 import type { SchemaText } from "../../../plexus/network/description.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MessageEvent, TypeEvent } from "../../monitor/events.ts";
 
-const sendersMax = 10_000;
+const schemasMax = 1_000;
 
 export class RecordedType {
   readonly topic: string;
@@ -19,8 +20,9 @@ export class RecordedType {
   isRequest = false;
   #answerTopic: string | undefined;
   #answered: Neuron<Uint8Array> | undefined;
-  readonly #schemas = new Map<string | undefined, SchemaText>();
-  readonly #neurons = new Map<SchemaText | undefined, Neuron<Uint8Array> | undefined>();
+  #neuron: Neuron<Uint8Array> | undefined;
+  /** By the schema id of the request, and the id of the schema that describes it. */
+  readonly #questions = new Map<string, Question<Uint8Array, Uint8Array> | undefined>();
 
   constructor(topic: string) {
     this.topic = topic;
@@ -32,43 +34,39 @@ export class RecordedType {
     if (kept !== undefined) this.#keptWith(kept.hasKeys);
   }
 
-  described(event: TypeEvent): void {
-    const { sender, schema } = event;
-    this.classify(event);
-    if (schema === undefined) return;
-    // Most senders of a type have the same schema, and each round of a loop repeats it.
-    const known = [...this.#neurons.keys()].find((each) => each && isSameSchema(each, schema));
-    evictOldest(this.#schemas.set(sender, known ?? schema), sendersMax);
-    evictOldest(this.#neurons, sendersMax);
-  }
-
   /** Hidden senders do not describe their types, but their messages show what kind they are. */
   sent({ key, role }: MessageEvent): void {
     if (role === "request") this.isRequest = true;
     if (key !== undefined || role === "snapshot") this.#keptWith(key !== undefined);
   }
 
-  /** A neuron of payloads with the sender's schema. It only describes the type, and gives no keys. */
-  neuronOf(sender: string | undefined): Neuron<Uint8Array> | undefined {
-    const schema = this.#schemas.get(sender);
-    if (!this.#neurons.has(schema)) {
-      this.#neurons.set(schema, payloadNeuron(this.topic, schema, this.hasKeys));
-    }
-    return this.#neurons.get(schema);
+  /** A neuron of payloads. It only describes how the type is kept, and gives no keys. */
+  get neuron(): Neuron<Uint8Array> | undefined {
+    return (this.#neuron ??= payloadNeuron(this.topic, undefined, this.hasKeys));
   }
 
-  /** Undefined if the recording does not name the reply type. */
-  questionOf(sender: string | undefined): Question<Uint8Array, Uint8Array> | undefined {
+  /**
+   * The question that sends a request with its recorded id, and announces its schema. Undefined if the
+   * recording does not name the reply type.
+   */
+  questionOf({ schemaId, schema }: MessageEvent): Question<Uint8Array, Uint8Array> | undefined {
     if (this.#answerTopic === undefined) return undefined;
-    this.#answered ??= payloadNeuron(this.#answerTopic);
-    const asked = this.neuronOf(sender);
-    return asked && this.#answered && new Question(asked, this.#answered);
+    const key = `${schemaId} ${schema && idOfSchema(schema)}`;
+    if (!this.#questions.has(key)) {
+      const answered = (this.#answered ??= payloadNeuron(this.#answerTopic));
+      const asked = payloadNeuron(this.topic, schema, this.hasKeys);
+      if (asked !== undefined) asked.identity = { id: schemaId, schema };
+      this.#questions.set(key, asked && answered && new Question(asked, answered));
+      evictOldest(this.#questions, schemasMax);
+    }
+    return this.#questions.get(key);
   }
 
   #keptWith(hasKeys: boolean): void {
     if (this.hasKeys === true || this.hasKeys === hasKeys) return;
     this.hasKeys = hasKeys;
-    this.#neurons.clear();
+    this.#neuron = undefined;
+    this.#questions.clear();
   }
 }
 
@@ -94,11 +92,6 @@ function payloadNeuron(
   };
   const keep = hasKeys === true ? (): string => "" : hasKeys === false;
   return new Neuron(type, new Namespace(parts.slice(0, -2).join(".")), codec, { keep });
-}
-
-function isSameSchema(one: SchemaText, other: SchemaText): boolean {
-  const members = ["notation", "text", "typeName", "descriptorSet"] as const;
-  return members.every((member) => one[member] === other[member]);
 }
 
 function schemaOf({ notation, text, typeName, descriptorSet }: SchemaText): Schema {

@@ -6,6 +6,7 @@
 
 import { Impulse } from "../../../core/impulse.ts";
 import type { Neuron } from "../../../core/neuron.ts";
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import type { Talk } from "../../../core/talk.ts";
 import { NestedControl } from "../../../plexus/control/nested-control.ts";
 import type { PlexusInternals } from "../../../plexus/internals.ts";
@@ -13,7 +14,10 @@ import { Plexus } from "../../../plexus/plexus.ts";
 import type { PlexusSynapse } from "../../../plexus/plexus-synapse.ts";
 import type { MessageEvent } from "../../monitor/events.ts";
 
-export type Value = Pick<MessageEvent, "topic" | "payload" | "key" | "sentAtMs" | "olderThan">;
+export type Value = Pick<
+  MessageEvent,
+  "topic" | "payload" | "key" | "sentAtMs" | "olderThan" | "schemaId" | "schema"
+>;
 
 /** As many values as the state of one type holds. */
 const keptLimits = { keysMax: 100_000, bytesMax: 256 * 1024 * 1024 };
@@ -57,7 +61,7 @@ export class ReplayedSender extends Plexus {
     value: Value,
     kept?: { readonly cacheKey: string; readonly version: number },
   ): Impulse {
-    const { topic, payload, key, sentAtMs } = value;
+    const { topic, payload, key, sentAtMs, schemaId, schema } = value;
     const synapse = this.#synapseOf(topic);
     // Assigned directly, because a type's description can change during a recording.
     synapse.neuron = neuron;
@@ -65,7 +69,12 @@ export class ReplayedSender extends Plexus {
     // Without the neuron, which the outer plexus would adopt.
     const impulse = Impulse.ofBytes(topic, payload);
     const version = kept?.version;
-    if ((key ?? sentAtMs ?? version) !== undefined) impulse.mark({ key, sentAtMs, version });
+    if ((key ?? sentAtMs ?? version ?? schemaId) !== undefined) {
+      impulse.mark({ key, sentAtMs, version, schemaId });
+    }
+    // A message without an id is announced too, since tools read it by its sender's only schema.
+    const announcedId = schemaId ?? (schema && idOfSchema(schema));
+    if ((announcedId ?? synapse.sentSchemaIds) !== undefined) synapse.noteSent(announcedId, schema);
     if (kept === undefined) impulse.label = this.impulseOrigin.label(synapse.sequence++);
     else this.#internals.cache().keepInMemory(synapse, kept.cacheKey, impulse);
     // A recording usually has types that nobody wants now.

@@ -60,7 +60,7 @@ export class ReplayedValues {
     value: Value,
     key: string | undefined,
   ): Impulse {
-    const { topic, sentAtMs } = value;
+    const { topic, sentAtMs, schemaId, schema } = value;
     const values = this.#topics.get(topic) ?? new TopicValues();
     this.#topics.set(topic, values);
     const cacheKey = key ?? `${unknownKeyPrefix}${values.unknownKeyCount++}`;
@@ -68,6 +68,8 @@ export class ReplayedValues {
       topic,
       key: value.key,
       sentAtMs,
+      schemaId,
+      schema,
       sender,
       neuron,
       cacheKey,
@@ -196,9 +198,9 @@ export class ReplayedValues {
   }
 
   #store(held: Held, payload: Uint8Array, version: number): Impulse {
-    const { sender, neuron, topic, key, sentAtMs, cacheKey } = held;
+    const { sender, neuron, topic, cacheKey } = held;
     held.version = version;
-    const impulse = sender.prepare(neuron, { topic, payload, key, sentAtMs }, held);
+    const impulse = sender.prepare(neuron, { ...held, payload }, held);
     if (held.status !== "fresh") sender.mark(topic, cacheKey);
     return impulse;
   }

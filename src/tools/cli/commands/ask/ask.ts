@@ -1,4 +1,5 @@
 /** `plexo ask`: sends a request, and prints the reply. */
+
 import { AnswerError, NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
 import { traitsOf } from "../../../../ganglion/openable.ts";
@@ -10,10 +11,11 @@ import { asJsonIfSingleQuoted, inputOfArguments } from "../../input/messages.ts"
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { codecNameOf, isKnownCodec, payloadReaderOf } from "../../payload/payload-text.ts";
-import { lineOfPayload, loadSchemalessDecoder, printPayload } from "../../payload/print-payload.ts";
+import { lineOfPayload, printPayload } from "../../payload/print-payload.ts";
 import { isCompleteTopic } from "../../payload/raw-neuron.ts";
 import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
+import { ReplyDecoders } from "./reply-decoders.ts";
 
 export interface AskOptions {
   /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
@@ -109,15 +111,16 @@ async function printReplies(
   output: LineOutput,
 ): Promise<boolean> {
   const codecName = codecNameOf(answerTopic);
-  const decoder = await loadSchemalessDecoder(answerTopic);
+  const decoders = await ReplyDecoders.load(plexus, answerTopic);
+  const options = { ...askOptions, onSchemaId: decoders.onSchemaId };
   const question = rawQuestion(topic, answerTopic);
   if (!isForAll) {
-    const reply = await plexus.ask(question, payload, askOptions).catch(withData);
-    void output.write(lineOfPayload(codecName, reply, decoder));
+    const reply = await plexus.ask(question, payload, options).catch(withData);
+    void output.write(lineOfPayload(codecName, reply, await decoders.decoderOf(reply)));
     return true;
   }
   let isAnswered = false;
-  const replies = plexus.askAll(question, payload, askOptions);
+  const replies = plexus.askAll(question, payload, options);
   const stop = (): Promise<unknown> => replies.return();
   void output.readerGone.then(stop, stop);
   for await (const { sender = "", value, error } of replies) {
@@ -125,7 +128,7 @@ async function printReplies(
     const members =
       value === undefined
         ? `"error":${onOneLine(JSON.stringify(error.message))}${dataOf(error)}`
-        : printPayload(codecName, value, decoder);
+        : printPayload(codecName, value, await decoders.decoderOf(value));
     await output.write(`{"sender":"${sender}",${members}}`);
   }
   return isAnswered;

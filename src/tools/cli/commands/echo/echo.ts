@@ -67,8 +67,7 @@ export async function echo(
   let stopMs = Number.POSITIVE_INFINITY;
   let monitor: Monitor | undefined;
   const onEvent = (event: MonitorEvent): Promise<void> | undefined => {
-    // Held messages still need their schemas after the stop.
-    if (event.kind === "type") return printer.print(event);
+    if (event.kind === "type") return undefined;
     if (event.kind === "loss") {
       if (event.isOfMonitor && received !== count)
         notify(`messages that are not printed: ${event.count}`);
@@ -83,9 +82,7 @@ export async function echo(
   };
   const print = (shown: MessageEvent | StatusEvent): Promise<void> | undefined => {
     const wait = printer.print(onWallClock(shown, (monitor?.nowMs ?? Date.now()) - Date.now()));
-    if (shown.kind === "message" && ++received === count) {
-      void Promise.resolve(printer.caughtUp).then(full.open);
-    }
+    if (shown.kind === "message" && ++received === count) full.open();
     return wait;
   };
   let stopReason: StopReason;
@@ -114,11 +111,9 @@ export async function echo(
     });
     if (stopReason !== "reader gone") {
       stopMs = monitor.nowMs;
-      // Held messages need the monitor for their schemas. Closing it passes on the rest of its queue.
-      await printer.caughtUp;
       stopReports();
+      // This prints the rest of the monitor's queue.
       await monitor.close();
-      await printer.caughtUp;
     }
   } finally {
     clearTimeout(silence);

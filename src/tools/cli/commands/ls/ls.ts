@@ -1,5 +1,7 @@
 /** `plexo ls` and `plexo nodes`: list the message types and the programs on a network. */
+
 import { type Network, type NetworkNode, type NetworkType, placesOf } from "plexo/network";
+import { idOfSchema } from "plexo/schemas";
 import {
   reportNothingFound,
   type ViewOptions,
@@ -8,7 +10,6 @@ import {
 import { countText } from "../../output/quantity.ts";
 import { RowOutput } from "../../output/row-output.ts";
 import type { Column } from "../../output/table.ts";
-import { keyOfSchema } from "../../payload/schema-key.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { waitForStop } from "../../stop-reason.ts";
 import { PendingRates } from "./pending-rates.ts";
@@ -194,7 +195,7 @@ function rowOf(type: NetworkType, names: ReadonlyMap<string, string>): TypeRow {
   const namesOf = (uses: readonly { readonly node: string }[]): string[] =>
     uses.map(({ node }) => names.get(node) ?? node).sort();
   const schemas = [...type.senders, ...type.listeners].flatMap((use) => use.schema ?? []);
-  const { size } = new Set(schemas.map(keyOfSchema));
+  const { size } = new Set(schemas.map(idOfSchema));
   return {
     topic,
     senders: namesOf(type.senders),

@@ -11,7 +11,7 @@ import { isCheckable } from "../../payload/schema-reader.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { describeLoss } from "./lost-messages.ts";
 import { RefusalReporter } from "./refusal-reporter.ts";
-import { SubscriberDiscovery } from "./subscriber-discovery.ts";
+import { type Encoded, SubscriberDiscovery } from "./subscriber-discovery.ts";
 
 export interface SendOptions {
   /** The messages; if there are none, the lines of standard input are sent. */
@@ -144,7 +144,7 @@ class Sender {
     const subscribers = this.#subscribers;
     const isBySchema = this.#isBySchema;
     const refusals = this.#refusals;
-    let payloads: readonly Uint8Array[] | undefined;
+    let encoded: readonly Encoded[] | undefined;
     for (const [index, message] of messages.entries()) {
       const { place } = message;
       this.#interruption.throwIfAborted();
@@ -158,9 +158,9 @@ class Sender {
       if (this.#options.waitMs > 0) await this.#awaitReceiver(place);
       // Discover after the wait, so that the query reaches the receiver.
       if (needsDiscovery) await subscribers.discover(this.#discoveryMs);
-      if (isBySchema) payloads ??= await subscribers.encode(messages);
-      const payload = payloads?.[index] ?? message.payload;
-      const transmit = (): Promise<void> => this.#transmit(place, payload);
+      if (isBySchema) encoded ??= await subscribers.encode(messages);
+      const { payload, schema }: Encoded = encoded?.[index] ?? message;
+      const transmit = (): Promise<void> => this.#transmit(place, { payload, schema });
       await (refusals?.watch({ place, payload }, transmit) ?? transmit());
     }
   }
@@ -179,14 +179,14 @@ class Sender {
     this.#subscribers.close();
   }
 
-  async #transmit(place: string, payload: Uint8Array): Promise<void> {
+  async #transmit(place: string, { payload, schema }: Encoded): Promise<void> {
     this.#sent += 1;
     const signal = this.#interruption;
     // Without a receiver, a full queue never drains.
     const mayWait = this.#options.waitMs > 0 || this.#hasAnyReceiver;
     const options = mayWait ? { signal } : { signal, timeoutMs: connectGraceMs };
     try {
-      await this.#plexus.transmitRaw(this.#topic, payload, options);
+      await this.#plexus.transmitRaw(this.#topic, payload, { ...options, schema });
     } catch (cause) {
       // A subscriber has left. Its queued messages are counted as lost, and other subscribers may
       // remain.

@@ -2,16 +2,26 @@
  * Discovers the subscribers of a topic and the schemas that they announce, and encodes messages by
  * those.
  */
+
 import { setImmediate as nextTick } from "node:timers/promises";
 import { CodecError, type Plexus, UsageError } from "plexo";
 import type { Network, NetworkType, SchemaText, TypeListener } from "plexo/network";
+import { idOfSchema } from "plexo/schemas";
 import { reasonOf } from "../../../../util/text/failure-reason.ts";
 import type { Message } from "../../input/messages.ts";
 import { codecNameOf } from "../../payload/payload-text.ts";
-import { keyOfSchema } from "../../payload/schema-key.ts";
 import { readSchema, type SchemaReader } from "../../payload/schema-reader.ts";
 
-type Encoder = NonNullable<SchemaReader["encode"]>;
+interface Encoder {
+  readonly schema: SchemaText;
+  readonly encode: NonNullable<SchemaReader["encode"]>;
+}
+
+/** A payload, and the schema that has encoded it. */
+export interface Encoded {
+  readonly payload: Uint8Array;
+  readonly schema?: SchemaText | undefined;
+}
 
 /** The time limit for discovery, however large the network is. */
 const discoveryMsMax = 3_000;
@@ -25,7 +35,7 @@ export class SubscriberDiscovery {
   readonly #plexus: Plexus;
   readonly #topic: string;
   readonly #signal: AbortSignal;
-  /** Keyed by `keyOfSchema`. A string is the reason why the schema cannot be read. */
+  /** Keyed by `idOfSchema`. A string is the reason why the schema cannot be read. */
   readonly #readers = new Map<string, Promise<SchemaReader | string>>();
   #network: Network | undefined;
   #type: NetworkType | undefined;
@@ -126,7 +136,7 @@ export class SubscriberDiscovery {
 
   /** @returns The reader, or why the schema cannot be read. */
   readerOf(schema: SchemaText): Promise<SchemaReader | string> {
-    const key = keyOfSchema(schema);
+    const key = idOfSchema(schema);
     let reader = this.#readers.get(key);
     if (reader === undefined) {
       if (this.#readers.size >= readersMax) this.#readers.clear();
@@ -141,7 +151,7 @@ export class SubscriberDiscovery {
    * subscribers, or those of the senders if no subscriber has one.
    * @throws {CodecError} if a message fits none. @throws {UsageError} if no schema can be read.
    */
-  async encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
+  async encode(messages: readonly Message[]): Promise<readonly Encoded[]> {
     try {
       return await this.#encode(messages);
     } catch {
@@ -192,7 +202,7 @@ export class SubscriberDiscovery {
     return result;
   }
 
-  async #encode(messages: readonly Message[]): Promise<readonly Uint8Array[]> {
+  async #encode(messages: readonly Message[]): Promise<readonly Encoded[]> {
     this.#encoders ??= this.#findEncoders();
     const encoders = await this.#encoders;
     return messages.map((each) => encodeByFirstFit(each, encoders));
@@ -212,9 +222,10 @@ export class SubscriberDiscovery {
     // The shortest schema is usually the oldest, and newer subscribers can read its messages.
     schemas.sort((one, other) => one.text.length - other.text.length);
     const readers = await Promise.all(schemas.map((each) => this.readerOf(each)));
-    const encoders = readers.flatMap((each) =>
-      typeof each === "string" ? [] : (each.encode ?? []),
-    );
+    const encoders = schemas.flatMap((schema, index) => {
+      const reader = readers[index];
+      return typeof reader === "object" && reader.encode ? { schema, encode: reader.encode } : [];
+    });
     if (encoders.length > 0) return encoders;
     const reason = readers.find((each) => typeof each === "string");
     throw new UsageError(
@@ -228,11 +239,11 @@ export class SubscriberDiscovery {
 }
 
 /** @throws {CodecError} with the reason of the last encoder. */
-function encodeByFirstFit({ place, payload }: Message, encoders: readonly Encoder[]): Uint8Array {
+function encodeByFirstFit({ place, payload }: Message, encoders: readonly Encoder[]): Encoded {
   let cause: unknown;
-  for (const encode of encoders) {
+  for (const { schema, encode } of encoders) {
     try {
-      return encode(payload);
+      return { payload: encode(payload), schema };
     } catch (error) {
       cause = error;
     }

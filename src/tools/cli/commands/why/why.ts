@@ -4,7 +4,7 @@ import type { Schema } from "plexo";
 import { type Ganglion, type Incident, PlexoError, Plexus } from "plexo";
 import type { ExplainOptions } from "plexo/network";
 import { diagnose, type Finding, Network } from "plexo/network";
-import { loadSchema } from "plexo/schemas";
+import { idOfSchema, loadSchema } from "plexo/schemas";
 import { onOneLine } from "../../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
 import { meshHint } from "../../connect/mesh-probe.ts";
@@ -13,7 +13,6 @@ import { asPassive, chooseVia } from "../../connect/via.ts";
 import { formatFindings } from "../../output/findings.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
-import { keyOfSchema } from "../../payload/schema-key.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { examineMachine } from "./machine-checks.ts";
 import { checkPeers } from "./peer-checks.ts";
@@ -168,13 +167,13 @@ async function obstaclesAmong(
   const { senders = [], listeners = [] } = network.type(topic) ?? {};
   const schemas = new Map<string, Schema>();
   for (const { schema: announced } of [...senders, ...listeners]) {
-    if (announced === undefined || schemas.has(keyOfSchema(announced))) continue;
+    if (announced === undefined || schemas.has(idOfSchema(announced))) continue;
     // Skip an unreadable schema: its library may be missing, and a peer can announce any text.
     const schema = await loadSchema(announced).catch(() => undefined);
-    if (schema !== undefined) schemas.set(keyOfSchema(announced), schema);
+    if (schema !== undefined) schemas.set(idOfSchema(announced), schema);
   }
   return (reader, writer) => {
-    const [one, other] = [schemas.get(keyOfSchema(reader)), schemas.get(keyOfSchema(writer))];
+    const [one, other] = [schemas.get(idOfSchema(reader)), schemas.get(idOfSchema(writer))];
     return one === undefined || other === undefined ? [] : one.obstaclesFrom(other);
   };
 }

@@ -1,0 +1,127 @@
+/** Decides which schema describes each message, and makes the events wait while it may still arrive. */
+
+import type { SchemaText } from "../../codec/schema.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { Control } from "../../plexus/internals.ts";
+import { schemaWaitMs } from "../../plexus/schemas/schema-table.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import type { EventQueue } from "./event-queue.ts";
+import type { MessageEvent, TypeEvent } from "./events.ts";
+import type { Programs } from "./programs.ts";
+import { keyOfSource, SenderSchemas, type Source } from "./sender-schemas.ts";
+import type { TopicRecord, TopicTable } from "./topic-table.ts";
+
+interface MessageSchemasOwner {
+  /** That of the monitor's plexus. */
+  readonly id: string;
+  readonly control: Control;
+  readonly queue: EventQueue;
+  readonly topics: TopicTable;
+  readonly onlyMessages: boolean;
+  /** Undefined while the monitor does not follow the descriptions. */
+  readonly programs: () => Programs | undefined;
+}
+
+const awaitedMax = 131_072;
+
+export class MessageSchemas {
+  readonly #owner: MessageSchemasOwner;
+  readonly #senders = new SenderSchemas();
+  /** The sources without schema ids that have had their one wait. */
+  readonly #awaited = new Set<string>();
+  /** Ends the wait of each source whose description is still expected. */
+  readonly #waiting = new Map<Source, () => void>();
+
+  constructor(owner: MessageSchemasOwner) {
+    this.#owner = owner;
+  }
+
+  /**
+   * Sets the schema of a message, and reports it. If the schema may still arrive, the message and all
+   * later events wait for it.
+   */
+  reportMessage(event: Omit<MessageEvent, "schema"> & { schema: SchemaText | undefined }): void {
+    const { queue, topics } = this.#owner;
+    event.schema ??= this.#schemaOf(event);
+    if (event.schema === undefined) {
+      const wait = this.#find(event, topics.obtain(event.topic));
+      if (wait !== undefined) queue.pause(wait);
+    }
+    queue.push(event);
+  }
+
+  /** Adds a schema that has arrived while the message was waiting. */
+  complete(event: MessageEvent): MessageEvent {
+    if (event.schema !== undefined) return event;
+    const schema = this.#schemaOf(event);
+    return schema === undefined ? event : { ...event, schema };
+  }
+
+  reportType(event: TypeEvent): void {
+    this.#senders.add(event);
+    this.#owner.queue.push(event);
+  }
+
+  /** Call it after the descriptions have changed. */
+  endWaits(): void {
+    for (const [source, end] of this.#waiting) if (this.#isDecided(source)) end();
+  }
+
+  /** No more descriptions will arrive. */
+  close(): void {
+    for (const end of this.#waiting.values()) end();
+  }
+
+  #schemaOf(event: MessageEvent): SchemaText | undefined {
+    if (event.schemaId === undefined) return this.#senders.schemaOf(event);
+    return this.#owner.control.services?.schemas.get(event.schemaId);
+  }
+
+  #find({ topic, sender, schemaId }: MessageEvent, record: TopicRecord): Wait {
+    const { control, programs } = this.#owner;
+    if (programs() === undefined) return undefined;
+    if (schemaId === undefined) return this.#awaitDescription({ topic, sender }, record);
+    if (control.services !== undefined) return control.services.schemas.find(topic, schemaId);
+    // The plexus reports a failure to load.
+    return control.load().then(
+      ({ schemas }) => schemas.find(topic, schemaId),
+      () => {},
+    );
+  }
+
+  #awaitDescription(source: Source, { needsSchema, mayHaveSchema }: TopicRecord): Wait {
+    const { id, onlyMessages, programs } = this.#owner;
+    const { sender } = source;
+    const isWanted = needsSchema || (mayHaveSchema && !onlyMessages);
+    if (!isWanted || sender === id || this.#isDecided(source)) return undefined;
+    const key = keyOfSource(source);
+    // For units alone, a sender that may be hidden gets one wait, not one for each of its types.
+    const isOncePerSender = !needsSchema && programs()?.isDescribed(sender) !== true;
+    const senderKey = `${sender}`;
+    if (this.#awaited.has(key) || (isOncePerSender && this.#awaited.has(senderKey)))
+      return undefined;
+    evictOldest(this.#awaited.add(key), awaitedMax);
+    const waiting = makeLatch();
+    const end = (): void => {
+      timer.cancel();
+      this.#waiting.delete(source);
+      waiting.open();
+    };
+    const timer = systemClock.startTimer(schemaWaitMs, () => {
+      this.#awaited.add(senderKey);
+      end();
+    });
+    this.#waiting.set(source, end);
+    return waiting.opened;
+  }
+
+  #isDecided(source: Source): boolean {
+    if (this.#senders.isFinal(source)) return true;
+    if (!this.#senders.isDescribed(source)) return false;
+    return (
+      source.sender === undefined || this.#owner.programs()?.isDescribed(source.sender) === true
+    );
+  }
+}

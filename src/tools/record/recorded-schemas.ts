@@ -1,0 +1,97 @@
+/**
+ * Gives a schema to the recorded messages that have neither a schema nor its id, as in the files of
+ * earlier releases. A description may follow its sender's first messages, so this reads ahead.
+ */
+
+import type { SchemaText } from "../../codec/schema.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import type { MessageEvent, MonitorEvent } from "../monitor/events.ts";
+import { keyOfSource, SenderSchemas } from "../monitor/sender-schemas.ts";
+
+/** How far it reads beyond the first message of a sender that has no schema yet. */
+const aheadBytes = 8 * 2 ** 20;
+const eventBytes = 200;
+const awaitedMax = 131_072;
+
+/** An export marks times between its events. */
+interface Mark {
+  readonly kind: "tick" | "break";
+}
+
+interface Held<Event> {
+  readonly events: readonly Event[];
+  /** The first messages of their senders. */
+  readonly awaited: readonly MessageEvent[];
+  /** The batch is passed on at the latest when this many bytes have been read. */
+  readonly dueAt: number;
+}
+
+/** One instance reads one recording, in one or several calls of `complete`. */
+export class RecordedSchemas {
+  /** As of the last event that was passed on. */
+  readonly #current = new SenderSchemas();
+  /** The first schema of each sender, which also describes its earlier messages. */
+  readonly #first = new SenderSchemas();
+  readonly #awaited = new Set<string>();
+
+  /** Yields one batch for each that it reads. The payloads must stay valid. */
+  async *complete<Event extends MonitorEvent | Mark>(
+    batches: AsyncIterable<readonly Event[]>,
+  ): AsyncGenerator<readonly Event[]> {
+    const held: Held<Event>[] = [];
+    let byteCount = 0;
+    try {
+      for await (const events of batches) {
+        for (const event of events) {
+          byteCount += eventBytes + (event.kind === "message" ? event.payload.length : 0);
+        }
+        held.push({ events, awaited: this.#readAhead(events), dueAt: byteCount + aheadBytes });
+        for (let first = held[0]; first && this.#isDue(first, byteCount); first = held[0]) {
+          held.shift();
+          yield this.#withSchemas(first.events);
+        }
+      }
+    } catch (cause) {
+      // What was read before the failure is passed on.
+      for (const { events } of held) yield this.#withSchemas(events);
+      throw cause;
+    }
+    for (const { events } of held) yield this.#withSchemas(events);
+  }
+
+  /** @returns The first messages of the senders whose schema may follow. */
+  #readAhead(events: readonly (MonitorEvent | Mark)[]): MessageEvent[] {
+    const awaited: MessageEvent[] = [];
+    for (const event of events) {
+      if (event.kind === "type") this.#first.addFirst(event);
+      if (!isUndecided(event) || this.#first.isFinal(event)) continue;
+      const key = keyOfSource(event);
+      if (!this.#awaited.has(key)) awaited.push(event);
+      this.#awaited.add(key);
+    }
+    evictOldest(this.#awaited, awaitedMax);
+    return awaited;
+  }
+
+  #isDue({ awaited, dueAt }: Held<unknown>, byteCount: number): boolean {
+    return byteCount >= dueAt || awaited.every((each) => this.#first.isFinal(each));
+  }
+
+  #withSchemas<Event extends MonitorEvent | Mark>(events: readonly Event[]): Event[] {
+    return events.map((event) => {
+      if (event.kind === "type") this.#current.add(event);
+      const schema = isUndecided(event) ? this.#schemaOf(event) : undefined;
+      return schema === undefined ? event : { ...event, schema };
+    });
+  }
+
+  #schemaOf(event: MessageEvent): SchemaText | undefined {
+    if (this.#current.isFinal(event)) return this.#current.schemaOf(event);
+    if (this.#first.isFinal(event)) return this.#first.schemaOf(event);
+    return this.#current.schemaOf(event) ?? this.#first.schemaOf(event);
+  }
+}
+
+function isUndecided(event: MonitorEvent | Mark): event is MessageEvent {
+  return event.kind === "message" && event.schema === undefined && event.schemaId === undefined;
+}
