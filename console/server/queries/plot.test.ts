@@ -24,7 +24,7 @@ test("each value has the unit of its own sender, or none", () => {
   const { queries, send, describe } = openHistory();
   describe(0, { schema: schemaIn("°C"), kept: keptByTank });
   send(1, { tank: "A", degrees: 20 }, { key: "A" });
-  send(2, { tank: "B", degrees: 68 }, { key: "B", sender: "b" });
+  send(2, { tank: "B", degrees: 68 }, { key: "B", sender: "b", schema: schemaIn("°F") });
   describe(3, { sender: "b", schema: schemaIn("°F"), kept: keptByTank });
   send(4, { tank: "C", degrees: 293 }, { key: "C", sender: "c" });
   expect(cardsOf(queries)).toEqual(["20 °C", "68 °F", "293"]);
@@ -62,12 +62,27 @@ test.each([
   ]);
 });
 
+test("a sender that alternates between two units has one line for each", () => {
+  const { history, queries, send } = openHistory();
+  const versions = [schemaIn("°C"), schemaIn("°F")];
+  for (const [ms, degrees] of [20, 68, 21, 70].entries()) {
+    send(1_000 * ms, { degrees }, { schema: versions[ms % 2] });
+  }
+  expect(linesOf(queries).map(([, unit, values]) => [unit, values])).toEqual([
+    ["°C", [20, 21]],
+    ["°F", [68, 70]],
+  ]);
+  expect(cardsOf(queries, { atMs: startMs + 2_500 })).toEqual(["21 °C"]);
+  const replayed = [...history.events(0, Infinity)].map(({ schema }) => schema);
+  expect(replayed).toEqual([...versions, ...versions]);
+});
+
 test("a program that restarts continues its line, however often, and a second copy has its own", () => {
   const { history, queries, send, describe, program } = openHistory();
   const run = (index, isClosed) => {
     const [ms, sender] = [60_000 * index, `run ${index}`];
     program(ms, sender, "cron", "joined");
-    send(ms, { degrees: index, tank: index % 2 === 0 ? "A" : "B" }, { sender });
+    send(ms, { degrees: index, tank: index % 2 === 0 ? "A" : "B" }, { sender, schema: schemaIn("°C") });
     describe(ms + 1, { sender, schema: schemaIn("°C") });
     if (isClosed) program(ms + 2, sender, "cron", "closed");
   };

@@ -57,18 +57,16 @@ test.each([
   expect(rowOf(queries)).toMatchObject(row);
 });
 
-test("units, descriptions and the order of states come from a schema that follows the messages", () => {
-  const { queries, send, describe } = openHistory();
-  send(0, { mode: "heat", load: 3, cone: { celsius: 4 } });
-  send(1, { mode: "off", load: 3, cone: { celsius: 5 } });
+test("units, descriptions and the order of states come from the schema of the messages", () => {
+  const { queries, send } = openHistory();
   const celsius = {
     anyOf: [{ type: "number", unit: "°C" }, { type: "null" }],
     description: "Cone",
   };
   const properties = { mode: { enum: ["off", "cool", "heat"] }, cone: { $ref: "#/$defs/cone" } };
-  describe(2, {
-    schema: jsonSchemaOf({ properties, $defs: { cone: { properties: { celsius } } } }),
-  });
+  const schema = jsonSchemaOf({ properties, $defs: { cone: { properties: { celsius } } } });
+  send(0, { mode: "heat", load: 3, cone: { celsius: 4 } }, { schema });
+  send(1, { mode: "off", load: 3, cone: { celsius: 5 } }, { schema });
   expect(queries.type({ topic }).fields).toEqual([
     { path: "cone.celsius", unit: "°C", description: "Cone" },
     { path: "load" },
@@ -196,30 +194,30 @@ test.each([
     () => compressedCodec(jsonCodec(), "gzip", { thresholdBytes: 0 }),
     { level: 7, pad: " ".repeat(900) },
   ],
-])("a %s message that precedes its description is decoded later", async (_, codecOf, value) => {
-  const { history, queries, send, describe, status } = openHistory();
+])("a %s message that precedes the loading of its codec is decoded later", async (_, codecOf, value) => {
+  const { history, queries, send, status } = openHistory();
   const codec = codecOf();
   const about = { topic: `dev.Reading.${codec.name}` };
-  send(0, codec.encode(value), about);
+  send(0, codec.encode(value), { ...about, schema: codec.schema });
   status(1, "marked", about);
-  describe(2, { ...about, schema: codec.schema });
   await history.settled();
   expect(queries.type(about).readability).toBe("json");
   expect(linesOf(queries, "level", about.topic)[0].values).toEqual([7, null]);
   expect(rowOf(queries, about).text).toBe("7");
 });
 
-test("each sender's messages are decoded by its own schema", async () => {
+test("each message is decoded by its own schema, and by no other", async () => {
   const { history, queries, send, describe } = openHistory();
   const about = { topic: "dev.Reading.avro", key: "A" };
   const [level, flow] = ["level", "flow"].map((name) => ({ name, type: "int" }));
   const [old, current] = [avroOf(level), avroOf(flow, level)];
   describe(0, { ...about, schema: old.schema });
   await history.settled();
-  send(1000, current.encode({ flow: 9, level: 1 }), { ...about, sender: "b" });
+  const payload = current.encode({ flow: 9, level: 1 });
+  send(500, payload, { ...about, schemaId: "0123456789abcdef" });
+  expect(queries.messages({ ...about, limit: 1 }).messages[0].content.why).toContain("schema");
+  send(1000, payload, { ...about, sender: "b", schema: current.schema });
   send(2000, old.encode({ level: 2 }), about);
-  expect(queries.messages({ ...about, limit: 2 }).messages[1].content.why).toContain("schema");
-  describe(3000, { ...about, sender: "b", schema: current.schema });
   await history.settled();
   expect(linesOf(queries, "level", about.topic).map(({ values }) => values)).toEqual([[1], [2]]);
   expect(queries.messages({ ...about, limit: 1 }).messages).toMatchObject([

@@ -50,8 +50,8 @@ Each message is printed as one line, a JSON object with these members in order:
   hex       the payload, if its value cannot be shown
 
 echo decodes the codecs json and string_UTF-8; msgpack and cbor if their library
-is installed; and protobuf, avro and capnp if the sender announces its schema.
-A sender's first message waits up to a second for that schema. In decoded values
+is installed; and protobuf, avro and capnp by each message's own schema. The
+first message of a schema waits up to a second for it. In decoded values
 dates are ISO 8601 and bytes are base64. Compressed payloads are unpacked up to
 1 MiB. Payloads of unknown codecs are printed as value if they are text, or if
 they are JSON and the codec's name contains "json".
@@ -68,7 +68,8 @@ the values that only the server has; give the full topic if no program uses it.
 When a kept value becomes stale or fresh again, or is withdrawn, echo reports
 that on standard error. With --events it prints a JSON line instead, which does
 not count for --count. That line has time, topic, id, key, stale, sender and
-senderName, but no value, and event is "stale", "fresh" or "withdrawn".
+senderName, but no value, and event is "stale", "fresh" or "withdrawn", or
+"superseded" if a stale value has ended while a newer one was fresh.
 A line with olderThan reports that a value has turned out to be the older one.
 
 Programs do not wait for echo, because "ready" does not count watchers. With

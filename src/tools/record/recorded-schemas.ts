@@ -6,7 +6,7 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { MessageEvent, MonitorEvent } from "../monitor/events.ts";
-import { keyOfSource, SenderSchemas } from "../monitor/sender-schemas.ts";
+import { keyOfSource, SenderSchemas, type Source } from "../monitor/sender-schemas.ts";
 
 /** How far it reads beyond the first message of a sender that has no schema yet. */
 const aheadBytes = 8 * 2 ** 20;
@@ -20,8 +20,8 @@ interface Mark {
 
 interface Held<Event> {
   readonly events: readonly Event[];
-  /** The first messages of their senders. */
-  readonly awaited: readonly MessageEvent[];
+  /** The sources whose first message it has. */
+  readonly awaited: readonly Source[];
   /** The batch is passed on at the latest when this many bytes have been read. */
   readonly dueAt: number;
 }
@@ -31,8 +31,20 @@ export class RecordedSchemas {
   /** As of the last event that was passed on. */
   readonly #current = new SenderSchemas();
   /** The first schema of each sender, which also describes its earlier messages. */
-  readonly #first = new SenderSchemas();
+  readonly #first: SenderSchemas;
   readonly #awaited = new Set<string>();
+  /** The sources whose first messages were passed on without a schema. */
+  readonly #missed = new Set<Source>();
+
+  /** @param earlier Has read the same recording, and so knows the schemas that came too late. */
+  constructor(earlier?: RecordedSchemas) {
+    this.#first = earlier === undefined ? new SenderSchemas() : earlier.#first;
+  }
+
+  /** True if a schema came too late for some messages, so that reading again would give it to them. */
+  get areOutdated(): boolean {
+    return [...this.#missed].some((source) => this.#first.schemaOf(source) !== undefined);
+  }
 
   /** Yields one batch for each that it reads. The payloads must stay valid. */
   async *complete<Event extends MonitorEvent | Mark>(
@@ -48,6 +60,10 @@ export class RecordedSchemas {
         held.push({ events, awaited: this.#readAhead(events), dueAt: byteCount + aheadBytes });
         for (let first = held[0]; first && this.#isDue(first, byteCount); first = held[0]) {
           held.shift();
+          for (const source of first.awaited) {
+            if (this.#first.schemaOf(source) === undefined) this.#missed.add(source);
+          }
+          evictOldest(this.#missed, awaitedMax);
           yield this.#withSchemas(first.events);
         }
       }
@@ -59,14 +75,14 @@ export class RecordedSchemas {
     for (const { events } of held) yield this.#withSchemas(events);
   }
 
-  /** @returns The first messages of the senders whose schema may follow. */
-  #readAhead(events: readonly (MonitorEvent | Mark)[]): MessageEvent[] {
-    const awaited: MessageEvent[] = [];
+  /** @returns The new sources, whose schema may follow. */
+  #readAhead(events: readonly (MonitorEvent | Mark)[]): Source[] {
+    const awaited: Source[] = [];
     for (const event of events) {
       if (event.kind === "type") this.#first.addFirst(event);
       if (!isUndecided(event) || this.#first.isFinal(event)) continue;
       const key = keyOfSource(event);
-      if (!this.#awaited.has(key)) awaited.push(event);
+      if (!this.#awaited.has(key)) awaited.push({ topic: event.topic, sender: event.sender });
       this.#awaited.add(key);
     }
     evictOldest(this.#awaited, awaitedMax);

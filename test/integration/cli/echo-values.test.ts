@@ -171,7 +171,7 @@ test("each sender's messages are read by its own schema", async () => {
   expect(values).toEqual(expect.arrayContaining([{ celsius: 11 }, { kelvin: 11 }]));
 });
 
-test("what a sender with two schemas sends is no value of either", async () => {
+test("what a sender with two schemas sends is read by the one that encoded it", async () => {
   const { sender, peer } = await openSender();
   const [older, newer] = ["celsius", "kelvin"].map((name) => {
     const text = `struct Reading {  # 1 words, 0 pointers\n  ${name} :Int32;  # from bit 0\n}`;
@@ -182,8 +182,8 @@ test("what a sender with two schemas sends is no value of either", async () => {
   const ended = new TestShell().run("echo", newer.name, ...args);
   await transmit(sender, newer, { kelvin: 284 });
   const { stdout, stderr } = await ended;
-  expect(linesOf(stdout)).toMatchObject([{ hex: expect.any(String) }]);
-  expect(stderr).toContain("several schemas for one type");
+  expect(linesOf(stdout)).toMatchObject([{ value: { kelvin: 284 } }]);
+  expect(stderr).not.toContain("printed as bytes");
 });
 
 test("without a schema the bytes are printed, and once for each topic what would help", async () => {

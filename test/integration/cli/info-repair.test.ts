@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { partPath } from "../../../src/tools/record/file/part-names.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { needs } from "../../support/platform.ts";
-import { goldenEvents } from "../../support/record/golden-events.ts";
+import { goldenEvents, goldenEventsAsRead } from "../../support/record/golden-events.ts";
 import { eventsOf, message, temporaryPath, writeChunks } from "../../support/recording-files.ts";
 
 const golden = "test/golden/recording-1.mcap";
@@ -85,7 +85,7 @@ test("info says that a cut file needs repair, and repair makes a complete copy",
     exitCode: 0,
     stderr: `plexo: wrote 5 messages to ${copy}\n`,
   });
-  expect(await eventsOf(copy)).toStrictEqual(goldenEvents);
+  expect(await eventsOf(copy)).toStrictEqual(goldenEventsAsRead);
   expect((await run("repair", copy)).stderr).toContain("needs no repair");
   for (const args of [[], ["-o", path]]) {
     const stderr = expect.stringContaining("--force");

@@ -96,7 +96,9 @@ class Log {
   }
 
   setStatus(sender: string, status: string): void {
-    if (status === "withdrawn") this.#values = this.#values.filter((it) => it.sender !== sender);
+    if (status === "withdrawn" || status === "superseded") {
+      this.#values = this.#values.filter((it) => it.sender !== sender);
+    }
     for (const each of this.#values.filter((it) => it.sender === sender)) {
       each.isStale = status !== "fresh";
       each.hasClosed = status.includes("closed");

@@ -53,3 +53,10 @@ export const goldenEvents: readonly MonitorEvent[] = [
   { ...status, timeMs: startMs + 4_000, key: "B", status: "silent", sinceMs: startMs + 1_000 },
   { ...program, timeMs: startMs + 4_000, status: "silent" },
 ];
+
+/** The same events as a reader reports them: the described sender's messages have its schema. */
+export const goldenEventsAsRead: readonly MonitorEvent[] = goldenEvents.map((event) =>
+  event.kind === "message" && event.topic === topic
+    ? { ...event, schema: { notation: "json-schema", text } }
+    : event,
+);

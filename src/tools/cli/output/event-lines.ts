@@ -48,7 +48,7 @@ export function idOf({ sender = "", sequence }: MessageEvent | StatusEvent): str
     : undefined;
 }
 
-/** Whether a value has ended because another took its place, and not because its sender withdrew it. */
+/** Whether a value has ended after another took its place, which needs no withdrawal by its sender. */
 function isSuperseded(event: StatusEvent): boolean {
   return event.status === "withdrawn" && event.isSuperseded === true;
 }

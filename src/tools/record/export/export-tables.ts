@@ -1,5 +1,6 @@
 /** Exports a recording as spreadsheets: decodes it into a spool, and writes the files. */
 
+import { RecordedSchemas } from "../recorded-schemas.ts";
 import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
 import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
 import { UsageError } from "../../../util/errors.ts";
@@ -50,20 +51,21 @@ async function exportThrough(
   settings: Settings,
 ): Promise<ExportResult> {
   const catalog = new Catalog();
+  const schemas = new RecordedSchemas();
   const scan = new Progress(settings, "scan");
   const first = await staging.create();
   let tabulator = new Tabulator(settings, catalog, new Spool(first));
-  await runPass(source, settings, tabulator, scan, catalog);
+  await runPass(source, settings, tabulator, scan, schemas, catalog);
   await checkDestinations(
     pathsOf([...tabulator.tables.keys()].sort(), settings),
     settings.overwrite,
   );
 
   const decoding = new Progress(settings, "decode", scan.count);
-  if (tabulator.senders.areOutdated) {
+  if (tabulator.senders.areOutdated || schemas.areOutdated) {
     await first.remove();
     tabulator = new Tabulator(settings, catalog, new Spool(await staging.create()));
-    await runPass(source, settings, tabulator, decoding);
+    await runPass(source, settings, tabulator, decoding, new RecordedSchemas(schemas));
   } else {
     decoding.advance(scan.count);
     await decoding.report();

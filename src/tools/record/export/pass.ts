@@ -2,7 +2,7 @@
 
 import { TopicSet } from "../../../core/topic.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
-import { RecordedSchemas } from "../recorded-schemas.ts";
+import type { RecordedSchemas } from "../recorded-schemas.ts";
 import type { Catalog } from "./catalog.ts";
 import type { ExportSource, Settings } from "./options.ts";
 import type { Progress } from "./progress.ts";
@@ -18,6 +18,7 @@ export async function runPass(
   settings: Settings,
   tabulator: Tabulator,
   progress: Progress,
+  schemas: RecordedSchemas,
   catalog?: Catalog,
 ): Promise<void> {
   const take = async (events: readonly (MonitorEvent | Tick)[]): Promise<void> => {
@@ -35,7 +36,7 @@ export async function runPass(
   const waiting: { readonly events: readonly (MonitorEvent | Tick)[]; readonly dueAt: number }[] =
     [];
   let byteCount = 0;
-  for await (const batch of new RecordedSchemas().complete(batchesOf(source, settings))) {
+  for await (const batch of schemas.complete(batchesOf(source, settings))) {
     const events: (MonitorEvent | Tick)[] = [];
     let hasNewSender = false;
     for (const event of batch) {

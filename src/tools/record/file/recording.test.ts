@@ -1,6 +1,9 @@
+import { idOfSchema } from "../../../core/schema-identity.ts";
+import { repairRecording } from "./repair.ts";
+import { csvOf } from "../../../../test/support/exports.ts";
 import { readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
-import { goldenEvents } from "../../../../test/support/record/golden-events.ts";
+import { goldenEvents, goldenEventsAsRead } from "../../../../test/support/record/golden-events.ts";
 import {
   eventsOf,
   message,
@@ -18,8 +21,8 @@ const snapshot = (event, offsetMs) => ({ ...event, timeMs: startMs + offsetMs, r
 test("every kind of event is read back exactly, and selected by time and topic", async () => {
   const path = await temporaryPath();
   await writeChunks(path, goldenEvents);
-  expect(await eventsOf(path)).toStrictEqual(goldenEvents);
-  expect(await eventsOf(path, { toMs: startMs + 2 })).toEqual(goldenEvents.slice(0, 3));
+  expect(await eventsOf(path)).toStrictEqual(goldenEventsAsRead);
+  expect(await eventsOf(path, { toMs: startMs + 2 })).toEqual(goldenEventsAsRead.slice(0, 3));
   const selected = await eventsOf(path, { topics: ["dev.*.Done.>"] });
   expect(selected).toEqual([goldenEvents[0], goldenEvents[5], goldenEvents.at(-1)]);
 });
@@ -27,7 +30,7 @@ test("every kind of event is read back exactly, and selected by time and topic",
 test("fromMs begins with the programs, types, kept values and staleness of that moment", async () => {
   const path = await temporaryPath();
   await writeChunks(path, goldenEvents);
-  const [program, a, type, b] = goldenEvents;
+  const [program, a, type, b] = goldenEventsAsRead;
   const at = (offsetMs, event) => ({ ...event, timeMs: startMs + offsetMs });
   expect(await eventsOf(path, { fromMs: startMs + 50 })).toEqual([
     ...[program, type].map((event) => at(50, event)),
@@ -38,6 +41,39 @@ test("fromMs begins with the programs, types, kept values and staleness of that 
   expect(await eventsOf(path, { fromMs: startMs + 5_000 })).toEqual(
     [program, type, snapshot(b, 0), ...goldenEvents.slice(-2)].map((event) => at(5_000, event)),
   );
+});
+
+test("a kept value keeps its schema and id in a checkpoint, in a repair and without a channel", async () => {
+  const path = await temporaryPath();
+  const [celsius, fahrenheit] = ["°C", "°F"].map((unit) => ({
+    notation: "json-schema",
+    text: JSON.stringify({ type: "number", unit }),
+  }));
+  const references = [
+    { schemaId: idOfSchema(celsius), schema: celsius },
+    { schema: fahrenheit },
+    { schemaId: "0123456789abcdef" },
+  ];
+  // No channel can name a sender with a lone surrogate.
+  const values = ["a1", "\ud800"].flatMap((sender) =>
+    references.map((reference, at) => message(0, { sender, key: `${at}`, ...reference })),
+  );
+  const payload = new Uint8Array(100_000);
+  const filler = Array.from({ length: 200 }, (_, at) => message(1 + at, { topic: "dev.Filler.bytes", payload }));
+  await writeChunks(path, values, filler);
+  await repairRecording(path, `${path}.copy`);
+  const topics = [values[0].topic];
+  expect(await eventsOf(`${path}.copy`, { topics })).toStrictEqual(values);
+  const restored = await eventsOf(path, { fromMs: startMs + 199, topics });
+  expect(restored).toEqual(values.map((each) => snapshot(each, 199)));
+});
+
+test("a recording tells a superseded value from a withdrawn one", async () => {
+  const path = await temporaryPath();
+  const events = [goldenEvents[8], { ...goldenEvents[8], isSuperseded: true }];
+  await writeChunks(path, events);
+  expect(await eventsOf(path)).toStrictEqual(events);
+  expect((await csvOf(await eventsOf(path))).lines.join()).toMatch(/"withdrawn".*"superseded"/);
 });
 
 test("fromMs does not decode the chunks before the last checkpoint", async () => {

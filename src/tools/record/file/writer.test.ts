@@ -3,7 +3,7 @@ import { readdir, readFile, stat, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { McapStreamReader } from "@mcap/core";
 import fc from "fast-check";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import {
   eventsOf,
   message,
@@ -220,7 +220,7 @@ test("a large index leaves no temporary file, and byteCount foresees its size", 
   expect(info).toMatchObject({ isComplete: true, messageCount: 30_000 });
 });
 
-test("protobuf messages that precede their type get the schema of their own sender", async () => {
+test("viewers get the schema of each protobuf message, and after a repair that of its sender", async () => {
   const topic = "dev.brewery.Reading.protobuf";
   const sent = (sender) => message(0, { topic, sender });
   const type = (sender) => ({
@@ -245,22 +245,11 @@ test("protobuf messages that precede their type get the schema of their own send
     return found;
   };
   const path = await temporaryPath();
-  const events = [sent("old"), type("old"), sent("new"), type("new"), sent("late")];
+  const withSchema = (version) => ({ ...sent("both"), schema: type(version).schema });
+  const events = [withSchema("old"), withSchema("new"), sent("late")];
   await writeChunks(path, events, [type("late"), sent("late")]);
   expect((await schemasOf(path)).slice(0, 2)).toEqual(["old", "new"]);
   expect(await eventsOf(path)).toMatchObject([...events, type("late"), sent("late")]);
   await repairRecording(path, `${path}.copy`);
   expect(await schemasOf(`${path}.copy`)).toEqual(["old", "new", "late", "late"]);
-
-  // A type can precede its schema, and the first chunk of a file waits as long as any other.
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-  onTestFinished(() => vi.useRealTimers());
-  for (const first of [[], [{ ...type("slow"), schema: undefined }]]) {
-    const file = await createRecordingFile(path, { overwrite: true });
-    for (const event of [...first, sent("slow")]) await file.write(event);
-    vi.advanceTimersByTime(499);
-    await file.write(type("slow"));
-    await file.close();
-    expect(await schemasOf(path)).toEqual(["slow"]);
-  }
 });

@@ -1,0 +1,206 @@
+/** The monitor and its consumers read each message by its own schema. */
+import { readFile, writeFile } from "node:fs/promises";
+import { openGanglion, Question } from "plexo";
+import { exportTables, openRecording, play, record } from "plexo/record";
+import { idOfSchema, loadDecoder } from "plexo/schemas";
+import { expect, onTestFinished, test } from "vitest";
+import { TestShell } from "../../support/cli/shell.ts";
+import { freePort } from "../../support/free-port.ts";
+import { degreesIn, heat, heatWith } from "../../support/heat.ts";
+import { observe, observerPlexus } from "../../support/monitor/observed.ts";
+import { eventsOf, temporaryPath } from "../../support/recording-files.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { quietPlexus, wire } from "../../support/wired.ts";
+
+const patience = { timeout: 15_000 };
+const [Old, New] = [heatWith({ actual: 2 }), heatWith({ target: 2, actual: 3 })];
+const topic = Old.name;
+
+/** The field `actual` of each message, by the schema on its event. */
+function actualsOf(events) {
+  const messages = events.filter(({ kind }) => kind === "message");
+  return Promise.all(
+    messages.map(async ({ schema, payload }) =>
+      schema ? (await loadDecoder(topic, schema)).toValue(payload).actual : "unreadable",
+    ),
+  );
+}
+
+async function observeSender(senderOptions = {}, observer = observerPlexus()) {
+  const [sender, observed] = [quietPlexus(senderOptions), observe(observer)];
+  await wire(sender, observer);
+  await observed.monitor.ready;
+  return { sender, ...observed };
+}
+
+async function recordSender(send, messageCount, options = {}) {
+  const [sender, logger, path] = [quietPlexus(), observerPlexus(), await temporaryPath()];
+  const recorder = await record(logger, { path, ...options });
+  await wire(sender, logger);
+  await recorder.ready;
+  await send(sender);
+  await expect.poll(() => recorder.status.messageCount, patience).toBe(messageCount);
+  await recorder.close();
+  return path;
+}
+
+function release(commit) {
+  const released = new ReleasedPackage(commit);
+  onTestFinished(() => released.remove());
+  return released;
+}
+
+async function sendBothVersions(sender) {
+  await sender.transmit(Old, heat({ actual: 20 }));
+  await sender.transmit(New, heat({ actual: 21, target: 4 }));
+  await sender.transmit(Old, heat({ actual: 22 }));
+}
+
+test("a burst of two versions, longer than the monitor's queue, is read whole and in order", async () => {
+  const { sender, events, all } = await observeSender();
+  const actuals = Array.from({ length: 3_000 }, (_, index) => index + 1);
+  for (const actual of actuals) await sender.transmit(actual % 2 ? Old : New, heat({ actual }));
+  await expect.poll(() => all("message").length, patience).toBe(actuals.length);
+  const sample = (list) => [...list.slice(0, 4), ...list.slice(-2)];
+  expect(await actualsOf(sample(all("message")))).toEqual(sample(actuals));
+  expect(events.filter(({ kind, schema }) => kind === "message" && !schema)).toEqual([]);
+});
+
+test("a sender that closes at once is read by its schema", async () => {
+  const { sender, events } = await observeSender();
+  await sender.transmit(New, heat({ actual: 21, target: 4 }));
+  await sender.close();
+  await expect.poll(() => actualsOf(events), patience).toEqual([21]);
+});
+
+test("a hidden sender's message has a subscriber's schema only if the ids are equal", async () => {
+  const observer = observerPlexus();
+  const { sender, events } = await observeSender({ visibility: "hidden" }, observer);
+  const subscriber = quietPlexus();
+  subscriber.react(New, () => {});
+  await wire(subscriber, observer);
+  await expect.poll(() => events.some(({ schema }) => schema), patience).toBe(true);
+  await sendBothVersions(sender);
+  await expect.poll(() => actualsOf(events), patience).toEqual(["unreadable", 21, "unreadable"]);
+});
+
+test("a snapshot has the schema of each of its values", async () => {
+  const [sender, observer] = [quietPlexus(), observerPlexus()];
+  for (const unit of ["°C", "°F"]) {
+    await sender.transmit(degreesIn(unit, { keep: "tank" }), { tank: unit, degrees: 1 });
+  }
+  const { all } = observe(observer);
+  await wire(sender, observer);
+  const units = () =>
+    all("message").map(({ key, role, schema }) => `${role} ${key} ${/°./.exec(schema?.text)}`);
+  await expect.poll(units, patience).toEqual(["snapshot °C °C", "snapshot °F °F"]);
+});
+
+test("a message of plexo 0.4 has its sender's only schema, and none once it has two", async () => {
+  const released = release("ef526646");
+  const [plexo, protobuf] = await Promise.all(["index", "codec/protobuf"].map((name) => released.load(name)));
+  const [Older, Newer] = [Old, New].map(({ codec }) => {
+    const schema = protobuf.messageSchema(codec.schema.text);
+    return new plexo.Neuron("Heat", new plexo.Namespace("dev.brewery"), protobuf.protobufCodec(schema));
+  });
+  const [url, observer] = [`pair://127.0.0.1:${await freePort()}`, observerPlexus()];
+  const { events, all, monitor } = observe(observer);
+  observer.infuse(await openGanglion(`${url}?bind`));
+  const sender = new plexo.Plexus({ ganglia: [await plexo.openGanglion(url)] });
+  onTestFinished(() => sender.close());
+  await monitor.ready;
+  await sender.transmit(Older, heat({ actual: 20 }));
+  await expect.poll(() => actualsOf(events), patience).toEqual([20]);
+  await sender.transmit(Newer, heat({ actual: 21, target: 4 }));
+  await expect.poll(() => all("type").at(-1).schema, patience).toBeUndefined();
+  await sender.transmit(Newer, heat({ actual: 22, target: 4 }));
+  await expect.poll(async () => (await actualsOf(events))[2], patience).toBe("unreadable");
+  expect(all("message").map(({ schemaId }) => schemaId)).toEqual([undefined, undefined, undefined]);
+});
+
+test("bytes without an id have the subscribers' schema, and monitor.send gives them an id", async () => {
+  const subscriber = quietPlexus();
+  const mismatches = [];
+  subscriber.react(New, (_, { mismatch }) => void mismatches.push(mismatch !== undefined));
+  const { sender, monitor, events, all } = await observeSender({}, quietPlexus());
+  await wire(subscriber, sender);
+  await expect.poll(() => all("type").some(({ schema }) => schema), patience).toBe(true);
+  await sender.transmitRaw(topic, New.codec.encode(heat({ actual: 21 })));
+  await expect.poll(() => actualsOf(events), patience).toEqual([21]);
+
+  await sender.transmit(Old, heat({ actual: 20 }));
+  await expect.poll(() => actualsOf(events), patience).toEqual([21, 20]);
+  const { payload, schema } = all("message")[1];
+  await monitor.send(topic, payload, { schema });
+  await expect.poll(() => mismatches, patience).toEqual([false, true, true]);
+  expect(all("message")[2]).toMatchObject({ schemaId: idOfSchema(schema), schema });
+});
+
+test("an export and plexo play read two versions of one program, and earlier releases open the file", async () => {
+  const path = await recordSender(sendBothVersions, 3);
+  await exportTables(await openRecording(path), { path: `${path}.csv` });
+  const [headings, ...rows] = (await readFile(`${path}.csv`, "utf8")).trim().split("\r\n");
+  const column = headings.split(",").indexOf('"actual"');
+  expect(rows.map((row) => row.split(",")[column])).toEqual(["20", "21", "22"]);
+
+  const { stdout } = await new TestShell().run("play", path, "--speed", "100");
+  const lines = stdout.trim().split("\n");
+  expect(lines.map((line) => JSON.parse(line).value.actual)).toEqual([20, 21, 22]);
+
+  const readers = await Promise.all(["4bf95755", "ef526646"].map((commit) => release(commit).load("record/index")));
+  const bytes = await readFile(path);
+  // Without its footer, a file is scanned record by record.
+  await writeFile(`${path}.cut`, bytes.subarray(0, -10));
+  for (const each of [path, `${path}.cut`]) {
+    for (const reader of readers) {
+      const { info } = await reader.openRecording(each, { verify: true });
+      expect(info).toMatchObject({ messageCount: 3, lostCount: 0, files: [{ damageCount: 0 }] });
+    }
+    expect(await actualsOf(await eventsOf(each))).toEqual([20, 21, 22]);
+  }
+});
+
+test("a replay gives a typed subscriber the verdict of each recorded value", async () => {
+  const [Celsius, Fahrenheit] = ["°C", "°F"].map((unit) => degreesIn(unit, { keep: "tank" }));
+  const path = await recordSender(async (sender) => {
+    await sender.transmit(Celsius, { tank: "A", degrees: 20 });
+    await sender.transmit(Fahrenheit, { tank: "B", degrees: 68 });
+  }, 2);
+  const recording = await openRecording(path);
+  for (const fromMs of [undefined, recording.info.lastMs + 1]) {
+    const plexus = quietPlexus();
+    const state = plexus.state(Celsius);
+    await state.ready;
+    await play(recording, plexus, { speed: Infinity, fromMs });
+    const statuses = () =>
+      ["A", "B"].map((key) => state.entry(key) && (state.entry(key).stale?.reason ?? "fresh"));
+    await expect.poll(statuses, patience).toEqual(["fresh", "mismatch"]);
+  }
+});
+
+test("play resolves after a subscriber with another version has handled the messages", async () => {
+  const path = await recordSender(sendBothVersions, 3);
+  const [plexus, mismatches] = [quietPlexus(), []];
+  plexus.react(New, (_, { mismatch }) => void mismatches.push(mismatch !== undefined));
+  await play(await openRecording(path), plexus, { speed: Infinity });
+  expect(mismatches).toEqual([true, false, true]);
+});
+
+test("plexo send gives a message the id of the schema that encoded it", async () => {
+  const [url, plexus, ids] = [`pair://127.0.0.1:${await freePort()}`, quietPlexus(), []];
+  plexus.react(New, (_, { schemaId }) => void ids.push(schemaId));
+  await plexus.transmit(New, heat({ actual: 1 }));
+  plexus.infuse(await openGanglion(`${url}?bind`));
+  await new TestShell().run("send", topic, '{"actual":21}', "--via", url);
+  await expect.poll(() => ids, patience).toEqual([expect.any(String), ids[0]]);
+});
+
+test("plexo ask decodes a reply by the schema that it names", async () => {
+  const [url, plexus] = [`pair://127.0.0.1:${await freePort()}`, quietPlexus()];
+  const question = new Question(degreesIn("°C"), New);
+  plexus.answer(question, () => heat({ actual: 21, target: 4 }));
+  plexus.infuse(await openGanglion(`${url}?bind`));
+  const request = [question.asked.name, '{"tank":"A","degrees":1}', "--via", url];
+  const { stdout } = await new TestShell().run("ask", ...request);
+  expect(JSON.parse(stdout)).toEqual({ tank: "A", target: 4, actual: 21 });
+});
