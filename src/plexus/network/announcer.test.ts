@@ -14,6 +14,8 @@ const atRest = {
   awaitedCount: 0,
 };
 
+const sampleOf = (type) => ({ ...type, schemas: type.codec && { neuron: { codec: type.codec } } });
+
 function announcerOf(types, announcesSchemas = true, transports = []) {
   const node = () => {
     return { name: "a", host: "", version: "1", runtime: "node", transports, links: [] };
@@ -21,7 +23,13 @@ function announcerOf(types, announcesSchemas = true, transports = []) {
   const troubles = new TroubleLog((wanted) => {
     return types.some((each) => each.topic === wanted && each.codec?.isSecret === true);
   });
-  const info = { node, types: () => types, withheldFrom: () => [], troubles, announcesSchemas };
+  const info = {
+    node,
+    types: () => types.map(sampleOf),
+    withheldFrom: () => [],
+    troubles,
+    announcesSchemas,
+  };
   const announcer = new Announcer({
     ...info,
     mayBeMissed: () => false,

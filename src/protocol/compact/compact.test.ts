@@ -63,7 +63,8 @@ function read(reader: CompactReader, bytes: Uint8Array): Said {
     place,
     topic: decodeTopic(reader.topic),
     id: labelled ? { originHigh, originLow, sequence, hops } : undefined,
-    fields: reader.fields,
+    // The golden file lists only the fields that a reader understands.
+    fields: reader.fields && { ...reader.fields, unknownFields: undefined },
     payload: hexOf(reader.payload),
   };
 }

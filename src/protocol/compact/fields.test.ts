@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { bytesOf } from "../../../test/support/envelope/vectors.ts";
 import { PeerError } from "../../util/errors.ts";
-import { decodeFields, encodeFields } from "./fields.ts";
+import { decodeFields, encodeFields, schemaIdIn } from "./fields.ts";
 
 test("what is encoded is decoded alike", () => {
   const given = fc.record(
@@ -20,10 +20,20 @@ test("what is encoded is decoded alike", () => {
   );
 });
 
-test("unknown fields, and a traceparent that is too short, are passed over", () => {
-  expect(decodeFields(bytesOf("0a 6301aa 0101bb 0302ff01".replaceAll(" ", "")))).toEqual({
-    sentAtMs: 255,
-  });
+test("unknown fields are passed on, and a traceparent that is too short is dropped", () => {
+  const fields = decodeFields(bytesOf("0a 6301aa 0101bb 0302ff01".replaceAll(" ", "")));
+  expect(fields).toEqual({ sentAtMs: 255, unknownFields: bytesOf("6301aa") });
+  expect(encodeFields(fields)).toEqual(bytesOf("070302ff016301aa"));
+});
+
+test.each([
+  [{}, "0a0b08ff0123456789abcd"],
+  [{ version: 1 }, "0d0901010b08ff0123456789abcd"],
+])("a schema id is field 11, beside %o", (others, hex) => {
+  const fields = { ...others, schemaId: "ff0123456789abcd" };
+  expect(encodeFields(fields)).toEqual(bytesOf(hex));
+  expect(decodeFields(bytesOf(hex))).toMatchObject(fields);
+  expect(schemaIdIn(bytesOf(hex))).toBe(fields.schemaId);
 });
 
 test.each([

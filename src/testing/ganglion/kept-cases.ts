@@ -1,5 +1,6 @@
 /** Cases for kept values (like retained messages), between plexuses that the ganglion connects. */
 import assert from "node:assert/strict";
+import { jsonCodec } from "../../codec/json.ts";
 import { stringCodec } from "../../codec/string.ts";
 import type { Ganglion } from "../../core/ganglion.ts";
 import { Neuron } from "../../core/neuron.ts";
@@ -14,7 +15,36 @@ const Door: Neuron<string> = new Neuron("Door", namespace, stringCodec, {
   keep: (text) => text.split(":")[0] ?? "",
 });
 
+/** One version of a type, with a schema that needs no library. */
+function temperatureIn(unit: string): Neuron<number> {
+  const document = (): Record<string, unknown> => ({ type: "number", unit });
+  const standard = {
+    version: 1,
+    vendor: "plexo",
+    validate: (value: unknown) => ({ value: Number(value) }),
+    jsonSchema: { input: document, output: document },
+  } as const;
+  return new Neuron("Temperature", namespace, jsonCodec({ "~standard": standard }), { keep: true });
+}
+
 export const keptCases: readonly GanglionCase[] = [
+  {
+    name: "a message names its schema, so that a value with another unit is not fresh",
+    needs: ["carriesTalk", "carriesMarks"],
+    async run(world) {
+      const [probe, panel] = [plexusOf(await world.peer()), plexusOf(await world.peer())];
+      const incidents: string[] = [];
+      panel.on("incident", ({ kind }) => void incidents.push(kind));
+      const [Celsius, Fahrenheit] = [temperatureIn("°C"), temperatureIn("°F")];
+      const state = panel.state(Celsius);
+      await state.ready;
+      await probe.transmit(Fahrenheit, 68);
+      await untilChanged(state, () => state.entry() !== undefined);
+      assert.equal(state.entry()?.stale?.reason, "mismatch");
+      assert.ok(incidents.includes("schema-mismatch"));
+      state.close();
+    },
+  },
   {
     name: "a program that starts later has the last value of each key, and follows all changes",
     needs: ["carriesTalk"],

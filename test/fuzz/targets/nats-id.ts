@@ -19,7 +19,7 @@ export const natsId: FuzzTarget = messageTarget<Label>({
     const block = new Uint8Array(idBlockByteCount);
     writeIdBlock(block, 0, id, -1);
     const fromBlock = readIdBlock(block, 0, block.length);
-    if (isDeepStrictEqual(fromBlock, { ...id, topicHash: -1 })) return id;
+    if (isDeepStrictEqual(fromBlock, { ...id, topicHash: -1, schema: undefined })) return id;
     throw new Finding("readers agree", `${JSON.stringify(fromBlock)} in a block`);
   },
   encode: (id) => Uint8Array.from(idTextOf(id), (digit) => digit.charCodeAt(0)),

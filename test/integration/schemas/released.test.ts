@@ -1,0 +1,89 @@
+/** Released programs read messages and stores that have schema ids, also as bridges. */
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { z } from "zod";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import * as current from "../../../src/index.ts";
+import { fileStore } from "../../../src/store/index.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+
+const releases = {
+  "0.1": new ReleasedPackage("6e1bd76"),
+  "0.2": new ReleasedPackage("e1bdc62a"),
+  "0.3": new ReleasedPackage("4bf95755"),
+  "0.4": new ReleasedPackage("ef526646"),
+};
+afterAll(() => {
+  for (const release of Object.values(releases)) release.remove();
+});
+
+async function libraryOf(version, ...more) {
+  const names = ["index", "codec/json", ...more];
+  return Object.assign({}, ...(await Promise.all(names.map((it) => releases[version].load(it)))));
+}
+
+const ours = { ...current, jsonCodec, fileStore };
+
+function temperatureIn(library, unit, options) {
+  const codec = library.jsonCodec(z.object({ degrees: z.number().meta({ unit }) }));
+  return new library.Neuron("Temperature", new library.Namespace("dev"), codec, options);
+}
+
+function plexusOf(library, options) {
+  const plexus = new library.Plexus(options);
+  const incidents = [];
+  plexus.on("incident", ({ kind }) => kind === "connection-lost" || incidents.push(kind));
+  onTestFinished(() => plexus.close());
+  return { library, plexus, incidents };
+}
+
+async function connect(one, other) {
+  const bound = await one.library.openGanglion("pair://127.0.0.1:0?bind");
+  one.plexus.infuse(bound);
+  await bound.opened;
+  other.plexus.infuse(await other.library.openGanglion(`pair://127.0.0.1:${bound.address.port}`));
+}
+
+test.each(Object.keys(releases))("%s reads and bridges messages with ids", async (version) => {
+  const library = await libraryOf(version);
+  const [sender, bridge, panel] = [plexusOf(ours), plexusOf(library), plexusOf(ours)];
+  const got = [];
+  for (const { library: its, plexus } of [bridge, panel]) {
+    plexus.react(temperatureIn(its, "°C"), ({ degrees }) => void got.push(degrees));
+  }
+  await connect(sender, bridge);
+  await connect(bridge, panel);
+  const Celsius = temperatureIn(ours, "°C");
+  await Promise.all([sender.plexus.ready(Celsius), panel.plexus.ready(Celsius)]);
+  await sender.plexus.transmit(Celsius, { degrees: 20 });
+  await expect.poll(() => got).toEqual([20, 20]);
+  expect([...sender.incidents, ...bridge.incidents, ...panel.incidents]).toEqual([]);
+});
+
+describe.each(["0.3", "0.4"])("a store of %s", (version) => {
+  const durable = { keep: true, durable: true };
+
+  /** Starts a program with the store, and returns its value and that value's stale reason. */
+  async function run(library, directory, unit, degrees) {
+    const { plexus, incidents } = plexusOf(library, { store: library.fileStore(directory) });
+    const neuron = temperatureIn(library, unit, durable);
+    if (degrees !== undefined) await plexus.transmit(neuron, { degrees });
+    const state = plexus.state(neuron);
+    await state.ready;
+    const { value, stale } = state.entry();
+    await plexus.close();
+    return [value.degrees, stale?.reason, ...incidents];
+  }
+
+  test("gets ids, still opens in that release, and then shows a changed unit", async () => {
+    const directory = mkdtempSync(join(tmpdir(), "plexo-schemas-"));
+    onTestFinished(() => rmSync(directory, { recursive: true }));
+    const library = await libraryOf(version, "store/index");
+    await run(library, directory, "°F", 50);
+    expect(await run(ours, directory, "°F")).toEqual([50, undefined]);
+    expect(await run(library, directory, "°F")).toEqual([50, undefined]);
+    expect(await run(ours, directory, "°C")).toEqual([50, "mismatch", "schema-mismatch"]);
+  });
+});

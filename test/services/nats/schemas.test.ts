@@ -1,0 +1,97 @@
+/** A stream's bucket has the schemas of its messages, so that they outlive their senders. */
+import { expect, test } from "vitest";
+import { z } from "zod";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { identityOf } from "../../../src/core/schema-identity.ts";
+import { incidentsOf } from "../../support/pairs.ts";
+import { quietPlexus, wire } from "../../support/wired.ts";
+import { join, manage, streamName } from "./brewery.ts";
+import { bucketName } from "./bucket.ts";
+import { startServer } from "./server.ts";
+
+const patience = { timeout: 10_000 };
+
+function temperatureIn(unit, options = {}) {
+  const codec = jsonCodec(z.number().meta({ unit }));
+  return new Neuron("Temperature", new Namespace("dev.brewery"), codec, options);
+}
+
+async function program(server, options = {}, stream = {}, natsOptions = {}) {
+  return quietPlexus({ ganglia: [(await join(server, stream, natsOptions)).ganglion], ...options });
+}
+
+/** Reads the stream from its start in °C. */
+async function readAll(server, natsOptions) {
+  const panel = await program(server, {}, { from: "all" }, natsOptions);
+  const [got, incidents] = [[], incidentsOf(panel)];
+  panel.react(
+    temperatureIn("°C"),
+    (value, { mismatch }) => void got.push([value, mismatch?.change]),
+  );
+  return { got, incidents };
+}
+
+test.each([undefined, "site.north"])(
+  "the schema is stored before the first message, once, with the prefix %s",
+  async (prefix) => {
+    const server = await startServer({ jetstream: true });
+    const [probe, Fahrenheit] = [await program(server, {}, {}, { prefix }), temperatureIn("°F")];
+    for (const degrees of [68, 69]) await probe.transmit(Fahrenheit, degrees, { confirm: true });
+    const { streams } = await manage(server.address);
+    const entry = await streams.getMessage(`KV_${bucketName}`, { seq: 1 });
+    const message = await streams.getMessage(streamName, { seq: 1 });
+    await probe.close();
+    const { id, schema } = identityOf(Fahrenheit.codec);
+    const name = [prefix ?? [], "=schema", Fahrenheit.name, id].flat().join(".");
+    expect([entry.subject, entry.json()]).toEqual([`$KV.${bucketName}.${name}`, schema]);
+    expect(message.header.get("Plexo-Schema")).toBe(id);
+    expect(entry.time.getTime()).toBeLessThanOrEqual(message.time.getTime());
+    expect((await streams.info(`KV_${bucketName}`)).state.last_seq).toBe(1);
+    const { got } = await readAll(server, { prefix });
+    await expect.poll(() => got, patience).toEqual([68, 69].map((each) => [each, "unit"]));
+  },
+);
+
+test("a bridge stores the schema of the messages that it forwards", async () => {
+  const server = await startServer({ jetstream: true });
+  const [probe, bridge] = [quietPlexus(), await program(server)];
+  const Fahrenheit = temperatureIn("°F");
+  await bridge.adapt("dev.brewery.>");
+  await wire(probe, bridge);
+  await probe.ready(Fahrenheit);
+  await probe.transmit(Fahrenheit, 68);
+  await probe.flush();
+  await expect.poll(() => bridge.stats().topics[Fahrenheit.name]?.received).toBe(1);
+  await bridge.flush();
+  await Promise.all([probe.close(), bridge.close()]);
+  const { got } = await readAll(server);
+  await expect.poll(() => got, patience).toEqual([[68, "unit"]]);
+});
+
+test("a program that withholds its schemas stores none, and the reader says so", async () => {
+  const server = await startServer({ jetstream: true });
+  const probe = await program(server, { visibility: "no-schemas" });
+  await probe.transmit(temperatureIn("°F"), 68, { confirm: true });
+  await probe.close();
+  const { got, incidents } = await readAll(server);
+  await expect.poll(() => got, patience).toEqual([[68, undefined]]);
+  expect(incidents.of("schema-unchecked")).toHaveLength(1);
+  const { streams } = await manage(server.address);
+  expect(await streams.names().next()).toEqual([streamName]);
+});
+
+test.each([
+  ["°F", "mismatch"],
+  ["C", "restored"],
+])("a value in %s that only the server has is stale as %s", async (unit, reason) => {
+  const server = await startServer({ jetstream: true });
+  const kept = { keep: true, durable: true };
+  const controller = await program(server);
+  await controller.transmit(temperatureIn(unit, kept), 50);
+  await controller.close();
+  const state = (await program(server)).state(temperatureIn("°C", kept));
+  await state.ready;
+  expect(state.entry()).toMatchObject({ value: 50, isStored: true, stale: { reason } });
+});
