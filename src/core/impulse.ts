@@ -4,6 +4,7 @@
 
 import type { Codec } from "../codec/codec.ts";
 import type { Obstacle } from "../codec/schema.ts";
+import { IdOnlyFields } from "../protocol/schema-id.ts";
 import { wrongArgument } from "../util/checks/arguments.ts";
 import { encoding } from "../util/encoding-context.ts";
 import { CodecError } from "../util/errors.ts";
@@ -116,9 +117,13 @@ export class Impulse<T = unknown> {
     label?: Label,
     metadata?: ArrivalMetadata,
   ): Impulse<T> {
-    return metadata === undefined
-      ? new Impulse(address, source, label, bytes, undefined, 0)
-      : new ImpulseWithMetadata(address, source, label, bytes, metadata);
+    if (metadata !== undefined && !(metadata instanceof IdOnlyFields)) {
+      return new ImpulseWithMetadata(address, source, label, bytes, metadata);
+    }
+    // Most typed messages have nothing but a schema id, and the subclass takes longer to construct.
+    const impulse = new Impulse<T>(address, source, label, bytes, undefined, 0);
+    if (metadata !== undefined) impulse.marks = metadata;
+    return impulse;
   }
 
   get topic(): string {

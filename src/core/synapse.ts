@@ -66,6 +66,7 @@ export class Synapse extends ReceptorSet {
   otherCodecs: Set<Neuron["codec"]> | undefined;
   /** The names of the undeclared members that were reported. */
   #undeclared: Set<unknown> | undefined;
+  #lastSentNeuron: Neuron | undefined;
   /** By the reader's codec, and by the id of the other schema. */
   #checks: WeakMap<object, Map<string, SchemaCheck>> | undefined;
 
@@ -106,8 +107,16 @@ export class Synapse extends ReceptorSet {
       throw cause;
     }
     if (encoding.undeclared !== undefined) this.#reportUndeclared(encoding.undeclared);
+    const { sentNeuron } = impulse;
+    if (sentNeuron !== this.#lastSentNeuron && sentNeuron !== undefined) {
+      this.#lastSentNeuron = sentNeuron;
+      this.neuronSent(sentNeuron);
+    }
     return bytes;
   }
+
+  /** Called when a value is encoded with another neuron than the one before. */
+  protected neuronSent(_neuron: Neuron): void {}
 
   #reportUndeclared(paths: readonly Path[]): void {
     const reported = (this.#undeclared ??= new Set());

@@ -1,7 +1,6 @@
 /** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
 import type { SchemaText } from "../codec/schema.ts";
-import type { Impulse } from "../core/impulse.ts";
 import { unproxiedError } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { identityOf } from "../core/schema-identity.ts";
@@ -43,7 +42,6 @@ export class PlexusSynapse extends Synapse {
   servedSchemas: Map<string, SchemaText> | undefined;
   /** Increases when one of the two changes. */
   schemaRevision = 0;
-  #lastSentNeuron: Neuron | undefined;
   #hasReportedRequest = false;
   #breaker: LoopBreaker<Segment> | undefined;
   readonly #arrivals: ArrivalSample<Segment>;
@@ -63,15 +61,9 @@ export class PlexusSynapse extends Synapse {
     this.othersCount = sequence;
   }
 
-  override encode(impulse: Impulse): Uint8Array {
-    const bytes = super.encode(impulse);
-    const { sentNeuron } = impulse;
-    if (sentNeuron !== undefined && sentNeuron !== this.#lastSentNeuron) {
-      this.#lastSentNeuron = sentNeuron;
-      const { id, schema } = identityOf(sentNeuron.codec);
-      this.noteSent(id, schema);
-    }
-    return bytes;
+  protected override neuronSent({ codec }: Neuron): void {
+    const { id, schema } = identityOf(codec);
+    this.noteSent(id, schema);
   }
 
   /** Notes that a message with this schema is sent, so that the plexus announces it. */

@@ -76,17 +76,12 @@ export function writeIdBlock(
   checkId(id);
   const { originHigh, originLow, sequence, hops } = id;
   const at = offset + digitsAt;
-  target.set(schema === undefined ? template : schemaTemplate, offset);
-  if (schema !== undefined) {
-    writeDigits(target, offset + schemaAt, 8, schema.high);
-    writeDigits(target, offset + schemaAt + 8, 8, schema.low);
-  }
+  target.set(cachedTailOf(topicHash | 0, schema).block, offset);
   writeDigits(target, at, 8, originHigh);
   writeDigits(target, at + 8, 8, originLow);
   writeDigits(target, at + 16, 8, sequence / highUnit);
   writeDigits(target, at + 24, 8, sequence);
   writeDigits(target, at + 32, 2, hops);
-  writeDigits(target, offset + hashAt, hashDigitCount, topicHash);
 }
 
 /** A received id, with the hash of the topic for which it is valid. */
@@ -106,21 +101,10 @@ export function readIdBlock(
   offset: number,
   byteCount: number,
 ): BoundId | undefined {
-  const isBare = byteCount === bareIdBlockByteCount;
-  const hasSchema = byteCount === schemaTemplate.length;
-  if (!isBare && !hasSchema && byteCount !== idBlockByteCount) return undefined;
-  if (offset < 0 || offset + byteCount > source.length) return undefined;
-  const expected = isBare ? bareTemplate : hasSchema ? schemaTemplate : template;
-  const idEnd = digitsAt + digitCount;
-  const fits =
-    hasBytes(source, offset, expected, 0, digitsAt) &&
-    hasDigits(source, offset + digitsAt, digitCount) &&
-    hasBytes(source, offset, expected, idEnd, isBare ? idEnd : hashAt) &&
-    (isBare || hasDigits(source, offset + hashAt, hashDigitCount)) &&
-    (!hasSchema || hasSchemaLine(source, offset)) &&
-    hasBytes(source, offset, expected, byteCount - 4, byteCount);
-  if (!fits) return undefined;
+  const tail = readTail(source, offset, byteCount);
+  if (tail === undefined || !hasBytes(source, offset, tail.view, 0, digitsAt)) return undefined;
   const at = offset + digitsAt;
+  if (!hasDigits(source, at, digitCount)) return undefined;
   const sequenceHigh = readDigits(source, at + 16, 8) >>> 0;
   const sequenceLow = readDigits(source, at + 24, 8) >>> 0;
   const id = {
@@ -128,35 +112,96 @@ export function readIdBlock(
     originLow: readDigits(source, at + 8, 8),
     sequence: sequenceOf(sequenceHigh, sequenceLow),
     hops: readDigits(source, at + 32, 2),
-    topicHash: isBare ? undefined : readDigits(source, offset + hashAt, hashDigitCount),
-    schema: hasSchema ? schemaIdAt(source, offset + schemaAt) : undefined,
+    topicHash: tail.topicHash,
+    schema: tail.schema,
   };
   return isId(id) ? id : undefined;
 }
 
-function hasSchemaLine(source: Uint8Array, offset: number): boolean {
+/** What follows the digits of the id. It is the same in all messages of a type. */
+interface Tail extends Pick<BoundId, "topicHash" | "schema"> {
+  /** A whole block with this tail, and zeros for the id. */
+  readonly block: Uint8Array;
+  readonly view: DataView;
+}
+
+function tailOf(topicHash: number | undefined, schema: IdOnlyFields | undefined): Tail {
+  if (topicHash === undefined)
+    return { topicHash, schema, block: bareTemplate, view: viewOf(bareTemplate) };
+  const block = (schema === undefined ? template : schemaTemplate).slice();
+  writeDigits(block, hashAt, hashDigitCount, topicHash);
+  if (schema !== undefined) {
+    writeDigits(block, schemaAt, 8, schema.high);
+    writeDigits(block, schemaAt + 8, 8, schema.low);
+  }
+  return { topicHash, schema, block, view: viewOf(block) };
+}
+
+/** The recent tails, by the lowest bits of their topic's hash. */
+const tails: (Tail | undefined)[] = Array.from({ length: 1_024 });
+
+function cachedTailOf(topicHash: number, schema: IdOnlyFields | undefined): Tail {
+  const slot = topicHash & (tails.length - 1);
+  const known = tails[slot];
+  if (known?.topicHash === topicHash && known.schema === schema) return known;
+  const tail = tailOf(topicHash, schema);
+  tails[slot] = tail;
+  return tail;
+}
+
+const bareTail = tailOf(undefined, undefined);
+
+/** Undefined unless the block ends as one of the three forms does. */
+function readTail(source: Uint8Array, offset: number, byteCount: number): Tail | undefined {
+  if (offset < 0 || offset + byteCount > source.length) return undefined;
+  const hasSchema = byteCount === schemaTemplate.length;
+  let tail = bareTail;
+  if (hasSchema || byteCount === idBlockByteCount) {
+    const topicHash = readDigits(source, offset + hashAt, hashDigitCount);
+    const known = tails[topicHash & (tails.length - 1)];
+    if (known !== undefined && endsAs(known, source, offset, byteCount)) return known;
+    const at = offset + schemaAt;
+    const schema = hasSchema
+      ? idFieldsOfWords(readDigits(source, at, 8), readDigits(source, at + 8, 8))
+      : undefined;
+    tail = cachedTailOf(topicHash, schema);
+  }
+  // What was not a digit has become one in the tail, and so differs.
+  return endsAs(tail, source, offset, byteCount) ? tail : undefined;
+}
+
+function endsAs(
+  { block, view }: Tail,
+  source: Uint8Array,
+  offset: number,
+  byteCount: number,
+): boolean {
   return (
-    hasBytes(source, offset, schemaTemplate, hashAt + hashDigitCount, schemaAt) &&
-    hasDigits(source, offset + schemaAt, schemaDigitCount)
+    block.length === byteCount && hasBytes(source, offset, view, digitsAt + digitCount, byteCount)
   );
 }
 
-function schemaIdAt(source: Uint8Array, at: number): IdOnlyFields {
-  return idFieldsOfWords(readDigits(source, at, 8), readDigits(source, at + 8, 8));
+function viewOf({ buffer, byteOffset, length }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, length);
 }
 
-/** Whether the block at `offset` equals `expected` from `start` to `end`. */
+/** Many blocks are read from one chunk. */
+let lastSource = { bytes: bareTemplate, view: bareTail.view };
+
+/** Whether the block at `offset` equals `expected` from `start` to `end`, which are at least 4 apart. */
 function hasBytes(
   source: Uint8Array,
   offset: number,
-  expected: Uint8Array,
+  expected: DataView,
   start: number,
   end: number,
 ): boolean {
-  for (let index = start; index < end; index++) {
-    if (source[offset + index] !== expected[index]) return false;
+  if (lastSource.bytes !== source) lastSource = { bytes: source, view: viewOf(source) };
+  const { view } = lastSource;
+  for (let at = start; at < end - 4; at += 4) {
+    if (view.getInt32(offset + at, true) !== expected.getInt32(at, true)) return false;
   }
-  return true;
+  return view.getInt32(offset + end - 4, true) === expected.getInt32(end - 4, true);
 }
 
 function hasDigits(source: Uint8Array, offset: number, count: number): boolean {

@@ -34,6 +34,9 @@ export class IdOnlyFields {
 
 const byLow = new Map<number, IdOnlyFields>();
 const byText = new Map<string, IdOnlyFields>();
+/** Consecutive messages mostly have one schema. */
+let lastSent: IdOnlyFields | undefined;
+let lastReceived: IdOnlyFields | undefined;
 
 /** @param high The first half of the id, as a signed number. */
 export function idFieldsOfWords(high: number, low: number): IdOnlyFields {
@@ -51,7 +54,12 @@ export function idFieldsOfWords(high: number, low: number): IdOnlyFields {
 
 /** @param at The position of the id's eight bytes. */
 export function idFieldsAt(bytes: Uint8Array, at: number): IdOnlyFields {
-  return idFieldsOfWords(wordAt(bytes, at), wordAt(bytes, at + 4));
+  const high = wordAt(bytes, at);
+  const low = wordAt(bytes, at + 4);
+  if (lastReceived?.low !== low || lastReceived.high !== high) {
+    lastReceived = idFieldsOfWords(high, low);
+  }
+  return lastReceived;
 }
 
 /** Undefined unless the fields between these positions are only a schema id. */
@@ -65,9 +73,14 @@ export function onlyIdIn(bytes: Uint8Array, start: number, end: number): IdOnlyF
 
 /** @param schemaId See `isSchemaId`. */
 export function idFieldsOf(schemaId: string): IdOnlyFields {
-  const wordOf = (start: number): number =>
-    Number.parseInt(schemaId.slice(start, start + 8), 16) | 0;
-  return byText.get(schemaId) ?? idFieldsOfWords(wordOf(0), wordOf(8));
+  if (lastSent?.schemaId !== schemaId) {
+    lastSent = byText.get(schemaId) ?? idFieldsOfWords(wordIn(schemaId, 0), wordIn(schemaId, 8));
+  }
+  return lastSent;
+}
+
+function wordIn(schemaId: string, start: number): number {
+  return Number.parseInt(schemaId.slice(start, start + 8), 16) | 0;
 }
 
 export function isSchemaId(text: unknown): text is string {

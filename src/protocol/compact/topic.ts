@@ -6,6 +6,7 @@ import { compactFlags, numberedNameBytesMax, topicNumberMax } from "./form.ts";
 import { varintByteCount, writeVarint } from "./varint.ts";
 
 const originByteCount = 8;
+const shortFieldsMax = 16;
 
 /** Numbers the topics of one sender. All its connections use the same numbers, so they can share frames. */
 export class TopicNumbering {
@@ -79,8 +80,11 @@ export class CompactTopic {
     if (id !== undefined) at = this.#writeId(target, offset, at, id);
     if (fields === undefined) return at;
     bytes[offset] |= compactFlags.fields;
-    target.put(fields, at);
-    return at + fields.length;
+    const { length } = fields;
+    // A schema id is copied faster than `put` is called.
+    if (length > shortFieldsMax) target.put(fields, at);
+    else for (let index = 0; index < length; index++) bytes[at + index] = fields[index] as number;
+    return at + length;
   }
 
   /** @param flagsAt The position of the flags byte, which records the parts that are written. */
