@@ -11,7 +11,7 @@ export function compareSchemas(reader: Schema, writer: Schema): readonly Obstacl
   if (reader.notation !== "json-schema" || writer.notation !== "json-schema") {
     return misreadingsOf(reader, writer);
   }
-  return unique([...refusalsOf(reader.text, writer.text), ...misreadingsOf(reader, writer)]);
+  return unique([...refusalsOf(reader, writer), ...misreadingsOf(reader, writer)]);
 }
 
 /**

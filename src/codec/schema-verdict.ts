@@ -5,7 +5,8 @@ import type { Codec } from "./codec.ts";
 import { misreadingsOf } from "./compare-schemas.ts";
 import type { Obstacle, Schema, SchemaText, SchemaVerdict } from "./schema.ts";
 
-const textLengthMax = 512 * 1024;
+/** No plexus announces a longer text or descriptor set. */
+const textLengthMax = 256 * 1024;
 /** The writer chooses the names and units that an obstacle quotes. */
 const quoteLengthMax = 300;
 

@@ -13,6 +13,8 @@ export interface Schema {
    * that it uses. Each file follows its imports.
    */
   readonly descriptorSet?: Uint8Array | undefined;
+  /** @internal True for a writer that is known to be newer than the reader. */
+  readonly isNewer?: boolean;
   /**
    * Lists the incompatibilities that prevent a reader with this schema from reading every value of
    * the writer's schema. Empty if there are none.

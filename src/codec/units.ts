@@ -65,7 +65,11 @@ const spellings: readonly string[] = [
   "rpm RPM",
   "km/h kph kmh",
   "mi/h mph",
+  "m/s mps",
   "kn knot",
+  "l/s",
+  "l/min lpm",
+  "m3/h",
   "° deg degree",
   "rad radian",
   "% pct percent %RH",
@@ -82,6 +86,9 @@ const spellings: readonly string[] = [
   "GiB gibibyte",
 ];
 
+/** No longer text is a spelling of a known unit. */
+const lengthMax = 40;
+
 /** A change is certain only between known units. A unit that only one version has is no change. */
 export function unitChange(reader: unknown, writer: unknown): readonly Obstacle[] {
   const areTexts = typeof reader === "string" && typeof writer === "string";
@@ -93,12 +100,15 @@ export function unitChange(reader: unknown, writer: unknown): readonly Obstacle[
 
 /** `unknown` if the texts differ, but may still name one unit. */
 function compareUnits(one: string, other: string): "same" | "different" | "unknown" {
+  if (one.length > lengthMax || other.length > lengthMax) return "unknown";
   const [left, right] = [partsOf(one), partsOf(other)];
-  if (left.join("/") === right.join("/")) return "same";
-  if (![...left, ...right].every((part) => symbolOf(part) !== undefined)) return "unknown";
+  const wholes = [left.join("/"), right.join("/")];
+  if (wholes[0] === wholes[1]) return "same";
+  if (wholes.every(symbolOf)) return "different";
+  if (left.length !== right.length || ![...left, ...right].every(symbolOf)) return "unknown";
   // Two changes in a quotient can cancel out, as in g/l and kg/m3.
   const changedCount = left.filter((part, index) => part !== right[index]).length;
-  return left.length === right.length && changedCount === 1 ? "different" : "unknown";
+  return changedCount === 1 ? "different" : "unknown";
 }
 
 /** The parts of a quotient such as `l/min`, each in its first spelling if it is known. */
@@ -108,14 +118,23 @@ function partsOf(unit: string): readonly string[] {
     .replaceAll("º", "°")
     .normalize("NFKC")
     .replace(/[\s_^]/g, "");
-  return (symbolOf(plain) ?? plain).split("/", 4).map((part) => symbolOf(part) ?? part);
+  return (symbolOf(plain) ?? plain).split("/").map((part) => symbolOf(part) ?? part);
 }
 
+/** The first spelling of each unit, by its other spellings and their plurals. */
+let symbols: Map<string, string> | undefined;
+
 function symbolOf(text: string): string | undefined {
-  const word = text.toLowerCase().replace(/(met|lit)re/, "$1er");
-  const isSpelledAs = (spelling: string): boolean =>
-    spelling === text ||
-    (spelling.length > 3 && spelling.toLowerCase() === word) ||
-    (spelling.length > 2 && `${spelling.toLowerCase()}s` === word);
-  return spellings.find((entry) => entry.split(" ").some(isSpelledAs))?.split(" ")[0];
+  symbols ??= new Map(
+    spellings.flatMap((entry) => {
+      const names = entry.split(" ");
+      const plurals = names.flatMap((name) => (name.length > 2 ? `${name}s` : []));
+      return [...names, ...plurals].map((name) => [keyOf(name), names[0] ?? name] as const);
+    }),
+  );
+  return symbols.get(keyOf(text));
+}
+
+function keyOf(spelling: string): string {
+  return spelling.length > 3 ? spelling.toLowerCase().replace(/(met|lit)re/, "$1er") : spelling;
 }

@@ -10,6 +10,7 @@ import { isSameData } from "../json-schema/deep-equal.ts";
 import type { Obstacle } from "../schema.ts";
 import { defaultOf } from "./field-default.ts";
 import type { ElementType, PointerType, StructLayout } from "./layout.ts";
+import { unknownDefault } from "./layout-reader.ts";
 import { collide, type Leaf, leavesOf } from "./leaf-fields.ts";
 import { nameOfType } from "./type-name.ts";
 import { ValueReader } from "./value-reader.ts";
@@ -94,7 +95,12 @@ export class Comparison {
       const reason = `the reader takes ${takes} where the writer has ${comes} (${other.path.join(".")})`;
       return [{ path: pointerOf(path), reason, change: "type" }];
     }
-    if (!isSameData(decodedDefault(field, field), decodedDefault(written, field))) {
+    if (!haveSameDefault(field, written)) {
+      // A number or a Bool is sent as its XOR with the default, so every value changes.
+      if (field.kind !== "pointer") {
+        const reason = "the writer has another default, which changes how each value is encoded";
+        return [{ path: pointerOf(path), reason, change: "type" }];
+      }
       const reason = "the writer has another default, which it does not send";
       return [{ path: pointerOf(path), reason, change: "default" }];
     }
@@ -134,6 +140,15 @@ function nameOfKind(field: Leaf["field"]): string {
 function nameOfPointer(type: PointerType | ElementType): string {
   if (type.kind === "list") return `List(${nameOfPointer(type.of)})`;
   return type.kind === "struct" ? "struct" : nameOfType(type);
+}
+
+/** Of a default that came as text, only its presence can be compared. */
+function haveSameDefault(reader: Leaf["field"], writer: Leaf["field"]): boolean {
+  const defaults = [reader, writer].map((each) =>
+    each.kind === "pointer" ? each.defaults : undefined,
+  );
+  if (defaults.includes(unknownDefault)) return !defaults.includes(undefined);
+  return isSameData(decodedDefault(reader, reader), decodedDefault(writer, reader));
 }
 
 /**

@@ -26,14 +26,24 @@ const nestingMax = 64;
 const structLine = /^struct (\S+) \{ {2}# (\d+) words, (\d+) pointers$/;
 const unionLine = /^union \{ {2}# chosen from bit (\d+)$/;
 const groupLine = /^(\w+) :group \{$/;
-const fieldLine = /^(\w+) :([^;= ]+)(?: = (\S+))?;(?: {2}# (?:(from bit|bit|pointer) (\d+)))?$/;
+const fieldLine =
+  /^(\w+) :([^;= ]+)(?: = (\S+))?;(?: {2}# (from bit|bit|pointer) (\d+)(, with a default)?)?$/;
+
+/** Stands for the default of a pointer, whose value the text does not contain. */
+export const unknownDefault: Uint8Array = new Uint8Array();
 
 /**
  * @returns The layout of the first struct.
- * @throws {Error} if the text is not such a schema, or a pointer in it has a default, whose value the
- *   text does not contain.
+ * @throws {Error} if the text is not such a schema, or a pointer in it has a default.
  */
 export function readLayout(text: string): StructLayout {
+  const [line] = /^.*, with a default\s*$/m.exec(text) ?? [];
+  if (line !== undefined) throw new Error(`it lacks the value of this default: ${line.trim()}`);
+  return readLayoutToCompare(text);
+}
+
+/** As `readLayout`, but pointers may have an `unknownDefault`, so it is of no use for a codec. */
+export function readLayoutToCompare(text: string): StructLayout {
   const lines = text.split("\n").map((line) => line.trim());
   const structs = new Map<string, Draft>();
   for (const line of lines) {
@@ -83,10 +93,15 @@ function readLine(line: string, scopes: Scope[], structs: ReadonlyMap<string, Dr
     scopes.push({ layout: group, memberCount: undefined });
     return;
   }
-  const [, name, type = "", value, section, place] = fieldLine.exec(line) ?? [];
-  if (name === undefined) throw new Error(`this line is not a field, or has a default: ${line}`);
-  const at = Number(place);
-  layout.fields.push({ name, member, ...fieldTypeOf(type, value, section, at, structs) });
+  const [, name, type = "", value, section, place, hasDefault] = fieldLine.exec(line) ?? [];
+  if (name === undefined) throw new Error(`this line is not a field: ${line}`);
+  const fieldType = fieldTypeOf(type, value, section, Number(place), structs);
+  layout.fields.push({
+    name,
+    member,
+    ...fieldType,
+    ...(hasDefault && { defaults: unknownDefault }),
+  });
 }
 
 function fieldTypeOf(

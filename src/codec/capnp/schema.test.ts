@@ -70,8 +70,8 @@ describe("versions of a struct", () => {
       {
         direction: "backward",
         path: "/visits",
-        reason: "the writer has another default, which it does not send",
-        change: "default",
+        reason: "the writer has another default, which changes how each value is encoded",
+        change: "type",
       },
     ]);
   });

@@ -1,12 +1,13 @@
 /** Prints the structs of a codec in Cap'n Proto's schema syntax. */
 
+import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { incomparable } from "../changes.ts";
 import type { Obstacle, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import { defaultOf } from "./field-default.ts";
 import type { ElementType, Field, FieldType, StructLayout } from "./layout.ts";
-import { readLayout } from "./layout-reader.ts";
+import { readLayoutToCompare } from "./layout-reader.ts";
 import { nameOfType } from "./type-name.ts";
 
 /**
@@ -28,11 +29,20 @@ export class CapnpSchema implements Schema {
   obstaclesFrom(writer: Schema): readonly Obstacle[] {
     try {
       // A schema without `root` was received as text from another program.
-      const { root = readLayout(writer.text) } = writer as Partial<CapnpSchema> & Schema;
+      const { root = readLayoutToCompare(writer.text) } = writer as Partial<CapnpSchema> & Schema;
       return new Comparison().structs(this.root, root);
     } catch (cause) {
       return [incomparable(reasonOf(cause))];
     }
+  }
+}
+
+/** A schema for comparisons only. @throws {UsageError} if the text cannot be parsed. */
+export function capnpSchemaIn(text: string): Schema {
+  try {
+    return new CapnpSchema(readLayoutToCompare(text));
+  } catch (cause) {
+    throw new UsageError(`this is not a Cap'n Proto schema: ${reasonOf(cause)}`, { cause });
   }
 }
 

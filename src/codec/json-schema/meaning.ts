@@ -20,6 +20,8 @@ import { isAmong, TooComplex, type Variant, valuesIn, variantsOf } from "./varia
 /** Shared definitions can multiply the paths to one change. */
 const changesMax = 100;
 const depthMax = 200;
+/** How many levels of an array are searched for its unit. */
+const dimensionsMax = 3;
 /** A timestamp or a UUID: the result of a function such as `Date.now`, which differs in each run. */
 const generated = /^(?:\d{4}-\d\d-\d\dT|[\da-f]{8}-[\da-f]{4}-|\d{13}$)/;
 
@@ -199,12 +201,12 @@ function annotationOf({ parts }: Variant, keyword: string): unknown {
 }
 
 /** The unit of an array may stand at the array, or at its elements. */
-function unitOf(variant: Variant, root: Part): unknown {
+function unitOf(variant: Variant, root: Part, depth = 0): unknown {
   const own = annotationOf(variant, "unit");
-  if (own !== undefined || variant.type !== "array") return own;
+  if (own !== undefined || variant.type !== "array" || depth === dimensionsMax) return own;
   const elements = knownVariants(membersOf(variant).get("*") ?? true, root);
   // Elements with several units are compared one by one.
-  const units = new Set(elements.map((each) => annotationOf(each, "unit")));
+  const units = new Set(elements.map((each) => unitOf(each, root, depth + 1)));
   units.delete(undefined);
   return units.size === 1 ? [...units][0] : undefined;
 }

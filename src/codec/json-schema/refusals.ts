@@ -1,23 +1,28 @@
 /** Finds the values of a writer that a reader refuses, by its JSON Schema and the hints in it. */
 import { isObject } from "../../util/checks/is-object.ts";
-import type { Obstacle } from "../schema.ts";
-import { Comparison } from "./compatibility.ts";
+import type { Obstacle, Schema } from "../schema.ts";
+import { jsonSchemaDocument } from "./document.ts";
 import { isLenient } from "./meaning.ts";
-import { type Keywords, type Part, partsIn, without } from "./subschema.ts";
+import { type Keywords, partsIn, without } from "./subschema.ts";
 
 /** A pattern of this length helps nobody who reads a finding. */
 const longPattern = /^the reader has pattern ".{60,}", which/;
 
-export function refusalsOf(readerText: string, writerText: string): readonly Obstacle[] {
-  if (readerText === writerText) return [];
+export function refusalsOf(reader: Schema, writer: Schema): readonly Obstacle[] {
+  if (reader.text === writer.text) return [];
+  let hasFallbacks = false;
   const patterns = new Set<string>();
-  const reader = parseWith(readerText, (part) => {
+  const relaxed = parseWith(reader.text, (part) => {
     if (typeof part["pattern"] === "string") patterns.add(part["pattern"]);
     // An enum with a fallback reads new values too.
-    const hasFallback = isLenient(part) && "default" in part && "type" in part;
-    return hasFallback ? without(part, "enum") : part;
+    if (!isLenient(part) || !("default" in part)) return part;
+    hasFallbacks = true;
+    const anyOf = partsIn(part, "anyOf")?.map((each) =>
+      isObject(each) ? withoutEnum(each) : each,
+    );
+    return { ...withoutEnum(part), ...(anyOf && { anyOf }) };
   });
-  const writer = parseWith(writerText, (part) => {
+  const explicit = parseWith(writer.text, (part) => {
     const { pattern } = part;
     if (typeof pattern !== "string") return part;
     const implied = [...patterns].flatMap((each) =>
@@ -26,14 +31,21 @@ export function refusalsOf(readerText: string, writerText: string): readonly Obs
     if (implied.length === 0) return part;
     return { ...part, allOf: [...(partsIn(part, "allOf") ?? []), ...implied] };
   });
-  return new Comparison(reader, writer).obstacles().map((each) => ({
+  const taken = hasFallbacks ? jsonSchemaDocument(relaxed) : reader;
+  return taken.obstaclesFrom(jsonSchemaDocument(explicit)).map((each) => ({
     ...each,
     reason: each.reason.replace(longPattern, "the reader has a pattern that"),
   }));
 }
 
-function parseWith(text: string, change: (part: Keywords) => Keywords): Part {
-  return JSON.parse(text, (_, value: unknown) => (isObject(value) ? change(value) : value)) as Part;
+function withoutEnum(part: Keywords): Keywords {
+  return "type" in part ? without(part, "enum") : part;
+}
+
+function parseWith(text: string, change: (part: Keywords) => Keywords): object {
+  return JSON.parse(text, (_, value: unknown) =>
+    isObject(value) ? change(value) : value,
+  ) as object;
 }
 
 /** Whether `wide` is `narrow` with further alternatives in one place, so that it matches more. */

@@ -7,6 +7,8 @@ import type { Definition, Field } from "./proto-parser.ts";
 
 type Fields = ReadonlyMap<number, Field>;
 type Numbers = ReadonlyMap<string, number>;
+/** Whether a message of the writer is known to have had the field number that it lacks. */
+export type WasRemoved = (message: string, number: number) => boolean;
 
 /**
  * Which other types each type can read: they have the same form in messages, and no value is lost.
@@ -30,13 +32,15 @@ const otherType = { change: "type" } as const;
 export class Comparison {
   readonly #reader: Definition;
   readonly #writer: Definition;
+  readonly #wasRemoved: WasRemoved;
   readonly #obstacles: Obstacle[] = [];
   readonly #path: string[] = [];
   /** Pairs of messages that have been compared, or are being. */
   readonly #compared = new Set<string>();
   #stepCount = 0;
 
-  constructor(reader: Definition, writer: Definition) {
+  constructor(reader: Definition, writer: Definition, wasRemoved: WasRemoved) {
+    this.#wasRemoved = wasRemoved;
     this.#reader = reader;
     this.#writer = writer;
   }
@@ -73,7 +77,7 @@ export class Comparison {
       const reason = "the reader requires it, the writer may leave it out";
       this.#at(name, () => this.#report(reason, { change: "default" }));
     }
-    this.#removed(readerFields, writerFields);
+    this.#removed(readerFields, writerFields, writer);
     this.#oneofs(readerFields, writerFields);
     const numbersOf = (fields: Fields): Numbers =>
       new Map([...fields].map(([number, { name }]) => [name, number]));
@@ -104,14 +108,14 @@ export class Comparison {
 
   /**
    * A reader cannot tell a missing number from 0, unless the field is optional. A writer with higher
-   * field numbers has removed the field. Any other writer may just be older than the field.
+   * field numbers has removed the field. Without such a sign, it may just be older than the field.
    */
-  #removed(readerFields: Fields, writerFields: Fields): void {
+  #removed(readerFields: Fields, writerFields: Fields, writer: string): void {
     const sent = [...writerFields];
     for (const [number, field] of readerFields) {
       if (writerFields.has(number) || !readsAsZero(field, this.#reader)) continue;
       if (sent.some(([, { name }]) => name === field.name)) continue;
-      if (!sent.some(([other]) => other > number)) continue;
+      if (!sent.some(([other]) => other > number) && !this.#wasRemoved(writer, number)) continue;
       const reason = "the writer does not have it, so the reader gets 0";
       this.#at(field.name, () => this.#report(reason, { isDoubt: true, change: "default" }));
     }

@@ -32,8 +32,8 @@ export interface VersionObstacle extends Obstacle {
  * `refine` in zod or `narrow` in arktype, which no schema shows.
  */
 export function compatible(older: Neuron, newer: Neuron): Compatibility {
-  const backward = [...obstaclesBetween(newer, older), ...keyChanges(newer, older, false)];
-  const forward = [...obstaclesBetween(older, newer), ...keyChanges(older, newer, true)];
+  const backward = [...obstaclesBetween(newer, older, false), ...keyChanges(newer, older, false)];
+  const forward = [...obstaclesBetween(older, newer, true), ...keyChanges(older, newer, true)];
   const obstacles = [
     ...backward.map((each) => ({ ...each, direction: "backward" as const })),
     ...forward.map((each) => ({ ...each, direction: "forward" as const })),
@@ -41,7 +41,11 @@ export function compatible(older: Neuron, newer: Neuron): Compatibility {
   return { backward: backward.length === 0, forward: forward.length === 0, obstacles };
 }
 
-function obstaclesBetween(reader: Neuron, writer: Neuron): readonly Obstacle[] {
+function obstaclesBetween(
+  reader: Neuron,
+  writer: Neuron,
+  isReaderOlder: boolean,
+): readonly Obstacle[] {
   if (reader.name !== writer.name) {
     const reason = `${writer.name} and ${reader.name} are two addresses, so neither gets the other's messages`;
     return [{ path: "", reason }];
@@ -50,7 +54,9 @@ function obstaclesBetween(reader: Neuron, writer: Neuron): readonly Obstacle[] {
   if (readerSchema === undefined || writerSchema === undefined) {
     return [{ path: "", reason: `not both codecs of ${reader.name} have a schema`, isDoubt: true }];
   }
-  return compareSchemas(readerSchema, writerSchema);
+  // Only their order distinguishes a removed last field of Protocol Buffers from an added one.
+  const isNewer = isReaderOlder && writerSchema.notation === "protobuf";
+  return compareSchemas(readerSchema, isNewer ? { ...writerSchema, isNewer } : writerSchema);
 }
 
 /** A new `keep` is harmless. Without the old one, old subscribers to the state get no snapshot. */

@@ -26,6 +26,7 @@ export async function loadSchema(schema: SchemaText): Promise<Schema> {
   const { notation } = schema;
   let loaded: Schema | undefined;
   if (notation === "json-schema") loaded = jsonSchemaOf(schema);
+  else if (notation === "capnp") loaded = await capnpSchemaOf(schema);
   else if (isBinaryNotation(notation)) {
     loaded = (await loadAnnouncedCodec(notation, schema)).codec.schema;
   }
@@ -43,6 +44,12 @@ function withFullComparison(schema: Schema): Schema {
   const obstaclesFrom = (writer: Schema): readonly Obstacle[] => compareSchemas(schema, writer);
   const { typeName, descriptorSet } = schema;
   return { notation, text, ...(descriptorSet && { typeName, descriptorSet }), obstaclesFrom };
+}
+
+/** Unlike a codec, a comparison does not need the defaults of pointers, which the text lacks. */
+async function capnpSchemaOf({ text }: SchemaText): Promise<Schema> {
+  const { capnpSchemaIn } = await import("../../codec/capnp/schema.ts");
+  return capnpSchemaIn(text);
 }
 
 /** Wraps the document as a Standard Schema, so that no validator has to be installed. */
