@@ -51,6 +51,7 @@ const forbidden = [
       "",
       "!tools/cli/",
       "!codec/json-schema/",
+      "!codec/schema-verdict.ts",
       "!core/incident-text.ts",
       "!ganglion/mesh/inspect.ts",
       "!ganglion/open.ts",

@@ -1,7 +1,7 @@
 import { copyFile, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Codec, Namespace, Neuron, Plexus, Question } from "plexo";
+import { type Codec, Namespace, Neuron, Plexus, Question, stringCodec } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { jsonCodec } from "plexo/json";
 import { messageSchema, protobufCodec } from "plexo/protobuf";
@@ -85,7 +85,7 @@ test.each([
     "a unit",
     [reading()],
     [reading({ level: z.number().meta({ unit: "hl" }) })],
-    /\/level: .*hl/,
+    /\/level: .*hl.*\n +a schema mismatch/,
     noOrder,
   ],
   [
@@ -142,6 +142,20 @@ test.each([
     "update subscribers first",
   ],
   ["a renumbering", [proto("double level = 1;")], [proto("double level = 2;")], /level/, noOrder],
+  [
+    "a field that moves into an object",
+    [reading()],
+    [reading({ note: undefined, more: z.object({ note: z.string() }).optional() })],
+    /note .* more\.note instead: probably moved\n +a doubtful change/,
+    noOrder,
+  ],
+  [
+    "a removed number, which old subscribers read as 0",
+    [proto("string tank = 1;\ndouble celsius = 2;")],
+    [proto("string tank = 1;")],
+    /\/celsius: .* the old version gets 0/,
+    "update subscribers first",
+  ],
   ["a removed schema", [reading()], [neuron(jsonCodec(), "tank")], /schema was removed/, noOrder],
   [
     "a request",
@@ -181,7 +195,7 @@ test.each([
   expect((await check(newer, "--update")).exitCode).toBe(1);
   expect(await readFile(lock, "utf8")).toBe(before);
 
-  await record(newer, ...stdout.slice(stdout.indexOf("--accept")).trim().split(" "));
+  await record(newer, ...stdout.slice(stdout.lastIndexOf("--accept")).trim().split(" "));
   expect((await check(newer, "--frozen")).exitCode).toBe(0);
   expect(await readFile(lock, "utf8")).toContain('"isRetired": true');
 });
@@ -194,6 +208,17 @@ test.each([
     reading({ target: fields.target.meta({ unit: "°C", label: "Target" }) }),
   ],
   ["a description", reading(), reading({ tank: z.string().describe("its name") })],
+  [
+    "a new value of an enum with a fallback",
+    reading({ phase: z.enum(["idle", "other"]).catch("other") }),
+    reading({ phase: z.enum(["idle", "other", "cooling"]).catch("other") }),
+  ],
+  [
+    "a new value of an enum that falls back to null",
+    reading({ phase: z.enum(["idle", "hot"]).nullable().catch(null) }),
+    reading({ phase: z.enum(["idle", "hot", "cooling"]).nullable().catch(null) }),
+  ],
+  ["another spelling of a unit", reading(), reading({ level: z.number().meta({ unit: "L" }) })],
   ["a first schema", neuron(jsonCodec(), "tank"), reading()],
   ["a first keep", reading({}, false), reading()],
   ["a Protobuf field", proto("double level = 1;"), proto("double level = 1;\nstring tank = 2;")],
@@ -247,10 +272,38 @@ test.each([
   },
 );
 
-test("says that Avro subscribers need a compatible version too", async () => {
+test("passes a new Avro field with a default, and says what earlier releases need", async () => {
   await record([avro()]);
-  const { stdout } = await check([avro({ name: "room", type: "string", default: "" })]);
-  expect(stdout).toContain("option writers");
+  expect(await check([avro({ name: "room", type: "string", default: "" })])).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringMatching(/plexo 0.4 or earlier .* option writers/),
+  });
+});
+
+test("--need with --update records the order for the affected versions only", async () => {
+  const [wider, door] = [
+    reading({ room: fields.room.optional() }),
+    (shape) => neuron(json(shape), true, "Door"),
+  ];
+  await record([reading(), Door]);
+  await record([wider, Door], "--need", "backward");
+  expect(await check([wider, Door], "--frozen")).toMatchObject({
+    exitCode: 0,
+    stdout: "No breaking changes in 2 topics\n",
+  });
+  expect((await check([wider, door({ isOpen: z.boolean().optional() })])).exitCode).toBe(1);
+  const { stdout } = await check([reading({ room: fields.room.optional(), ...required }), Door]);
+  expect(stdout).toContain("affects version 2, version 1\n");
+});
+
+test("a pattern with further alternatives needs subscribers first, and is not printed", async () => {
+  await record([reading({ at: z.iso.datetime() })]);
+  const newer = [reading({ at: z.iso.datetime({ offset: true }) })];
+  expect((await check(newer, "--need", "forward")).exitCode).toBe(1);
+  const { exitCode, stdout } = await check(newer, "--need", "backward");
+  expect(stdout).toContain("/at: in doubt, the old version has a pattern that does not bind");
+  expect(stdout).toContain("→ update subscribers first");
+  expect(exitCode).toBe(0);
 });
 
 test("--need backward passes a union that reads the old shape", async () => {
@@ -283,12 +336,16 @@ test("--accept of one topic records nothing while another breaks", async () => {
   expect(await readFile(lock, "utf8")).toBe(before);
 });
 
-test("lists a type without a schema as unchecked", async () => {
-  await record([plain()]);
-  expect(await check([plain()])).toMatchObject({
-    exitCode: 0,
-    stdout: expect.stringContaining("dev.brewery.Plain.json is unchecked"),
-  });
+test("lists a type without a schema as unchecked, and --frozen fails until that is accepted", async () => {
+  const types = [plain(), Door, neuron(stringCodec, undefined, "Text")];
+  await record(types);
+  const { exitCode, stdout } = await check(types);
+  expect(stdout).toMatch(/dev.brewery.Plain.json is unchecked.*\n.*toStandardJsonSchema/);
+  expect(stdout).toContain("No breaking changes in 2 topics, but 1 topic could not be checked");
+  expect(exitCode).toBe(0);
+  expect((await check(types, "--frozen")).exitCode).toBe(1);
+  await record(types, "--accept", plain().name);
+  expect((await check(types, "--frozen")).exitCode).toBe(0);
 });
 
 test.each([
@@ -329,7 +386,10 @@ describe("the lock file", () => {
   test("of format 1 opens, also with CRLF and a BOM, and is rewritten only for a change", async () => {
     const text = `\uFEFF${(await readFile(golden, "utf8")).replaceAll("\n", "\r\n")}`;
     await writeFile(lock, text);
-    expect((await check(types, "--frozen")).exitCode).toBe(0);
+    expect(await check(types)).toMatchObject({
+      exitCode: 0,
+      stdout: expect.not.stringContaining("not recorded"),
+    });
     await record(types);
     expect(await readFile(lock, "utf8")).toBe(text);
     await copyFile(golden, lock);

@@ -1,6 +1,7 @@
 /** Checks what happens to the messages that reach a reactant or a request handler. */
 
 import type { Obstacle } from "../../../codec/schema.ts";
+import { verdictOf } from "../../../codec/schema-verdict.ts";
 import type { Trouble, TypeListener } from "../network.ts";
 import type { Finding, Obstacles } from "./finding.ts";
 import { isReplying, responderFindings } from "./request-findings.ts";
@@ -110,9 +111,7 @@ function schemaFinding(
 ): Omit<Finding, "state"> | undefined {
   if (what !== "undecodable" || reader === undefined) return undefined;
   for (const { node: sender, schema: writer } of snapshot.senders) {
-    const obstacle =
-      writer &&
-      obstaclesBetween(reader, writer).find(({ isDoubt, change }) => !isDoubt && change !== "unit");
+    const obstacle = writer && refusalAmong(obstaclesBetween(reader, writer));
     if (obstacle === undefined) continue;
     const [from, to] = [snapshot.name(sender), snapshot.name(node)];
     const place = obstacle.path === "" ? "" : ` at ${obstacle.path}`;
@@ -126,23 +125,30 @@ function schemaFinding(
   return undefined;
 }
 
-/** A value of another unit or with a renamed field arrives without any error. */
+/** The likeliest reason for a refused message. A neuron may refuse every mismatch. */
+function refusalAmong(obstacles: readonly Obstacle[]): Obstacle | undefined {
+  const verdict = verdictOf(obstacles);
+  if (verdict.kind === "mismatch") return verdict.obstacle;
+  const refusals = obstacles.filter(({ change }) => change === undefined);
+  return refusals.find(({ isDoubt }) => !isDoubt) ?? refusals[0];
+}
+
+/** Gives the verdict of a typed subscriber on values that arrive without any error. */
 function meaningFindings(
   { node, schema: reader }: TypeListener,
   snapshot: TopicSnapshot,
   obstaclesBetween: Obstacles,
 ): readonly Finding[] {
   return snapshot.senders.flatMap(({ node: sender, schema: writer }) => {
-    const changes =
-      reader && writer ? obstaclesBetween(reader, writer).filter(({ change }) => change) : [];
-    const obstacle = changes.find(({ change }) => change === "unit") ?? changes[0];
-    if (obstacle === undefined) return [];
+    const verdict = verdictOf(reader && writer ? obstaclesBetween(reader, writer) : []);
+    if (verdict.kind === "compatible") return [];
+    const { obstacle } = verdict;
     const [from, to] = [snapshot.name(sender), snapshot.name(node)];
-    const isUnit = obstacle.change === "unit";
+    const isCertain = verdict.kind === "mismatch";
     return {
       cause: "schema",
-      state: isUnit ? "wrong" : "note",
-      text: `${to} ${isUnit ? "misreads" : "may misread"} what ${from} sends${obstacle.path && ` at ${obstacle.path}`}`,
+      state: isCertain ? "wrong" : "note",
+      text: `${to} ${isCertain ? "misreads" : "may misread"} what ${from} sends${obstacle.path && ` at ${obstacle.path}`}`,
       evidence: withNames(obstacle, from, to),
       remedy: "give both programs the same version of the type",
     };

@@ -1,5 +1,6 @@
 /** `plexo check`: compares exported types with their recorded versions, and with running programs. */
 import { StoreError, TransportError, UsageError } from "plexo";
+import { verdictOf } from "../../../../codec/schema-verdict.ts";
 import { withNetworkView } from "../../connect/network-view.ts";
 import { type Entry, formatFindings } from "../../output/findings.ts";
 import { LineOutput } from "../../output/line-output.ts";
@@ -34,7 +35,9 @@ export async function check(
   const current = await definitionsIn(modules);
   const lock = (await readLock(path)) ?? (update || via ? [] : undefined);
   if (lock === undefined) throw new StoreError(`${path} does not exist; create it with --update`);
-  const unknown = accept.find((topic) => !lock.some((each) => each.topic === topic));
+  const unknown = accept.find(
+    (topic) => !current.has(topic) && !lock.some((each) => each.topic === topic),
+  );
   if (unknown !== undefined) throw new UsageError(`--accept: ${path} has no topic ${unknown}`);
 
   const active = lock.filter(({ isRetired }) => !isRetired);
@@ -42,10 +45,20 @@ export async function check(
   for (const each of active) {
     const newer = current.get(each.topic);
     if (newer !== undefined && isSame(each, newer)) continue;
-    byVersion.set(each, await changesBetween(each, newer, `version ${each.version}`));
+    const found = await changesBetween(each, newer, `version ${each.version}`);
+    byVersion.set(
+      each,
+      found.filter(({ direction }) => direction === (each.need ?? direction)),
+    );
   }
   const changes = [...byVersion.values()].flat();
-  const entries = [...current.values()].flatMap(uncheckedIn);
+  const unchecked = [...current.values()].filter((each) => partsWithoutSchema(each).length > 0);
+  const entries = unchecked.flatMap((each) => {
+    const isAccepted =
+      accept.includes(each.topic) ||
+      active.some((old) => old.topic === each.topic && old.isUnchecked && isSame(old, each));
+    return uncheckedIn(each, isAccepted, frozen === true);
+  });
   if (via !== undefined) {
     await withNetworkView({ via, quiet: false }, shell, async (network, places) => {
       const topics = [...new Set([...current.keys(), ...active.map(({ topic }) => topic)])];
@@ -75,7 +88,7 @@ export async function check(
     entries.push({
       state: refused.has(topic) && alike.some(isBreaking) ? "wrong" : "note",
       text,
-      evidence: `affects ${[...new Set(alike.map(({ against }) => against))].join(", ")}`,
+      evidence: `${verdictTextOf(alike)}affects ${[...new Set(alike.map(({ against }) => against))].join(", ")}`,
       remedy: first
         ? `update ${first} first${need === "both" ? `; --need ${alike[0].direction === "forward" ? "backward" : "forward"} allows that` : ""}`
         : "no order is safe: update all its programs together",
@@ -84,20 +97,30 @@ export async function check(
 
   const added = [...current.values()]
     .filter((each) => !active.some((old) => old.topic === each.topic && isSame(old, each)))
-    .map(({ topic, ...rest }) => {
+    .map(({ topic, ...rest }): Recorded => {
       const versions = lock.filter((old) => old.topic === topic).map(({ version }) => version);
       return { topic, version: Math.max(0, ...versions) + 1, ...rest };
     });
   for (const { topic, version, schema } of added) {
-    const text = `${topic}: each Avro subscriber needs the other versions in its option writers`;
+    const text = `${topic}: subscribers with plexo 0.4 or earlier read another Avro version only if their option writers lists it`;
     if (version > 1 && schema?.notation === "avro") entries.push({ state: "note", text });
   }
   const retired = active.filter(
     (each) => accept.includes(each.topic) && byVersion.get(each)?.some(isBreaking),
   );
   if (update && refused.size === 0) {
-    const kept = lock.map((each) => (retired.includes(each) ? { ...each, isRetired: true } : each));
-    if (added.length + retired.length > 0) await writeLock(path, [...kept, ...added]);
+    const decided = [...lock, ...added].map((each): Recorded => {
+      if (retired.includes(each)) return { ...each, isRetired: true };
+      // What remains are changes that `need` allows.
+      if (need !== "both" && byVersion.get(each)?.length) {
+        return each.need === undefined ? { ...each, need } : { ...each, isRetired: true };
+      }
+      const isAccepted =
+        accept.includes(each.topic) &&
+        unchecked.some((one) => one.topic === each.topic && isSame(one, each));
+      return isAccepted && !each.isUnchecked ? { ...each, isUnchecked: true } : each;
+    });
+    if (decided.some((each) => !lock.includes(each))) await writeLock(path, decided);
     for (const each of [...retired, ...added]) {
       const text = `${each.topic}: version ${each.version} is ${retired.includes(each) ? "retired" : "recorded"}`;
       entries.push({ state: "ok", text });
@@ -117,21 +140,47 @@ export async function check(
     ? ""
     : `; to record them, use --update --accept ${[...refused, ...accept].join(" ")}`;
   const isFailed = entries.some(({ state }) => state === "wrong");
+  const reservations = [
+    ...(unchecked.length > 0 ? [`${count(unchecked.length)} could not be checked`] : []),
+    ...(frozen && added.length > 0 ? ["some versions are not recorded"] : []),
+  ];
+  const but = reservations.length > 0 ? `, but ${reservations.join(", and ")}` : "";
   void output.write(
     refused.size > 0
       ? `Breaking changes in ${count(refused.size)}${remedy}`
-      : `No ${retired.length > 0 ? "other " : ""}breaking changes in ${count(current.size)}${isFailed ? ", but some versions are not recorded" : ""}`,
+      : `No ${retired.length > 0 ? "other " : ""}breaking changes in ${count(current.size - unchecked.length)}${but}`,
   );
   await output.finish();
   return isFailed ? exitCodes.failed : exitCodes.done;
 }
 
-function uncheckedIn({ topic, schema, failure }: Definition): Entry[] {
-  const parts = [
-    ...(schema ? [] : [topic]),
-    ...(failure && !failure.schema ? [`the failure of ${topic}`] : []),
+/** Text and bytes have no structure that could change. */
+function partsWithoutSchema({ topic, schema, failure }: Definition): readonly string[] {
+  const needsSchema = (codec = ""): boolean => !/^(?:string|bytes)(?:_|$)/.test(codec);
+  return [
+    ...(!schema && needsSchema(topic.split(".").at(-1)) ? [topic] : []),
+    ...(failure && !failure.schema && needsSchema(failure.codec)
+      ? [`the failure of ${topic}`]
+      : []),
   ];
-  return parts.map((part) => ({ state: "unseen", text: `${part} is unchecked: it has no schema` }));
+}
+
+function uncheckedIn(definition: Definition, isAccepted: boolean, isFrozen: boolean): Entry[] {
+  const remedy =
+    "give its codec a zod or arktype schema, or wrap a valibot schema in toStandardJsonSchema " +
+    `of @valibot/to-json-schema; or allow it with --update --accept ${definition.topic}`;
+  return partsWithoutSchema(definition).map((part) => ({
+    state: isFrozen && !isAccepted ? "wrong" : "unseen",
+    text: `${part} is unchecked: its codec exports no schema`,
+    ...(!isAccepted && { remedy }),
+  }));
+}
+
+/** Names the verdict of typed subscribers on these changes. They compare no keys. */
+function verdictTextOf(changes: readonly Change[]): string {
+  const { kind } = verdictOf(changes.filter(({ change }) => change !== "key"));
+  if (kind === "compatible") return "";
+  return kind === "mismatch" ? "a schema mismatch; " : "a doubtful change; ";
 }
 
 /** Merges the changes that differ only in direction, version or program. */

@@ -15,8 +15,11 @@ export function addCheck(program: Command, shell: Shell, finish: (code: number) 
     .description("Compare exported types with all their versions in a lock file.")
     .addArgument(new PathArgument("<module...>", "exports neurons and questions; it is executed"))
     .addOption(new Option("--update", "record the current versions").conflicts(["via", "frozen"]))
-    .option("--accept <topic...>", "with --update: record breaking changes of these topics")
-    .option("--frozen", "also fail if a compatible version is not recorded")
+    .option(
+      "--accept <topic...>",
+      "with --update: allow these topics to break, or to have no schema",
+    )
+    .option("--frozen", "also fail if a version is not recorded, or has no schema")
     .option("--lock <file>", "the lock file", "plexo.lock.json")
     .addOption(needOption())
     .addOption(via)
@@ -30,7 +33,8 @@ export function addCheck(program: Command, shell: Shell, finish: (code: number) 
 const help = `
 Commit the lock file. check exits with 1 if a change breaks a recorded version,
 and prints the order of deployment. --need backward allows changes for which you
-update subscribers first, and --need forward those for publishers first.
+update subscribers first, and --need forward those for publishers first. With
+--update, the lock file records that choice for the topics that it affects.
 --accept retires the versions that a change breaks: they stay in the file, but
 are not compared again.
 

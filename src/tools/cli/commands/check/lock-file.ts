@@ -13,6 +13,10 @@ export interface Recorded extends Definition {
   readonly version: number;
   /** True if an accepted change has broken this version, so that it is not compared. */
   readonly isRetired?: boolean;
+  /** The only direction that is still compared, because `--need` has allowed a break of the other. */
+  readonly need?: "backward" | "forward";
+  /** True if `--accept` has allowed this version to have no schema. */
+  readonly isUnchecked?: boolean;
 }
 
 /** @returns Undefined if there is no such file. @throws {StoreError} (rejects) */
@@ -49,10 +53,13 @@ const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every
 function isRecorded(entry: unknown): boolean {
   if (!isObject(entry)) return false;
   const { topic, version, isRetired = false, schema, keep = true, reply = "", failure } = entry;
+  const { need = "backward", isUnchecked = false } = entry;
   return (
     /^[^.]+(?:\.[^.]+){2,}$/.test(typeof topic === "string" ? topic : "") &&
     Number.isSafeInteger(version) &&
     typeof isRetired === "boolean" &&
+    (need === "backward" || need === "forward") &&
+    typeof isUnchecked === "boolean" &&
     isSchema(schema) &&
     isText(reply) &&
     (keep === true || isTexts(keep)) &&
