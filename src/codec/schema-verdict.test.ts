@@ -12,7 +12,7 @@ import { jsonCodec } from "./json.ts";
 import { messageSchema, protobufCodec } from "./protobuf.ts";
 import { judgeSchema } from "./schema-verdict.ts";
 
-const textOf = ({ schema: { notation, text } }: any) => ({ notation, text });
+const textOf = ({ schema: { notation, text } }) => ({ notation, text });
 const kindOf = (reader, writer) => judgeSchema(reader, textOf(writer)).kind;
 const times = <T>(count: number, make: (index: number) => T): T[] =>
   Array.from({ length: count }, (_, index) => make(index));
@@ -20,7 +20,8 @@ const times = <T>(count: number, make: (index: number) => T): T[] =>
 test.each(meetings.map((each) => [each.title, each]))("%s", (_, { reader, writer, outcome }) => {
   const [codec, other] = [reader.codec(), writer.codec()];
   const verdict = judgeSchema(codec, textOf(other));
-  const read = () => (verdict.decode ?? codec.decode)(other.encode(writer.value));
+  const bytes = other.encode(writer.value);
+  const read = () => (verdict.decode ? verdict.decode(bytes) : codec.decode(bytes));
   if (outcome.kind === "mismatch" || outcome.kind === "doubtful") {
     expect(verdict).toMatchObject({ kind: outcome.kind, obstacle: { path: outcome.path } });
     return;
@@ -258,8 +259,8 @@ describe("a hostile schema", () => {
 
   test("cannot make a finding long", () => {
     const writer = jsonCodec(z.number().meta({ unit: "x".repeat(50_000) }));
-    const verdict: any = judgeSchema(jsonCodec(z.number().meta({ unit: "l" })), textOf(writer));
-    expect(verdict.obstacle.reason.length).toBeLessThan(400);
+    const verdict = judgeSchema(jsonCodec(z.number().meta({ unit: "l" })), textOf(writer));
+    expect(verdict).toMatchObject({ obstacle: { reason: expect.stringMatching(/^.{1,400}$/) } });
   });
 
   test("in Avro does not get its nested defaults expanded", () => {

@@ -37,8 +37,8 @@ const refused: Outcome = { kind: "refused" };
 const mismatch = (path: string): Outcome => ({ kind: "mismatch", path });
 const doubtful = (path: string): Outcome => ({ kind: "doubtful", path });
 
-function version(codec: () => Codec<never> | Codec<unknown>, fields: object): Version {
-  return { codec: codec as Version["codec"], value: { tank: "A", ...fields } };
+function version(codec: Version["codec"], fields: object): Version {
+  return { codec, value: { tank: "A", ...fields } };
 }
 
 const withTank = (shape: z.ZodRawShape) => z.object({ tank: z.string(), ...shape });

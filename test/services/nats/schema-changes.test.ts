@@ -28,6 +28,8 @@ vi.setConfig({ hookTimeout: 60_000 });
 const patiently = { timeout: 15_000 };
 const cases = meetings.map((each) => [each.title, each] as const);
 
+type Options = NeuronOptions<{ tank: string }>;
+
 let folder: string;
 let server: NatsServer;
 beforeAll(async () => {
@@ -36,7 +38,7 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all([server[Symbol.asyncDispose](), rm(folder, { recursive: true })]));
 
-function neuronOf(meeting: Meeting, { codec }: Version, options?: NeuronOptions<any>): Neuron<any> {
+function neuronOf(meeting: Meeting, { codec }: Version, options?: Options): Neuron {
   return new Neuron(meeting.typeName, new Namespace(`dev.${meeting.direction}`), codec(), options);
 }
 
@@ -94,8 +96,8 @@ const batches: readonly Batch[] = meetings.flatMap((_, at) =>
 );
 
 /** Runs the meetings, and then has a test for each. */
-function describeMeetings(title: string, run: (batch: Batch) => Promise<Observations>): void {
-  describe(title, () => {
+function describeMeetings(way: string, run: (batch: Batch) => Promise<Observations>): void {
+  describe(`in ${way}`, () => {
     const observations = new Map<Meeting, Observation>();
     beforeAll(async () => {
       for (const batch of batches) {
@@ -126,11 +128,7 @@ function describeMeetings(title: string, run: (batch: Batch) => Promise<Observat
   });
 }
 
-async function transmitAll(
-  { plexus }: Program,
-  batch: Batch,
-  options?: NeuronOptions<any>,
-): Promise<void> {
+async function transmitAll({ plexus }: Program, batch: Batch, options?: Options): Promise<void> {
   const send = async (meeting: Meeting): Promise<void> => {
     const neuron = neuronOf(meeting, meeting.writer, options);
     if (options === undefined) await plexus.ready(neuron);
@@ -166,11 +164,7 @@ function reactToAll(reader: Program, batch: Batch): () => Promise<Observations> 
 }
 
 /** Subscribes to each state. @returns A function that waits for the observations. */
-function followAll(
-  reader: Program,
-  batch: Batch,
-  options: NeuronOptions<any>,
-): () => Promise<Observations> {
+function followAll(reader: Program, batch: Batch, options: Options): () => Promise<Observations> {
   const states = new Map(
     batch.map((each) => [each, reader.plexus.state(neuronOf(each, each.reader, options))]),
   );
@@ -216,6 +210,11 @@ describeMeetings("a late state", async (batch) => {
   return await followAll(reader, batch, kept)();
 });
 
+/** A timeout would be no report. */
+function expectFailure(error: unknown): undefined {
+  expect(error).toMatchObject({ code: "PLEXO_ANSWER" });
+}
+
 const textOf = ({ typeName, direction }: Meeting): Neuron<string> =>
   new Neuron(`${typeName}Text`, new Namespace(`dev.${direction}`), stringCodec);
 
@@ -234,7 +233,7 @@ describeMeetings("a request", async (batch) => {
     });
     const reply = await writer.plexus
       .ask(questionOf(meeting.writer), meeting.writer.value, { timeoutMs: patiently.timeout })
-      .catch((error) => void expect(error.code).toBe("PLEXO_ANSWER"));
+      .catch(expectFailure);
     expect(reply).toBe(value && "done");
     return [meeting, { value, incidents: reader.incidentsOf(meeting) }];
   };
@@ -251,7 +250,7 @@ describeMeetings("a reply", async (batch) => {
     writer.plexus.answer(questionOf(meeting.writer), () => meeting.writer.value);
     const value = await reader.plexus
       .ask(questionOf(meeting.reader), "A", { timeoutMs: patiently.timeout })
-      .catch((error) => void expect(error.code).toBe("PLEXO_ANSWER"));
+      .catch(expectFailure);
     return [meeting, { value, incidents: reader.incidentsOf(meeting) }];
   };
   return new Map(await Promise.all(batch.map(meet)));
@@ -338,7 +337,7 @@ describe("plexo why", () => {
         const { senders = [], listeners = [] } = network.type(topicOf(each)) ?? {};
         return !senders[0]?.schema || !listeners[0]?.schema;
       });
-    await vi.waitFor(() => expect(undescribed()).toHaveLength(0), patiently);
+    await vi.waitUntil(() => undescribed().length === 0, patiently);
     for (const { schema } of network.types.flatMap((each) => [
       ...each.senders,
       ...each.listeners,
