@@ -82,7 +82,11 @@ test("a program that restarts continues its line, however often, and a second co
   const run = (index, isClosed) => {
     const [ms, sender] = [60_000 * index, `run ${index}`];
     program(ms, sender, "cron", "joined");
-    send(ms, { degrees: index, tank: index % 2 === 0 ? "A" : "B" }, { sender, schema: schemaIn("°C") });
+    send(
+      ms,
+      { degrees: index, tank: index % 2 === 0 ? "A" : "B" },
+      { sender, schema: schemaIn("°C") },
+    );
     describe(ms + 1, { sender, schema: schemaIn("°C") });
     if (isClosed) program(ms + 2, sender, "cron", "closed");
   };

@@ -194,17 +194,20 @@ test.each([
     () => compressedCodec(jsonCodec(), "gzip", { thresholdBytes: 0 }),
     { level: 7, pad: " ".repeat(900) },
   ],
-])("a %s message that precedes the loading of its codec is decoded later", async (_, codecOf, value) => {
-  const { history, queries, send, status } = openHistory();
-  const codec = codecOf();
-  const about = { topic: `dev.Reading.${codec.name}` };
-  send(0, codec.encode(value), { ...about, schema: codec.schema });
-  status(1, "marked", about);
-  await history.settled();
-  expect(queries.type(about).readability).toBe("json");
-  expect(linesOf(queries, "level", about.topic)[0].values).toEqual([7, null]);
-  expect(rowOf(queries, about).text).toBe("7");
-});
+])(
+  "a %s message that precedes the loading of its codec is decoded later",
+  async (_, codecOf, value) => {
+    const { history, queries, send, status } = openHistory();
+    const codec = codecOf();
+    const about = { topic: `dev.Reading.${codec.name}` };
+    send(0, codec.encode(value), { ...about, schema: codec.schema });
+    status(1, "marked", about);
+    await history.settled();
+    expect(queries.type(about).readability).toBe("json");
+    expect(linesOf(queries, "level", about.topic)[0].values).toEqual([7, null]);
+    expect(rowOf(queries, about).text).toBe("7");
+  },
+);
 
 test("each message is decoded by its own schema, and by no other", async () => {
   const { history, queries, send, describe } = openHistory();

@@ -59,7 +59,10 @@ async function sendBothVersions(sender) {
 test("a burst of two versions, longer than the monitor's queue, is read whole and in order", async () => {
   const { sender, events, all } = await observeSender();
   const actuals = Array.from({ length: 3_000 }, (_, index) => index + 1);
-  for (const actual of actuals) await sender.transmit(actual % 2 ? Old : New, heat({ actual }));
+  for (const actual of actuals) {
+    if (actual % 2 === 0) await sender.transmit(Old, heat({ actual }));
+    else await sender.transmit(New, heat({ actual, target: 4 }));
+  }
   await expect.poll(() => all("message").length, patience).toBe(actuals.length);
   const sample = (list) => [...list.slice(0, 4), ...list.slice(-2)];
   expect(await actualsOf(sample(all("message")))).toEqual(sample(actuals));
@@ -98,10 +101,16 @@ test("a snapshot has the schema of each of its values", async () => {
 
 test("a message of plexo 0.4 has its sender's only schema, and none once it has two", async () => {
   const released = release("ef526646");
-  const [plexo, protobuf] = await Promise.all(["index", "codec/protobuf"].map((name) => released.load(name)));
+  const [plexo, protobuf] = await Promise.all(
+    ["index", "codec/protobuf"].map((name) => released.load(name)),
+  );
   const [Older, Newer] = [Old, New].map(({ codec }) => {
     const schema = protobuf.messageSchema(codec.schema.text);
-    return new plexo.Neuron("Heat", new plexo.Namespace("dev.brewery"), protobuf.protobufCodec(schema));
+    return new plexo.Neuron(
+      "Heat",
+      new plexo.Namespace("dev.brewery"),
+      protobuf.protobufCodec(schema),
+    );
   });
   const [url, observer] = [`pair://127.0.0.1:${await freePort()}`, observerPlexus()];
   const { events, all, monitor } = observe(observer);
@@ -125,7 +134,7 @@ test("bytes without an id have the subscribers' schema, and monitor.send gives t
   const { sender, monitor, events, all } = await observeSender({}, quietPlexus());
   await wire(subscriber, sender);
   await expect.poll(() => all("type").some(({ schema }) => schema), patience).toBe(true);
-  await sender.transmitRaw(topic, New.codec.encode(heat({ actual: 21 })));
+  await sender.transmitRaw(topic, New.codec.encode(heat({ actual: 21, target: 4 })));
   await expect.poll(() => actualsOf(events), patience).toEqual([21]);
 
   await sender.transmit(Old, heat({ actual: 20 }));
@@ -147,7 +156,9 @@ test("an export and plexo play read two versions of one program, and earlier rel
   const lines = stdout.trim().split("\n");
   expect(lines.map((line) => JSON.parse(line).value.actual)).toEqual([20, 21, 22]);
 
-  const readers = await Promise.all(["4bf95755", "ef526646"].map((commit) => release(commit).load("record/index")));
+  const readers = await Promise.all(
+    ["4bf95755", "ef526646"].map((commit) => release(commit).load("record/index")),
+  );
   const bytes = await readFile(path);
   // Without its footer, a file is scanned record by record.
   await writeFile(`${path}.cut`, bytes.subarray(0, -10));
@@ -189,7 +200,7 @@ test("play resolves after a subscriber with another version has handled the mess
 test("plexo send gives a message the id of the schema that encoded it", async () => {
   const [url, plexus, ids] = [`pair://127.0.0.1:${await freePort()}`, quietPlexus(), []];
   plexus.react(New, (_, { schemaId }) => void ids.push(schemaId));
-  await plexus.transmit(New, heat({ actual: 1 }));
+  await plexus.transmit(New, heat({ actual: 1, target: 4 }));
   plexus.infuse(await openGanglion(`${url}?bind`));
   await new TestShell().run("send", topic, '{"actual":21}', "--via", url);
   await expect.poll(() => ids, patience).toEqual([expect.any(String), ids[0]]);

@@ -19,7 +19,14 @@ test("echo and an export read a stored message by its own schema, not by a subsc
   (await startProgram("panel", url)).react(New, () => {});
 
   const fromStart = `${url}&from=all`;
-  const { stdout } = await new TestShell().run("echo", Old.name, "--count", "1", "--via", fromStart);
+  const { stdout } = await new TestShell().run(
+    "echo",
+    Old.name,
+    "--count",
+    "1",
+    "--via",
+    fromStart,
+  );
   expect(JSON.parse(stdout).value).toEqual({ tank: "A", actual: 20 });
 
   const path = await temporaryPath();

@@ -6,7 +6,12 @@ import { LineOutput } from "./line-output.ts";
 
 const [whole, fraction] = [avroCodec("long"), avroCodec("double")];
 const about = { timeMs: 0, topic: "dev.Flow.avro", sender: "a" };
-const messageOf = (codec, value) => ({ ...about, kind: "message", payload: codec.encode(value), schema: codec.schema });
+const messageOf = (codec, value) => ({
+  ...about,
+  kind: "message",
+  payload: codec.encode(value),
+  schema: codec.schema,
+});
 
 function openPrinter() {
   const stream = new PassThrough({ encoding: "utf8" });
@@ -24,7 +29,12 @@ function openPrinter() {
 test("each message is decoded by its own schema, and printed as bytes without one", async () => {
   const { printer, notices, lines } = openPrinter();
   const unknown = { ...messageOf(whole, 7), schema: undefined };
-  for (const event of [messageOf(whole, 7), messageOf(fraction, 7.5), unknown, messageOf(whole, 8)]) {
+  for (const event of [
+    messageOf(whole, 7),
+    messageOf(fraction, 7.5),
+    unknown,
+    messageOf(whole, 8),
+  ]) {
     await printer.print(event);
   }
   const bytes = { hex: expect.stringMatching(/0e$/) };

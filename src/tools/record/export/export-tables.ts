@@ -1,9 +1,9 @@
 /** Exports a recording as spreadsheets: decodes it into a spool, and writes the files. */
 
-import { RecordedSchemas } from "../recorded-schemas.ts";
 import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
 import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
 import { UsageError } from "../../../util/errors.ts";
+import { RecordedSchemas } from "../recorded-schemas.ts";
 import { Catalog } from "./catalog.ts";
 import { csvPathsOf } from "./names.ts";
 import {

@@ -1,8 +1,6 @@
-import { idOfSchema } from "../../../core/schema-identity.ts";
-import { repairRecording } from "./repair.ts";
-import { csvOf } from "../../../../test/support/exports.ts";
 import { readFile, rm, truncate, writeFile } from "node:fs/promises";
 import { expect, test } from "vitest";
+import { csvOf } from "../../../../test/support/exports.ts";
 import { goldenEvents, goldenEventsAsRead } from "../../../../test/support/record/golden-events.ts";
 import {
   eventsOf,
@@ -11,9 +9,11 @@ import {
   temporaryPath,
   writeChunks,
 } from "../../../../test/support/recording-files.ts";
+import { idOfSchema } from "../../../core/schema-identity.ts";
 import { ClosedError, UsageError } from "../../../util/errors.ts";
 import { partPath } from "./part-names.ts";
 import { openRecording } from "./recording.ts";
+import { repairRecording } from "./repair.ts";
 import { createRecordingFile } from "./writer.ts";
 
 const snapshot = (event, offsetMs) => ({ ...event, timeMs: startMs + offsetMs, role: "snapshot" });
@@ -59,7 +59,9 @@ test("a kept value keeps its schema and id in a checkpoint, in a repair and with
     references.map((reference, at) => message(0, { sender, key: `${at}`, ...reference })),
   );
   const payload = new Uint8Array(100_000);
-  const filler = Array.from({ length: 200 }, (_, at) => message(1 + at, { topic: "dev.Filler.bytes", payload }));
+  const filler = Array.from({ length: 200 }, (_, at) =>
+    message(1 + at, { topic: "dev.Filler.bytes", payload }),
+  );
   await writeChunks(path, values, filler);
   await repairRecording(path, `${path}.copy`);
   const topics = [values[0].topic];
