@@ -1,5 +1,5 @@
 /**
- * Bundles the code of the package: one file for each entry point, three for everything that
+ * Bundles the code of the package: one file for each entry point, four for everything that
  * `import "plexo"` loads, and one for each other set of modules that several entry points share. Node has
  * to find, read and compile each file separately: with twenty files, that import took twice as long.
  */
@@ -64,7 +64,8 @@ export async function bundle(folder) {
         generateBundle: (_, files) => {
           for (const file of Object.values(files)) {
             const isCore =
-              file.type === "chunk" && ["vocabulary", "comparison", "core"].includes(file.name);
+              file.type === "chunk" &&
+              ["vocabulary", "documents", "comparison", "core"].includes(file.name);
             if (isCore) file.code = markPure(file.code);
             // Comments are removed, but a page's bundler needs these to leave the import alone.
             if (file.type === "chunk" && file.name === "on-demand/browser")
@@ -92,8 +93,14 @@ export async function bundle(folder) {
     // A group includes what its modules import, but not what they load on demand.
     codeSplitting: {
       groups: [
-        { name: "vocabulary", test: isVocabulary, priority: 2 },
+        { name: "vocabulary", test: isVocabulary, priority: 3 },
         // `compatible` shares this code with the JSON codecs, which must not depend on the plexus.
+        {
+          name: "documents",
+          test: /[\\/](json-schema[\\/]document|validation-error|subschema|is-same)\.ts$/,
+          priority: 2,
+        },
+        // A page loads this only when it meets another version of a type.
         { name: "comparison", test: /[\\/]schemas[\\/]compatible\.ts$/, priority: 1 },
         { name: "core", test: /[\\/]src[\\/]index\.ts$/ },
       ],

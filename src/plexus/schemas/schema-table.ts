@@ -18,8 +18,12 @@ import type { KeptValues } from "../kept/kept-values.ts";
 import { serverStoresOf } from "../kept/server-stores.ts";
 import { type Description, keyOf, networkNeuron } from "../network/description.ts";
 
-/** Messages wait this long for their schema, once for each id. */
+/**
+ * Messages wait this long for their schema, once for each id. The time is counted in steps, so that a
+ * process that was too busy to read the schema does not use up the wait.
+ */
 const waitMs = 1_000;
+const stepMs = 50;
 /** A search lasts this long. A later message starts another, after a pause that doubles each time. */
 const searchMs = 10_000;
 const pauseMsMax = 3_600_000;
@@ -124,11 +128,16 @@ export class SchemaTable implements ControlHandler {
     const own = synapse?.servedSchemas?.get(id) ?? identities.find((it) => it?.id === id)?.schema;
     if (own !== undefined && this.add(id, own) !== undefined) return undefined;
     const waiting = makeLatch();
-    const timer = systemClock.startTimer(waitMs, () => {
-      lack.endWait();
-      // A bridge stores the schema of a message that it forwards only once it has found it.
-      this.#readServers(lack);
-    });
+    let timer: ClockTimer;
+    const waitFor = (leftMs: number): void => {
+      timer = systemClock.startTimer(stepMs, () => {
+        if (leftMs > stepMs) return waitFor(leftMs - stepMs);
+        lack.endWait();
+        // A bridge stores the schema of a message that it forwards only once it has found it.
+        this.#readServers(lack);
+      });
+    };
+    waitFor(waitMs);
     const lack: Lack = {
       topic,
       id,

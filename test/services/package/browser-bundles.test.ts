@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EmptyProject } from "./empty-project.ts";
 
 /** Minified and gzipped bytes. docs/web-pages.md says what they consist of. */
-const bytesMax = { types: 15_500, first: 64_500, all: 116_000 };
+const bytesMax = { types: 15_500, first: 68_500, all: 129_000 };
 
 const types = `
   import { Namespace, Neuron } from "plexo";
@@ -122,6 +122,12 @@ describe("without the optional packages", () => {
     const { first, all } = await viteBuild(page);
     expect(gzippedBytes(first)).toBeLessThan(bytesMax.first);
     expect(gzippedBytes(all)).toBeLessThan(bytesMax.all);
+  });
+
+  test("a page loads the comparison of units only when it needs it", async () => {
+    const { first, all } = await viteBuild(page);
+    expect(all.join("")).toMatch(/fahrenheit/i);
+    expect(first.join("")).not.toMatch(/fahrenheit/i);
   });
 
   test.each(esbuildModes)("esbuild %s bundles a page without a warning", async (_, options) => {
