@@ -95,7 +95,7 @@ test("a snapshot has the schema of each of its values", async () => {
   const { all } = observe(observer);
   await wire(sender, observer);
   const units = () =>
-    all("message").map(({ key, role, schema }) => `${role} ${key} ${/°./.exec(schema?.text)}`);
+    all("message").map(({ key, role, schema }) => `${role} ${key} ${/°./.exec(schema?.text)?.[0]}`);
   await expect.poll(units, patience).toEqual(["snapshot °C °C", "snapshot °F °F"]);
 });
 
