@@ -21,6 +21,11 @@ function scene() {
     bySender("sent", at, { ...item(value), clockMs: at * 1_000 });
     bySender("settled", at, { serial: `${value}`, error });
   };
+  const sendInOtherUnit = (at: number, value: number) => {
+    const facts = { unit: "°F", hasOtherMeaning: true, clockMs: at * 1_000 };
+    bySender("sent", at, { ...item(value), ...facts });
+    bySender("settled", at, { serial: `${value}` });
+  };
   const show = (at: number, value: number, more = {}) => {
     byReader("shown", at, {
       ...item(value),
@@ -48,15 +53,35 @@ function scene() {
   const watch = (at: number) => byReader("watches", at, { type: "T", view: "T", reader: "state" });
   send(1, 1);
   show(1, 1);
-  const acts = { send, show, ask, exportRow, withdraw, watch };
+  const acts = { send, sendInOtherUnit, show, ask, exportRow, withdraw, watch };
   return { history, sender, reader, item, bySender, byReader, ...acts };
 }
+
+const mismatch = { isFresh: false, why: "mismatch" };
+const mismatchIncident = { kind: "schema-mismatch", type: "T", message: "", lostCount: 0 };
 
 type Story = (it: ReturnType<typeof scene>, isWrong: boolean) => void;
 
 const stories: Record<string, Story> = {
   "a value arrives as it was sent, with its key and unit"({ show }, isWrong) {
     show(2, 1, { unit: isWrong ? "°F" : "°C" });
+  },
+  "a handler gets the right value, or sees the mismatch"(it, isWrong) {
+    it.byReader("handled", 1, { ...it.item(1), isMismatch: false });
+    it.sendInOtherUnit(2, 2);
+    it.byReader("handled", 2, { ...it.item(2), isMismatch: !isWrong });
+  },
+  "a mismatch is real, and an incident reports it"(it, isWrong) {
+    it.sendInOtherUnit(2, 2);
+    it.show(3, 2, mismatch);
+    if (!isWrong) it.byReader("incident", 3, mismatchIncident);
+  },
+  "a typed reader on a calm path shows a value with another meaning as a mismatch"(it, isWrong) {
+    it.watch(0);
+    it.sendInOtherUnit(2, 2);
+    it.show(2, 2, mismatch);
+    it.show(20.5, 2, { ...mismatch, why: isWrong ? "silent" : "mismatch" });
+    it.show(21, 2, mismatch);
   },
   "a refused value never shows"({ send, show }, isWrong) {
     send(2, 2, isWrong ? "UsageError: too large" : "StoreError: the disk is full");
@@ -210,6 +235,16 @@ test.each(Object.keys(checks))("the brewery test notices unless %s", (name) => {
     return runCheck(checks[name], truthOf(it.history, 60_000)).findings.length;
   });
   expect(counts).toEqual([0, 1]);
+});
+
+test("the brewery test notices a mismatch of a value whose meaning has not changed", () => {
+  const { history, byReader, show, item } = scene();
+  byReader("incident", 2, mismatchIncident);
+  show(2, 1, mismatch);
+  byReader("handled", 2, { ...item(1), isMismatch: true });
+  const countOf = (name) => runCheck(checks[name], truthOf(history, 60_000)).findings.length;
+  expect(countOf("a mismatch is real, and an incident reports it")).toBe(3);
+  expect(countOf("a handler gets the right value, or sees the mismatch")).toBe(1);
 });
 
 test.each(Object.keys(checks))("a run in which nothing happens does not show that %s", (name) => {

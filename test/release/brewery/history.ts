@@ -95,13 +95,15 @@ export interface Reports {
   /** The values that the program has found in its store. */
   restored: { serials: string[] };
   received: Item;
+  /** A handler has got a kept value. `isMismatch`: it had `impulse.mismatch`. */
+  handled: Item & { isMismatch: boolean };
   asked: { type: string; serial: string; timeoutMs: number };
   ran: { serial: string };
   /** `outcome` is `replied`, `wrong-reply`, `cancelled`, `error` or the reason of a `NoAnswerError`. */
   ended: { serial: string; outcome: string };
   /** The chiller's relay has got a command. */
   switched: { isOn: boolean };
-  incident: { message: string; lostCount: number; type?: string };
+  incident: { kind?: string; message: string; lostCount: number; type?: string };
   /** A command has ended. The program at the place `source` should have made it print `wanted`. */
   printed: { output: string; wanted: string; source: string };
   /** The run writes a recording of these types. */

@@ -5,7 +5,7 @@ import { parseArgs } from "node:util";
 import { Random } from "plexo/testing";
 import { type CaseResult, writeCaseReport } from "../../support/case-report.ts";
 import { type Finding, runCheck } from "./checks/check.ts";
-import { checks, knownCases } from "./checks.ts";
+import { checks } from "./checks.ts";
 import { nowMs } from "./history.ts";
 import { script } from "./observers/gateway.ts";
 import { act, log, round } from "./operator.ts";
@@ -88,18 +88,15 @@ async function rest(): Promise<number> {
 /** Prints the result of a check, and the first finding of each kind with the last actions. */
 function judge(name: string): CaseResult {
   const { findings, count: caseCount, shortfalls } = runCheck(checks[name], truth);
-  const knownAs = (at: Finding) =>
-    knownCases.find((each) => each.check === name && each.matches(at, truth))?.name;
   const textOf = (at: Finding) => timed(at.atMs, `${at.run.name} ${at.text}`);
-  const failure = findings.find((each) => !knownAs(each));
+  const failure = findings.at(0);
   const word = outcomeOf(failure !== undefined, shortfalls.length > 0);
   console.log(`${word}  ${name} (${caseCount} cases)`);
   for (const shortfall of shortfalls) console.log(`    only ${shortfall}`);
-  const kindOf = (at: Finding) => knownAs(at) ?? `${at.type} ${roleOf(at.run.place)}`;
+  const kindOf = (at: Finding) => `${at.type} ${roleOf(at.run.place)}`;
   for (const [first, ...more] of groupBy(findings, kindOf).values()) {
-    const known = knownAs(first);
-    console.log(`    ${known ? `known, ${known}: ` : ""}${textOf(first)}; ${more.length} more`);
-    const before = known ? [] : log.filter(({ atMs }) => atMs < first.atMs + 1_000).slice(-5);
+    console.log(`    ${textOf(first)}; ${more.length} more`);
+    const before = log.filter(({ atMs }) => atMs < first.atMs + 1_000).slice(-5);
     for (const action of before) console.log(`        ${timed(action.atMs, action.text)}`);
   }
   if (word === "passed") return { name, ok: true, detail: "" };

@@ -29,7 +29,7 @@ const ganglia = [await openGanglion(url)];
 const plexus = new Plexus({ name, ganglia, store: store ? fileStore(store) : undefined });
 plexus.on("incident", ({ kind, message, topic, count = 1 }) => {
   const type = topic && typeOfTopic(topic);
-  report("incident", { message, type, lostCount: kind === "dropped" ? count : 0 });
+  report("incident", { kind, message, type, lostCount: kind === "dropped" ? count : 0 });
 });
 const terminated = new Promise((resolve) => process.once("SIGTERM", resolve));
 const keepAlive = setInterval(() => {}, 60_000);
@@ -147,6 +147,8 @@ async function visitor() {
 /** Shows all state, and sends requests. */
 function panel() {
   void visitor();
+  reactTo(types.pressureIn("bar"));
+  void types.heat().then(reactTo);
   const { typeName, namespace, codec } = Reading;
   const options = {
     keep: ({ entity }: { entity: string }) => entity,
@@ -248,6 +250,12 @@ async function watch<T>(
   setInterval(look, 1_000).unref();
   const readiness = await state.ready.catch(() => undefined);
   if (readiness) report("ready", { type, openedMs, ...readiness, keys: [...state.keys()] });
+}
+
+function reactTo<T>(neuron: Neuron<T>): void {
+  plexus.react(neuron, (message, { mismatch }) => {
+    report("handled", { ...itemOf(neuron.typeName, message), isMismatch: mismatch !== undefined });
+  });
 }
 
 function handle(question: typeof types.Dose, act?: (request: Message) => Promise<void>): void {

@@ -7,7 +7,7 @@ export const delayMs = 4_000;
 /** plexo notices a silent sender after about four seconds. */
 export const silenceMs = 4_000;
 
-export type Where = { run: Run; atMs: number; type?: string; serial?: string };
+export type Where = { run: Run; atMs: number; type?: string };
 export type Finding = Where & { text: string };
 /** Judges one case. It counts for `all`, and for its `kind`. */
 type Expect = (isRight: boolean, where: Where, text: string, kind?: string) => void;

@@ -61,7 +61,7 @@ export const recordingChecks: Checks = {
       const undecoded = groupBy(history.all("undecoded"), ({ run, serial }) => run.name + serial);
       for (const [id, items] of groupBy(history.all("recorded"), idOf)) {
         const count = rows.get(id)?.length ?? 0;
-        // The export may read a message without its sender's schema, by that of a subscriber.
+        // JSON is readable without its sender's schema. Another check compares such rows with the truth.
         const countMax = items.length + (undecoded.get(id)?.length ?? 0);
         const text = `has ${count} rows for ${items.length} of ${describe(items[0])}`;
         if (items[0].value !== null)

@@ -27,14 +27,26 @@ export const stateChecks: Checks = {
         if (values.some((value) => value.isWithdrawal || !canRead(view, value))) continue;
         const isCurrent = ({ isFresh, serial }: Showing): boolean =>
           isFresh && values.some((value) => value.serial === serial);
-        // The news that a value has been replaced may overtake its successor.
-        const isBeingReplaced = ({ serial, atMs }: Showing): boolean =>
-          values.some((value, index) => value.serial === serial && values[index + 1]?.atMs < atMs);
-        const wrong = showings.find((each) => !isCurrent(each) && !isBeingReplaced(each));
+        const wrong = showings.find((each) => !isCurrent(each) && !isBeingReplaced(each, values));
         const hasEntry = showings[0]?.atMs <= fromMs;
         const text = `shows ${describeShown(wrong)} in ${view.view}, instead of ${describe(due)}`;
         const kind = due.run.endMs < fromMs ? "restored" : view.reader;
         expect(hasEntry && !wrong, { ...view, atMs: fromMs }, text, kind);
+      }
+    },
+  },
+
+  "a typed reader on a calm path shows a value with another meaning as a mismatch": {
+    casesMin: { all: 1 },
+    judge(truth, expect) {
+      for (const { view, due, later, showings, fromMs } of calmSpansOf(truth)) {
+        const values = [due, ...later];
+        if (!values.every((value) => isMismatch(view, value))) continue;
+        const isRight = ({ why, serial }: Showing): boolean =>
+          why === "mismatch" && values.some((value) => value.serial === serial);
+        const wrong = showings.find((each) => !isRight(each) && !isBeingReplaced(each, values));
+        const text = `shows ${describeShown(wrong)} in ${view.view}, instead of a mismatch`;
+        expect(showings[0]?.atMs <= fromMs && !wrong, { ...view, atMs: fromMs }, text);
       }
     },
   },
@@ -65,7 +77,7 @@ export const stateChecks: Checks = {
           ({ isFresh, serial }) => isFresh || truth.sent.get(serial)?.run === due.run,
         );
         const text = `shows ${describeShown(left)} in ${view.view}, despite ${describe(due)}`;
-        expect(!left, { ...view, atMs: fromMs, serial: left?.serial }, text, view.reader);
+        expect(!left, { ...view, atMs: fromMs }, text, view.reader);
       }
     },
   },
@@ -92,7 +104,7 @@ export const stateChecks: Checks = {
           agreed ??= shown?.isFresh ? shown : undefined;
           const wanted = candidates.length === 1 ? last : (agreed ?? last);
           const text = `ends with ${describeShown(shown)} in ${view.view}, instead of ${describe(wanted)}`;
-          const where = { ...view, atMs: endMs, serial: shown?.serial };
+          const where = { ...view, atMs: endMs };
           expect(shown?.isFresh === true && shown.serial === wanted.serial, where, text);
         }
       }
@@ -137,10 +149,18 @@ function* calmSpansOf(truth: Truth): Iterable<CalmSpan> {
   }
 }
 
+/** The news that a value has been replaced may overtake its successor. */
+function isBeingReplaced({ serial, atMs }: Showing, values: readonly Sent[]): boolean {
+  return values.some((value, index) => value.serial === serial && values[index + 1]?.atMs < atMs);
+}
+
 /** A typed reader has a schema of its own, while a tool uses that of the sender. */
+function isMismatch(view: View, value: Sent): boolean {
+  return view.reader === "state" && value.hasOtherMeaning === true;
+}
+
 function canRead(view: View, value: Sent): boolean {
-  const isMismatch = view.reader === "state" && value.hasOtherMeaning === true;
-  return !value.isUnusable && !isMismatch && fits(value, view.run);
+  return !value.isUnusable && !isMismatch(view, value) && fits(value, view.run);
 }
 
 function describeShown(shown: Showing | undefined): string {

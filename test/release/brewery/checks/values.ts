@@ -18,6 +18,40 @@ export const valueChecks: Checks = {
     },
   },
 
+  "a handler gets the right value, or sees the mismatch": {
+    casesMin: { right: 20, Pressure: 1, Heat: 1 },
+    judge({ history, sent }, expect) {
+      for (const item of history.all("handled")) {
+        const real = sent.get(item.serial);
+        const mark = item.isMismatch ? "as a mismatch" : "without a mismatch";
+        const text = `handles ${describe(item)} ${mark}, and the truth is ${describe(real)}`;
+        if (real?.hasOtherMeaning) expect(item.isMismatch, item, text, item.type);
+        else expect(!item.isMismatch && item.value === real?.value, item, text, "right");
+      }
+    },
+  },
+
+  "a mismatch is real, and an incident reports it": {
+    casesMin: { Pressure: 1, Heat: 1 },
+    judge({ history, sent }, expect) {
+      const incidents = history.all("incident").filter(({ kind }) => kind === "schema-mismatch");
+      const changed = [...sent.values()].filter(({ hasOtherMeaning }) => hasOtherMeaning);
+      for (const incident of incidents) {
+        const isReal = changed.some((at) => at.type === incident.type && at.atMs < incident.atMs);
+        expect(isReal, incident, `reports a mismatch without a cause: ${incident.message}`);
+      }
+      const entries = history.all("shown").filter(({ why }) => why === "mismatch");
+      for (const item of [...entries, ...history.all("handled").filter((at) => at.isMismatch)]) {
+        const isReal = sent.get(item.serial)?.hasOtherMeaning === true;
+        const isReported = incidents.some(
+          ({ run, type }) => run === item.run && type === item.type,
+        );
+        const text = `has ${describe(item)} as a mismatch, without ${isReal ? "an incident" : "a cause"}`;
+        expect(isReal && isReported, item, text, item.type);
+      }
+    },
+  },
+
   "a refused value never shows": {
     casesMin: { all: 1 },
     judge({ history, sent, refusalOf }, expect) {
