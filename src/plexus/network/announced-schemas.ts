@@ -7,7 +7,7 @@ import type { AnnouncedSchemas, IdentifiedSchema } from "./description.ts";
 
 export type SchemaSource = Pick<
   PlexusSynapse,
-  "neuron" | "sentSchemaIds" | "servedSchemas" | "schemaRevision"
+  "neuron" | "otherCodecs" | "sentSchemaIds" | "servedSchemas" | "schemaRevision"
 >;
 
 /** Stands where no one schema describes all messages of a sender. */
@@ -24,7 +24,13 @@ export function announcedSchemasOf(source: SchemaSource): AnnouncedSchemas | und
   const served = Array.from(source.servedSchemas ?? [], ([id, schema]) => ({ id, ...schema }));
   const main = mainOf(source, served);
   const versions = served.filter(({ id }) => id !== main?.id).slice(-versionsMax);
-  return versions.length === 0 ? main : { ...(main ?? noSchema), versions };
+  const schemas = versions.length === 0 ? main : { ...(main ?? noSchema), versions };
+  return schemas && sendsOnlyRaw(source) ? { ...schemas, isRaw: true } : schemas;
+}
+
+function sendsOnlyRaw({ neuron, otherCodecs, sentSchemaIds }: SchemaSource): boolean {
+  const codecs = [neuron?.codec, ...(otherCodecs ?? [])];
+  return sentSchemaIds !== undefined && codecs.every((codec) => codec === undefined || codec.isRaw);
 }
 
 function mainOf(

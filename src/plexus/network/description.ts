@@ -187,6 +187,8 @@ export interface AnnouncedSchemas extends SchemaText {
   readonly id?: string | undefined;
   /** The other schemas of its messages and stored values, oldest first. */
   readonly versions?: readonly IdentifiedSchema[] | undefined;
+  /** True for a tool that sends bytes under the schemas of other programs, and reads by none of them. */
+  readonly isRaw?: boolean | undefined;
 }
 
 /** Separate from the type's description, which is sent again whenever its counts change. */
@@ -257,6 +259,7 @@ const schemaChecks: Checks<SchemaDescription> = {
   ...schemaTextChecks,
   id: optional(isText),
   versions: optional(isListOf(hasShape<IdentifiedSchema>({ ...schemaTextChecks, id: isText }))),
+  isRaw: optional(isFlag),
   kind: isText,
   topic: isText,
   failure: optional(hasShape(schemaTextChecks)),

@@ -70,6 +70,8 @@ export interface TypeSender {
   /** Its transports whose filters exclude the type. */
   readonly withheldFrom: readonly string[];
   readonly schema: SchemaText | undefined;
+  /** @internal True for a tool that has taken the schema from another program. */
+  readonly isRaw?: true;
   /** False if it does not keep the values; undefined if it does not report that. */
   readonly kept?: KeptDescription | false | undefined;
 }
@@ -290,15 +292,19 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     const listeners: TypeListener[] = [];
     const arrivalRates: number[] = [];
     const schemas = this.#schemasOf(topic);
+    const rawSenders = this.#rawSendersOf(topic);
     for (const { value, sender: node } of this.#liveEntries(topic)) {
       if (value.kind !== "type") continue;
       const schema = schemas.get(node);
-      if (isSender(value)) senders.push(senderOf(node, value, schema));
+      const isRaw = rawSenders.has(node);
+      if (isSender(value))
+        senders.push({ ...senderOf(node, value, schema), ...(isRaw && { isRaw }) });
       if (value.reactantCount > 0) {
         const { answerTopic } = value;
         const answerSchema = answerTopic ? this.#schemasOf(answerTopic).get(node) : undefined;
         const failureSchema = answerTopic ? this.#failureOf(topic, node) : undefined;
-        listeners.push({ ...listenerOf(node, value, schema), answerSchema, failureSchema });
+        const listener = listenerOf(node, value, isRaw ? undefined : schema);
+        listeners.push({ ...listener, answerSchema, failureSchema });
       }
       if (value.arrivalsPerSecond !== undefined) arrivalRates.push(value.arrivalsPerSecond);
     }
@@ -449,6 +455,12 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       schemas.set(sender, { notation, text, ...descriptors });
     }
     return schemas;
+  }
+
+  #rawSendersOf(topic: string): ReadonlySet<string> {
+    const entries = this.#liveEntries(keyOf.schema(topic));
+    const raw = entries.filter(({ value }) => value.kind === "schema" && value.isRaw === true);
+    return new Set(raw.map(({ sender }) => sender));
   }
 
   #failureOf(topic: string, node: string): SchemaText | undefined {
