@@ -4,6 +4,7 @@ import type { Codec } from "../codec/codec.ts";
 import { checkNotFromOtherCopy, wrongArgument } from "../util/checks/arguments.ts";
 import type { OptionTable } from "../util/checks/options.ts";
 import { AnswerError, type AnswerErrorOptions, type NoAnswerError } from "../util/errors.ts";
+import type { Impulse } from "./impulse.ts";
 import { checkNeuron, type Neuron } from "./neuron.ts";
 import type { TraceContext } from "./trace-context.ts";
 
@@ -30,6 +31,8 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
   readonly asked: Neuron<Asked>;
   readonly answered: Neuron<Answered>;
   readonly failure: Codec<Failure> | undefined;
+  /** @internal Replaces the decoding of a reply, for a tool that needs its schema id. */
+  readReply?(message: Impulse, responder: string | undefined): Answered;
 
   /** @throws {UsageError} if the arguments are not neurons, or the same one twice. */
   constructor(

@@ -128,7 +128,8 @@ export class PendingRequest {
     let value: unknown;
     try {
       check?.refuseMismatch();
-      value = check ? check.read(answered, message) : message.valueBy(answered);
+      if (this.question.readReply) value = this.question.readReply(message, leg.responder);
+      else value = check ? check.read(answered, message) : message.valueBy(answered);
     } catch (cause) {
       this.#owner.replySynapse.unreadableOnce(answered, message, cause);
       leg.cancel();
