@@ -4,7 +4,6 @@ import type { Codec } from "../codec/codec.ts";
 import { checkNotFromOtherCopy, wrongArgument } from "../util/checks/arguments.ts";
 import type { OptionTable } from "../util/checks/options.ts";
 import { AnswerError, type AnswerErrorOptions, type NoAnswerError } from "../util/errors.ts";
-import type { Impulse } from "./impulse.ts";
 import { checkNeuron, type Neuron } from "./neuron.ts";
 import type { TraceContext } from "./trace-context.ts";
 
@@ -31,8 +30,6 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
   readonly asked: Neuron<Asked>;
   readonly answered: Neuron<Answered>;
   readonly failure: Codec<Failure> | undefined;
-  /** @internal Replaces the decoding of a reply, for a tool that needs its schema id. */
-  readReply?(message: Impulse, responder: string | undefined): Answered;
 
   /** @throws {UsageError} if the arguments are not neurons, or the same one twice. */
   constructor(
@@ -152,8 +149,10 @@ export interface AskOptions<Asked = unknown, Answered = unknown> {
    * its type. The ganglion's `prefix` is not added.
    */
   readonly subject?: string | undefined;
-  /** @internal Gets the schema id of each reply that names one, before the caller gets its value. */
-  readonly onSchemaId?: ((answer: unknown, schemaId: string) => void) | undefined;
+  /** @internal Gets the schema id and the responder of each reply, before the caller gets its value. */
+  readonly onSchemaId?:
+    | ((answer: unknown, schemaId?: string, responder?: string) => void)
+    | undefined;
 }
 
 export const askOptionTable: OptionTable<AskOptions> = {

@@ -1,6 +1,7 @@
 /** The state of one topic in a plexus: a synapse that also knows which ganglia carry the topic. */
 
 import type { SchemaText } from "../codec/schema.ts";
+import type { Impulse } from "../core/impulse.ts";
 import { unproxiedError } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { identityOf } from "../core/schema-identity.ts";

@@ -128,8 +128,7 @@ export class PendingRequest {
     let value: unknown;
     try {
       check?.refuseMismatch();
-      if (this.question.readReply) value = this.question.readReply(message, leg.responder);
-      else value = check ? check.read(answered, message) : message.valueBy(answered);
+      value = check ? check.read(answered, message) : message.valueBy(answered);
     } catch (cause) {
       this.#owner.replySynapse.unreadableOnce(answered, message, cause);
       leg.cancel();
@@ -137,8 +136,7 @@ export class PendingRequest {
       this.#complete(leg);
       return false;
     }
-    const { schemaId } = message;
-    if (schemaId !== undefined) this.options.onSchemaId?.(value, schemaId);
+    this.options.onSchemaId?.(value, message.schemaId, leg.responder);
     this.part(leg.responder, value, consumed);
     return true;
   }

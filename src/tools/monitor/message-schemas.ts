@@ -24,6 +24,9 @@ interface MessageSchemasOwner {
   readonly programs: () => Programs | undefined;
 }
 
+/** What decides the schema of a message or a kept value. */
+export type Origin = Pick<MessageEvent, "topic" | "sender" | "schemaId">;
+
 const awaitedMax = 131_072;
 
 export class MessageSchemas {
@@ -43,10 +46,10 @@ export class MessageSchemas {
    * later events wait for it.
    */
   reportMessage(event: Omit<MessageEvent, "schema"> & { schema: SchemaText | undefined }): void {
-    const { queue, topics } = this.#owner;
-    event.schema ??= this.#schemaOf(event);
+    const { queue } = this.#owner;
+    event.schema ??= this.schemaOf(event);
     if (event.schema === undefined) {
-      const wait = this.#find(event, topics.obtain(event.topic));
+      const wait = this.find(event);
       if (wait !== undefined) queue.pause(wait);
     }
     queue.push(event);
@@ -55,7 +58,7 @@ export class MessageSchemas {
   /** Adds a schema that has arrived while the message was waiting. */
   complete(event: MessageEvent): MessageEvent {
     if (event.schema !== undefined) return event;
-    const schema = this.#schemaOf(event);
+    const schema = this.schemaOf(event);
     return schema === undefined ? event : { ...event, schema };
   }
 
@@ -74,19 +77,31 @@ export class MessageSchemas {
     for (const end of this.#waiting.values()) end();
   }
 
-  #schemaOf(event: MessageEvent): SchemaText | undefined {
-    if (event.schemaId === undefined) return this.#senders.schemaOf(event);
-    return this.#owner.control.services?.schemas.get(event.schemaId);
+  schemaOf(origin: Origin): SchemaText | undefined {
+    if (origin.schemaId === undefined) return this.#senders.schemaOf(origin);
+    return this.#owner.control.services?.schemas.get(origin.schemaId);
   }
 
-  #find({ topic, sender, schemaId }: MessageEvent, record: TopicRecord): Wait {
-    const { control, programs } = this.#owner;
+  /** True if only the subscribers can say what the payload means. */
+  isLeftToSubscribers(origin: Origin): boolean {
+    return origin.schemaId === undefined && this.#senders.hasNoSchema(origin);
+  }
+
+  /**
+   * Looks for a schema that `schemaOf` lacks.
+   * @param found Called if the schema of an id arrives later. Pass the same function each time.
+   * @returns A promise during the one wait.
+   */
+  find({ topic, sender, schemaId }: Origin, found?: () => void): Wait {
+    const { control, programs, topics } = this.#owner;
     if (programs() === undefined) return undefined;
-    if (schemaId === undefined) return this.#awaitDescription({ topic, sender }, record);
-    if (control.services !== undefined) return control.services.schemas.find(topic, schemaId);
+    if (schemaId === undefined)
+      return this.#awaitDescription({ topic, sender }, topics.obtain(topic));
+    if (control.services !== undefined)
+      return control.services.schemas.find(topic, schemaId, found);
     // The plexus reports a failure to load.
     return control.load().then(
-      ({ schemas }) => schemas.find(topic, schemaId),
+      ({ schemas }) => schemas.find(topic, schemaId, found),
       () => {},
     );
   }

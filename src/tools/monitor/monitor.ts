@@ -208,6 +208,11 @@ export class Monitor implements AsyncDisposable {
     if (onlyMessages) void this.#subscriptions[0]?.ended.then(() => this.close());
   }
 
+  /** @internal For payloads that reach a tool by another way than the events. */
+  get schemas(): MessageSchemas {
+    return this.#schemas;
+  }
+
   /** The programs and types as they are now. */
   get network(): Network {
     return (this.#directory ?? this.#openDirectory()).network;

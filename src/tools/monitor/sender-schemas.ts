@@ -38,6 +38,11 @@ export class SenderSchemas {
     return this.#describedOf(source) !== undefined;
   }
 
+  /** True for a non-plexo client, and for a sender that has described the type without a schema. */
+  hasNoSchema(source: Source): boolean {
+    return source.sender === undefined || this.#describedOf(source) === "none";
+  }
+
   /** False while the sender's first schema may still follow. */
   isFinal(source: Source): boolean {
     return (this.#describedOf(source) ?? "none") !== "none";

@@ -23,7 +23,8 @@ export class ReplyDecoders {
   }
 
   /** The option of `ask`. */
-  readonly onSchemaId = (reply: unknown, id: string): void => {
+  readonly onSchemaId = (reply: unknown, id?: string): void => {
+    if (id === undefined) return;
     if (!(reply instanceof Uint8Array) || !payloadFormatOf(this.#topic).needsSchema) return;
     this.#byReply.set(
       reply,
