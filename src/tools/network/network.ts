@@ -315,6 +315,8 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       : senders.flatMap(({ perSecond }) => perSecond ?? []);
     const times = senders.flatMap(({ lastSent }) => lastSent?.getTime() ?? []);
     const kept = keptOfType(senders, listeners);
+    // A tool's schema is a copy, which may be out of date, so it comes last.
+    const uses = [...senders.filter(({ isRaw }) => !isRaw), ...listeners, ...senders];
     return {
       topic,
       senders,
@@ -322,7 +324,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       perSecond: rates.length === 0 ? undefined : rates.reduce((sum, rate) => sum + rate, 0),
       ...(hasUnknownSender && { hasUnknownSender }),
       lastSent: times.length === 0 ? undefined : new Date(Math.max(...times)),
-      schema: [...senders, ...listeners].find(({ schema }) => schema !== undefined)?.schema,
+      schema: uses.find(({ schema }) => schema !== undefined)?.schema,
       ...(kept && { kept }),
     };
   }
