@@ -1,6 +1,7 @@
 /** The gateway's view of the network: its types, their kept values, and their messages. */
 
 import { setTimeout as sleep } from "node:timers/promises";
+import type { SchemaText } from "../../codec/schema.ts";
 import { keyInField, type Neuron } from "../../core/neuron.ts";
 import type { Staleness, State, StateEntry } from "../../core/state.ts";
 import { isTopic, TopicSet } from "../../core/topic.ts";
@@ -9,10 +10,12 @@ import { networkNeuron } from "../../plexus/network/description.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { LossEvent, MessageEvent } from "../monitor/events.ts";
+import type { Origin } from "../monitor/message-schemas.ts";
 import { Monitor } from "../monitor/monitor.ts";
 import { rawNeuron } from "../monitor/raw-neuron.ts";
-import type { NetworkType } from "../network/network.ts";
+import type { NetworkType, TypeListener } from "../network/network.ts";
 import { textDecoderOf } from "../schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../schemas/payload-format.ts";
 import type { HttpGatewayOptions } from "./options.ts";
 import { Problem } from "./problem.ts";
 import { type Decoded, ServedType, valueJsonOf } from "./served-type.ts";
@@ -42,11 +45,14 @@ export class Catalog {
   /** The neuron of each state, and the limit with which its newest state was opened. */
   readonly #opened = new Map<
     string,
-    { neuron: Neuron<Uint8Array>; staleAfterMs: number | undefined }
+    { neuron: Neuron<Uint8Array>; staleAfterMs: number | undefined; onSchema: () => void }
   >();
   /** The values that an earlier limit has expired. A strict subscriber's restart must not end an alarm. */
   readonly #expired = new WeakMap<Uint8Array, Staleness>();
+  /** The schema by which each kept value was last read. */
+  readonly #usedSchemas = new WeakMap<Uint8Array, SchemaText | undefined>();
   readonly #onNewState: (topic: string) => void;
+  readonly #onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void;
   /** The topics that a later check has found complete. */
   readonly #completed = new Set<string>();
   #isClosed = false;
@@ -58,7 +64,9 @@ export class Catalog {
     { topics = [">"], ignored = [] }: HttpGatewayOptions,
     onMessage: (event: MessageEvent | LossEvent) => void,
     onNewState: (topic: string) => void,
+    onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void,
   ) {
+    this.#onNewSchema = onNewSchema;
     this.#onNewState = onNewState;
     this.#plexus = plexus;
     this.monitor = new Monitor(plexus, {
@@ -66,10 +74,7 @@ export class Catalog {
       onlyMessages: true,
       onEvent: (event) => {
         if (event.kind === "message" || event.kind === "loss") onMessage(event);
-        else if (event.kind === "type" && event.sender !== undefined) {
-          const hasChanged = this.#obtain(event.topic)?.senderDescribed(event.sender, event.schema);
-          if (hasChanged) onNewState(event.topic);
-        }
+        else if (event.kind === "type") this.#reviewSchemas(event.topic);
       },
     });
     for (const pattern of topics) this.#served.add(pattern);
@@ -124,17 +129,69 @@ export class Catalog {
     return (await state.ready).isComplete || this.#completed.has(topic);
   }
 
+  /** @param entry The current one of its key. */
   async read(topic: string, entry: StateEntry<Uint8Array>): Promise<KeptEntry> {
-    const type = this.#types.get(topic);
+    const origin = this.#originOf(topic, entry);
     const stale = entry.stale ?? this.#expired.get(entry.value);
     const current =
       stale === entry.stale ? entry : { ...entry, ageMs: entry.ageMs, isStale: true, stale };
-    return { entry: current, decoded: await type?.decode(entry.value, entry.sender) };
+    const schema = await this.#schemaOf(origin);
+    this.#usedSchemas.set(entry.value, schema);
+    return { entry: current, decoded: await this.decode(entry.value, origin, schema) };
+  }
+
+  /**
+   * @param schema What the monitor has decided for this origin.
+   * @returns Undefined if the payload is unreadable.
+   */
+  async decode(
+    payload: Uint8Array,
+    origin: Origin,
+    schema: SchemaText | undefined,
+  ): Promise<Decoded | undefined> {
+    const type = this.#types.get(origin.topic);
+    const isBorrowed = this.monitor.schemas.isLeftToSubscribers(origin);
+    return await (isBorrowed ? type?.decodeAsSubscribers(payload) : type?.decode(payload, schema));
+  }
+
+  async schemaOfReply(
+    origin: Origin,
+    responders: readonly TypeListener[],
+  ): Promise<SchemaText | undefined> {
+    // Replies have no units, so only a binary one is worth a wait.
+    if (!payloadFormatOf(origin.topic).needsSchema) return undefined;
+    if (origin.schemaId !== undefined) return await this.#schemaOf(origin);
+    // The monitor follows only the served topics, and the reply's need not be one.
+    return responders.find(({ node }) => node === origin.sender)?.answerSchema;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.all([this.monitor.close(), this.#subscriber.close()]);
+  }
+
+  #originOf(topic: string, { key, sender }: StateEntry<Uint8Array>): Origin {
+    const schemaId = this.states.get(topic)?.source.current(key)?.details?.schemaId;
+    return { topic, sender, schemaId };
+  }
+
+  async #schemaOf(origin: Origin): Promise<SchemaText | undefined> {
+    const { schemas } = this.monitor;
+    const known = schemas.schemaOf(origin);
+    if (known !== undefined) return known;
+    await schemas.find(origin, this.#opened.get(origin.topic)?.onSchema);
+    return schemas.schemaOf(origin);
+  }
+
+  /** Reports the kept values that were read without the schema that they have now. */
+  #reviewSchemas(topic: string): void {
+    for (const entry of this.states.get(topic)?.entries() ?? []) {
+      if (!this.#usedSchemas.has(entry.value)) continue;
+      const schema = this.monitor.schemas.schemaOf(this.#originOf(topic, entry));
+      if (schema === this.#usedSchemas.get(entry.value)) continue;
+      this.#usedSchemas.set(entry.value, schema);
+      this.#onNewSchema(topic, entry);
+    }
   }
 
   /** Behind a broker, a new program would learn of the gateway only from its next regular renewal. */
@@ -151,15 +208,15 @@ export class Catalog {
     if (!isServed || this.#types.has(topic)) return this.#types.get(topic);
     if (this.#types.size >= topicsMax)
       throw new UsageError(`an HTTP gateway serves at most ${topicsMax} topics, so not ${topic}`);
-    const type = new ServedType(topic, this.monitor.id);
+    const type = new ServedType(topic);
     this.#types.set(topic, type);
     return type;
   }
 
-  /** The gateway subscribes to all topics, and sends those that are posted, without a schema. */
+  /** The gateway subscribes to all topics, and sends those that are posted, with no schema of its own. */
   #ofOthers(type: NetworkType): NetworkType | undefined {
-    const isOther = ({ node, schema, answerTopic }: Use): boolean =>
-      node !== this.monitor.id || (schema ?? answerTopic) !== undefined;
+    const isOther = ({ node, schema, isRaw, answerTopic }: Use): boolean =>
+      node !== this.monitor.id || (!isRaw && (schema ?? answerTopic) !== undefined);
     const [senders, listeners] = [type.senders.filter(isOther), type.listeners.filter(isOther)];
     return senders.length + listeners.length > 0 ? { ...type, senders, listeners } : undefined;
   }
@@ -169,22 +226,16 @@ export class Catalog {
     const type = others ? this.#obtain(topic) : this.#types.get(topic);
     if (type === undefined) return;
     const { kept: before } = type;
-    const earlier = this.states.has(topic) ? type.readers() : undefined;
-    // Reading a value reports a format that cannot be loaded.
-    earlier?.catch(() => {});
     type.update(others);
     const { kept } = type;
     if (kept === undefined) return;
     this.#subscribe(type);
-    if (before === undefined || earlier === undefined) return;
+    if (before === undefined) return;
     const hasOtherKeys =
       before.hasKeys !== kept.hasKeys ||
       (before.keyField ?? kept.keyField) !== (kept.keyField ?? before.keyField);
-    if (!hasOtherKeys && earlier === type.readers()) return;
-    for (const entry of this.states.get(topic)?.entries() ?? [])
-      void type
-        .pin(entry, earlier)
-        .then((isMisread) => (isMisread || hasOtherKeys) && this.#disown(topic, entry));
+    if (!hasOtherKeys) return;
+    for (const entry of [...(this.states.get(topic)?.entries() ?? [])]) this.#disown(topic, entry);
   }
 
   /** Opens a state of the type, and another whenever its subscribers' limit changes. */
@@ -193,7 +244,8 @@ export class Catalog {
     const last = this.#opened.get(topic);
     if (last !== undefined && last.staleAfterMs === staleAfterMs) return;
     const neuron = last?.neuron ?? neuronOf(type);
-    const opened = { neuron, staleAfterMs };
+    const onSchema = last?.onSchema ?? (() => this.#reviewSchemas(topic));
+    const opened = { neuron, staleAfterMs, onSchema };
     this.#opened.set(topic, opened);
     const state = this.#subscriber.state(neuron, { staleAfterMs });
     const adopt = (): void => {
@@ -202,6 +254,12 @@ export class Catalog {
       for (const { value, stale } of old?.entries() ?? [])
         if (stale?.reason === "expired") this.#expired.set(value, stale);
       this.states.set(topic, state);
+      // The sender may have gone, with its description, when a client reads the value.
+      const findSchema = (key: string): void => {
+        const { sender, details } = state.source.current(key) ?? {};
+        if (details?.schemaId) void this.#schemaOf({ topic, sender, schemaId: details.schemaId });
+      };
+      state.source.watch(findSchema, true);
       this.#onNewState(topic);
       old?.close();
     };
@@ -231,9 +289,9 @@ export class Catalog {
     }
   }
 
-  /** Marks a posted value as stale, because its type has changed its meaning. */
-  #disown(topic: string, { key, value, sender }: StateEntry<Uint8Array>): void {
-    const isPosted = sender === this.monitor.id && this.states.get(topic)?.get(key) === value;
+  /** Marks a posted value as stale, because its type has got another key. */
+  #disown(topic: string, { key, sender }: StateEntry<Uint8Array>): void {
+    const isPosted = sender === this.monitor.id;
     const { internals } = this.#plexus;
     const synapse = internals.synapses.find(topic);
     if (isPosted && synapse?.kept?.codec.isRaw) internals.cache().markStale(synapse, key);
@@ -256,6 +314,7 @@ function neuronOf(type: ServedType): Neuron<Uint8Array> {
 interface Use {
   readonly node: string;
   readonly schema: unknown;
+  readonly isRaw?: true;
   readonly answerTopic?: string | undefined;
 }
 

@@ -4,7 +4,7 @@ import type { StateEntry } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { background, type ClockTimer } from "../../io/clock.ts";
 import type { LossEvent, MessageEvent } from "../monitor/events.ts";
-import { type Catalog, entryJsonOf, type KeptEntry } from "./catalog.ts";
+import { type Catalog, entryJsonOf } from "./catalog.ts";
 import { type ServedType, valueJsonOf } from "./served-type.ts";
 
 /** A reader may be this far behind, besides the current values. */
@@ -15,7 +15,6 @@ const pingMs = 5_000;
 class EventStream {
   readonly seesCalls: boolean;
   changes: Subscription | undefined;
-  onPing: (() => void) | undefined;
   readonly #response: ServerResponse;
   readonly #fellBehind: (count: number) => void;
   /** Decoding is asynchronous, and the events keep their order. */
@@ -56,7 +55,6 @@ class EventStream {
 
   #sendPing(): void {
     this.send(":\n\n");
-    this.onPing?.();
     this.#ping = background.startTimer(pingMs, () => this.#sendPing());
   }
 }
@@ -89,9 +87,14 @@ export class EventStreams {
     stream.send(eventOf("ready", JSON.stringify({ isComplete })));
   }
 
-  /** The topic has become kept, has got another limit, or a sender has changed its schema. */
+  /** The topic has become kept, or has got another limit. */
   followAgain(topic: string): void {
     for (const stream of this.#byTopic.get(topic) ?? []) this.#follow(topic, stream);
+  }
+
+  /** The schema of an entry has arrived after the entry. */
+  repeat(topic: string, entry: StateEntry<Uint8Array>): void {
+    for (const stream of this.#byTopic.get(topic) ?? []) stream.send(this.#textOf(topic, entry));
   }
 
   receive(event: MessageEvent | LossEvent): void {
@@ -105,17 +108,15 @@ export class EventStreams {
     }
     const streams = this.#byTopic.get(event.topic);
     if (!streams?.size || this.#catalog.states.has(event.topic)) return;
-    const { payload, sender, role } = event;
+    const { payload, sender, role, schema } = event;
     const text = this.#catalog
-      .find(event.topic)
-      ?.decode(new Uint8Array(payload), sender)
+      .decode(new Uint8Array(payload), event, schema)
       .then((decoded) =>
         decoded
           ? eventOf("message", valueJsonOf(decoded, { sender }))
           : eventOf("unreadable", JSON.stringify({ sender })),
       );
-    for (const stream of streams)
-      if (text && (role === "message" || stream.seesCalls)) stream.send(text);
+    for (const stream of streams) if (role === "message" || stream.seesCalls) stream.send(text);
   }
 
   close(): void {
@@ -126,34 +127,18 @@ export class EventStreams {
     const state = this.#catalog.states.get(topic);
     if (state === undefined) return;
     stream.changes?.unsubscribe();
-    const type = this.#catalog.find(topic);
-    /** By key, the entries that were sent before their sender's schema was known. */
-    const provisional = new Map<string, Promise<KeptEntry>>();
-    const textOf = async (
-      given: StateEntry<Uint8Array>,
-      sent?: Promise<KeptEntry>,
-    ): Promise<string> => {
-      const isProvisional = type?.awaitsSchema(given.sender);
-      const reading = this.#catalog.read(topic, given);
-      if (isProvisional) provisional.set(given.key, reading);
-      else provisional.delete(given.key);
-      const { entry, decoded } = await reading;
-      if (sent && JSON.stringify((await sent).decoded) === JSON.stringify(decoded)) return "";
-      if (decoded !== undefined) return eventOf("entry", entryJsonOf(entry, decoded));
-      return eventOf("unreadable", JSON.stringify({ key: entry.key }));
-    };
-    stream.onPing = () => {
-      for (const [key, sent] of provisional) {
-        const entry = state.entry(key);
-        if (entry === undefined) provisional.delete(key);
-        else if (!type?.awaitsSchema(entry.sender)) stream.send(textOf(entry, sent));
-      }
-    };
-    for (const entry of state.entries()) stream.send(textOf(entry), true);
+    for (const entry of state.entries()) stream.send(this.#textOf(topic, entry), true);
     stream.changes = state.on("change", (change) => {
       const { key, isWithdrawn } = change;
-      stream.send(isWithdrawn ? eventOf("withdrawn", JSON.stringify({ key })) : textOf(change));
+      if (isWithdrawn) stream.send(eventOf("withdrawn", JSON.stringify({ key })));
+      else stream.send(this.#textOf(topic, change));
     });
+  }
+
+  async #textOf(topic: string, given: StateEntry<Uint8Array>): Promise<string> {
+    const { entry, decoded } = await this.#catalog.read(topic, given);
+    if (decoded !== undefined) return eventOf("entry", entryJsonOf(entry, decoded));
+    return eventOf("unreadable", JSON.stringify({ key: entry.key }));
   }
 }
 

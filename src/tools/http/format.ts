@@ -17,6 +17,7 @@ import type { Posted } from "./body.ts";
 import { Problem } from "./problem.ts";
 
 export interface Format {
+  readonly schema: SchemaText | undefined;
   readonly fields: SchemaField | undefined;
   /** @throws {Error} if the schema is malformed. */
   leavesOf(value: unknown): Leaf[];
@@ -52,6 +53,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     const check = schema?.notation === "json-schema" ? new JsonCheck(schema.text) : undefined;
     const fields = readFields(schema);
     return {
+      schema,
       fields,
       leavesOf: (value) => leavesOf(value, fields),
       misfitsOf({ json, value }) {
@@ -73,7 +75,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
 }
 
 /** @param whole The value of the message, on which the units in a union depend. */
-export function leavesOf(
+function leavesOf(
   value: unknown,
   field?: SchemaField,
   whole: unknown = value,

@@ -85,6 +85,7 @@ export class HttpGateway implements AsyncDisposable {
       options,
       (event) => this.#streams.receive(event),
       (topic) => this.#streams.followAgain(topic),
+      (topic, entry) => this.#streams.repeat(topic, entry),
     );
     this.#sender = new Sender(plexus, this.#catalog, this.#limits);
     this.#streams = new EventStreams(this.#catalog, (topic, count) => {
@@ -213,8 +214,7 @@ export class HttpGateway implements AsyncDisposable {
     const namesOf = (uses: readonly { node: string }[]): string[] =>
       grant.seesNetwork ? uses.map(({ node }) => names.get(node) ?? node) : [];
     const rows = types.map(({ topic, senders, listeners, schema }) => {
-      const { kept, question } = this.#catalog.find(topic) ?? {};
-      const answerTopic = question?.answered.name;
+      const { kept, answerTopic } = this.#catalog.find(topic) ?? {};
       return {
         topic,
         senders: namesOf(senders),
@@ -258,12 +258,12 @@ export class HttpGateway implements AsyncDisposable {
     const cancel = new AbortController();
     response.on("close", () => response.writableEnded || cancel.abort());
     const body = await readBody(request, this.#limits.messageBytesMax);
-    const type = await this.#catalog.lookUp(topic, ({ question }) => question);
+    const type = await this.#catalog.lookUp(topic, ({ answerTopic }) => answerTopic);
     const readers = await type.readers();
     const posted = parseBody(body, request.headers["content-type"] ?? "", readers[0]?.fields);
-    const { payload } = type.encode(posted, readers);
+    const encoded = type.encode(posted, readers);
     const timeout = query.get("timeout") ?? undefined;
-    return [200, await this.#sender.ask(type, payload, timeout, cancel.signal)];
+    return [200, await this.#sender.ask(type, encoded, timeout, cancel.signal)];
   }
 
   async #state({ grant, topic, key }: Call): ReturnType<Route> {

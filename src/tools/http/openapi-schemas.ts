@@ -1,9 +1,23 @@
 /** The JSON Schemas of the gateway's own responses. */
+import type { StaleReason } from "../../core/state.ts";
 
 const text = { type: "string" };
 const flag = { type: "boolean" };
 const time = { type: "string", format: "date-time" };
 const texts = { type: "array", items: text };
+const staleReasons: readonly StaleReason[] = [
+  "closed",
+  "connection-lost",
+  "silent",
+  "delayed",
+  "expired",
+  "marked",
+  "replaced",
+  "unreadable",
+  "mismatch",
+  "missed",
+  "restored",
+];
 
 function objectOf(required: object, optional: object = {}): object {
   return {
@@ -34,10 +48,12 @@ export function problemOf(data: object): object {
 
 export function entryOf(value: object): object {
   const isStale = { ...flag, description: "True if the value may be out of date" };
+  // Not an enumeration, because a generated client would refuse a later reason.
+  const reason = { ...text, description: `Such as ${staleReasons.join(", ")}` };
   return objectOf(
     { key: text, value, isStale, units: { type: "object", additionalProperties: text } },
     {
-      stale: objectOf({ reason: text, since: time }),
+      stale: objectOf({ reason, since: time }),
       sender: text,
       senderName: text,
       ageMs: { type: "number" },

@@ -1,16 +1,21 @@
 /** Publishes posted values, and makes requests on behalf of HTTP clients. It never retries. */
 
 import { setImmediate as nextTick } from "node:timers/promises";
+import type { SchemaText } from "../../codec/schema.ts";
 import { keyInField } from "../../core/neuron.ts";
+import { idOfSchema } from "../../core/schema-identity.ts";
 import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { AnswerError } from "../../util/errors.ts";
 import { millisecondsOf } from "../../util/text/duration.ts";
+import type { Origin } from "../monitor/message-schemas.ts";
 import type { Posted } from "./body.ts";
 import type { Catalog } from "./catalog.ts";
 import type { Format } from "./format.ts";
 import type { Limits } from "./options.ts";
 import { Problem } from "./problem.ts";
+import { type RawQuestion, rawQuestion } from "./raw-question.ts";
 import type { Encoded, ServedType } from "./served-type.ts";
 
 /** The messages that arrive in one event-loop tick. They share one write and one flush. */
@@ -19,6 +24,7 @@ interface Batch {
 }
 
 const flushMsMax = 10_000;
+const questionsMax = 10_000;
 const timeoutMsMax = 3_600_000;
 
 export class Sender {
@@ -29,6 +35,7 @@ export class Sender {
   #unflushedCount = 0;
   /** By whether it leaves out the disconnected transports. */
   readonly #batches = new Map<boolean, Batch>();
+  readonly #questions = new Map<string, RawQuestion>();
 
   constructor(plexus: Plexus, catalog: Catalog, limits: Limits) {
     this.#plexus = plexus;
@@ -40,7 +47,7 @@ export class Sender {
   async publish(
     type: ServedType,
     posted: Posted,
-    { payload, warnings }: Encoded,
+    { payload, schema, warnings }: Encoded,
     givenKey: string | undefined,
   ): Promise<string> {
     const { topic, kept } = type;
@@ -65,8 +72,8 @@ export class Sender {
       warnings.push(`${name} is disconnected, so its subscribers get this late, or never`);
     const send = (): Promise<void> =>
       isKept
-        ? this.#catalog.monitor.send(topic, payload, { key, kept: { staleAfterMs } })
-        : this.#plexus.transmitRaw(topic, payload);
+        ? this.#catalog.monitor.send(topic, payload, { key, schema, kept: { staleAfterMs } })
+        : this.#plexus.transmitRaw(topic, payload, { schema });
     const isPartial = skipped !== undefined;
     const batch = this.#batches.get(isPartial) ?? this.#startBatch(isPartial);
     // A refusal is immediate, while the full queue of a disconnected transport makes a sender wait.
@@ -77,34 +84,43 @@ export class Sender {
   /** Resolves with the reply as JSON. */
   async ask(
     type: ServedType,
-    payload: Uint8Array,
+    { payload, schema }: Encoded,
     timeout: string | undefined,
     signal: AbortSignal,
   ): Promise<string> {
-    const { topic, question, responders } = type;
-    if (question === undefined)
+    const { topic, answerTopic: replyTopic, responders } = type;
+    if (replyTopic === undefined)
       throw new Problem(503, "nobody", `no program handles requests of ${topic}`);
     const timeoutMs = timeout === undefined ? undefined : (millisecondsOf(timeout) ?? 0);
     if (timeoutMs !== undefined && (timeoutMs < 1 || timeoutMs > timeoutMsMax))
       throw new Problem(400, "malformed", "timeout must be a duration from 1ms to 1h, such as 5s");
-    const schemas = responders.map(({ answerSchema }) => answerSchema);
-    // A reply does not name its responder, and Avro misreads a value of another version.
-    if (schemas[0]?.notation === "avro" && schemas.some((each) => each?.text !== schemas[0]?.text))
-      throw new Problem(503, "unheard", `the responders of ${topic} have different Avro schemas`);
-    const replyTopic = question.answered.name;
-    const formats = await Promise.all(schemas.map((schema) => type.formatOf(schema, replyTopic)));
+    // A reply that the gateway could never convert must not cost a handler's run.
+    await type.formatOf(responders[0]?.answerSchema, replyTopic);
+    const question = this.#questionOf(topic, schema, replyTopic);
+    let origin: Origin = { topic: replyTopic, sender: undefined };
+    const onSchemaId = (_reply: unknown, schemaId?: string, sender?: string): void => {
+      origin = { topic: replyTopic, sender, schemaId };
+    };
     let reply: Uint8Array;
     try {
-      reply = await this.#plexus.ask(question, payload, { timeoutMs, signal });
+      reply = await this.#plexus.ask(question, payload, { timeoutMs, signal, onSchemaId });
     } catch (cause) {
       // "as": the question's failure codec passes bytes on.
       throw cause instanceof AnswerError
         ? await handlerProblem(type, replyTopic, cause as AnswerError<Uint8Array>)
         : cause;
     }
-    const json = fullestOf(formats, reply);
+    const replySchema = await this.#catalog.schemaOfReply(origin, responders);
+    const json = await jsonOf(reply, type.formatOf(replySchema, replyTopic));
     if (json !== undefined) return json;
     throw new Problem(502, "unreadable", `the reply is no value of ${replyTopic}`);
+  }
+
+  #questionOf(topic: string, schema: SchemaText | undefined, replyTopic: string): RawQuestion {
+    const name = `${topic} ${replyTopic} ${schema && idOfSchema(schema)}`;
+    const question = this.#questions.get(name) ?? rawQuestion(topic, schema, replyTopic);
+    evictOldest(this.#questions.set(name, question), questionsMax);
+    return question;
   }
 
   /**
@@ -152,16 +168,13 @@ export class Sender {
   }
 }
 
-/** An older version of a schema would leave out the fields that it does not know. */
-function fullestOf(formats: readonly Format[], payload: Uint8Array): string | undefined {
-  const texts = [...new Set(formats)].flatMap((format) => {
-    try {
-      return format.toJson(payload);
-    } catch {
-      return [];
-    }
-  });
-  return texts.sort((one, other) => other.length - one.length)[0];
+/** @returns Undefined if the payload is unreadable. */
+async function jsonOf(payload: Uint8Array, format: Promise<Format>): Promise<string | undefined> {
+  try {
+    return (await format).toJson(payload);
+  } catch {
+    return undefined;
+  }
 }
 
 /** The codec of an error's data is not announced. It is JSON, or else taken for that of the reply. */
@@ -174,8 +187,7 @@ async function handlerProblem(
   if (data === undefined) return new Problem(status, "error", message);
   const schema = type.responders.find((each) => each.failureSchema)?.failureSchema;
   for (const topic of [replyTopic.replace(/[^.]+$/, "json"), replyTopic]) {
-    const format = await type.formatOf(schema, topic).catch(() => undefined);
-    const json = format && fullestOf([format], data);
+    const json = await jsonOf(data, type.formatOf(schema, topic));
     if (json !== undefined)
       return new Problem(status, "error", message, { data: JSON.parse(json) as unknown });
   }

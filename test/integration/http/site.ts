@@ -20,8 +20,8 @@ export const Pour = new Question(
   new Neuron("Poured", brewery, jsonCodec(z.object({ left: z.number() }))),
 );
 
-export function plexusOf(name: string, ganglia: Ganglion[] = []) {
-  const plexus = new Plexus({ name, ganglia, lingerMs: 0 });
+export function plexusOf(name: string, ganglia: Ganglion[] = [], options = {}) {
+  const plexus = new Plexus({ name, ganglia, lingerMs: 0, ...options });
   const incidents: string[] = [];
   plexus.on("incident", ({ message }) => void incidents.push(message));
   onTestFinished(() => plexus.close());
@@ -34,7 +34,8 @@ export async function openSite(options = {}, query = "") {
   await plexus.adapt(">");
   const server = await serveHttp(plexus, `http://127.0.0.1:0?bind${query}`, options);
   onTestFinished(() => server.close());
-  const join = async (name: string) => plexusOf(name, [(await openGanglion(hub.url)) as Ganglion]);
+  const join = async (name: string, more = {}) =>
+    plexusOf(name, [(await openGanglion(hub.url)) as Ganglion], more);
   const addGateway = async () => {
     const other = await join("second gateway");
     await other.adapt(">");

@@ -1,10 +1,15 @@
 /** A running gateway, while the programs around it change their types. */
-import { Neuron } from "plexo";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { Neuron, Plexus, Question } from "plexo";
+import { avroCodec } from "plexo/avro";
 import { capnpCodec } from "plexo/capnp";
 import { jsonCodec } from "plexo/json";
-import { expect, test } from "vitest";
+import { fileStore } from "plexo/store";
+import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
-import { brewery, openSite, reading, Temperature } from "./site.ts";
+import { brewery, openSite, Pour, reading, Temperature } from "./site.ts";
 
 const topic = Temperature.name;
 const version = (options, schema = reading()) =>
@@ -47,23 +52,74 @@ test("a limit that the type gains applies to earlier values, open streams and ot
   expect(await entriesOf(site)()).toMatchObject([expired, expired]);
 });
 
-test("a posted value turns stale for all when a subscriber would read it in another unit", async () => {
+test("a posted value keeps its unit, and is a mismatch for a subscriber with another", async () => {
   const site = await openSite();
   const second = await site.addGateway();
-  site.program.state(Temperature);
+  const old = site.program.state(Temperature);
   await post(site, "A", 11);
-  const celsius = { value: { degrees: 11 }, units: { degrees: "°C" } };
-  await expect.poll(entriesOf(second)).toMatchObject([{ ...celsius, isStale: false }]);
+  const celsius = { value: { degrees: 11 }, units: { degrees: "°C" }, isStale: false };
+  await expect.poll(entriesOf(second)).toMatchObject([celsius]);
   const fahrenheit = (await site.join("new")).state(version({ keep: "tank" }, reading("°F")));
-  await expect.poll(() => fahrenheit.entry("A")?.stale?.reason).toBe("marked");
-  for (const each of [site, second])
-    await expect.poll(entriesOf(each)).toMatchObject([{ ...celsius, isStale: true }]);
-  expect(await post(site, "B")).toMatchObject({ status: 409, reason: "conflict" });
+  await expect.poll(() => fahrenheit.entry("A")?.stale?.reason).toBe("mismatch");
+  await expect.poll(() => post(site, "A", 11)).toMatchObject({ status: 409, reason: "conflict" });
+  expect(old.entry("A").isStale).toBe(false);
   await site.program.close();
-  await expect.poll(async () => (await post(site, "A", 52)).warnings).toEqual([]);
-  await expect
-    .poll(async () => (await entriesOf(second)())[0])
-    .toMatchObject({ value: { degrees: 52 }, units: { degrees: "°F" }, isStale: false });
+  // Neither gateway counts as a subscriber in °C.
+  await expect.poll(async () => (await post(second, "B", 50)).warnings).toEqual([]);
+  await expect.poll(async () => (await post(site, "C", 52)).warnings).toEqual([]);
+  const [b, c] = [50, 52].map((degrees) => ({ value: { degrees }, units: { degrees: "°F" } }));
+  for (const each of [site, second])
+    await expect.poll(entriesOf(each)).toMatchObject([celsius, b, c]);
+  await expect.poll(() => fahrenheit.entry("C")?.isStale).toBe(false);
+});
+
+test("a posted message names the schema that accepted it", async () => {
+  const site = await openSite();
+  await site.program.react(version({}), () => {}).ready;
+  const stream = await site.events(topic);
+  const mismatches = [];
+  const hidden = await site.join("hidden", { visibility: "hidden" });
+  await hidden.react(version({}, reading("°F")), (_, { mismatch }) => {
+    mismatches.push(mismatch?.path);
+  }).ready;
+  await post(site, "A");
+  await expect.poll(() => mismatches).toEqual(["/degrees"]);
+  await expect.poll(() => stream.at(-1)).toMatchObject(["message", { units: { degrees: "°C" } }]);
+});
+
+test("a responder with another unit refuses a posted request", async () => {
+  const site = await openSite();
+  const pourOf = (amount) =>
+    new Question(new Neuron("Pour", brewery, jsonCodec(z.object({ amount }))), Pour.answered);
+  const inMillilitres = pourOf(z.number().meta({ unit: "ml" }));
+  await site.program.react(inMillilitres.asked, () => {}).ready;
+  const poured = [];
+  // Its own schema does not accept 500, so the gateway sends the value in ml.
+  const inLitres = pourOf(z.number().max(9).meta({ unit: "l" }));
+  const tap = await site.join("tap");
+  await tap.answer(inLitres, ({ amount }) => ({ left: poured.push(amount) })).ready;
+  const ask = () => site.call(`/ask/${Pour.asked.name}`, { body: { amount: 500 } });
+  await expect.poll(async () => (await ask()).json.detail).toMatch(/another schema.*ml/);
+  expect(poured).toEqual([]);
+});
+
+test("each reply is read by its own schema", async () => {
+  const site = await openSite();
+  const amounts = { left: 7, spilled: 1 };
+  const names = new Set();
+  for (const order of [Object.keys(amounts), Object.keys(amounts).toReversed()]) {
+    const fields = order.map((name) => ({ name, type: "int" }));
+    const codec = avroCodec({ type: "record", name: "Poured", fields });
+    const question = new Question(Pour.asked, new Neuron("Poured", brewery, codec));
+    const tap = await site.join(order[0]);
+    await tap.answer(question, () => (names.add(order[0]), amounts)).ready;
+  }
+  const ask = async () =>
+    (await site.call(`/ask/${Pour.asked.name}`, { body: { litres: 1 } })).json;
+  for (let count = 0; count < 1_000 && names.size < 2; count++) {
+    expect(await Promise.all([ask(), ask(), ask()])).toEqual([amounts, amounts, amounts]);
+  }
+  expect(names.size).toBe(2);
 });
 
 test("a harmless change of the type leaves a posted value fresh", async () => {
@@ -157,25 +213,18 @@ test("OpenAPI asks for the subscriber's unit, although a sender has another", as
   expect(schemas.Temperature.properties.degrees.unit).toBe("°C");
 });
 
-test("a sender with two versions has only the units that they share", async () => {
+test("each message of a sender with two versions has its own unit, from the first on", async () => {
   const site = await openSite();
-  const litres = z.number().meta({ unit: "l" });
-  const send = (unit, degrees) =>
-    site.program.transmit(version({ keep: "tank" }, reading(unit).extend({ litres })), {
-      tank: "A",
-      degrees,
-      litres: 1,
-    });
-  const units = async () => (await entriesOf(site)())?.[0]?.units;
-  await send("°C", 10);
-  await expect.poll(units).toEqual({ degrees: "°C", litres: "l" });
+  await site.program.react(version({}), () => {}).ready;
   const stream = await site.events(topic);
-  await send("°F", 50);
-  await expect.poll(units).toEqual({ litres: "l" });
-  await expect.poll(() => stream.at(-1)?.[1]?.units).toEqual({ litres: "l" });
+  const probe = await site.join("probe");
+  const units = ["°C", "°F", "°C", "K"];
+  for (const unit of units)
+    await probe.transmit(version({}, reading(unit)), { tank: "A", degrees: 1 });
+  await expect.poll(() => stream.slice(1).map(([, data]) => data.units?.degrees)).toEqual(units);
 });
 
-test("the value of a sender that gains a second binary schema is unreadable", async () => {
+test("each kept value of a sender with two binary schemas is read by its own", async () => {
   const site = await openSite();
   const [older, newer] = ["celsius", "kelvin"].map((name) => {
     const text = `struct Heat {  # 1 words, 0 pointers\n  ${name} :Int32;  # from bit 0\n}`;
@@ -186,8 +235,49 @@ test("the value of a sender that gains a second binary schema is unreadable", as
   await expect.poll(state).toMatchObject({ entries: [{ value: { celsius: 11 } }] });
   const stream = await site.events(older.name);
   await site.program.transmit(newer, { kelvin: 284 });
-  await expect.poll(state).toMatchObject({ entries: [], unreadableKeys: [""] });
-  await expect.poll(() => stream.at(-1)).toEqual(["unreadable", { key: "" }]);
+  await expect
+    .poll(() => stream.map(([name, { value }]) => value ?? name))
+    .toEqual([{ celsius: 11 }, "ready", { kelvin: 284 }]);
+  expect(await state()).toMatchObject({ entries: [{ value: { kelvin: 284 } }] });
+});
+
+test("a stored value keeps its unit after its program has changed the type", async () => {
+  const site = await openSite();
+  const folder = await mkdtemp(join(tmpdir(), "plexo-http-"));
+  const durableIn = (unit) => version({ keep: "tank", durable: true }, reading(unit));
+  const before = new Plexus({ store: fileStore(folder) });
+  await before.transmit(durableIn("°F"), { tank: "A", degrees: 50 });
+  await before.close();
+  const after = await site.join("controller", { store: fileStore(folder) });
+  onTestFinished(() => after.close().then(() => rm(folder, { recursive: true })));
+  await after.transmit(durableIn("°C"), { tank: "B", degrees: 11 });
+  await expect.poll(entriesOf(site)).toMatchObject([
+    { key: "A", value: { degrees: 50 }, units: { degrees: "°F" }, isStale: true },
+    { key: "B", value: { degrees: 11 }, units: { degrees: "°C" }, isStale: false },
+  ]);
+  const { text } = await site.call("/metrics");
+  expect(text).toContain('key="B",field="degrees",unit="°C"} 11');
+  expect(text).not.toContain('key="A",field');
+});
+
+test("the values of a sender that withholds its schemas are not read by a subscriber's", async () => {
+  const site = await openSite();
+  const heatOf = (name) => {
+    const codec = avroCodec({ type: "record", name: "Heat", fields: [{ name, type: "int" }] });
+    return new Neuron("Heat", brewery, codec, { keep: true });
+  };
+  const Heat = heatOf("target");
+  site.program.state(Heat);
+  site.program.state(Temperature);
+  const probe = await site.join("probe", { visibility: "hidden" });
+  await probe.transmit(heatOf("actual"), { actual: 20 });
+  await probe.transmit(version({ keep: "tank" }, reading("°F")), { tank: "A", degrees: 50 });
+  await expect
+    .poll(async () => (await site.call(`/state/${Heat.name}`)).json)
+    .toMatchObject({ entries: [], unreadableKeys: [""] });
+  await expect
+    .poll(async () => (await entriesOf(site)()).map(({ value, units }) => [value.degrees, units]))
+    .toEqual([[50, {}]]);
 });
 
 test("a stream gets the units of an unchanged value once they are known", async () => {
