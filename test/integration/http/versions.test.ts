@@ -280,6 +280,19 @@ test("the values of a sender that withholds its schemas are not read by a subscr
     .toEqual([[50, {}]]);
 });
 
+test("a stream repeats an entry whose schema arrives late", async () => {
+  const site = await openSite();
+  site.program.state(Temperature);
+  const stream = await site.events(topic);
+  const Fahrenheit = version({ keep: "tank" }, reading("°F"));
+  const probe = await site.join("probe", { visibility: "hidden" });
+  await probe.transmit(Fahrenheit, { tank: "A", degrees: 50 });
+  const units = () => stream.slice(1).map(([, data]) => data.units);
+  await expect.poll(units).toEqual([{}]);
+  (await site.join("panel")).state(Fahrenheit);
+  await expect.poll(units).toEqual([{}, { degrees: "°F" }]);
+});
+
 test("a stream gets the units of an unchanged value once they are known", async () => {
   const site = await openSite();
   site.program.state(Temperature);
