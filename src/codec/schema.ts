@@ -29,7 +29,7 @@ export interface Schema {
 }
 
 /** @internal */
-export type Decode = (bytes: Uint8Array) => unknown;
+type Decode = (bytes: Uint8Array) => unknown;
 
 /** One reason why the reader cannot read every value of the writer. */
 export interface Obstacle {

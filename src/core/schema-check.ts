@@ -68,7 +68,10 @@ export class SchemaCheck {
     if (this.#settling !== undefined) return this.#settling;
     const loading = this.#owner.loadJudge();
     const giveUp = (): void => this.settle(undefined, "a sender");
-    if (loading === undefined) return void giveUp();
+    if (loading === undefined) {
+      giveUp();
+      return undefined;
+    }
     this.#settling = loading.then((judge) => judge.judge(this, first)).catch(giveUp);
     const end = (): undefined => (this.requested = undefined);
     this.requested = loading.then(end, end);

@@ -16,7 +16,7 @@ export interface Version {
   readonly value: object;
 }
 
-export type Outcome =
+type Outcome =
   /** The reader gets these fields, and reports nothing. */
   | { readonly kind: "right"; readonly fields: object }
   /** The reader's codec refuses the value. */

@@ -167,7 +167,7 @@ export class ValueMaker {
 
   #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
     const { sentAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
-    const { isStored, isDurable, isOmitted, schemaId, otherSchema } = details;
+    const { isStored, isOmitted, schemaId, otherSchema } = details;
     const last = this.#lastDetails;
     const isSame =
       sentAtMs === last.sentAtMs &&
@@ -176,7 +176,7 @@ export class ValueMaker {
       staleAfterMs === last.staleAfterMs &&
       durableId === last.durableId &&
       isStored === last.isStored &&
-      isDurable === last.isDurable &&
+      details.isDurable === last.isDurable &&
       isOmitted === last.isOmitted &&
       schemaId === last.schemaId &&
       otherSchema === last.otherSchema;
@@ -188,7 +188,7 @@ export class ValueMaker {
       staleAfterMs,
       durableId,
       isStored,
-      isDurable,
+      isDurable: details.isDurable,
       isOmitted,
       schemaId,
       otherSchema,

@@ -16,7 +16,7 @@ const Door: Neuron<string> = new Neuron("Door", namespace, stringCodec, {
 });
 
 /** One version of a type, with a schema that needs no library. */
-function temperatureIn(unit: string): Neuron<unknown> {
+function temperatureIn(unit: string): Neuron {
   const document = (): Record<string, unknown> => ({ type: "number", unit });
   const standard = {
     version: 1,

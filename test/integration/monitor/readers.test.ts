@@ -117,15 +117,7 @@ class Log {
 function logOfEcho(lines: readonly string[]): Log {
   const log = new Log();
   for (const line of lines) {
-    const {
-      id,
-      sender = id.split("-")[0],
-      event,
-      value,
-      stale,
-      reason,
-      olderThan,
-    } = JSON.parse(line);
+    const { id, sender = id.split("-")[0], event, value, stale, olderThan } = JSON.parse(line);
     if (event === undefined) log.set(sender, value.celsius, olderThan);
     else if (olderThan !== undefined) log.move(sender, olderThan);
     log.setStatus(sender, stale?.reason ?? event ?? "fresh");

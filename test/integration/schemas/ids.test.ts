@@ -165,8 +165,8 @@ test.each(["plexus", "ganglion"])("two versions in one process, sent on a %s", a
 
 test("a ganglion without a plexus delivers at once, and says that it cannot compare", async () => {
   const [near, far] = await openPair();
-  await using _ = near;
-  await using __ = far;
+  await using _near = near;
+  await using _far = far;
   const [got, incidents] = [handled(far, temperatureIn("°C")), incidentsOf(far)];
   await near.ready(temperatureIn("°F"));
   await near.transmit(temperatureIn("°F"), reading(68));
