@@ -149,8 +149,10 @@ export interface AskOptions<Asked = unknown, Answered = unknown> {
    * its type. The ganglion's `prefix` is not added.
    */
   readonly subject?: string | undefined;
-  /** @internal Gets the schema id of each reply that names one, before the caller gets its value. */
-  readonly onSchemaId?: ((answer: unknown, schemaId: string) => void) | undefined;
+  /** @internal Gets the schema id and the responder of each reply, before the caller gets its value. */
+  readonly onSchemaId?:
+    | ((answer: unknown, schemaId?: string, responder?: string) => void)
+    | undefined;
 }
 
 export const askOptionTable: OptionTable<AskOptions> = {

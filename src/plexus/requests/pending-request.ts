@@ -136,8 +136,7 @@ export class PendingRequest {
       this.#complete(leg);
       return false;
     }
-    const { schemaId } = message;
-    if (schemaId !== undefined) this.options.onSchemaId?.(value, schemaId);
+    this.options.onSchemaId?.(value, message.schemaId, leg.responder);
     this.part(leg.responder, value, consumed);
     return true;
   }
