@@ -122,8 +122,11 @@ export class ControlGuard {
     if (ids === undefined) return given;
     const message = { ...given, from: ids.publicIdOf(given.from) };
     switch (message.kind) {
-      case "follow":
-        return { ...message, leaseMs: Math.min(message.leaseMs, leaseMs) };
+      case "follow": {
+        // Otherwise the replies would show whether a forbidden request type has a responder.
+        const keys = message.keys?.filter((key) => grant.send.has(key));
+        return { ...message, leaseMs: Math.min(message.leaseMs, leaseMs), keys };
+      }
       case "here":
         return { ...message, names: [name], others: [], isSure: true };
       case "beat":
@@ -215,6 +218,10 @@ export class ControlGuard {
     const given = lastBeat?.bytes === bytes ? lastBeat.message : decodeKeptMessage(bytes);
     if (given?.kind === "beat") lastBeat = { bytes, message: given };
     if (given === undefined || !this.#mayReceive(given)) return undefined;
+    if (given.kind === "follow" && given.keys !== undefined) {
+      const keys = given.keys.filter((key) => this.#owner.grant.requests.has(key));
+      return encodeKeptMessage({ ...given, keys });
+    }
     if (!("to" in given)) return bytes;
     const message = given.kind === "told" ? this.#outgoingSnapshot(given) : given;
     const { ids } = this.#owner;

@@ -7,11 +7,13 @@ import type { KeptMessage } from "../../protocol/kept/control-messages.ts";
 import { readObject } from "./json-object.ts";
 import { isReserved } from "./reserved-topics.ts";
 
-/** Returns the message without the values that concern filtered topics. */
+/** Returns the message without the values and wanted keys that concern filtered topics. */
 export function onlyPermitted<M extends KeptMessage>(
   message: M,
   isAllowed: (topic: string) => boolean,
 ): M {
+  if (message.kind === "follow" && message.keys !== undefined && isReserved(message.topic))
+    return { ...message, keys: message.keys.filter(isAllowed) };
   if (message.kind !== "told" || !isReserved(message.topic)) return message;
   const values = message.values.filter(({ payload }) => isPermitted(payload, isAllowed));
   return values.length === message.values.length ? message : { ...message, values };

@@ -8,6 +8,7 @@ import { Neuron } from "../../core/neuron.ts";
 import type { StateSource } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
+import { limitKeys } from "../../protocol/kept/wanted-keys.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { CodecError } from "../../util/errors.ts";
 import type { ControlRouter } from "../control/router.ts";
@@ -34,8 +35,6 @@ const offersMax = 10_000;
 const noFields = new Uint8Array(0);
 
 export class Directory {
-  /** True once all plexuses that can be reached have sent their offers. */
-  isComplete = false;
   /** When a peer last connected or left. The offers of a new one arrive a moment later. */
   peersChangedMs: number = Number.NEGATIVE_INFINITY;
   /** Grows with each change of the listings. */
@@ -50,7 +49,14 @@ export class Directory {
   );
   #sequence = 0;
   #renewableMs = Number.POSITIVE_INFINITY;
-  #completedMs = Number.POSITIVE_INFINITY;
+  /** The request topics in the subscription to the offers. Undefined once there are too many to list. */
+  #wanted: readonly string[] | undefined = [];
+  /** When the offers of each listed topic were collected. */
+  readonly #completedMs = new Map<string, number>();
+  /** When the offers of all other topics were collected. */
+  #allCompletedMs: number | undefined;
+  /** True while a collection runs that has interrupted the wait for late offers. */
+  #isLateSyncInterrupted = false;
   #refreshableMs = 0;
   /** The offers of this plexus, including those that it has not announced yet. */
   readonly #own = new Map<string, Listing>();
@@ -65,11 +71,25 @@ export class Directory {
     this.#kept = kept;
     this.#id = id;
     this.#changed = changed;
+    router.register({
+      initialSyncEnded: ({ topic }) => {
+        if (topic === answersTopic) this.#complete();
+      },
+    });
+  }
+
+  /** When all reachable responders of a topic had sent their offers; undefined until then. */
+  completedMsOf(topic: string): number | undefined {
+    return this.#completedMs.get(topic) ?? this.#allCompletedMs;
+  }
+
+  isComplete(topic: string): boolean {
+    return this.completedMsOf(topic) !== undefined;
   }
 
   /** True while offers of slow or undiscovered plexuses may still arrive, despite `isComplete`. */
   get awaitsLateOffers(): boolean {
-    return this.#router.syncOf(answersTopic)?.lateSync !== undefined;
+    return this.#isLateSyncInterrupted || this.#router.syncOf(answersTopic)?.lateSync !== undefined;
   }
 
   /** Lists an offer for requests of this plexus itself. */
@@ -104,14 +124,14 @@ export class Directory {
   /** Whether a responder's offer is fresh, stale or withdrawn. */
   stateOf(id: string, topic: string): "fresh" | "stale" | "absent" {
     if (id === this.#id) return "fresh";
-    const entry = this.#offers.all(topic).find(({ sender }) => sender === id);
+    const entry = this.#offersOf(topic).find(({ sender }) => sender === id);
     if (entry === undefined) return "absent";
     return entry.isStale ? "stale" : "fresh";
   }
 
   /** True if a responder has lost contact without closing, so it may return. */
   hasAbsentResponder(topic: string): boolean {
-    return this.#offers.all(topic).some(({ stale }) => stale && stale.reason !== "closed");
+    return this.#offersOf(topic).some(({ stale }) => stale && stale.reason !== "closed");
   }
 
   /**
@@ -128,7 +148,8 @@ export class Directory {
   missed(nowMs: number): void {
     if (nowMs < this.#renewableMs) return;
     // The replies to a renewal postpone `isComplete`, so there is only one before that.
-    this.#renewableMs = this.isComplete ? nowMs + renewalIntervalMs : Number.POSITIVE_INFINITY;
+    const isCollecting = this.#router.syncOf(answersTopic)?.outcome === undefined;
+    this.#renewableMs = isCollecting ? Number.POSITIVE_INFINITY : nowMs + renewalIntervalMs;
     this.renew();
   }
 
@@ -136,8 +157,8 @@ export class Directory {
    * Like `missed`, before a request is sent in a way that cannot be retried.
    * @returns False if the offers have been collected since `startedMs`, so that no more are due.
    */
-  refresh(startedMs: number, nowMs: number): boolean {
-    if (this.#completedMs >= startedMs) return false;
+  refresh(topic: string, startedMs: number, nowMs: number): boolean {
+    if ((this.completedMsOf(topic) ?? startedMs) >= startedMs) return false;
     if (nowMs < this.#refreshableMs) return true;
     this.#refreshableMs = nowMs + refreshIntervalMs;
     this.renew();
@@ -149,28 +170,42 @@ export class Directory {
   }
 
   #lookUp(topic: string): readonly Listing[] {
-    const listings = this.#offers.all(topic).flatMap(({ sender: id, isStale, value }) => {
+    const listings = this.#offersOf(topic).flatMap(({ sender: id, isStale, value }) => {
       return isStale || id === undefined || id === this.#id ? [] : { ...value, id };
     });
     this.#listings.set(topic, listings);
     return listings;
   }
 
-  get #offers(): StateSource<Offer> {
-    if (this.#source !== undefined) return this.#source;
-    const source = this.#kept.sourceOf(offersNeuron);
-    this.#source = source;
-    this.#renewableMs = systemClock.nowMs() + firstRenewalMs;
-    source.watch((topic) => this.#update(topic));
-    const complete = (): void => {
-      this.isComplete = true;
-      this.#completedMs = systemClock.nowMs();
-      this.#renewableMs = this.#completedMs + firstRenewalMs;
-      this.#changed();
-    };
-    // It rejects if the plexus closes first.
-    source.ready.then(complete, () => {});
-    return source;
+  /** The first call for a topic starts to collect its offers. */
+  #offersOf(topic: string): ReturnType<StateSource<Offer>["all"]> {
+    if (this.#wanted?.includes(topic) === false) {
+      const keys = limitKeys([...this.#wanted, topic]);
+      this.#wanted = keys;
+      this.#isLateSyncInterrupted = this.awaitsLateOffers;
+      this.#renewableMs = systemClock.nowMs() + firstRenewalMs;
+      this.#router
+        .driverOf(answersTopic)
+        .act((protocol, nowMs) => protocol.want(answersTopic, keys, nowMs));
+    }
+    if (this.#source === undefined) {
+      this.#source = this.#kept.sourceOf(offersNeuron);
+      this.#source.watch((each) => this.#update(each));
+    }
+    return this.#source.all(topic);
+  }
+
+  #complete(): void {
+    // A further topic may have restarted the collection since.
+    if (this.#router.syncOf(answersTopic)?.outcome === undefined) return;
+    const nowMs = systemClock.nowMs();
+    if (this.#wanted === undefined) this.#allCompletedMs = nowMs;
+    for (const topic of this.#wanted ?? []) {
+      if (!this.#completedMs.has(topic)) this.#completedMs.set(topic, nowMs);
+    }
+    this.#isLateSyncInterrupted = false;
+    this.#renewableMs = nowMs + firstRenewalMs;
+    this.#changed();
   }
 
   #update(topic: string): void {

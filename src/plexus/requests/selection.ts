@@ -75,7 +75,8 @@ export class Selection {
   next(nowMs: number): ResponderLink | undefined {
     const { links } = this;
     const { directory, id } = this.#parts;
-    const isEarly = !directory.isComplete && nowMs < this.#foundMs + graceMs;
+    const isEarly =
+      nowMs < this.#foundMs + graceMs && !directory.isComplete(this.#question.asked.name);
     if (isEarly && links[0]?.listing.id !== id) return undefined;
     let opening = -1;
     for (let count = 0; count < links.length; count++) {
@@ -109,7 +110,7 @@ export class Selection {
       if (!request.collector.isForAll) {
         const link = this.next(nowMs);
         if (link !== undefined) return [link];
-      } else if (directory.isComplete && links.length > 0) {
+      } else if (directory.isComplete(topic) && links.length > 0) {
         // A peer that has just connected may be a responder whose offer is still stale.
         const isEarly =
           nowMs < Math.min(directory.peersChangedMs, request.startedMs) + offersDelayMs;
@@ -124,7 +125,7 @@ export class Selection {
         if (found.length > 0) return found;
       }
       if (links.length === 0) directory.missed(nowMs);
-      if (links.length > 0 || !directory.isComplete) continue;
+      if (links.length > 0 || !directory.isComplete(topic)) continue;
       const [other] = directory.respondersOf(topic);
       const isMatched = request.options.match !== undefined;
       if (other !== undefined && !isMatched)
@@ -175,7 +176,9 @@ export class Selection {
     const { directory } = this.#parts;
     const nowMs = systemClock.nowMs();
     const leftMs = Math.max((startedMs + endsMs) / 2, endsMs - nativeReplyMs) - nowMs;
-    const newMs = directory.refresh(startedMs, nowMs) ? Math.min(offersDelayMs, leftMs) : 0;
+    const newMs = directory.refresh(this.#question.asked.name, startedMs, nowMs)
+      ? Math.min(offersDelayMs, leftMs)
+      : 0;
     return this.offers(request, directory.lossOf(this.#question.asked.name) ? leftMs : newMs);
   }
 

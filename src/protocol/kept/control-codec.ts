@@ -24,11 +24,12 @@ import type {
   Snapshot,
   StaleMark,
 } from "./control-messages.ts";
+import { limitKeys } from "./wanted-keys.ts";
 
 // Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
-const followFlags = { isNew: 1 } as const;
+const followFlags = { isNew: 1, keys: 8 } as const;
 export const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
@@ -57,8 +58,9 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
   }
   switch (message.kind) {
     case "follow":
-      writer.byte(message.isNew ? followFlags.isNew : 0);
+      writer.byte((message.isNew ? followFlags.isNew : 0) | (message.keys ? followFlags.keys : 0));
       writer.varint(message.leaseMs);
+      if (message.keys) writeNames(writer, message.keys);
       break;
     case "beat":
       writer.byte(
@@ -117,7 +119,9 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const number = reader.varint();
       const flags = reader.byte();
       const isNew = (flags & followFlags.isNew) !== 0;
-      return { kind: "follow", ...head, number, isNew, leaseMs: reader.varint() };
+      const leaseMs = reader.varint();
+      const keys = (flags & followFlags.keys) === 0 ? undefined : limitKeys(readNames(reader));
+      return { kind: "follow", ...head, number, isNew, leaseMs, ...(keys && { keys }) };
     }
     case kinds.beat: {
       const number = reader.varint();

@@ -37,6 +37,8 @@ export interface Follow extends Flooded {
   readonly leaseMs: number;
   /** True during the initial sync: the subscriber wants a snapshot and a `FollowAck`. */
   readonly isNew: boolean;
+  /** Only senders that keep one of these keys need to reply. Undefined for all keys. */
+  readonly keys?: readonly string[] | undefined;
 }
 
 /** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */

@@ -193,7 +193,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
    * ordinary message carries.
    */
   pushChanges(topic: string, after: number, nowMs: number): void {
-    this.#topics.get(topic)?.pushChanges(after, nowMs);
+    if (this.#topics.has(topic))
+      this.#withTopic(topic, nowMs, (protocol) => protocol.pushChanges(after, nowMs));
   }
 
   /** The process has been paused, so peers may have timed out its values and its leases. */
@@ -231,6 +232,11 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
 
   subscribe(topic: string, view: SubscriberView<T>, nowMs: number): void {
     this.#withTopic(topic, nowMs, (protocol) => protocol.subscribe(view, nowMs));
+  }
+
+  /** See `TopicProtocol.want`. */
+  want(topic: string, keys: readonly string[] | undefined, nowMs: number): void {
+    this.#withTopic(topic, nowMs, (protocol) => protocol.want(keys, nowMs));
   }
 
   unsubscribe(topic: string, nowMs: number): void {

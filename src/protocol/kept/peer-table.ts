@@ -54,6 +54,8 @@ export class PeerTable extends Map<PlexusId, Peer> {
     const furtherPeers = new Map<Channel, Set<string | undefined>>();
     for (const remote of this.values()) {
       if (!remote.isSubscribed(nowMs)) continue;
+      // Without `except`, the message is of this plexus itself.
+      if (except === undefined && remote.wanted.isUnmatched) continue;
       const route = remote.routeToSubscriber;
       const { channel } = route;
       if (!relays(except, channel)) continue;

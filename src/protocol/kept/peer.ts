@@ -1,6 +1,7 @@
 /** Another plexus, as seen for one topic: whether it subscribes, and the best routes to it. */
 import type { Channel, Route } from "./channel.ts";
 import type { Follow, Heartbeat } from "./control-messages.ts";
+import { WantedKeys } from "./wanted-keys.ts";
 
 /** The peer's last flooded message of one kind. */
 interface FloodRecord {
@@ -38,6 +39,7 @@ export class Peer {
   snapshotHops = 0;
   /** When its whole snapshot was last requested again, by a shorter route. */
   refetchedMs: number = Number.NEGATIVE_INFINITY;
+  readonly wanted: WantedKeys = new WantedKeys();
   readonly #firstRoute: Route;
   /**
    * Heartbeats use only routes that `follow` messages have established. If heartbeats established

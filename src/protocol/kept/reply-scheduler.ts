@@ -175,6 +175,8 @@ export class ReplyScheduler {
     const areListed = channels.every(({ peers }) => peers !== undefined);
     const isDiscovering = areListed && channels.some((channel) => channel.isDiscovering);
     const hasUnreachable = channels.some((each) => each.hasUnreachable || each.isDisconnected);
+    // An unmatched subscriber gets no snapshot, so it must not wait for one.
+    const isUnmatched = first && this.#parts.peerTable.get(first.from)?.wanted.isUnmatched;
     this.#sink.send(route, {
       kind: "here",
       ...this.#headerTo([...follows.keys()]),
@@ -183,7 +185,7 @@ export class ReplyScheduler {
       isSure: areListed && !isDiscovering,
       ...(isDiscovering && { isDiscovering }),
       ...(hasUnreachable && { hasUnreachable }),
-      latest: this.#parts.heartbeats.cache?.latest ?? -1,
+      latest: isUnmatched ? -1 : (this.#parts.heartbeats.cache?.latest ?? -1),
       answers: [...follows.values()].map(({ number }) => number),
     });
     return true;

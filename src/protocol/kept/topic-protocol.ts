@@ -27,6 +27,7 @@ import { snapshotParts } from "./snapshot-parts.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
+import { isAnonymous } from "./wanted-keys.ts";
 
 /** What a `TopicProtocol` needs from its plexus. */
 export interface TopicProtocolOwner extends HeartbeatsOwner {
@@ -55,6 +56,8 @@ export class TopicProtocol<T> {
   /** When to repeat an unacknowledged `follow`, in case a message was lost. */
   #retryAtMs: number = Number.POSITIVE_INFINITY;
   #hasRetried = false;
+  /** The keys that the local subscriber wants; undefined for all. */
+  #keys: readonly string[] | undefined;
   /** The channels that may have senders, until peers change. A server has a channel for each client. */
   #senderChannels: readonly Channel[] | undefined;
 
@@ -119,7 +122,7 @@ export class TopicProtocol<T> {
         }
       }
       for (const [to, remote] of this.#peerTable) {
-        if (!remote.isSubscribed(nowMs)) continue;
+        if (!remote.isSubscribed(nowMs) || remote.wanted.isUnmatched) continue;
         this.#owner.send(remote.routeToSubscriber, {
           kind: "told",
           ...this.#header(),
@@ -129,6 +132,15 @@ export class TopicProtocol<T> {
         });
       }
     }
+    for (const [id, remote] of this.#peerTable) {
+      if (remote.isSubscribed(nowMs) && remote.wanted.matchWith(cache)) this.#admit(id, nowMs);
+    }
+  }
+
+  /** Starts serving a subscriber that has wanted none of the keys so far. */
+  #admit(id: PlexusId, nowMs: number): void {
+    this.#replies.schedule(id, { since: -1 });
+    this.#heartbeats.schedule(nowMs);
   }
 
   /** Whether the topic has a subscriber, local or remote. */
@@ -186,6 +198,21 @@ export class TopicProtocol<T> {
     view.setName(owner.id, owner.nameFor(topic));
     for (const value of this.#heartbeats.cache?.values ?? [])
       owner.valueReceived(topic, owner.id, value);
+    this.#beginSync(nowMs);
+  }
+
+  /**
+   * Sets the keys that the subscriber wants, before `subscribe` or later. A later call may only add
+   * keys, and repeats the initial sync.
+   */
+  want(keys: readonly string[] | undefined, nowMs: number): void {
+    this.#keys = keys;
+    if (this.#subscriber === undefined) return;
+    this.#subscriber.restartSync(nowMs);
+    this.#beginSync(nowMs);
+  }
+
+  #beginSync(nowMs: number): void {
     this.#sendFollow();
     this.#firstFollowNumber = this.#followNumber;
     this.#scheduleRenewal(nowMs);
@@ -248,6 +275,7 @@ export class TopicProtocol<T> {
     // A subscriber that has reconnected would have stale or missing offers until the next heartbeats.
     for (const [id, remote] of this.#peerTable) {
       const route = remote.routeToSubscriber;
+      if (remote.wanted.isUnmatched) continue;
       if (route.channel === channel && peers.includes(route.peer) && remote.isSubscribed(nowMs))
         this.#replies.schedule(id, { since: -1 });
     }
@@ -273,13 +301,22 @@ export class TopicProtocol<T> {
       const hops = remote.follow.hops + 1;
       if (hops > keptHopsMax) continue;
       const isNew = unacknowledged.has(from);
-      send({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew });
+      send({
+        kind: "follow",
+        topic,
+        from,
+        hops,
+        number,
+        leaseMs: leftMs,
+        isNew,
+        keys: remote.wanted.list,
+      });
     }
     if (this.#subscriber === undefined) return;
     const { isNew } = this.#subscriber;
     // Reuse the number, or neighbours would reroute through the new peer.
     const number = this.#followNumber;
-    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew });
+    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew, keys: this.#keys });
   }
 
   /**
@@ -344,6 +381,10 @@ export class TopicProtocol<T> {
       const hopsBefore = message.kind === "beat" ? remote.snapshotHops : remote.follow?.hops;
       const result = remote.recordFlooded(message, route, nowMs);
       if (result === "old") return false;
+      if (message.kind === "follow" && message.leaseMs > 0) {
+        const isAdmitted = remote.wanted.update(message.keys, route.channel, this.cache);
+        if (isAdmitted) this.#admit(message.from, nowMs);
+      }
       if (message.hops < (hopsBefore ?? 0)) this.#routeShortened(message, remote, nowMs);
       if (message.kind === "beat") this.#handleHeartbeat(message, route, nowMs);
       else this.#handleFollow(message, remote, route, result === "news", nowMs);
@@ -390,7 +431,7 @@ export class TopicProtocol<T> {
       if (this.#subscriber === undefined || nowMs < remote.refetchedMs + renewalMs / 4) return;
       remote.refetchedMs = nowMs;
       this.#requestResync(message.from, -1);
-    } else if (message.leaseMs > 0 && this.#heartbeats.cache !== undefined) {
+    } else if (message.leaseMs > 0 && this.cache !== undefined && !remote.wanted.isUnmatched) {
       this.#replies.schedule(message.from, { since: -1 });
     }
   }
@@ -413,8 +454,11 @@ export class TopicProtocol<T> {
       this.#replies.forget(message.from);
     }
     if (!isSubscriber || !isUnseen) return;
-    if (message.isNew) this.#replies.schedule(message.from, { follow: message });
-    if (this.#heartbeats.cache === undefined) return;
+    const { isUnmatched } = remote.wanted;
+    const isBystander =
+      isUnmatched && isAnonymous(from.channel) && this.#forwardChannels(message, from).length === 0;
+    if (message.isNew && !isBystander) this.#replies.schedule(message.from, { follow: message });
+    if (this.#heartbeats.cache === undefined || isUnmatched) return;
     // A long-standing subscriber that never got a snapshot from here has only just met this sender,
     // or was away so long that its entry expired. It would request a resync, but sending a small
     // cache right away is faster.
@@ -439,7 +483,9 @@ export class TopicProtocol<T> {
       const forwarded = { ...message, hops };
       for (const each of routes) this.#owner.send(each, forwarded);
     }
-    this.#subscriber?.handleHeartbeat(message, nowMs);
+    // A subscriber query goes to all, so its sender may have none of the wanted keys.
+    const isUnwanted = message.seeks && this.#keys && !this.#subscriber?.knows(message.from);
+    if (!isUnwanted) this.#subscriber?.handleHeartbeat(message, nowMs);
     if (!message.seeks) return;
     if (route.channel.isBroadcastOnly) this.#replies.scheduleAnnouncement(route);
     else
@@ -462,6 +508,7 @@ export class TopicProtocol<T> {
       }
       case "ask":
         if (remote.hasLeft) break;
+        remote.wanted.match();
         remote.subscribedUntilMs = Math.max(remote.subscribedUntilMs, nowMs + leaseMs);
         // A correct subscriber does not request resyncs more often than this.
         if (this.#heartbeats.cache === undefined || nowMs < remote.resyncedMs + retryMs) break;
@@ -518,7 +565,7 @@ export class TopicProtocol<T> {
   #sendFollow(isNew = this.#subscriber?.isNew === true): void {
     const head = this.#floodedHeader();
     this.#followNumber = head.number;
-    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew });
+    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew, keys: this.#keys });
   }
 
   #requestResync(to: PlexusId, since: number): void {

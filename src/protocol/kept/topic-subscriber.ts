@@ -106,6 +106,11 @@ export class TopicSubscriber<T> {
     return this.#senders.get(id)?.liveness.isStale === false;
   }
 
+  /** Whether anything has arrived from a sender. */
+  knows(id: PlexusId): boolean {
+    return this.#senders.has(id);
+  }
+
   /** The senders that have only just appeared, and have sent no heartbeat yet. */
   newSenders(nowMs: number): PlexusId[] {
     return [...this.#senders].flatMap(([id, { liveness }]) => (liveness.isNew(nowMs) ? id : []));
@@ -438,6 +443,12 @@ export class TopicSubscriber<T> {
   }
 
   // The initial sync.
+
+  /** The subscriber wants further keys, so further senders may reply. `ready` is reported again. */
+  restartSync(nowMs: number): void {
+    this.outcome = undefined;
+    this.#initialSync = new InitialSync(nowMs, this.#owner.isInternal);
+  }
 
   /** New neighbours are about to receive the subscription. */
   peersJoined(nowMs: number): void {

@@ -168,6 +168,21 @@ test("a client handles only the requests that answer lists", async () => {
   expect([runs, worker.incidents]).toEqual([0, []]);
 });
 
+test("a client does not learn the forbidden types that others ask", async () => {
+  const server = await serveUsers({ worker: { answer: [Double] } });
+  const raw = await rawClient(server, { token: "worker" });
+  raw.session.sendNotice(JSON.stringify({ serve: [answersTopic] }));
+  await raw.sync();
+  for (const question of [new Question(Note, Reading), Double])
+    await server.plexus.ask(question, 1 as never, { timeoutMs: 100 }).catch(() => {});
+  await raw.sync();
+  // The topic follows its length, and the length of the list.
+  expect(raw.received()).toContain(
+    `\x01${String.fromCharCode(Double.asked.name.length)}${Double.asked.name}`,
+  );
+  expect(raw.received()).not.toContain(Note.name);
+});
+
 test("a client cannot pose as the server, or as another page", async () => {
   const server = await serveUsers({ ann: everything, eve: everything });
   const [ann, viewer] = [

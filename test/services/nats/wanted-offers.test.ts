@@ -1,0 +1,149 @@
+/** On NATS and MQTT, a requester receives only the offers and heartbeats of the types that it asks. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect as connectBare } from "@nats-io/transport-node";
+import { connectAsync } from "mqtt";
+import { Neuron, openGanglion, type Plexus, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
+import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import {
+  collect,
+  createNetwork,
+  openBridge,
+  patient,
+  quietPlexus,
+  Receipt,
+  range,
+  shop,
+} from "../../support/requests/network.ts";
+import { startMosquitto } from "../mqtt/broker.ts";
+import { startServer } from "./server.ts";
+
+const job = (index: number) => new Question(new Neuron(`Job${index}`, shop, jsonCodec()), Receipt);
+/** Unlike `ask`, it waits for all offers. */
+const askAll = async (plexus: Plexus, index: number) =>
+  (await collect(plexus.askAll(job(index), 0, patient)))
+    .map(({ value }) => Number(value))
+    .toSorted((a, b) => a - b);
+
+const brokers = {
+  async NATS(receive: (frame: Uint8Array) => void) {
+    const { address } = await startServer();
+    const client = await connectBare({ servers: address });
+    onTestFinished(() => client.close());
+    client.subscribe("$plexo.>", { callback: (_, { data }) => receive(data) });
+    await client.flush();
+    return `nats://${address}`;
+  },
+  async MQTT(receive: (frame: Uint8Array) => void) {
+    const { url } = await startMosquitto();
+    const client = await connectAsync(url, { protocolVersion: 5 });
+    onTestFinished(() => client.endAsync(true));
+    client.on("message", (_, payload) => receive(payload));
+    await client.subscribeAsync("plexo/$talk/#");
+    return url;
+  },
+};
+
+async function openBroker(name: keyof typeof brokers) {
+  /** The plexuses that have sent a reply to `follow`, or a heartbeat other than a subscriber query. */
+  const senders = new Set<string>();
+  const url = await brokers[name]((frame) => {
+    const message = decodeKeptMessage(frame.subarray(16));
+    if (message?.topic !== answersTopic || ["follow", "letter"].includes(message.kind)) return;
+    if (message.kind !== "beat" || !message.seeks) senders.add(message.from);
+  });
+  const join = async () => quietPlexus([await openGanglion(url)]);
+  const serve = async (index: number, plexus?: Plexus) => {
+    const responder = plexus ?? (await join());
+    await responder.answer(job(index), () => index).ready;
+    await responder.flush();
+    return responder;
+  };
+  return { url, senders, join, serve };
+}
+
+describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
+  test("responders of other types stay silent, whether they start before or after the requester", async () => {
+    const { senders, join, serve } = await openBroker(name);
+    await Promise.all([serve(0), serve(1)]);
+    expect(await askAll(await join(), 0)).toEqual([0]);
+    await serve(2);
+    await sleep(2_200);
+    expect(senders.size).toBe(1);
+  });
+
+  test("the first request of a further type reaches all its responders", async () => {
+    const { join, serve } = await openBroker(name);
+    await Promise.all([serve(0), serve(1), serve(1), serve(2)]);
+    const requester = await join();
+    expect(await askAll(requester, 0)).toEqual([0]);
+    expect(await askAll(requester, 1)).toEqual([1, 1]);
+    expect(await requester.ask(job(2), 0, patient)).toBe(2);
+  });
+
+  test("a responder that adds the wanted type sends its offer at once, and keeps it fresh", async () => {
+    const { senders, join, serve } = await openBroker(name);
+    const [other] = await Promise.all([serve(1), serve(0)]);
+    const requester = await join();
+    expect(await askAll(requester, 0)).toEqual([0]);
+    await serve(0, other);
+    await expect.poll(() => senders.size, { timeout: 3_000 }).toBe(2);
+    // Longer than an offer stays fresh without heartbeats.
+    await sleep(4_000);
+    expect(await askAll(requester, 0)).toEqual([0, 0]);
+  });
+
+  test("a bridge passes the list on, also to a transport that it joins later", async () => {
+    const { url, senders, serve } = await openBroker(name);
+    await Promise.all([serve(0), serve(1), serve(2)]);
+    const pair = await createNetwork("pair");
+    const bridge = await openBridge([await pair(0)]);
+    const requester = quietPlexus([await pair(1)]);
+    await serve(0, bridge);
+    expect(await askAll(requester, 0)).toEqual([0]);
+    bridge.infuse(await openGanglion(url));
+    await expect.poll(() => askAll(requester, 0), { timeout: 5_000 }).toEqual([0, 0]);
+    expect(await askAll(requester, 1)).toEqual([1]);
+    expect(senders.size).toBe(2);
+  });
+
+  test("a requester with too many types for the list receives all offers", async () => {
+    const { senders, join, serve } = await openBroker(name);
+    const [responder] = await Promise.all([serve(0), serve(500)]);
+    await Promise.all(range(100).map((index) => serve(index + 1, responder)));
+    const requester = await join();
+    await Promise.all(range(100).map((index) => requester.ask(job(index), 0, patient)));
+    expect(senders.size).toBe(1);
+    expect(await askAll(requester, 100)).toEqual([100]);
+    expect(senders.size).toBe(2);
+    expect(await askAll(requester, 500)).toEqual([500]);
+  });
+});
+
+describe.each(["e1bdc62a", "4bf95755", "ef526646"])("beside release %s", (commit) => {
+  const release = new ReleasedPackage(commit);
+  afterAll(() => release.remove());
+
+  test("both versions find each other's offers, for a first and a further type", async () => {
+    const { url, join, serve } = await openBroker("NATS");
+    const modules = ["index", "codec/json", "ganglion/nats"].map((each) => release.load(each));
+    const old = Object.assign({}, ...(await Promise.all(modules)));
+    const ganglion = new old.NatsGanglion({ servers: [new URL(url).host] });
+    const plexus = new old.Plexus({ ganglia: [ganglion] });
+    onTestFinished(() => plexus.close());
+    const type = (name: string) =>
+      new old.Neuron(name, new old.Namespace("dev.shop"), old.jsonCodec());
+    const oldJob = (index: number) => new old.Question(type(`Job${index}`), type("Receipt"));
+    for (const index of [0, 1]) await plexus.answer(oldJob(index), () => index).ready;
+    await Promise.all([serve(2), serve(3)]);
+    const requester = await join();
+    for (const index of [0, 1]) expect(await askAll(requester, index)).toEqual([index]);
+    for (const index of [2, 3])
+      expect(await collect(plexus.askAll(oldJob(index), 0, patient))).toMatchObject([
+        { value: index },
+      ]);
+  });
+});
