@@ -154,15 +154,14 @@ export class Directory {
   }
 
   /**
-   * Like `missed`, before a request is sent in a way that cannot be retried.
-   * @returns False if the offers have been collected since `startedMs`, so that no more are due.
+   * Like `missed`, before a request is sent in a way that cannot be retried. Does nothing if the offers
+   * have been collected since `startedMs`.
    */
-  refresh(topic: string, startedMs: number, nowMs: number): boolean {
-    if ((this.completedMsOf(topic) ?? startedMs) >= startedMs) return false;
-    if (nowMs < this.#refreshableMs) return true;
+  refresh(topic: string, startedMs: number, nowMs: number): void {
+    if ((this.completedMsOf(topic) ?? startedMs) >= startedMs || nowMs < this.#refreshableMs)
+      return;
     this.#refreshableMs = nowMs + refreshIntervalMs;
     this.renew();
-    return true;
   }
 
   lossOf(topic: string): Loss | undefined {

@@ -2,6 +2,15 @@
 
 import type { Question } from "../../core/question.ts";
 import { systemClock } from "../../io/clock.ts";
+import {
+  graceMs,
+  type NativeServices,
+  nextStep,
+  type Offers,
+  offersDelayMs,
+  returnMs,
+  type Step,
+} from "../../protocol/requests/next-step.ts";
 import { NoAnswerError } from "../../util/errors.ts";
 import type { RequestHost } from "./host.ts";
 import type { PendingRequest } from "./pending-request.ts";
@@ -13,18 +22,6 @@ export interface SelectionParts extends LinkParts {
   /** Resolves when something may have changed, and after 20 ms at the latest. */
   change(): Promise<void>;
 }
-
-/** After the first offer or `welcome`, the others get this long, so that the load is shared. */
-const graceMs = 50;
-/** A new peer sends its offers within this time. */
-const offersDelayMs = 250;
-/** A request waits this long for a lost responder to return, or for its successor. */
-const returnMs = 1_500;
-const recentMs = 5_000;
-/** For this long, a responder that was lost behind a bridge, or beside a native service, counts as restarting. */
-export const restartMsMax = 60_000;
-/** On a broker, a native service may take over, so the wait for a restart leaves it this much time. */
-const nativeReplyMs = 3_000;
 
 export class Selection {
   /** True if the NATS server does not let this plexus receive replies of services. */
@@ -64,13 +61,6 @@ export class Selection {
     return this.#links;
   }
 
-  /** True if the last responders have left recently, and one of them was behind a bridge. */
-  get awaitsBridgedResponder(): boolean {
-    const loss = this.#parts.directory.lossOf(this.#question.asked.name);
-    const isRecent = loss !== undefined && systemClock.nowMs() < loss.atMs + restartMsMax;
-    return isRecent && this.#formerLinks.some(({ isBridged }) => isBridged);
-  }
-
   /** The next responder, round-robin. One that has not responded lately, or not yet, is the last resort. */
   next(nowMs: number): ResponderLink | undefined {
     const { links } = this;
@@ -101,48 +91,89 @@ export class Selection {
    * @throws {UsageError} (rejects) if the responders have another reply type.
    */
   async find(request: PendingRequest): Promise<readonly ResponderLink[]> {
-    const { directory, host } = this.#parts;
+    const { directory } = this.#parts;
     const { name: topic } = this.#question.asked;
     for (let openingMs: number | undefined; !request.isOver; await this.#parts.change()) {
       const nowMs = systemClock.nowMs();
       const { links } = this;
-      if ((links.length === 0 || request.collector.isForAll) && host.awaitsOffer(topic)) continue;
+      let usable: readonly ResponderLink[] = [];
+      let openingSinceMs: number | undefined;
       if (!request.collector.isForAll) {
         const link = this.next(nowMs);
-        if (link !== undefined) return [link];
+        if (link !== undefined) usable = [link];
       } else if (directory.isComplete(topic) && links.length > 0) {
-        // A peer that has just connected may be a responder whose offer is still stale.
-        const isEarly =
-          nowMs < Math.min(directory.peersChangedMs, request.startedMs) + offersDelayMs;
-        const mayLack =
-          directory.awaitsLateOffers || (isEarly && directory.hasAbsentResponder(topic));
-        if (mayLack && nowMs < (request.startedMs + request.endsMs) / 2) continue;
-        // Frames that are sent together share one message on NATS.
-        openingMs ??= nowMs;
         const states = links.map((link) => stateOf(link, nowMs));
-        if (states.includes("opening") && nowMs < openingMs + 2 * graceMs) continue;
-        const found = links.filter((_, index) => states[index] !== "refused");
-        if (found.length > 0) return found;
+        usable = links.filter((_, index) => states[index] !== "refused");
+        if (states.includes("opening")) openingSinceMs = openingMs ??= nowMs;
       }
+      const step = this.#nextStep(request, nowMs, { isUsable: usable.length > 0, openingSinceMs });
+      if (step.kind === "send") return usable;
       if (links.length === 0) directory.missed(nowMs);
-      if (links.length > 0 || !directory.isComplete(topic)) continue;
-      const [other] = directory.respondersOf(topic);
-      const isMatched = request.options.match !== undefined;
-      if (other !== undefined && !isMatched)
-        throw otherReplyTypeError(this.#question, other.answer);
-      if (!this.#mayReturn(request, nowMs) && (isMatched || host.disconnected() === undefined))
-        break;
+      if (step.kind === "native") break;
+      const [other] = step.kind === "fail" ? directory.respondersOf(topic) : [];
+      if (other !== undefined) throw otherReplyTypeError(this.#question, other.answer);
     }
     return [];
   }
 
-  #mayReturn({ startedMs }: PendingRequest, nowMs: number): boolean {
-    const loss = this.#parts.directory.lossOf(this.#question.asked.name);
-    if (loss === undefined) return false;
-    if (!loss.isSilent) return nowMs < loss.atMs + returnMs;
-    // A responder that was blocked may have replied before it could renew its offer.
-    const fromMs = startedMs < loss.atMs + recentMs ? Math.max(startedMs, loss.atMs) : loss.atMs;
-    return nowMs < Math.max(fromMs + returnMs, loss.atMs + (loss.silenceMsMax ?? 0));
+  /**
+   * After `find` has found no responder, waits until the request should go to native services, go to
+   * a responder that has appeared, or fail.
+   * @returns Undefined if the request has ended.
+   */
+  async decideWith(
+    request: PendingRequest,
+    services: () => NativeServices,
+  ): Promise<Exclude<Step["kind"], "wait"> | undefined> {
+    for (let isFirst = true; !request.isOver; await this.#parts.change()) {
+      const nowMs = systemClock.nowMs();
+      const { kind } = this.#nextStep(request, nowMs, { isUsable: false }, services());
+      if (kind !== "wait") return kind;
+      if (isFirst)
+        this.#parts.directory.refresh(this.#question.asked.name, request.startedMs, nowMs);
+      isFirst = false;
+    }
+    return undefined;
+  }
+
+  /** Collects the facts for `nextStep`. */
+  #nextStep(
+    { startedMs, endsMs, collector: { isForAll }, options }: PendingRequest,
+    nowMs: number,
+    sessions: Pick<Offers, "isUsable" | "openingSinceMs">,
+    services?: NativeServices,
+  ): Step {
+    const { directory, host } = this.#parts;
+    const { name: topic } = this.#question.asked;
+    const { length: count } = this.links;
+    const offers = {
+      ...sessions,
+      count,
+      hasOtherReplyType: directory.respondersOf(topic).length > count,
+      completedMs: directory.completedMsOf(topic),
+      awaitsLocal: host.awaitsOffer(topic),
+      awaitsLate: directory.awaitsLateOffers,
+      hasAbsent: isForAll && directory.hasAbsentResponder(topic),
+      peersChangedMs: directory.peersChangedMs,
+    };
+    const last = directory.lossOf(topic);
+    const loss = last && {
+      ...last,
+      isBridged: this.#formerLinks.some(({ isBridged }) => isBridged),
+    };
+    const isMatched = options.match !== undefined;
+    const isDisconnected = host.disconnected() !== undefined;
+    const search = {
+      startedMs,
+      endsMs,
+      isForAll,
+      isMatched,
+      offers,
+      loss,
+      isDisconnected,
+      services,
+    };
+    return nextStep(search, nowMs);
   }
 
   /**
@@ -165,21 +196,6 @@ export class Selection {
     // The first peer may be slow, or not the only one that is starting.
     await this.offers(request, returnMs + offersDelayMs);
     return true;
-  }
-
-  /**
-   * Waits for the successor of a responder that has left, or for the offers behind a new bridge, for
-   * a part of the request's time.
-   */
-  successor(request: PendingRequest): Promise<void> {
-    const { startedMs, endsMs } = request;
-    const { directory } = this.#parts;
-    const nowMs = systemClock.nowMs();
-    const leftMs = Math.max((startedMs + endsMs) / 2, endsMs - nativeReplyMs) - nowMs;
-    const newMs = directory.refresh(this.#question.asked.name, startedMs, nowMs)
-      ? Math.min(offersDelayMs, leftMs)
-      : 0;
-    return this.offers(request, directory.lossOf(this.#question.asked.name) ? leftMs : newMs);
   }
 
   /** Waits for an offer if a peer has just connected. */

@@ -11,6 +11,7 @@ import { Receptor } from "../../core/receptor.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
 import { callRoles, encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
+import type { NativeServices } from "../../protocol/requests/next-step.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -20,7 +21,7 @@ import type { PendingRequest, RequestOwner } from "./pending-request.ts";
 import { noReplyError } from "./request-errors.ts";
 import { type Repeat, ResponderLeg } from "./responder-leg.ts";
 import type { ResponderLink } from "./responder-link.ts";
-import { restartMsMax, Selection, type SelectionParts } from "./selection.ts";
+import { Selection, type SelectionParts } from "./selection.ts";
 import type { TopicBindings } from "./topic-bindings.ts";
 
 export interface RequesterParts extends SelectionParts {
@@ -46,7 +47,7 @@ export class TypeRequester implements RequestOwner {
   #isWatching = false;
   /** The `clockOffsetMs` of the last native request that got a reply. */
   #clockOffsetMs: number | undefined;
-  #nativeReplyMs = Number.NEGATIVE_INFINITY;
+  #nativeReplyMs: number | undefined;
   /** The subscription to all replies, which only `match` and notes need. */
   #subscribed: Promise<void> | undefined;
   /** True once old responders are known to subscribe to the requests. */
@@ -202,20 +203,12 @@ export class TypeRequester implements RequestOwner {
       else await this.#selection.offersOfNewPeers(request);
     }
     const inboxes = request.collector.isProxied ? [] : await this.#openInboxes(this.#inboxes());
-    // An earlier native reply may have come from the responder that has left.
-    const lostMs = this.#parts.directory.lossOf(asked.name)?.atMs ?? Number.NEGATIVE_INFINITY;
-    const hasService =
-      this.#nativeReplyMs > lostMs ||
-      (this.#clockOffsetMs !== undefined && systemClock.nowMs() > lostMs + restartMsMax);
-    // The subscription of a bridge or logger hides that nobody takes a native request, so it cannot be retried.
-    const isDoubtful = !isMatched && inboxes.length > 0 && !hasService;
-    const isFutile =
-      isDoubtful && this.#clockOffsetMs === undefined && this.#selection.awaitsBridgedResponder;
-    if (isDoubtful && !isFutile) await this.#selection.successor(request);
+    const opened = { openedMs: systemClock.nowMs(), hasInbox: inboxes.length > 0 };
+    const services = (): NativeServices => ({ ...opened, repliedMs: this.#nativeReplyMs });
+    const step = await this.#selection.decideWith(request, services);
     if (request.isOver) return;
-    if (this.#selection.links.length > 0) return this.dispatch(request, systemClock.nowMs());
-    if (!isMatched && (inboxes.length === 0 || isFutile))
-      return await this.#handleNoResponders(request);
+    if (step === "send") return this.dispatch(request, systemClock.nowMs());
+    if (step === "fail") return await this.#handleNoResponders(request);
     host.identify(this.synapse, request.impulse);
     if (isMatched) this.#expectMatches(request, inboxes).isOpen = true;
     else this.#expectReplies(request, inboxes);

@@ -2,10 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectBare, type Msg } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { systemClock } from "../../../src/io/clock.ts";
-import { Directory } from "../../../src/plexus/requests/directory.ts";
 import { Endpoint } from "../../../src/plexus/requests/endpoint.ts";
-import { Selection } from "../../../src/plexus/requests/selection.ts";
 import { Relay } from "../../support/relay.ts";
 import {
   Charge,
@@ -172,46 +169,6 @@ test.for([false, true])(
     expect(await reply).toBe("during");
   },
 );
-
-test("a request waits for a responder that has been away for an hour, although a logger subscribes", async () => {
-  const server = await startServer();
-  const [logger, first, second, requester] = await Promise.all(
-    [0, 1, 2, 3].map(() => join(server)),
-  );
-  await logger.react(Charge, () => {}).ready;
-  await first.answer(Pay, (request: string) => request).ready;
-  await discover(requester);
-  onTestFinished(() => void vi.restoreAllMocks());
-  const lossOf = Reflect.get(Directory.prototype, "lossOf");
-  vi.spyOn(Directory.prototype, "lossOf").mockImplementation(function (topic) {
-    const loss = lossOf.call(this, topic);
-    return loss && { ...loss, atMs: loss.atMs - 3_600_000 };
-  });
-  const successor = vi.spyOn(Selection.prototype, "successor");
-  await first.close();
-  const reply = requester.ask(Pay, "during", patient);
-  await expect.poll(() => successor.mock.calls).not.toEqual([]);
-  await requester.flush();
-  second.answer(Pay, (request: string) => request);
-  expect(await reply).toBe("during");
-});
-
-test("a NATS service that has replied gets requests at once, a minute after a responder has left", async () => {
-  const server = await startServer();
-  const client = await connectBare({ servers: server.address });
-  onTestFinished(() => client.close());
-  client.subscribe(Charge.name, { callback: (_, message) => void message.respond('"native"') });
-  await client.flush();
-  const requester = await join(server);
-  expect(await requester.ask(Pay, "before", patient)).toBe("native");
-  const nowMs = systemClock.nowMs.bind(systemClock);
-  onTestFinished(() => void vi.restoreAllMocks());
-  vi.spyOn(Directory.prototype, "lossOf").mockReturnValue({ atMs: nowMs() });
-  vi.spyOn(systemClock, "nowMs").mockImplementation(() => nowMs() + 61_000);
-  const successor = vi.spyOn(Selection.prototype, "successor").mockResolvedValue();
-  expect(await requester.ask(Pay, "after", patient)).toBe("native");
-  expect(successor).not.toHaveBeenCalled();
-});
 
 test("a request with `match` that a NATS service works on does not go to a later responder", async () => {
   const { server, runs, startBehind } = await openBridged();

@@ -1,0 +1,142 @@
+/** Decides what a request does next while it has no responder. */
+
+/** After the first offer or `welcome`, the others get this long, so that the load is shared. */
+export const graceMs = 50;
+/** A new peer sends its offers within this time. */
+export const offersDelayMs = 250;
+/** A request waits this long for a lost responder to return, or for its successor. */
+export const returnMs = 1_500;
+const recentMs = 5_000;
+/** For this long, a responder that was lost behind a bridge, or beside a native service, counts as restarting. */
+const restartMsMax = 60_000;
+/** On a broker, a native service may take over, so the wait for a restart leaves it this much time. */
+const nativeReplyMs = 3_000;
+
+export interface Search {
+  readonly startedMs: number;
+  readonly endsMs: number;
+  /** True for `askAll`. */
+  readonly isForAll: boolean;
+  /** True for a request with `match`. */
+  readonly isMatched: boolean;
+  readonly offers: Offers;
+  /** The responder of this type that was lost most recently. */
+  readonly loss: LastLoss | undefined;
+  /** True if a transport has lost its server. */
+  readonly isDisconnected: boolean;
+  /** Undefined until a `native` step has made the requester open its inboxes. */
+  readonly services?: NativeServices | undefined;
+}
+
+/** What is known about the offers for one request type. */
+export interface Offers {
+  /** The number of fresh offers with the expected reply type. */
+  readonly count: number;
+  /** True if one of their responders can take the request. */
+  readonly isUsable: boolean;
+  /** For `askAll`: since when it has waited for sessions that are still opening. */
+  readonly openingSinceMs?: number | undefined;
+  /** True if there is a fresh offer with another reply type. */
+  readonly hasOtherReplyType: boolean;
+  /** When all reachable responders had sent their offers; undefined until then. */
+  readonly completedMs: number | undefined;
+  /** True if the offer of a nested plexus is on its way. */
+  readonly awaitsLocal: boolean;
+  /** True if offers of slow or undiscovered plexuses may still arrive. */
+  readonly awaitsLate: boolean;
+  /** True if a responder has lost contact without closing. */
+  readonly hasAbsent: boolean;
+  /** When a peer last connected or left. */
+  readonly peersChangedMs: number;
+}
+
+interface LastLoss {
+  readonly atMs: number;
+  /** True if its heartbeats have stopped; false if it has withdrawn its offer. */
+  readonly isSilent: boolean;
+  readonly silenceMsMax: number | undefined;
+  /** True if one of the last responders was behind a bridge. */
+  readonly isBridged: boolean;
+}
+
+export interface NativeServices {
+  /** When the requester had opened its inboxes for this request. */
+  readonly openedMs: number;
+  /** True if a broker can deliver native replies. */
+  readonly hasInbox: boolean;
+  /** When a native request of this type last got a reply. */
+  readonly repliedMs: number | undefined;
+}
+
+export type Step =
+  /** Send the request to the usable responders. */
+  | { readonly kind: "send" }
+  /** Decide again when a fact changes, and at `untilMs` at the latest. */
+  | { readonly kind: "wait"; readonly untilMs: number }
+  /** Try non-plexo services. */
+  | { readonly kind: "native" }
+  | { readonly kind: "fail"; readonly reason: "nobody" | "other-reply-type" };
+
+export function nextStep(search: Search, nowMs: number): Step {
+  const { offers, services, isForAll, isMatched } = search;
+  const untilChange: Step = { kind: "wait", untilMs: search.endsMs };
+  if (services !== undefined)
+    return offers.count > 0 ? { kind: "send" } : nativeStep(search, services, nowMs);
+  if (offers.awaitsLocal && (offers.count === 0 || isForAll)) return untilChange;
+  if (offers.isUsable && !isForAll) return { kind: "send" };
+  if (offers.completedMs === undefined) return untilChange;
+  if (offers.count > 0) {
+    if (!isForAll) return untilChange;
+    // Frames that are sent together share one message on NATS.
+    const openMs = (offers.openingSinceMs ?? Number.NEGATIVE_INFINITY) + 2 * graceMs;
+    const untilMs = Math.max(allKnownMs(search), openMs);
+    if (nowMs < untilMs) return { kind: "wait", untilMs };
+    return offers.isUsable ? { kind: "send" } : untilChange;
+  }
+  if (offers.hasOtherReplyType && !isMatched) return { kind: "fail", reason: "other-reply-type" };
+  if (search.isDisconnected && !isMatched) return untilChange;
+  const untilMs = returnEndsMs(search);
+  return nowMs < untilMs ? { kind: "wait", untilMs } : { kind: "native" };
+}
+
+/** Until when `askAll` waits for further offers: for half of its time at most. */
+function allKnownMs({ offers, startedMs, endsMs }: Search): number {
+  const halfMs = (startedMs + endsMs) / 2;
+  if (offers.awaitsLate) return halfMs;
+  if (!offers.hasAbsent) return Number.NEGATIVE_INFINITY;
+  // A peer that has just connected may be the responder whose offer is still stale.
+  return Math.min(halfMs, Math.min(offers.peersChangedMs, startedMs) + offersDelayMs);
+}
+
+/** Until when a request waits for the lost responder to return, on any transport. */
+function returnEndsMs({ loss, startedMs }: Search): number {
+  if (loss === undefined) return Number.NEGATIVE_INFINITY;
+  if (!loss.isSilent) return loss.atMs + returnMs;
+  // A responder that was blocked may have replied before it could renew its offer.
+  const fromMs = startedMs < loss.atMs + recentMs ? Math.max(startedMs, loss.atMs) : loss.atMs;
+  return Math.max(fromMs + returnMs, loss.atMs + (loss.silenceMsMax ?? 0));
+}
+
+/**
+ * The subscription of a bridge or logger hides that no service takes a native request, so the request
+ * cannot be retried. Unless a service is known, the request first waits for a responder.
+ */
+function nativeStep(search: Search, services: NativeServices, nowMs: number): Step {
+  const { startedMs, endsMs, offers, loss } = search;
+  const { openedMs, hasInbox, repliedMs } = services;
+  if (search.isMatched) return { kind: "native" };
+  if (!hasInbox) return { kind: "fail", reason: "nobody" };
+  const isRestarting = loss !== undefined && nowMs < loss.atMs + restartMsMax;
+  // An earlier native reply may have come from the responder that has left.
+  if (repliedMs !== undefined && (!isRestarting || repliedMs > loss.atMs))
+    return { kind: "native" };
+  if (repliedMs === undefined && isRestarting && loss.isBridged)
+    return { kind: "fail", reason: "nobody" };
+  let untilMs = Math.max((startedMs + endsMs) / 2, endsMs - nativeReplyMs);
+  if (loss === undefined) {
+    // Offers that were collected before the request began may lack those behind a new bridge.
+    const isOutdated = (offers.completedMs ?? startedMs) < startedMs;
+    untilMs = Math.min(untilMs, openedMs + (isOutdated ? offersDelayMs : 0));
+  }
+  return nowMs < untilMs ? { kind: "wait", untilMs } : { kind: "native" };
+}
