@@ -51,6 +51,12 @@ export interface Talk {
   readonly isShared: boolean;
   /** True if unicasts reach all peers. */
   readonly isOverheard: boolean;
+  /** @internal See `Channel.isDirected`. */
+  readonly isDirected?: boolean;
+  /** @internal True if this plexus may not publish the topic here, so that its values must not pass either. */
+  refuses?(topic: string): boolean;
+  /** @internal Like `attend`, for a transport that has subjects for each direction. */
+  attendAs?(topic: string, role: "sender" | "subscriber", wanted: boolean): void;
   /** True while reading from peers is paused because a local reactant is slow. */
   readonly isHeld: boolean;
   /** @internal True if the peer needs no such heartbeat, because the connection stands for it. */

@@ -126,6 +126,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     const requests = this.#requests;
     const refused = (synapse: MqttSynapse, cause: unknown): void => {
       this.#refusals.add(synapse.topic, cause);
+      this.#control.messageRefused(synapse.topic);
       synapse.dropped("refused", 1, cause);
     };
     this.#sender = new MqttSender({ link, traces, requests, qosOf, isAside, member, refused });
@@ -141,6 +142,9 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       received: heard,
       malformed,
       tooLong: (topic, cause) => this.#report({ topic, ...dropIncident("unsendable", 1, cause) }),
+      report: (incident) => this.#report(incident),
+      sent: () => this.#sent(undefined),
+      protectsState: options.protectedState === true,
       store: undefined,
     });
     this.#calls = new MqttCalls({
@@ -239,6 +243,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
 
   #disconnected(unconfirmedCount: number): void {
     this.#outbox.connect(undefined);
+    this.#control.disconnected();
     this.#broker.connectionChanged();
     this.#stateChanged();
     const count = unconfirmedCount + this.#sender.takeUnconfirmedCount();
@@ -288,6 +293,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (synapse.wire.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
+    this.#control.messageOffered(synapse.topic);
     const isJob = this.#member !== undefined && this.#isShared(impulse);
     const paced = isJob ? this.#member?.offered(synapse, impulse, patience) : undefined;
     return joinWaits(this.#outbox.offer(synapse, impulse, patience), paced);

@@ -134,7 +134,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       failed: (what, cause) => this.#failed(what, cause),
     });
     this.#store = this.#makeStore(options, queueBytesMax);
-    this.#control = this.#makeControl();
+    this.#control = this.#makeControl(options);
     this.#replies = new ReplyInbox(this.#link, inboxPrefix);
     this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
@@ -206,7 +206,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
   }
 
-  #makeControl(): BrokeredControl {
+  #makeControl({ protectedState }: NatsOptions): BrokeredControl {
     return new BrokeredControl(controlMediumOf(this.#link, this.#subjects), {
       isOpening: () => !this.#hasAttempted,
       // Pass the topic: permission to publish on one topic does not extend to others.
@@ -215,6 +215,9 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       tooLong: (topic, cause) => {
         this.report({ topic, ganglion: this.name, ...dropIncident("unsendable", 1, cause) });
       },
+      report: (incident) => this.report({ ganglion: this.name, ...incident }),
+      sent: () => this.#sent(undefined),
+      protectsState: protectedState === true,
       store: this.#store,
     });
   }
@@ -335,6 +338,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   ): Wait {
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
+    this.#control.messageOffered(synapse.topic);
     const paced = this.#core?.offered(synapse, impulse, patience);
     // A stream does not store requests and replies.
     if (!isCopy(impulse.call)) this.#store?.schemas.note(impulse);
@@ -406,14 +410,15 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** Handles a permission violation for publishing to the subject. */
   #publishDenied(subject: string, cause: Error): void {
+    const topic = this.#subjects.topicIn(subject);
+    const synapse = topic === undefined ? undefined : this.synapses.find(topic);
+    if (synapse !== undefined) this.#control.messageRefused(synapse.topic);
     if (this.#dataPlane.refused(subject, cause) || isDiscoverySubject(subject)) return;
     if (this.#store?.denied(subject, cause) === true) return;
     if (isControlSubject(subject)) {
-      this.#control.refused(this.#subjects.topicOfControl(subject));
+      this.#control.denied(this.#subjects.topicOfControl(subject), cause);
       return;
     }
-    const topic = this.#subjects.topicIn(subject);
-    const synapse = topic === undefined ? undefined : this.synapses.find(topic);
     if (synapse === undefined) this.#reportDenied(subject, cause);
     else this.#refused(synapse, "refused", cause);
   }

@@ -1,26 +1,59 @@
 /**
- * Carries control messages through a broker (NATS or MQTT), on a control topic for each topic. They
- * bypass streams and queue groups. A plexus without permission for the control topics exchanges no
+ * Carries control messages through a broker (NATS or MQTT), on the subjects of `control-subjects.ts`.
+ * They bypass streams and queue groups. A plexus without permission for those subjects exchanges no
  * control messages, but otherwise works.
  */
 
 import type { CallCarrier } from "../../core/call-carrier.ts";
 import { Origin } from "../../core/impulse-id.ts";
+import type { Incident } from "../../core/incident.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { Talk } from "../../core/talk.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
+import { systemClock } from "../../io/clock.ts";
+import {
+  decodeKeptMessage,
+  isFollow,
+  isFromSender,
+  isQuery,
+} from "../../protocol/kept/control-codec.ts";
 import { callKinds } from "../../protocol/requests/call-kinds.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { PeerError, UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { BroadcastFrames } from "../control/broadcast-frames.ts";
+import {
+  isOwnTopic,
+  permissionFor,
+  protectedSubjectOf,
+  subjectOf,
+  topicOfPermission,
+  topicOfSubject,
+  toSenders,
+  toSubscribers,
+} from "./control-subjects.ts";
+import { ReleasedSenders } from "./released-senders.ts";
 
 /** After sending this many bytes, the carrier waits for the server to catch up. */
 const aheadBytesMax = 1024 * 1024;
-/** How many topics with an oversized value are remembered. Beyond that, reports may repeat. */
+/** How many reported problems are remembered. Beyond that, reports may repeat. */
 const reportedMax = 1_000;
+/** The limit of each table by topic. The oldest entry goes first. */
+const topicsMax = 16_384;
 
-/** The suffix of a unicast topic: the name of the target peer. */
-const unicastSuffix = /\.[0-9a-f]{16}$/;
+type Role = "sender" | "subscriber" | "requester" | "bridge";
+
+interface Attended {
+  readonly roles: Set<Role>;
+  /** By subject, the function that unsubscribes. */
+  readonly subscriptions: Map<string, () => void>;
+}
+
+interface ControlListener {
+  receive(subject: string, frame: Uint8Array): void;
+  /** The server has refused the subscription. */
+  denied(cause: unknown): void;
+}
 
 /** The connection to the broker. It maps each topic to a control topic. */
 export interface ControlMedium {
@@ -32,8 +65,10 @@ export interface ControlMedium {
   readonly names: { readonly server: string; readonly limit: string };
   readonly prefix: string | undefined;
   /** @returns A function that unsubscribes. */
-  subscribe(target: TopicPattern, receive: (topic: string, frame: Uint8Array) => void): () => void;
-  publish(topic: string, frame: Uint8Array): void;
+  subscribe(subject: TopicPattern, listener: ControlListener): () => void;
+  publish(subject: string, frame: Uint8Array): void;
+  /** The name of a control subject in the server's permissions. */
+  readonly nameOf: (subject: TopicPattern) => string;
   /** Resolves when the broker has all earlier messages. Rejects if the connection breaks. */
   flushed(): Promise<void>;
 }
@@ -47,6 +82,11 @@ export interface ControlOwner {
   malformed(topic: string, cause: PeerError): void;
   /** A message is too long for the server. Called once for each topic. */
   tooLong(topic: string, cause: UsageError): void;
+  report(incident: Incident): void;
+  /** Resolves when the server has taken or refused all messages that were offered before. */
+  sent(): Promise<void>;
+  /** The option `protectedState`. */
+  readonly protectsState: boolean;
   /** Undefined without a stream. */
   readonly store: ServerStore | undefined;
 }
@@ -55,6 +95,8 @@ export class BrokeredControl implements Talk {
   readonly peers = undefined;
   readonly isShared = true;
   readonly isOverheard = false;
+  /** @internal */
+  readonly isDirected = true;
   /** Never: messages wait in a backlog, so a slow reactant does not block control messages. */
   readonly isHeld = false;
   /** @internal */
@@ -65,14 +107,13 @@ export class BrokeredControl implements Talk {
   readonly #headByteCount = this.#frames.frame(new Uint8Array(0), undefined).length;
   readonly #link: ControlMedium;
   readonly #owner: ControlOwner;
-  /** For each target, the functions that end its broadcast and unicast subscriptions. */
-  readonly #subscriptions = new Map<TopicPattern, readonly (() => void)[]>();
-  /** The topics whose control messages the server has denied on this connection. */
-  readonly #refused = new Set<string>();
-  /** The topics with a message that was too long. */
+  readonly #attended = new Map<TopicPattern, Attended>();
+  /** The permissions to publish that the server has denied on this connection. */
+  readonly #denied = new Set<string>();
+  /** The topics whose last message the server has refused. A new connection does not change that. */
+  readonly #refusedTopics = new Map<string, { isChecking?: boolean }>();
+  readonly #released = new Map<string, ReleasedSenders>();
   readonly #reported = new Set<string>();
-  /** The topics whose replies arrive here. They stay subscribed. */
-  readonly #pinned = new Set<string>();
   #aheadBytes = 0;
 
   constructor(link: ControlMedium, owner: ControlOwner) {
@@ -103,49 +144,89 @@ export class BrokeredControl implements Talk {
     return this.#link.messageBytesMax - this.#headByteCount;
   }
 
+  /** The router uses this for a bridge's pattern, and `attendAs` for topics. */
   attend(target: TopicPattern, wanted: boolean): void {
-    const known = this.#subscriptions.get(target);
-    if (wanted === (known !== undefined) || (!wanted && this.#pinned.has(target))) return;
-    if (known !== undefined) {
-      this.#subscriptions.delete(target);
-      for (const unsubscribe of known) unsubscribe();
-      return;
-    }
-    // A pattern matches both topics. Unicasts have their own topic: otherwise each of a hundred
-    // nodes that start together would receive the snapshots for all the others.
-    const targets = isPattern(target) ? [target] : [target, `${target}.${this.name}`];
-    const receive = (topic: string, frame: Uint8Array): void => this.#receive(target, topic, frame);
-    this.#subscriptions.set(
-      target,
-      targets.map((each) => this.#link.subscribe(each, receive)),
-    );
+    this.#setRole(target, isPattern(target) ? "bridge" : "sender", wanted);
+  }
+
+  /** @internal */
+  attendAs(topic: string, role: "sender" | "subscriber", wanted: boolean): void {
+    this.#setRole(topic, role, wanted);
   }
 
   expect(topic: string): void {
-    this.attend(topic, true);
+    this.#setRole(topic, "sender", true);
   }
 
-  /** Subscribes to the control messages of a topic until `leave`. */
+  /** Subscribes to the replies of a topic until `leave`. */
   pin(topic: string): void {
-    this.#pinned.add(topic);
-    this.attend(topic, true);
+    this.#setRole(topic, "requester", true);
   }
 
   /** Ends all subscriptions, because the plexus has detached. */
   leave(): void {
-    this.#pinned.clear();
-    for (const target of [...this.#subscriptions.keys()]) this.attend(target, false);
+    for (const [target, { roles }] of this.#attended) {
+      for (const role of [...roles]) this.#setRole(target, role, false);
+    }
+  }
+
+  #setRole(target: TopicPattern, role: Role, wanted: boolean): void {
+    const known = this.#attended.get(target);
+    if (wanted === (known?.roles.has(role) === true)) return;
+    const attended = known ?? { roles: new Set(), subscriptions: new Map() };
+    const { roles, subscriptions } = attended;
+    if (wanted) roles.add(role);
+    else roles.delete(role);
+    if (roles.size > 0) this.#attended.set(target, attended);
+    else this.#attended.delete(target);
+    const subjects = new Set([...roles].flatMap((each) => this.#subjectsOf(target, each)));
+    for (const [subject, unsubscribe] of subscriptions) {
+      if (!subjects.has(subject) && subscriptions.delete(subject)) unsubscribe();
+    }
+    for (const subject of subjects) {
+      if (subscriptions.has(subject)) continue;
+      const unsubscribe = this.#link.subscribe(subject, {
+        receive: (arrivedOn, frame) => this.#receive(target, arrivedOn, frame),
+        denied: (cause) => {
+          // A requester then uses an inbox, and a bridge may be meant to pass only some topics.
+          if (roles.has("sender") || roles.has("subscriber"))
+            this.#reportDenied("subscribe", permissionFor(subject), cause);
+        },
+      });
+      subscriptions.set(subject, unsubscribe);
+    }
+  }
+
+  /**
+   * Unicasts have their own subject: otherwise each of a hundred programs that start together would
+   * receive the snapshots for all the others.
+   */
+  #subjectsOf(target: TopicPattern, role: Role): string[] {
+    if (role === "bridge") return [target];
+    const subjects = [target, subjectOf(target, this.name)];
+    if (role === "sender") subjects.push(subjectOf(target, toSenders));
+    if (role !== "subscriber") return subjects;
+    subjects.push(subjectOf(target, toSubscribers));
+    if (!this.#isProtected(target)) return subjects;
+    return [...subjects, protectedSubjectOf(target), protectedSubjectOf(target, this.name)];
+  }
+
+  #isProtected(topic: string): boolean {
+    return this.#owner.protectsState && !isOwnTopic(topic);
   }
 
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
-    if (!this.#link.isOpen || this.#refused.has(topic)) return undefined;
+    if (!this.#link.isOpen) return undefined;
+    if (this.#refusedTopics.has(topic) && isFromSender(message)) return undefined;
+    const subject = this.#subjectFor(topic, message, peer);
+    if (this.#denied.size > 0 && this.#denied.has(permissionFor(subject))) return undefined;
     const frame = this.#frames.frame(message, peer);
     const bytesMax = this.#link.messageBytesMax;
     if (frame.length > bytesMax) {
       this.#tooLong(topic, frame.length, bytesMax);
       return undefined;
     }
-    this.#link.publish(peer === undefined ? topic : `${topic}.${peer}`, frame);
+    this.#link.publish(subject, frame);
     this.#aheadBytes += frame.length;
     if (this.#aheadBytes < aheadBytesMax) return undefined;
     this.#aheadBytes = 0;
@@ -153,36 +234,132 @@ export class BrokeredControl implements Talk {
     return this.#link.flushed().catch(() => {});
   }
 
+  #subjectFor(topic: string, message: Uint8Array, peer: string | undefined): string {
+    const isProtected = this.#isProtected(topic);
+    if (isProtected && isFromSender(message)) return protectedSubjectOf(topic, peer);
+    if (peer !== undefined) return subjectOf(topic, peer);
+    if (isQuery(message)) return subjectOf(topic, toSubscribers);
+    if (!isFollow(message)) return topic;
+    if (isProtected) return subjectOf(topic, toSenders);
+    const follow = decodeKeptMessage(message);
+    const isRoutine = follow?.kind === "follow" && follow.isRoutine === true;
+    const isCommon = this.#releasedOf(topic).needsCommonSubject(isRoutine, systemClock.nowMs());
+    return isCommon ? topic : subjectOf(topic, toSenders);
+  }
+
+  #releasedOf(topic: string): ReleasedSenders {
+    const known = this.#released.get(topic);
+    if (known !== undefined) return known;
+    const released = new ReleasedSenders(this.name);
+    evictOldest(this.#released.set(topic, released), topicsMax);
+    return released;
+  }
+
   /** The next connection may permit more. */
   disconnected(): void {
-    this.#refused.clear();
+    this.#denied.clear();
+    this.#reported.clear();
   }
 
-  /** Records that the server does not permit publishing to the control topic. */
-  refused(topic: string): void {
-    this.#refused.add(topic.replace(unicastSuffix, ""));
+  /** Records that the server does not permit publishing to a control subject. */
+  denied(subject: string, cause: unknown): void {
+    const permission = permissionFor(subject);
+    evictOldest(this.#denied.add(permission), topicsMax);
+    this.#reportDenied("publish", permission, cause);
   }
 
-  #receive(target: TopicPattern, arrivedOn: string, data: Uint8Array): void {
-    let topic = isPattern(target) ? arrivedOn : target;
+  #reportDenied(action: "publish" | "subscribe", permission: string, cause: unknown): void {
+    const topic = topicOfPermission(permission);
+    // A user may be meant to stay unlisted, or to ask only other services.
+    if (isOwnTopic(topic) || !this.#isFirstReport(`${action} ${topic}`)) return;
+    const common = [topic, `${topic}.*`];
+    const needed = (common.includes(permission) ? common : [permission]).map(this.#link.nameOf);
+    const message =
+      `${this.#link.names.server} does not let this client ${action} to ${needed.join(" and ")}; ` +
+      `allow that, or kept values and replies of ${topic} do not work`;
+    this.#owner.report({ kind: "connection-failed", topic, message, cause });
+  }
+
+  /** The server has refused a message, so heartbeats and snapshots must not carry its value past it. */
+  messageRefused(topic: string): void {
+    evictOldest(this.#refusedTopics.set(topic, {}), topicsMax);
+  }
+
+  /**
+   * Call it for each message. If the server has refused an earlier one, and takes this one, the
+   * permissions have changed.
+   */
+  messageOffered(topic: string): void {
+    const refusal = this.#refusedTopics.size === 0 ? undefined : this.#refusedTopics.get(topic);
+    if (refusal === undefined || refusal.isChecking) return;
+    refusal.isChecking = true;
+    const accepted = (): void => {
+      if (this.#refusedTopics.get(topic) === refusal) this.#refusedTopics.delete(topic);
+    };
+    Promise.resolve()
+      .then(() => this.#owner.sent())
+      .then(accepted, () => (refusal.isChecking = false));
+  }
+
+  /** @internal */
+  refuses(topic: string): boolean {
+    if (this.#refusedTopics.has(topic)) return true;
+    const subject = this.#isProtected(topic) ? protectedSubjectOf(topic, "*") : `${topic}.*`;
+    return this.#denied.has(subject);
+  }
+
+  #receive(target: TopicPattern, subject: string, data: Uint8Array): void {
+    let topic = isPattern(target) ? subject : target;
     try {
       const frame = this.#frames.read(data);
-      if (frame?.isUnicast === true && isPattern(target)) topic = topic.replace(unicastSuffix, "");
-      // The server sends a copy per subscription; use the one from the topic's own subscription.
-      if (isPattern(target) && this.#subscriptions.has(topic)) return;
       // Ignore requests: they must use their type's topic, where the server checks permissions.
       if (frame === undefined || frame.message[0] === callKinds.request) return;
-      this.#owner.received(frame.message, frame.from, topic);
+      const { message, from } = frame;
+      if (isPattern(target)) {
+        topic = topicOfSubject(subject, frame.isUnicast);
+        // The server sends a copy per subscription; use the one from the topic's own subscription.
+        if (this.#attended.get(topic)?.subscriptions.has(subject) === true) return;
+      }
+      if (this.#accepts(topic, subject, message, from)) this.#owner.received(message, from, topic);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       this.#owner.malformed(topic, cause);
     }
   }
 
-  #tooLong(topic: string, byteCount: number, bytesMax: number): void {
-    if (this.#reported.has(topic)) return;
+  #accepts(topic: string, subject: string, message: Uint8Array, from: string): boolean {
+    const isOfState = isFollow(message) || isFromSender(message);
+    if (!isOfState) return true;
+    const isOnProtected = subject.startsWith(protectedSubjectOf(topic, ""));
+    if (this.#isProtected(topic)) {
+      const isRight = isFromSender(message) ? isOnProtected : subject !== topic;
+      if (!isRight) this.#reportUnprotected(topic);
+      return isRight;
+    }
+    const decoded = subject === topic ? decodeKeptMessage(message) : undefined;
+    if (decoded !== undefined) this.#releasedOf(topic).heard(decoded, from, systemClock.nowMs());
+    if (isFromSender(message)) return true;
+    // Other subscribers would all reply, and remember each other.
+    return this.#attended.has(">") || this.#attended.get(topic)?.roles.has("sender") === true;
+  }
+
+  #reportUnprotected(topic: string): void {
+    if (!this.#isFirstReport(`unprotected ${topic}`)) return;
+    const message =
+      `a program without the option protectedState uses ${topic} on ${this.#link.names.server}, ` +
+      "so it exchanges no heartbeats or snapshots with this one; set the option there too";
+    this.#owner.report({ kind: "peer-refused", topic, message });
+  }
+
+  #isFirstReport(what: string): boolean {
+    if (this.#reported.has(what)) return false;
     if (this.#reported.size === reportedMax) this.#reported.clear();
-    this.#reported.add(topic);
+    this.#reported.add(what);
+    return true;
+  }
+
+  #tooLong(topic: string, byteCount: number, bytesMax: number): void {
+    if (!this.#isFirstReport(`long ${topic}`)) return;
     const { server, limit } = this.#link.names;
     const cause = new UsageError(
       `late subscribers do not get a kept value of ${topic}: with its metadata, it has ` +

@@ -14,9 +14,9 @@ import type { MqttSynapse } from "./topic-state.ts";
 import { type MqttTopics, topicErrorOf } from "./topics.ts";
 
 export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedium {
-  // The longest control topic ends in a topic and the name of a peer.
+  // The longest control topic ends in a topic, `$values` and the name of a peer.
   const overheadBytes = overheadOf(
-    topics.controlOf("0".repeat(topicBytesMax + 17)) ?? "",
+    topics.controlOf("0".repeat(topicBytesMax + 25)) ?? "",
     undefined,
   );
   return {
@@ -31,13 +31,16 @@ export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedi
     get messageBytesMax() {
       return link.packetBytesMax - overheadBytes;
     },
-    subscribe(target, receive) {
+    nameOf: (subject) => topics.controlOf(subject) ?? subject,
+    subscribe(target, listener) {
       const filter = topics.controlOf(target);
       if (filter === undefined) return () => {};
       const subscriber: Subscriber = {
         kind: "plexo",
         filter,
-        receive: (message) => receive(topics.topicOfControl(message.topic), bytesOf(message)),
+        receive: (message) =>
+          listener.receive(topics.topicOfControl(message.topic), bytesOf(message)),
+        settled: (refusal) => refusal && listener.denied(refusal),
       };
       link.subscriptions.add(subscriber);
       return () => void link.subscriptions.remove(subscriber);

@@ -42,6 +42,12 @@ export interface MqttOptions extends GanglionOptions, MqttConnectionOptions {
   readonly port?: number | undefined;
   /** The first levels of every plexo topic: `plant7` or `eu/plant7`. Routes and discovery ignore it. */
   readonly prefix?: string | undefined;
+  /**
+   * Sends the heartbeats and snapshots of kept values on topics that read-only users may not publish
+   * to, and ignores them elsewhere. Set it in all programs that share kept types through this broker;
+   * plexo 0.4 and earlier cannot take part. Default: false.
+   */
+  readonly protectedState?: boolean | undefined;
   /** The name of a shared subscription: each message goes to one ganglion of the group. */
   readonly group?: string | undefined;
   /** With 1, the broker acknowledges or refuses each message. Default: 0. */
@@ -90,6 +96,7 @@ export const mqttLimitTable: OptionTable<Omit<MqttOptions, "host" | "port">> = {
   ...ganglionOptionTable,
   ...connectionOptionTable,
   prefix: "a string",
+  protectedState: "a boolean",
   group: "a string",
   qos: "a number",
   queue: queueOptionTable,

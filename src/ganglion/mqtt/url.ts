@@ -52,6 +52,7 @@ const asDiscover: Reader<boolean | string> = (text, name) => {
 
 const parameters = {
   prefix: asText,
+  protectedState: asFlag,
   group: asText,
   user: asText,
   passwordFile: asFile,

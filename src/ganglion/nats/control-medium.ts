@@ -16,13 +16,16 @@ export function controlMediumOf(link: NatsLink, subjects: Subjects): ControlMedi
     get messageBytesMax() {
       return link.messageBytesMax;
     },
-    subscribe(target, receive) {
+    nameOf: (subject) => subjects.controlSubjectOf(subject),
+    subscribe(target, listener) {
       const subscription: NatsSubscription = {
         subject: subjects.controlSubjectOf(target),
         queue: undefined,
         callback: (error, message) => {
-          if (error === null) receive(subjects.topicOfControl(message.subject), message.data);
+          if (error === null)
+            listener.receive(subjects.topicOfControl(message.subject), message.data);
         },
+        denied: (cause) => listener.denied(cause),
       };
       link.subscribe(subscription);
       return () => void link.unsubscribe(subscription);

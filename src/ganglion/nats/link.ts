@@ -62,6 +62,8 @@ export interface NatsSubscription {
   readonly callback: (error: Error | null, message: ReceivedMessage) => void;
   /** True if the program works without the subscription, so a denial is not reported. */
   readonly isOptional?: boolean;
+  /** Called if the server denies the subscription. */
+  readonly denied?: (cause: Error) => void;
   /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
   isEnding?: boolean;
   /** The subscription on the current connection. */
@@ -248,9 +250,12 @@ export class NatsLink {
     const refused = [...this.#subscriptions].filter(
       (each) => each.subject === subject && (isOfGroup || each.queue === undefined),
     );
-    for (const each of refused) each.refusal = refusal;
+    for (const each of refused) {
+      each.refusal = refusal;
+      each.denied?.(cause);
+    }
     const isOptional = refused.length > 0 && refused.every((each) => each.isOptional === true);
-    // A program works without optional, control and service discovery subscriptions.
+    // A program works without optional and service discovery subscriptions. The carrier judges control subjects.
     const isNeeded = !isOptional && !isControlSubject(subject) && !isDiscoverySubject(subject);
     if (isNeeded) this.#owner.failed(what, cause, subject);
   }

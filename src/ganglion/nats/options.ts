@@ -107,6 +107,12 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
   /** Prefix of every subject, without the trailing dot: `plant7`. Default: none. */
   readonly prefix?: string | undefined;
   /**
+   * Sends the heartbeats and snapshots of kept values on subjects that read-only users may not publish
+   * to, and ignores them elsewhere. Set it in all programs that share kept types through this server;
+   * plexo 0.4 and earlier cannot take part. Default: false.
+   */
+  readonly protectedState?: boolean | undefined;
+  /**
    * The queue group. Ganglia with the same group share messages: each goes to one of them. Default:
    * every ganglion gets every message.
    */
@@ -162,6 +168,7 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
 export const natsLimitTable: OptionTable<Omit<NatsOptions, "servers">> = {
   ...ganglionOptionTable,
   prefix: "a string",
+  protectedState: "a boolean",
   group: "a string",
   inboxPrefix: "a string",
   user: "a string",

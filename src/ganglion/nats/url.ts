@@ -67,6 +67,7 @@ const asTls: Reader<boolean> = (text, name) => {
 
 const parameters = {
   prefix: asText,
+  protectedState: asFlag,
   group: asText,
   inbox: asText,
   credentials: asFile,

@@ -59,6 +59,10 @@ export class ControlChannel implements Channel {
     return this.control.isOverheard;
   }
 
+  get isDirected(): boolean {
+    return this.control.isDirected === true;
+  }
+
   get isPaused(): boolean {
     return this.control.isHeld;
   }

@@ -16,12 +16,14 @@ import {
   senderNameLengthMax,
 } from "../../protocol/kept/control-codec.ts";
 import type {
+  HeartbeatBatch,
   KeptMessage,
   KeptValue,
   PlexusId,
   ReceivedValue,
   Snapshot,
 } from "../../protocol/kept/control-messages.ts";
+import { batchWith } from "../../protocol/kept/heartbeat-batch.ts";
 import type {
   KeptOutput,
   KeptProtocolOptions,
@@ -119,8 +121,7 @@ export class ControlRouter implements ClosingRouter {
   /** Receives the control messages of a topic from now on, so that subscriptions to it arrive. */
   serve(topic: string): void {
     this.#served.add(topic);
-    this.#setInterest(topic, true);
-    for (const { control } of this.channelsFor(topic)) control.serve?.(topic);
+    for (const { control } of this.channelsFor(topic)) this.#attend(control, topic);
   }
 
   /** Serves the snapshots of a topic from this cache. */
@@ -140,6 +141,11 @@ export class ControlRouter implements ClosingRouter {
     this.driverOf(topic).act((protocol, nowMs) => protocol.announce(topic, change, nowMs));
   }
 
+  /** Asks the subscribers of a topic on brokers to announce themselves. Other senders do not hear it. */
+  query(topic: string): void {
+    this.driverOf(topic).act((protocol) => protocol.query(topic));
+  }
+
   /** Whether any plexus subscribes to a topic, including this one. */
   hasSubscribers(topic: string): boolean {
     return this.driverOf(topic).protocol.hasSubscribers(topic, this.#clock.nowMs());
@@ -154,14 +160,14 @@ export class ControlRouter implements ClosingRouter {
   subscribe(topic: string, view: SubscriberView<unknown>): void {
     this.#subscribed.add(topic);
     this.#handleSubscription(topic, true, undefined);
-    this.#setInterest(topic, true);
+    for (const { control } of this.channelsFor(topic)) this.#attend(control, topic);
     this.driverOf(topic).act((protocol, nowMs) => protocol.subscribe(topic, view, nowMs));
   }
 
   unsubscribe(topic: string): void {
     this.#subscribed.delete(topic);
     this.driverOf(topic).act((protocol, nowMs) => protocol.unsubscribe(topic, nowMs));
-    if (!this.#served.has(topic) && !this.#subscribed.has(topic)) this.#setInterest(topic, false);
+    for (const { control } of this.channelsFor(topic)) this.#attend(control, topic);
     this.#endInvitations(topic);
   }
 
@@ -246,8 +252,7 @@ export class ControlRouter implements ClosingRouter {
       if (before.includes(channel)) continue;
       for (const topic of new Set([...this.#served, ...this.#subscribed])) {
         if (!channel.carries(topic)) continue;
-        channel.control.attend(topic, true);
-        if (this.#served.has(topic)) channel.control.serve?.(topic);
+        this.#attend(channel.control, topic);
         const invites = this.#subscribed.has(topic) && reservedTopicOf(topic)?.invitesPeers;
         if (invites) channel.control.call?.();
       }
@@ -263,8 +268,13 @@ export class ControlRouter implements ClosingRouter {
     return known ?? new ControlChannel(ganglion, control);
   }
 
-  #setInterest(topic: string, isWanted: boolean): void {
-    for (const { control } of this.channelsFor(topic)) control.attend(topic, isWanted);
+  /** Tells a transport which control messages of a topic this plexus needs now. */
+  #attend(control: Talk, topic: string): void {
+    const [isSender, isSubscriber] = [this.#served.has(topic), this.#subscribed.has(topic)];
+    if (control.attendAs === undefined) control.attend(topic, isSender || isSubscriber);
+    if (isSender) control.attendAs?.(topic, "sender", true);
+    control.attendAs?.(topic, "subscriber", isSubscriber);
+    if (isSender) control.serve?.(topic);
   }
 
   /** Remote plexuses have connected or disconnected. */
@@ -346,6 +356,11 @@ export class ControlRouter implements ClosingRouter {
   #handle(message: KeptMessage, channel: ControlChannel, peer: string | undefined): void {
     const isAllowed = (each: string): boolean =>
       channel.carries(each) && this.#host.plexus.capable(each);
+    if (message.kind === "beats") {
+      const entries = message.entries.filter(({ topic }) => !isReserved(topic) && isAllowed(topic));
+      this.#perGanglion.receive({ message: { ...message, entries }, route: { channel, peer } });
+      return;
+    }
     if (!isReserved(message.topic) && !isAllowed(message.topic)) {
       this.#decline(message, { channel, peer });
       return;
@@ -385,6 +400,13 @@ export class ControlRouter implements ClosingRouter {
       case "say": {
         const { message } = output;
         const route = output.route as ChannelRoute;
+        if (message.kind === "beats") {
+          const { control } = route.channel;
+          const passes = ({ topic }: { readonly topic: string }): boolean =>
+            control.refuses?.(topic) !== true && !this.#isPrivate(this.#id, topic, route);
+          sendBatch(route, batchWith(message, message.entries.filter(passes)));
+          break;
+        }
         const isOfValues = ["here", "beat", "told"].includes(message.kind);
         if (!isOfValues || !this.#isPrivate(message.from, message.topic, route))
           void sendControl(route, message);
@@ -549,6 +571,20 @@ function sendControl({ channel, peer }: ChannelRoute, given: KeptMessage): Wait 
     wait = channel.say(message.topic, part, peer) ?? wait;
   }
   return wait;
+}
+
+/** Splits a batch that exceeds the message size limit of the transport. */
+function sendBatch(route: ChannelRoute, batch: HeartbeatBatch | undefined): void {
+  if (batch === undefined) return;
+  const { channel, peer } = route;
+  const bytes = encodeKeptMessage(batch);
+  const middle = batch.entries.length >> 1;
+  if (middle === 0 || bytes.length <= (channel.control.messageBytesMax?.(peer) ?? bytes.length)) {
+    void channel.say(batch.topic, bytes, peer);
+    return;
+  }
+  sendBatch(route, batchWith(batch, batch.entries.slice(0, middle)));
+  sendBatch(route, batchWith(batch, batch.entries.slice(middle)));
 }
 
 /** Sends messages in order, and creates each only when the transport has room for it. */

@@ -26,6 +26,8 @@ export interface Channel {
   readonly isShared: boolean;
   /** True if unicasts reach all peers, although only the addressee processes them. */
   readonly isBroadcastOnly: boolean;
+  /** True for a broker, which takes a `SubscriberQuery` or a `HeartbeatBatch` only to those it concerns. */
+  readonly isDirected?: boolean | undefined;
   /** True while reading from the channel is paused, because a reactant is slow. */
   readonly isPaused: boolean;
   /**

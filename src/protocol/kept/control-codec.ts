@@ -17,6 +17,8 @@ import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
 import type {
+  BatchEntry,
+  HeartbeatBatch,
   KeptMessage,
   KeptValue,
   PlexusId,
@@ -26,9 +28,19 @@ import type {
 } from "./control-messages.ts";
 
 // Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
-const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
+const kinds = {
+  follow: 1,
+  beat: 2,
+  here: 3,
+  ask: 4,
+  told: 5,
+  letter: 6,
+  lost: 7,
+  beats: 8,
+  query: 9,
+} as const;
 
-const followFlags = { isNew: 1 } as const;
+const followFlags = { isNew: 1, isRoutine: 2, takesBatches: 4 } as const;
 export const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
@@ -37,11 +49,30 @@ export const senderFlags = { name: 16, storeId: 32 } as const;
 
 /** More names than a plexus can have. Further names are not sent. */
 const namesMax = 10_000;
+/** No topic is longer. */
+const batchedTopicLengthMax = 255;
 /** A longer name of a sender is cut. */
 export const senderNameLengthMax = 100;
 
 export function isFollow(bytes: Uint8Array): boolean {
   return bytes[0] === kinds.follow;
+}
+
+export function isQuery(bytes: Uint8Array): boolean {
+  return bytes[0] === kinds.query;
+}
+
+const senderKinds: ReadonlySet<number | undefined> = new Set([
+  kinds.beat,
+  kinds.beats,
+  kinds.here,
+  kinds.told,
+  kinds.lost,
+]);
+
+/** Whether a message goes from a sender to subscribers, and so can change their state. */
+export function isFromSender(bytes: Uint8Array): boolean {
+  return senderKinds.has(bytes[0]);
 }
 
 export function encodeKeptMessage(message: KeptMessage): Uint8Array {
@@ -57,7 +88,11 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
   }
   switch (message.kind) {
     case "follow":
-      writer.byte(message.isNew ? followFlags.isNew : 0);
+      writer.byte(
+        (message.isNew ? followFlags.isNew : 0) |
+          (message.isRoutine ? followFlags.isRoutine : 0) |
+          (message.takesBatches ? followFlags.takesBatches : 0),
+      );
       writer.varint(message.leaseMs);
       break;
     case "beat":
@@ -96,7 +131,11 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
     case "letter":
       writer.block(message.content);
       break;
+    case "beats":
+      writeBatch(writer, message);
+      break;
     case "lost":
+    case "query":
       break;
     default:
       message satisfies never;
@@ -117,7 +156,11 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const number = reader.varint();
       const flags = reader.byte();
       const isNew = (flags & followFlags.isNew) !== 0;
-      return { kind: "follow", ...head, number, isNew, leaseMs: reader.varint() };
+      const hints = {
+        ...((flags & followFlags.isRoutine) !== 0 && { isRoutine: true }),
+        ...((flags & followFlags.takesBatches) !== 0 && { takesBatches: true }),
+      };
+      return { kind: "follow", ...head, number, isNew, ...hints, leaseMs: reader.varint() };
     }
     case kinds.beat: {
       const number = reader.varint();
@@ -156,9 +199,62 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
     case kinds.lost:
       return { kind: "lost", ...head };
+    case kinds.beats:
+      return { kind: "beats", ...head, number: reader.varint(), ...readBatch(reader, head.topic) };
+    case kinds.query:
+      return { kind: "query", ...head };
     default:
       return undefined;
   }
+}
+
+function writeBatch(writer: ByteWriter, batch: HeartbeatBatch): void {
+  const { name, sentAtMs, entries } = batch;
+  writer.byte(senderFlagsOf({ name }) | (sentAtMs === undefined ? 0 : beatFlags.sentAt));
+  writeSenderInfo(writer, { name });
+  if (sentAtMs !== undefined) writer.varint(sentAtMs);
+  const storeIds = [...new Set(entries.flatMap(({ storeId }) => storeId ?? []))];
+  writeNames(writer, storeIds);
+  writer.varint(entries.length);
+  let before = batch.topic;
+  for (const { topic, latest, storeId } of entries) {
+    const sharedCount = sharedPartCount(before, topic);
+    writer.varint(sharedCount);
+    writer.text(topic.split(".").slice(sharedCount).join("."));
+    writer.varint(latest + 1);
+    writer.varint(storeId === undefined ? 0 : storeIds.indexOf(storeId) + 1);
+    before = topic;
+  }
+}
+
+/** How many leading parts two topics share. */
+function sharedPartCount(one: string, other: string): number {
+  const [ones, others] = [one.split("."), other.split(".")];
+  let count = 0;
+  while (count < others.length && ones[count] === others[count]) count++;
+  return count;
+}
+
+function readBatch(
+  reader: ByteReader,
+  firstTopic: string,
+): Pick<HeartbeatBatch, "name" | "sentAtMs" | "entries"> {
+  const flags = reader.byte();
+  const { name } = readSenderInfo(reader, flags & senderFlags.name);
+  const sentAtMs = (flags & beatFlags.sentAt) === 0 ? undefined : reader.varint();
+  const storeIds = readNames(reader).map((id) => id.slice(0, senderNameLengthMax));
+  const entries: BatchEntry[] = [];
+  let topic = firstTopic;
+  for (let left = reader.varint(); left > 0; left--) {
+    const shared = topic.split(".").slice(0, reader.varint());
+    const rest = reader.text();
+    topic = (rest === "" ? shared : [...shared, rest]).join(".");
+    // Otherwise a short message could name long topics.
+    if (topic.length > batchedTopicLengthMax)
+      throw new PeerError("a heartbeat with an overlong topic");
+    entries.push({ topic, latest: reader.varint() - 1, storeId: storeIds[reader.varint() - 1] });
+  }
+  return { name, sentAtMs, entries };
 }
 
 function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {

@@ -6,7 +6,16 @@
 /** A plexus: the 64 random bits of its origin in 16 hexadecimal digits, as in its messages' ids. */
 export type PlexusId = string;
 
-export type KeptMessage = Follow | Heartbeat | FollowAck | Resync | Snapshot | Unicast | RouteLost;
+export type KeptMessage =
+  | Follow
+  | Heartbeat
+  | HeartbeatBatch
+  | SubscriberQuery
+  | FollowAck
+  | Resync
+  | Snapshot
+  | Unicast
+  | RouteLost;
 
 interface Head {
   readonly topic: string;
@@ -37,6 +46,13 @@ export interface Follow extends Flooded {
   readonly leaseMs: number;
   /** True during the initial sync: the subscriber wants a snapshot and a `FollowAck`. */
   readonly isNew: boolean;
+  /** True for a renewal that expects no new sender, so that other subscribers need not hear it. */
+  readonly isRoutine?: boolean | undefined;
+  /**
+   * True if the plexus that sends or forwards this message has found that it may read the topic on this
+   * channel, so that a `HeartbeatBatch` for it may list the topic.
+   */
+  readonly takesBatches?: boolean | undefined;
 }
 
 /** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */
@@ -62,6 +78,24 @@ export interface Heartbeat extends Flooded, SenderInfo {
    * subscribers.
    */
   readonly isForAll: boolean;
+}
+
+/** The regular heartbeats of several topics, for one neighbour. `topic` is one of them. */
+export interface HeartbeatBatch extends Flooded {
+  readonly kind: "beats";
+  readonly name?: string | undefined;
+  readonly sentAtMs?: number | undefined;
+  readonly entries: readonly BatchEntry[];
+}
+
+export type BatchEntry = Pick<Heartbeat, "topic" | "latest" | "storeId">;
+
+/**
+ * Like a heartbeat with `seeks`, but only subscribers hear it, and only those of later versions than
+ * 0.4. It is not forwarded.
+ */
+export interface SubscriberQuery extends Head {
+  readonly kind: "query";
 }
 
 /**

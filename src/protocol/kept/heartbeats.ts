@@ -7,6 +7,7 @@ import { type Channel, type Route, relays } from "./channel.ts";
 import type { Heartbeat } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
 import { type PeerTable, renewalMs } from "./peer-table.ts";
+import { beatMsMin } from "./sender-liveness.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 
 export interface HeartbeatsOwner extends ControlSink {
@@ -14,6 +15,8 @@ export interface HeartbeatsOwner extends ControlSink {
   readonly beatMs: number;
   /** The topics that are sending heartbeats. Each adds and removes itself. */
   readonly beating: Set<object>;
+  /** Includes the topic in the batches of heartbeats, for as long as it has routes for them. */
+  batch(topic: Heartbeats, nowMs: number): void;
   /** The time for a heartbeat of the topic, if it gets one. */
   sentAtMsFor(topic: string): number | undefined;
 }
@@ -22,13 +25,15 @@ export class Heartbeats {
   #cache: TopicCache | undefined;
   /** Until this time, subscribers that are not known here yet may be receiving messages. */
   #newUntilMs: number = Number.NEGATIVE_INFINITY;
-  readonly #topic: string;
+  readonly name: string;
   readonly #owner: HeartbeatsOwner;
   readonly #peerTable: PeerTable;
   #nextAtMs: number = Number.POSITIVE_INFINITY;
+  /** The peers to which the last batch went, by channel. They need no other regular heartbeat. */
+  #batched = new Map<Channel, Set<string | undefined>>();
 
   constructor(topic: string, owner: HeartbeatsOwner, peerTable: PeerTable) {
-    this.#topic = topic;
+    this.name = topic;
     this.#owner = owner;
     this.#peerTable = peerTable;
   }
@@ -41,6 +46,7 @@ export class Heartbeats {
   /** @param hasMessages False if only known subscribers receive the values. */
   begin(cache: TopicCache, hasMessages: boolean, nowMs: number): void {
     this.#cache = cache;
+    if (this.#peerTable.batchedRoutes(nowMs).length > 0) this.startBatches(nowMs);
     if (hasMessages) this.#newUntilMs = nowMs + renewalMs;
   }
 
@@ -73,7 +79,7 @@ export class Heartbeats {
   routesFor({ isForAll }: Pick<Heartbeat, "isForAll">, nowMs: number, except?: Channel): Route[] {
     if (!isForAll) return this.#peerTable.subscriberRoutes(nowMs, except);
     const channels = this.#owner.channels.filter(
-      (channel) => relays(except, channel) && channel.carries(this.#topic),
+      (channel) => relays(except, channel) && channel.carries(this.name),
     );
     return channels.flatMap((channel) => {
       const peers = channel.isShared ? [undefined] : (channel.neighbours ?? channel.peers ?? []);
@@ -89,6 +95,25 @@ export class Heartbeats {
     this.#nextAtMs = nowMs + this.#owner.beatMs;
   }
 
+  /** A subscriber has asked for batches. */
+  startBatches(nowMs: number): void {
+    if (this.#cache !== undefined) this.#owner.batch(this, nowMs);
+  }
+
+  /** The routes for the batch that is being sent. Other routes get their own heartbeats from now on. */
+  batchedRoutes(nowMs: number): Route[] {
+    const routes = this.#peerTable.batchedRoutes(nowMs);
+    this.#batched = new Map();
+    for (const { channel, peer } of routes) {
+      this.#batched.set(channel, (this.#batched.get(channel) ?? new Set()).add(peer));
+    }
+    return routes;
+  }
+
+  #isBatched({ channel, peer }: Route): boolean {
+    return this.#batched.get(channel)?.has(peer) === true;
+  }
+
   /** Sends the next scheduled heartbeat right after the current message. */
   hasten(nowMs: number): void {
     if (this.#nextAtMs !== Number.POSITIVE_INFINITY) this.#nextAtMs = nowMs + 1;
@@ -102,14 +127,23 @@ export class Heartbeats {
       this.#owner.beating.delete(this);
       return this.#nextAtMs;
     }
-    this.send(this.#peerTable.subscriberRoutes(nowMs));
-    this.schedule(nowMs);
+    const routes = this.#peerTable.subscriberRoutes(nowMs).filter((it) => !this.#isBatched(it));
+    // Batches do not count against the limit of heartbeats.
+    if (routes.length > 0) this.#owner.beating.add(this);
+    else this.#owner.beating.delete(this);
+    this.send(routes);
+    this.#nextAtMs = nowMs + this.#owner.beatMs;
     return this.#nextAtMs;
   }
 
   /** @param change The message that was just withdrawn, or marked as stale. */
   send(routes: readonly Route[], change?: CacheChange): void {
-    this.#sendAll(routes, { ...this.#message(), ...change });
+    if (routes.length === 0) return;
+    const message = { ...this.#message(), ...change };
+    for (const route of routes) {
+      const isSlower = message.intervalMs > beatMsMin && this.#isBatched(route);
+      this.#owner.send(route, isSlower ? { ...message, intervalMs: beatMsMin } : message);
+    }
   }
 
   /** Asks all peers on a channel to announce their subscribers. */
@@ -125,10 +159,10 @@ export class Heartbeats {
     const { id: from, beatMs: intervalMs } = this.#owner;
     const number = this.#owner.nextNumber();
     const latest = this.#cache?.latest ?? -1;
-    const head = { kind: "beat", topic: this.#topic, from, hops: 0, number } as const;
+    const head = { kind: "beat", topic: this.name, from, hops: 0, number } as const;
     const flags = { withdrawn: undefined, seeks: false, isForAll: false };
-    const sender = { name: this.#owner.nameFor(this.#topic), storeId: this.#cache?.storeId };
-    const sentAtMs = this.#owner.sentAtMsFor(this.#topic);
+    const sender = { name: this.#owner.nameFor(this.name), storeId: this.#cache?.storeId };
+    const sentAtMs = this.#owner.sentAtMsFor(this.name);
     return { ...head, latest, intervalMs, sentAtMs, ...flags, ...sender };
   }
 }

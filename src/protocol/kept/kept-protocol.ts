@@ -4,6 +4,7 @@
 import type { Machine } from "../state-machine.ts";
 import type { Channel, Route } from "./channel.ts";
 import type { KeptMessage, PlexusId, ReceivedValue } from "./control-messages.ts";
+import { HeartbeatBatches, heartbeatsIn } from "./heartbeat-batch.ts";
 import { beatMsMin, silenceMsMax } from "./sender-liveness.ts";
 import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
@@ -95,6 +96,9 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   readonly #topics = new Map<string, TopicProtocol<T>>();
   /** The topics that are sending heartbeats. */
   readonly #beating = new Set<object>();
+  readonly #batches: HeartbeatBatches;
+  /** The brokers to which the connection is down. */
+  readonly #disconnected = new WeakSet<Channel>();
   #outputs: KeptOutput[] = [];
   #number = 0;
   #wakeAtMs: number = Number.POSITIVE_INFINITY;
@@ -115,6 +119,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
       // An overloaded responder must not count as gone.
       sentAtMsFor: (topic) => (isInternal(topic) ? undefined : wallClockMs?.()),
       beating: this.#beating,
+      batch: (topic, nowMs) => this.#schedule(this.#batches.add(topic, nowMs)),
       nextNumber: () => this.#number++,
       send: (route, message) => this.#outputs.push({ kind: "say", route, message }),
       sendSequence: (route, messages, topic) =>
@@ -126,6 +131,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
       ready: (topic, { isSure, missing }) =>
         this.#outputs.push({ kind: "ready", topic, isSure, missing }),
     };
+    this.#batches = new HeartbeatBatches(this.#owner);
   }
 
   get deadlineMs(): number | undefined {
@@ -143,6 +149,10 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   }
 
   receive({ message, route }: ReceivedMessage, nowMs: number): void {
+    if (message.kind === "beats") {
+      for (const each of heartbeatsIn(message)) this.receive({ message: each, route }, nowMs);
+      return;
+    }
     const topic = this.#topics.get(message.topic) ?? this.#addRemoteTopic(message.topic);
     if (topic === undefined) return;
     if (topic.receive(message, route, nowMs)) this.#schedule(topic.wake(nowMs));
@@ -151,6 +161,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   wake(nowMs: number): void {
     if (nowMs < this.#wakeAtMs) return;
     this.#wakeAtMs = Number.POSITIVE_INFINITY;
+    this.#schedule(this.#batches.wake(nowMs));
     for (const [name, topic] of this.#topics) {
       this.#schedule(topic.wake(nowMs));
       if (topic.isIdle) this.#topics.delete(name);
@@ -206,6 +217,15 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     this.#topics.get(topic)?.renew();
   }
 
+  /** Asks the subscribers of a topic on all brokers to announce themselves. */
+  query(topic: string): void {
+    const message = { kind: "query", topic, from: this.#owner.id, hops: 0 } as const;
+    for (const channel of this.#channels()) {
+      if (channel.isDirected && channel.carries(topic))
+        this.#owner.send({ channel, peer: undefined }, message);
+    }
+  }
+
   /**
    * Sends a `Unicast` to a plexus.
    * @returns False if the plexus is not known for this topic.
@@ -249,6 +269,10 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
       // Messages sent while the channel opens may be lost.
       if (channel.peers === undefined && channel.isOpening) continue;
       const before = this.#peers.get(channel);
+      if (channel.isDirected && channel.isDisconnected) this.#disconnected.add(channel);
+      else if (this.#disconnected.delete(channel)) {
+        for (const topic of this.#topics.values()) topic.reconnected(channel, nowMs);
+      }
       const { peers: given = noPeers } = channel;
       // Usually only one of many channels has changed.
       if (before !== undefined && isSame(before, given)) continue;

@@ -43,26 +43,36 @@ export class PeerTable extends Map<PlexusId, Peer> {
     return false;
   }
 
+  /** The distinct routes to subscribers on which heartbeats go in batches. */
+  batchedRoutes(nowMs: number): Route[] {
+    return distinctRoutes(this.values(), (it) => it.takesBatches && it.isSubscribed(nowMs));
+  }
+
   /**
    * The distinct routes to subscribers.
    * @param except A channel whose subscribers already have the message.
    */
   subscriberRoutes(nowMs: number, except?: Channel): Route[] {
-    const routes: Route[] = [];
-    // Most channels have one route, and a server asks for a thousand of them with each heartbeat.
-    const firstPeers = new Map<Channel, string | undefined>();
-    const furtherPeers = new Map<Channel, Set<string | undefined>>();
-    for (const remote of this.values()) {
-      if (!remote.isSubscribed(nowMs)) continue;
-      const route = remote.routeToSubscriber;
-      const { channel } = route;
-      if (!relays(except, channel)) continue;
-      const peer = channel.isShared ? undefined : route.peer;
-      if (!firstPeers.has(channel)) firstPeers.set(channel, peer);
-      else if (firstPeers.get(channel) === peer || furtherPeers.get(channel)?.has(peer)) continue;
-      else furtherPeers.set(channel, (furtherPeers.get(channel) ?? new Set()).add(peer));
-      routes.push({ channel, peer });
-    }
-    return routes;
+    const isWanted = (remote: Peer): boolean =>
+      remote.isSubscribed(nowMs) && relays(except, remote.routeToSubscriber.channel);
+    return distinctRoutes(this.values(), isWanted);
   }
+}
+
+function distinctRoutes(peers: Iterable<Peer>, isWanted: (peer: Peer) => boolean): Route[] {
+  const routes: Route[] = [];
+  // Most channels have one route, and a server asks for a thousand of them with each heartbeat.
+  const firstPeers = new Map<Channel, string | undefined>();
+  const furtherPeers = new Map<Channel, Set<string | undefined>>();
+  for (const remote of peers) {
+    if (!isWanted(remote)) continue;
+    const route = remote.routeToSubscriber;
+    const { channel } = route;
+    const peer = channel.isBroadcastOnly ? undefined : route.peer;
+    if (!firstPeers.has(channel)) firstPeers.set(channel, peer);
+    else if (firstPeers.get(channel) === peer || furtherPeers.get(channel)?.has(peer)) continue;
+    else furtherPeers.set(channel, (furtherPeers.get(channel) ?? new Set()).add(peer));
+    routes.push({ channel, peer });
+  }
+  return routes;
 }

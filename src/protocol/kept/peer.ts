@@ -30,6 +30,8 @@ export class Peer {
   lastSeenMs: number;
   /** True once the peer has unsubscribed. Late messages do not subscribe it again. */
   hasLeft = false;
+  /** True if the neighbour on the route to this subscriber takes batches of heartbeats. */
+  takesBatches = false;
   /** When the peer last requested a resync. */
   resyncedMs: number = Number.NEGATIVE_INFINITY;
   /** How many snapshots were started for the peer. Only the latest is completed. */
@@ -128,6 +130,14 @@ export class Peer {
       this.hasLeft = message.leaseMs === 0;
     } else this.#beat = record;
     return isUnseen ? "news" : "again";
+  }
+
+  /** Call it after `recordFlooded`. A neighbour repeats the last `follow` once it takes batches. */
+  recordBatches({ number, takesBatches }: Follow, { channel, peer }: Route): void {
+    const last = this.#follow;
+    if (last?.number !== number || last.route.channel !== channel || last.route.peer !== peer)
+      return;
+    this.takesBatches = channel.isDirected === true && takesBatches === true;
   }
 
   /**

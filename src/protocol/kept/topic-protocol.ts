@@ -9,6 +9,7 @@ import {
   type Follow,
   type FollowAck,
   type Heartbeat,
+  type HeartbeatBatch,
   type KeptMessage,
   keptHopsMax,
   type PlexusId,
@@ -20,6 +21,7 @@ import {
 import type { ControlSink } from "./control-sink.ts";
 import { Heartbeats, type HeartbeatsOwner } from "./heartbeats.ts";
 import { type InitialSyncResult, retryMs } from "./initial-sync.ts";
+import { networkTopic } from "./network-topic.ts";
 import type { Peer } from "./peer.ts";
 import { leaseMs, PeerTable, renewalMs } from "./peer-table.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
@@ -57,6 +59,10 @@ export class TopicProtocol<T> {
   #hasRetried = false;
   /** The channels that may have senders, until peers change. A server has a channel for each client. */
   #senderChannels: readonly Channel[] | undefined;
+  /** The brokers that have let a reply to this plexus's subscription through. */
+  readonly #readable = new WeakSet<Channel>();
+  /** Those whose senders have yet to learn that this plexus takes batches of heartbeats. */
+  #newlyReadable: readonly Channel[] = [];
 
   constructor(topic: string, owner: TopicProtocolOwner) {
     this.topic = topic;
@@ -91,11 +97,20 @@ export class TopicProtocol<T> {
   serve(cache: TopicCache, hasMessages: boolean, nowMs: number): void {
     this.#heartbeats.begin(cache, hasMessages, nowMs);
     // Existing subscribers may not be known here.
-    for (const channel of this.#channels)
-      if (channel.isShared) this.#heartbeats.findSubscribers(channel);
+    for (const channel of this.#channels) if (channel.isShared) this.#findSubscribers(channel);
     this.#heartbeats.schedule(nowMs);
     // The first heartbeat gives subscribers the route to this sender, and its name.
     if (!this.#owner.isInternal(this.topic)) this.#heartbeats.hasten(nowMs);
+  }
+
+  #findSubscribers(channel: Channel): void {
+    // Every program serves descriptions, and would hear a heartbeat.
+    if (channel.isDirected && this.topic === networkTopic) this.#query(channel);
+    else this.#heartbeats.findSubscribers(channel);
+  }
+
+  #query(channel: Channel): void {
+    this.#owner.send({ channel, peer: undefined }, { kind: "query", ...this.#header() });
   }
 
   /** Announces that a message was withdrawn, or marked as stale. */
@@ -243,7 +258,7 @@ export class TopicProtocol<T> {
     else this.#announceSubscribers(channel, recipients, this.#replies.unacknowledged, nowMs);
     this.#subscriber?.peersJoined(nowMs);
     if (this.#heartbeats.cache === undefined) return;
-    if (peers.includes(undefined)) this.#heartbeats.findSubscribers(channel);
+    if (peers.includes(undefined)) this.#findSubscribers(channel);
     if (channel.isShared || !this.#owner.isInternal(this.topic)) return;
     // A subscriber that has reconnected would have stale or missing offers until the next heartbeats.
     for (const [id, remote] of this.#peerTable) {
@@ -253,14 +268,24 @@ export class TopicProtocol<T> {
     }
   }
 
+  /** The connection to a broker is back. Leases may have expired, and whoever returns last renews them. */
+  reconnected(channel: Channel, nowMs: number): void {
+    if (!takesSubscriptions(channel, this.topic)) return;
+    this.#repeatSubscribers(channel, nowMs);
+    if (this.#heartbeats.cache !== undefined) this.#query(channel);
+  }
+
   /** Announces the local subscriber, and those behind other channels. */
   #announceSubscribers(
     channel: Channel,
     recipients: readonly (string | undefined)[],
     unacknowledged: ReadonlySet<PlexusId>,
     nowMs: number,
+    isRoutine = false,
   ): void {
-    const send = (message: Follow): void => {
+    const send = (follow: Follow): void => {
+      const hinted = isRoutine && !follow.isNew ? { ...follow, isRoutine } : follow;
+      const message = this.#followFor(channel, hinted);
       for (const peer of recipients) this.#owner.send({ channel, peer }, message);
     };
     for (const [from, remote] of this.#peerTable) {
@@ -325,11 +350,15 @@ export class TopicProtocol<T> {
   /**
    * @returns False if the message needs no wake-up, like most duplicates from redundant bridges.
    */
-  receive(message: KeptMessage, route: Route, nowMs: number): boolean {
+  receive(message: Exclude<KeptMessage, HeartbeatBatch>, route: Route, nowMs: number): boolean {
     if (message.from === this.#owner.id) return false;
     if (message.kind === "lost") {
       if (this.#losses.accept(message, route, nowMs)) this.#probe([message.from], nowMs);
       return true;
+    }
+    if (message.kind === "query") {
+      this.#announceSubscribers(route.channel, [route.peer], this.#replies.unacknowledged, nowMs);
+      return false;
     }
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
     if (remote === undefined) return false;
@@ -343,12 +372,15 @@ export class TopicProtocol<T> {
     if (message.kind === "beat" || message.kind === "follow") {
       const hopsBefore = message.kind === "beat" ? remote.snapshotHops : remote.follow?.hops;
       const result = remote.recordFlooded(message, route, nowMs);
-      if (result === "old") return false;
+      const startsBatches =
+        message.kind === "follow" && this.#noteBatches(message, remote, route, nowMs);
+      if (result === "old") return startsBatches;
       if (message.hops < (hopsBefore ?? 0)) this.#routeShortened(message, remote, nowMs);
       if (message.kind === "beat") this.#handleHeartbeat(message, route, nowMs);
       else this.#handleFollow(message, remote, route, result === "news", nowMs);
     } else if (message.to.includes(this.#owner.id)) this.#handleAddressed(message, remote, nowMs);
     else this.#forwardAddressed(message, route);
+    if (message.kind === "told" || message.kind === "here") this.#noteReadable(route.channel);
     return message.kind !== "letter";
   }
 
@@ -357,12 +389,35 @@ export class TopicProtocol<T> {
     const beatAtMs = this.#heartbeats.wake(nowMs);
     if (nowMs >= this.#followAtMs) {
       this.#scheduleRenewal(nowMs);
-      this.#sendFollow();
+      this.#sendFollow(undefined, true);
     }
     if (nowMs >= this.#retryAtMs) this.#retry(nowMs);
-    let nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs);
-    if (this.#subscriber !== undefined) nextMs = Math.min(nextMs, this.#subscriber.wake(nowMs));
+    const subscriberAtMs = this.#subscriber?.wake(nowMs) ?? Number.POSITIVE_INFINITY;
+    // During the initial sync, all senders would reply again.
+    if (this.#newlyReadable.length > 0 && this.#subscriber?.isNew !== true) {
+      for (const channel of this.#newlyReadable) this.#repeatSubscribers(channel, nowMs);
+      this.#newlyReadable = [];
+    }
+    const nextMs = Math.min(beatAtMs, this.#followAtMs, this.#retryAtMs, subscriberAtMs);
     return Math.min(nextMs, this.#replies.wake(nowMs), this.#peerTable.wake(nowMs));
+  }
+
+  #repeatSubscribers(channel: Channel, nowMs: number): void {
+    this.#announceSubscribers(channel, [undefined], this.#replies.unacknowledged, nowMs, true);
+  }
+
+  /** @returns True if the subscriber's heartbeats go in batches. */
+  #noteBatches(follow: Follow, remote: Peer, route: Route, nowMs: number): boolean {
+    remote.recordBatches(follow, route);
+    if (remote.takesBatches) this.#heartbeats.startBatches(nowMs);
+    return remote.takesBatches;
+  }
+
+  #noteReadable(channel: Channel): void {
+    const isBatchable = channel.isDirected === true && !this.#owner.isInternal(this.topic);
+    if (!isBatchable || this.#readable.has(channel)) return;
+    this.#readable.add(channel);
+    this.#newlyReadable = [...this.#newlyReadable, channel];
   }
 
   #scheduleRenewal(nowMs: number): void {
@@ -487,7 +542,10 @@ export class TopicProtocol<T> {
     const hops = message.hops + 1;
     if (!isRenewal) this.#senderChannels = undefined;
     for (const channel of this.#forwardChannels(message, from)) {
-      this.#owner.send({ channel, peer: undefined }, { ...message, hops });
+      this.#owner.send(
+        { channel, peer: undefined },
+        this.#followFor(channel, { ...message, hops }),
+      );
     }
   }
 
@@ -515,10 +573,16 @@ export class TopicProtocol<T> {
   // Outgoing messages.
 
   /** During the initial sync every `follow` sets `isNew`, because it may overtake earlier ones. */
-  #sendFollow(isNew = this.#subscriber?.isNew === true): void {
+  #sendFollow(isNew = this.#subscriber?.isNew === true, isRoutine = false): void {
     const head = this.#floodedHeader();
     this.#followNumber = head.number;
-    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew });
+    const hint = isRoutine && !isNew && { isRoutine };
+    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew, ...hint });
+  }
+
+  #followFor(channel: Channel, follow: Follow): Follow {
+    const takesBatches = this.#readable.has(channel);
+    return takesBatches === (follow.takesBatches === true) ? follow : { ...follow, takesBatches };
   }
 
   #requestResync(to: PlexusId, since: number): void {
@@ -528,7 +592,9 @@ export class TopicProtocol<T> {
   }
 
   #broadcast(message: Follow): void {
-    for (const channel of this.#channels) this.#owner.send({ channel, peer: undefined }, message);
+    for (const channel of this.#channels) {
+      this.#owner.send({ channel, peer: undefined }, this.#followFor(channel, message));
+    }
   }
 
   get #channels(): Channel[] {
