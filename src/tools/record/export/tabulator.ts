@@ -150,9 +150,10 @@ export class Tabulator {
     }
     if (this.#intervals === undefined) {
       const role = event.role === "message" ? null : event.role;
-      const note = this.#withOrder(failure === undefined ? role : `not decoded: ${failure}`, event);
+      const note = failure === undefined ? role : `not decoded: ${failure}`;
       const { key, sender, storedAtMs: timeMs = event.timeMs } = event;
       this.#addRow(table, { timeMs, key, sender }, note, cells);
+      if (event.olderThan !== undefined) this.#addOrder(table, { ...event, timeMs });
     } else {
       const row = this.#intervals.addMessage(table, source, event, cells);
       if (failure !== undefined) row.undecodedCount += 1;
@@ -166,8 +167,7 @@ export class Tabulator {
     const { keyField, keys } = this.senders.catalog.entryOf(table.topic, sender) ?? {};
     if (event.key === undefined && sender !== undefined && (keys ?? keyField) !== undefined) return;
     if (event.olderThan !== undefined) {
-      if (this.#intervals === undefined)
-        this.#addRow(table, event, this.#withOrder(null, event), []);
+      if (this.#intervals === undefined) this.#addOrder(table, event);
       return;
     }
     if (status !== "fresh") delete table.sources.get(sender)?.sequence;
@@ -176,11 +176,10 @@ export class Tabulator {
     else this.#intervals.addStatus(table, this.senders.nameOf(sender), event, note);
   }
 
-  /** Adds to a note that the value is not the newest of its key. */
-  #withOrder(note: string | null, { olderThan }: MessageEvent | StatusEvent): string | null {
-    if (olderThan === undefined) return note;
-    const order = `older than ${this.senders.nameOf(olderThan || undefined) ?? "another value"}`;
-    return note === null ? order : `${note}, ${order}`;
+  /** Adds a row which says that a value is not the newest of its key. */
+  #addOrder(table: Table, event: MessageEvent | StatusEvent): void {
+    const newer = this.senders.nameOf(event.olderThan || undefined) ?? "another value";
+    this.#addRow(table, event, `older than ${newer}`, []);
   }
 
   #addLoss(table: Table, { timeMs, count, reason }: LossEvent): void {
