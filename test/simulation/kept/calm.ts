@@ -150,13 +150,14 @@ function checkTraffic(world: World): void {
   // From the start of the rest on. The clock of a program that stood still is behind.
   const rememberedMs = idleMs + leaseMs + Math.max(0, ...programs.map(({ stillMs }) => stillMs));
   let wayCount = 0;
-  for (const { isShared, network } of ports) {
-    wayCount += isShared ? 1 : network.ports.size - 1 + network.leftWithin(rememberedMs);
+  for (const { isBroadcastOnly, network } of ports) {
+    wayCount += isBroadcastOnly ? 1 : network.ports.size - 1 + network.leftWithin(rememberedMs);
   }
   // Twice, as a message may come by a shorter way after a longer one.
   const beatsMax = 2 * programs.length * Math.ceil(idleMs / 1_000) * wayCount;
   const followsMax = 2 * programs.length * 2 * ports.length;
-  if (said.beat - before.beat > beatsMax || said.follow - before.follow > followsMax) {
+  const beatCount = said.beat + said.beats - before.beat - before.beats;
+  if (beatCount > beatsMax || said.follow - before.follow > followsMax) {
     throw new Error(
       `more was said in a time of rest than ${beatsMax} beats, ${followsMax} follows`,
     );

@@ -41,6 +41,8 @@ export class World {
     lost: 0,
     follow: 0,
     beat: 0,
+    beats: 0,
+    query: 0,
     here: 0,
     ask: 0,
     told: 0,
