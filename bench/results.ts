@@ -15,6 +15,8 @@ const runs = [
   "questions",
   "nats",
   "workers",
+  "fleet",
+  "fleet restart",
   "mqtt",
   "websocket",
   "console",

@@ -31,6 +31,7 @@ const others = {
   curve: { about: "an encrypted pair beside libzmq's" },
   nats: { about: "nats-server with plexo and with nats.js alone" },
   workers: { about: "a JetStream worker that publishes a result for each job, beside nats.js" },
+  fleet: { about: "what nats-server delivers to 10, 100 and 1,000 programs, beside nats.js" },
   mqtt: { about: "mosquitto with plexo and with MQTT.js alone" },
   websocket: {
     about: "a page in Chromium and 1,000 clients, beside Socket.IO and bare ws",

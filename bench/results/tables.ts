@@ -92,6 +92,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     }),
     websocket: webSocketTable(read),
     console: consoleTables(read),
+    fleet: `${read.text("Fleet")}\n\n${read.text("Fleet: restart")}`,
     record: read.text(recordTitle),
     history: read.text(historyTitle),
     multicast: read.matrix("transport", {

@@ -28,6 +28,12 @@ interface Connections {
   readonly connections: readonly { readonly subscriptions_list?: readonly string[] }[];
 }
 
+/** What the server has delivered: messages, and the bytes of their payloads and headers. */
+export interface Traffic {
+  readonly count: number;
+  readonly byteCount: number;
+}
+
 export class NatsServer implements AsyncDisposable {
   /** Not chosen by the system, which could give it to a client while the server is stopped. */
   readonly port: number;
@@ -151,6 +157,21 @@ export class NatsServer implements AsyncDisposable {
     const { connections } = (await response.json()) as Connections;
     const subjects = connections.flatMap((each) => each.subscriptions_list ?? []);
     return subjects.filter((subject) => !/^(?:_INBOX|\$)/.test(subject)).sort();
+  }
+
+  /** What the server delivers while a function runs. */
+  async trafficOf(act: () => Promise<unknown>): Promise<Traffic> {
+    const read = async (): Promise<{ out_msgs: number; out_bytes: number }> => {
+      const response = await fetch(`http://127.0.0.1:${this.#monitorPort}/varz`);
+      return (await response.json()) as { out_msgs: number; out_bytes: number };
+    };
+    const before = await read();
+    await act();
+    const after = await read();
+    return {
+      count: after.out_msgs - before.out_msgs,
+      byteCount: after.out_bytes - before.out_bytes,
+    };
   }
 
   /** Ends the server, and removes its folder. */

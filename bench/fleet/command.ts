@@ -1,0 +1,39 @@
+/** Runs the command `plexo` beside a fleet. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { endWithUs } from "../../test/support/end-with-us.ts";
+import { freePort } from "../../test/support/free-port.ts";
+
+const command = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
+
+/** Resolves with the output. */
+export async function runPlexo(...args: string[]): Promise<string> {
+  const child = spawn(process.execPath, [command, ...args], {
+    stdio: ["ignore", "pipe", "ignore"],
+  });
+  const lines: string[] = [];
+  for await (const line of createInterface({ input: child.stdout })) lines.push(line);
+  return lines.join("\n");
+}
+
+/** Resolves when `plexo serve` has printed its address. */
+export async function startServe(url: string): Promise<AsyncDisposable> {
+  const args = [command, "serve", url, "--port", `${await freePort()}`];
+  const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
+  endWithUs(child);
+  const ended = once(child, "exit");
+  for await (const line of createInterface({ input: child.stdout })) {
+    if (!line.includes("http")) continue;
+    child.stdout.resume();
+    return {
+      async [Symbol.asyncDispose]() {
+        child.kill("SIGKILL");
+        await ended;
+      },
+    };
+  }
+  throw new Error("plexo serve has ended before it printed its address");
+}

@@ -1,0 +1,164 @@
+/** The networks of the fleet benchmark. Each function builds one, and counts the server's deliveries. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect, type NatsConnection } from "@nats-io/transport-node";
+import type { State } from "../../src/index.ts";
+import { Door, Fleet, freshCountOf, jobOf, Temperature } from "../../test/support/fleet.ts";
+import type { NatsServer, Traffic } from "../../test/support/nats-server.ts";
+import { runPlexo, startServe } from "./command.ts";
+
+type Measure = (server: NatsServer, size: number) => Promise<Traffic>;
+
+/** One round of renewals, which is the longest period of the protocol. */
+const periodMs = 10_000;
+const serviceCount = 10;
+const requestCount = 20;
+const request = "x".repeat(1_000);
+
+export const shapes: readonly { name: string; plexo: Measure; rival?: Measure }[] = [
+  {
+    name: "sensors and three readers: idle, per second",
+    async plexo(server, size) {
+      await using fleet = new Fleet(urlOf(server));
+      await fleet.startSensors(size);
+      await untilFresh(await fleet.startReaders(3), size);
+      return await idle(server);
+    },
+    rival: idleRival,
+  },
+  {
+    name: "readers of one value: idle, per second",
+    async plexo(server, size) {
+      await using fleet = new Fleet(urlOf(server));
+      await fleet.startSensors(1);
+      await untilFresh(await fleet.startReaders(size), 1);
+      return await idle(server);
+    },
+    rival: idleRival,
+  },
+  {
+    name: "publishers beside `plexo serve`: idle, per second",
+    async plexo(server, size) {
+      await using _fleet = await publishers(server, size);
+      await using _serve = await startServe(urlOf(server));
+      return await idle(server);
+    },
+  },
+  {
+    name: "the first `plexo nodes`",
+    async plexo(server, size) {
+      await using _fleet = await publishers(server, size);
+      return await server.trafficOf(() => runPlexo("nodes", "--via", urlOf(server)));
+    },
+  },
+  {
+    name: "ten services: everyone's first request",
+    async plexo(server, size) {
+      await using fleet = new Fleet(urlOf(server));
+      const programs = await fleet.startMany(size, async (plexus, index) => {
+        if (index < serviceCount) await plexus.answer(jobOf(index), () => "").ready;
+        return plexus;
+      });
+      return await server.trafficOf(async () => {
+        const options = { timeoutMs: 120_000 };
+        await Promise.all(
+          programs.map((each, index) => each.ask(jobOf((index + 1) % serviceCount), "", options)),
+        );
+        await sleep(1_000);
+      });
+    },
+    async rival(server, size) {
+      await using clients = await natsClients(server, size);
+      await serveAll(clients.all.slice(0, serviceCount), (index) => `job.${index}`);
+      const ask = (each: NatsConnection, index: number): Promise<unknown> =>
+        each.request(`job.${(index + 1) % serviceCount}`, "", { timeout: 120_000 });
+      return await server.trafficOf(() => Promise.all(clients.all.map(ask)));
+    },
+  },
+  {
+    name: "ten replicas: one request of 1 kB and its reply",
+    async plexo(server, size) {
+      await using fleet = await publishers(server, size - serviceCount);
+      await fleet.startMany(serviceCount, (plexus) => plexus.answer(jobOf(0), () => "").ready);
+      const [requester, job] = [await fleet.start(), jobOf(0)];
+      return await perRequest(server, () => requester.ask(job, request));
+    },
+    async rival(server, size) {
+      await using clients = await natsClients(server, size);
+      await serveAll(clients.all.slice(0, serviceCount), () => "job");
+      return await perRequest(server, async () => clients.all.at(-1)?.request("job", request));
+    },
+  },
+];
+
+function urlOf(server: NatsServer): string {
+  return `nats://${server.address}`;
+}
+
+export async function untilFresh(states: readonly State<unknown>[], count: number): Promise<void> {
+  const endsMs = Date.now() + 120_000;
+  while (!states.every((state) => freshCountOf(state) === count)) {
+    if (Date.now() > endsMs) throw new Error(`the readers do not have ${count} fresh values`);
+    await sleep(100);
+  }
+}
+
+async function publishers(server: NatsServer, size: number): Promise<Fleet> {
+  const fleet = new Fleet(urlOf(server));
+  await fleet.startMany(size, (plexus, index) =>
+    plexus.transmit(Door, { id: `${index}`, celsius: 4 }),
+  );
+  return fleet;
+}
+
+async function idle(server: NatsServer): Promise<Traffic> {
+  await sleep(periodMs + 1_000);
+  return divided(await server.trafficOf(() => sleep(periodMs)), periodMs / 1_000);
+}
+
+async function perRequest(server: NatsServer, ask: () => Promise<unknown>): Promise<Traffic> {
+  const askOften = async (): Promise<void> => {
+    for (let index = 0; index < requestCount; index++) await ask();
+  };
+  // The first requests open the sessions.
+  await askOften();
+  await sleep(1_000);
+  return divided(await server.trafficOf(askOften), requestCount);
+}
+
+function divided({ count, byteCount }: Traffic, divisor: number): Traffic {
+  return { count: count / divisor, byteCount: byteCount / divisor };
+}
+
+async function idleRival(server: NatsServer, size: number): Promise<Traffic> {
+  await using clients = await natsClients(server, size);
+  for (const each of clients.all) each.subscribe(Temperature.name);
+  return await idle(server);
+}
+
+async function natsClients(
+  server: NatsServer,
+  size: number,
+): Promise<AsyncDisposable & { all: NatsConnection[] }> {
+  const all = await Promise.all(
+    Array.from({ length: size }, () => connect({ servers: server.address })),
+  );
+  return {
+    all,
+    async [Symbol.asyncDispose]() {
+      await Promise.all(all.map((each) => each.close()));
+    },
+  };
+}
+
+async function serveAll(
+  clients: readonly NatsConnection[],
+  subjectOf: (index: number) => string,
+): Promise<void> {
+  for (const [index, client] of clients.entries()) {
+    client.subscribe(subjectOf(index), {
+      queue: "q",
+      callback: (_, message) => void message.respond(""),
+    });
+    await client.flush();
+  }
+}

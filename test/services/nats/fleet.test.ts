@@ -1,0 +1,157 @@
+/** What a broker delivers grows with the number of programs, and not with its square. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect } from "@nats-io/transport-node";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace, Neuron } from "../../../src/index.ts";
+import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
+import { until } from "../../../src/testing/until.ts";
+import { Fleet, freshCountOf, Temperature } from "../../support/fleet.ts";
+import type { NatsServer } from "../../support/nats-server.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { startServer } from "./server.ts";
+
+process.setMaxListeners(0);
+
+async function startFleet(configuration = "", login = undefined) {
+  const server = await startServer({ configuration });
+  const fleet = new Fleet(`nats://${server.address}`, login);
+  onTestFinished(() => fleet[Symbol.asyncDispose]());
+  return { server, fleet };
+}
+
+/** Collects the control messages that programs publish. */
+async function overhear(server: NatsServer) {
+  const client = await connect({ servers: server.address, user: "plant", pass: "test" });
+  onTestFinished(() => client.close());
+  const heard = [];
+  client.subscribe("$plexo.>", {
+    callback: (_, { subject, data }) =>
+      heard.push({ subject, ...decodeKeptMessage(data.slice(16)) }),
+  });
+  await client.flush();
+  return heard;
+}
+
+test("idle sensors do not hear each other, and neither do readers", async () => {
+  const { server, fleet } = await startFleet();
+  const count = 30;
+  await fleet.startSensors(count);
+  const states = await fleet.startReaders(count);
+  await until("all is fresh", () => states.every((state) => freshCountOf(state) === count));
+  await sleep(1_000);
+  const [heard, startedMs] = [await overhear(server), performance.now()];
+  const traffic = await server.trafficOf(() => sleep(10_000));
+  const seconds = (performance.now() - startedMs) / 1_000;
+  // For each pair of a sensor and a reader: a heartbeat each second, and a renewal each ten.
+  const perPair = (traffic.count - heard.length) / seconds / count ** 2;
+  expect(perPair).toBeLessThan(1.3);
+  const common = heard.filter(({ subject }) => subject === `$plexo.${Temperature.name}`);
+  expect(new Set(common.map(({ kind }) => kind))).toEqual(new Set(["follow"]));
+  expect(common.length).toBeLessThan(count / 2);
+  expect(states.map(freshCountOf)).toEqual(states.map(() => count));
+}, 60_000);
+
+describe("a sender of many types", () => {
+  const types = Array.from(
+    { length: 400 },
+    (_, index) => new Neuron(`T${index}`, new Namespace("dev"), jsonCodec(), { keep: true }),
+  );
+
+  test.each(["", "max_payload: 1024"])(
+    "sends their heartbeats together, each second %s",
+    async (configuration) => {
+      const { server, fleet } = await startFleet(configuration);
+      const [sender, reader] = [await fleet.start(), await fleet.start()];
+      for (const type of types) await sender.transmit(type, 1);
+      const states = types.map((type) => reader.state(type));
+      const heard = await overhear(server);
+      const listedCount = () => {
+        const last = heard.findLast(({ kind }) => kind === "beats");
+        return heard
+          .filter((it) => it.kind === "beats" && it.number === last.number)
+          .flatMap((it) => it.entries).length;
+      };
+      await until("a batch has all types", () => listedCount() === types.length);
+      heard.length = 0;
+      await sleep(4_000);
+      expect(heard.filter(({ kind }) => kind === "beat")).toEqual([]);
+      const batches = heard.filter(({ kind }) => kind === "beats");
+      const roundCount = new Set(batches.map(({ number }) => number)).size;
+      expect(roundCount).toBeGreaterThan(0);
+      expect(batches.length > roundCount).toBe(configuration !== "");
+      expect(states.filter((state) => freshCountOf(state) === 1)).toHaveLength(types.length);
+    },
+    60_000,
+  );
+
+  test("lists only the types that a subscriber has asked for and may read", async () => {
+    const [hidden, first, second, unwanted] = types;
+    const { server, fleet } = await startFleet(
+      `authorization { users: [
+        { user: plant, password: test }
+        { user: display, password: test, permissions: { subscribe: { deny: ["$plexo.${hidden.name}", "$plexo.${hidden.name}.*"] } } }
+      ] }`,
+      { user: "plant", password: "test" },
+    );
+    await using displays = new Fleet(`nats://${server.address}`, {
+      user: "display",
+      password: "test",
+    });
+    const [sender, display, heard] = [
+      await fleet.start(),
+      await displays.start(),
+      await overhear(server),
+    ];
+    for (const type of [hidden, first, second, unwanted]) await sender.transmit(type, 1);
+    for (const type of [hidden, first, second]) display.state(type);
+    const batches = () => heard.filter(({ kind }) => kind === "beats");
+    await until("there are batches", () => batches().length > 2);
+    const listed = batches().flatMap(({ entries }) => entries.map(({ topic }) => topic));
+    expect(new Set(listed)).toEqual(new Set([first.name, second.name]));
+  }, 60_000);
+});
+
+test("values stay fresh in both directions beside each release", async () => {
+  const server = await startServer();
+  const heard = await overhear(server);
+  const commits = ["e1bdc62a", "4bf95755", "ef526646"] as const;
+  await Promise.all(
+    commits.map(async (commit) => {
+      const release = new ReleasedPackage(commit);
+      const url = `nats://${server.address}?prefix=${commit}`;
+      const old = { ...(await release.load("index")), ...(await release.load("codec/json")) };
+      const OldTemperature = new old.Neuron(
+        "Temperature",
+        new old.Namespace("dev.fleet"),
+        old.jsonCodec(),
+        { keep: ({ id }) => id },
+      );
+      const startOld = async () => {
+        const plexus = new old.Plexus({ ganglia: [await old.openGanglion(url)] });
+        onTestFinished(() => plexus.close());
+        return plexus;
+      };
+      onTestFinished(() => release.remove());
+      await using fleet = new Fleet(url);
+      const states = [...(await fleet.startReaders(4)), (await startOld()).state(OldTemperature)];
+      await Promise.all(states.map(({ ready }) => ready));
+      await fleet.startSensors(1);
+      await (await startOld()).transmit(OldTemperature, { id: "old", celsius: 4 });
+      await until("all is fresh", () => states.every((state) => freshCountOf(state) === 2));
+      const heardCount = heard.length;
+      for (let second = 0; second < 11; second++) {
+        await sleep(1_000);
+        expect(states.map(freshCountOf)).toEqual([2, 2, 2, 2, 2]);
+      }
+      // The released sender hears only the common subject, so every subscriber must renew there.
+      const renewals = heard
+        .slice(heardCount)
+        .filter(
+          ({ subject, kind }) =>
+            kind === "follow" && subject === `$plexo.${commit}.${Temperature.name}`,
+        );
+      expect(new Set(renewals.map(({ from }) => from)).size).toBe(5);
+    }),
+  );
+}, 60_000);

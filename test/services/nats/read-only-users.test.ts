@@ -1,0 +1,156 @@
+/** The permissions of docs/security.md, on both brokers. */
+import { readFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { describe, expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace, Neuron, openGanglion, Plexus } from "../../../src/index.ts";
+import { until } from "../../../src/testing/until.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { startMosquitto } from "../mqtt/broker.ts";
+import { startServer } from "./server.ts";
+
+const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), {
+  keep: "tank",
+});
+const manual = readFileSync("docs/security.md", "utf8");
+const blockOf = (start: string) => manual.slice(manual.indexOf(`\n${start}`)).split("```")[0];
+
+async function join(url: string, user: string, library = { Plexus, openGanglion }) {
+  const plexus = new library.Plexus({
+    ganglia: [await library.openGanglion(url, { user, password: "test" })],
+  });
+  const incidents = [];
+  plexus.on("incident", (incident) => incidents.push(incident));
+  onTestFinished(() => plexus.close());
+  return { plexus, incidents };
+}
+
+const brokers = {
+  async NATS() {
+    const configuration = blockOf("authorization {")
+      .replaceAll(/\$\w+_PASSWORD/g, "test")
+      .replace("users: [", "users: [ { user: plant, password: test }");
+    return `nats://${(await startServer({ configuration })).address}`;
+  },
+  async MQTT() {
+    const users = { display: "test", dial: "test", plant: "test" };
+    return (
+      await startMosquitto({
+        users,
+        acl: `${blockOf("user display")}\nuser plant\ntopic readwrite #`,
+      })
+    ).url;
+  },
+};
+
+describe.each(Object.entries(brokers))("with protectedState on %s", (_, startBroker) => {
+  test("a reader sees a writer's value as fresh, early and late, without an incident", async () => {
+    const url = `${await startBroker()}?protectedState`;
+    const [early, dial] = [await join(url, "display"), await join(url, "dial")];
+    const states = [early.plexus.state(SetPoint)];
+    await states[0].ready;
+    await dial.plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
+    const late = await join(url, "display");
+    states.push(late.plexus.state(SetPoint));
+    await sleep(5_000);
+    for (const state of states)
+      expect(state.entry("A")).toMatchObject({ value: { celsius: 12 }, isStale: false });
+    expect([early, dial, late].flatMap(({ incidents }) => incidents)).toEqual([]);
+    await dial.plexus.close();
+    await until("it is stale", () =>
+      states.every((state) => state.entry("A").stale?.reason === "closed"),
+    );
+  }, 30_000);
+
+  test("a reader cannot change state, whatever its version, and a writer cannot read it", async () => {
+    const plainUrl = await startBroker();
+    const url = `${plainUrl}?protectedState`;
+    const [office, chiller, display, dial] = [
+      await join(url, "plant"),
+      await join(url, "plant"),
+      await join(url, "display"),
+      await join(url, "dial"),
+    ];
+    await office.plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
+    const [running, peeking] = [chiller.plexus.state(SetPoint), dial.plexus.state(SetPoint)];
+    peeking.ready.catch(() => {});
+    await running.ready;
+    // That release serves a value although the broker has refused it.
+    const release = new ReleasedPackage("ef526646");
+    onTestFinished(() => release.remove());
+    const old = { ...(await release.load("index")), ...(await release.load("codec/json")) };
+    const OldSetPoint = new old.Neuron(
+      "SetPoint",
+      new old.Namespace("dev.brewery"),
+      old.jsonCodec(),
+      { keep: "tank" },
+    );
+    const forger = await join(plainUrl, "display", old);
+    await forger.plexus.transmit(OldSetPoint, { tank: "A", celsius: 98 });
+    await display.plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
+    await sleep(3_000);
+    const late = (await join(url, "plant")).plexus.state(SetPoint);
+    await late.ready;
+    for (const state of [running, late])
+      expect(state.all("A").map(({ value }) => value.celsius)).toEqual([12]);
+    expect(peeking.get("A")).toBeUndefined();
+  }, 30_000);
+
+  test("a program without the option is reported", async () => {
+    const url = await startBroker();
+    const reader = await join(`${url}?protectedState`, "plant");
+    await reader.plexus.state(SetPoint).ready;
+    await (await join(url, "plant")).plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
+    await until("it is reported", () => reader.incidents.length > 0);
+    expect(reader.incidents).toMatchObject([
+      {
+        kind: "peer-refused",
+        message: expect.stringContaining("without the option protectedState"),
+      },
+    ]);
+  });
+});
+
+describe("without the option, on NATS", () => {
+  const control = `"$plexo.${SetPoint.name}", "$plexo.${SetPoint.name}.*"`;
+  const usersWith = (permissions: string) => `authorization { users: [
+    { user: plant, password: test }, { user: guest, password: test, permissions: { ${permissions} } }
+  ] }`;
+
+  test("a refused value reaches nobody, also after a reconnect, until the user may publish", async () => {
+    const server = await startServer({ configuration: usersWith(`publish: [${control}]`) });
+    const url = `nats://${server.address}`;
+    const [chiller, guest] = [await join(url, "plant"), await join(url, "guest")];
+    const running = chiller.plexus.state(SetPoint);
+    await running.ready;
+    await guest.plexus.transmit(SetPoint, { tank: "A", celsius: 99 });
+    await expect(guest.plexus.flush()).rejects.toThrow("refused");
+    await server.stop();
+    await server.restart();
+    await guest.plexus.ready(SetPoint);
+    await sleep(3_000);
+    const late = (await join(url, "plant")).plexus.state(SetPoint);
+    await late.ready;
+    expect([running.get("A"), late.get("A")]).toEqual([undefined, undefined]);
+
+    server.configure(usersWith(`publish: [${control}, "${SetPoint.name}"]`));
+    await server.reload();
+    await guest.plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
+    await guest.plexus.flush();
+    const last = (await join(url, "plant")).plexus.state(SetPoint);
+    await until("the snapshot has come", () => last.get("A")?.celsius === 12);
+  }, 30_000);
+
+  test("an incident names the control subjects that a sensor lacks", async () => {
+    const server = await startServer({
+      configuration: usersWith('publish: ["dev.>"], subscribe: ["dev.>"]'),
+    });
+    const { plexus, incidents } = await join(`nats://${server.address}`, "guest");
+    await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
+    await until("both are reported", () => incidents.length === 2);
+    const subjects = `to $plexo.${SetPoint.name} and $plexo.${SetPoint.name}.*`;
+    expect(incidents.map(({ message }) => message).sort()).toEqual(
+      ["publish", "subscribe"].map((action) => expect.stringContaining(`${action} ${subjects}`)),
+    );
+  });
+});
