@@ -192,7 +192,8 @@ export class Impulse<T = unknown> {
   /** @internal Undefined if the sender's codec has no schema, or a transport has not carried the id. */
   get schemaId(): string | undefined {
     const neuron = this.sentNeuron;
-    return neuron === undefined ? this.marks?.schemaId : schemaIdOf(neuron);
+    // A proxy sends bytes with a neuron that has no schema, and marks them with the id that they came with.
+    return (neuron === undefined ? undefined : schemaIdOf(neuron)) ?? this.marks?.schemaId;
   }
 
   /**

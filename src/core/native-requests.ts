@@ -22,7 +22,7 @@ export interface Request {
   readonly notes: ArrivalMetadata | undefined;
   /** The lifetime that the transport reports for the request, such as MQTT's message expiry. */
   readonly expiresInMs?: number | undefined;
-  respond(reply: Uint8Array): void;
+  respond(reply: Uint8Array, schemaId?: string): void;
   fail(failure: RequestFailure): void;
 }
 
@@ -38,7 +38,8 @@ export interface RequestFailure {
 
 /** Receives the replies to one request. */
 export interface ReplyHandler {
-  replied(reply: Uint8Array): void;
+  /** @param schemaId Undefined unless the responder is a plexus. */
+  replied(reply: Uint8Array, schemaId?: string): void;
   failed(failure: RequestFailure): void;
   /** The server reports that the request had no responders. */
   foundNobody(): void;

@@ -11,8 +11,9 @@ import type {
   Requests,
   ServiceEndpoint,
 } from "../../core/native-requests.ts";
-import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
+import { schemaHeaderName, topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
+import { isSchemaId } from "../../protocol/schema-id.ts";
 import { encodeUtf8 } from "../../protocol/utf8.ts";
 import { PeerError, UsageError } from "../../util/errors.ts";
 import { headersOf, type Marks } from "../brokered/marks.ts";
@@ -124,7 +125,11 @@ export class MqttRequests implements Requests {
         // A broker may round the rest of the last second down to 0.
         expiresInMs:
           messageExpiryInterval === undefined ? undefined : 1_000 * (messageExpiryInterval || 1),
-        respond: (reply) => respondOrFail(reply),
+        respond: (reply, schemaId) =>
+          respondOrFail(
+            reply,
+            schemaId === undefined ? undefined : { [schemaHeaderName]: schemaId },
+          ),
         fail: (failure) => respondOrFail(failure.data, errorPropertiesOf(failure)),
       };
     } catch (cause) {
@@ -221,7 +226,8 @@ export class MqttRequests implements Requests {
       propertyIn(message, each),
     );
     if (text === undefined && status === undefined) {
-      handler?.replied(bytesOf(message));
+      const id = propertyIn(message, schemaHeaderName);
+      handler?.replied(bytesOf(message), isSchemaId(id) ? id : undefined);
       return;
     }
     handler?.failed({

@@ -2,12 +2,14 @@
 
 import { type Label, Origin } from "../../core/impulse-id.ts";
 import type { ReplyHandler } from "../../core/native-requests.ts";
+import { schemaHeaderName } from "../../protocol/nats-headers.ts";
 import {
   errorCodeHeaderName,
   errorHeaderName,
   isPubAck,
   refusalHeaderName,
 } from "../../protocol/nats-services.ts";
+import { isSchemaId } from "../../protocol/schema-id.ts";
 import { UsageError } from "../../util/errors.ts";
 import { type Marks } from "../brokered/marks.ts";
 import { HeaderWriter, headerIn, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
@@ -124,5 +126,8 @@ function deliver({ data, headers }: ReceivedMessage, handler: ReplyHandler): voi
       data,
       refusal: refusal === "busy" || refusal === "handed-back" ? refusal : undefined,
     });
-  } else if (!isPubAck(data)) handler.replied(data);
+  } else if (!isPubAck(data)) {
+    const id = headerIn(headers, schemaHeaderName);
+    handler.replied(data, isSchemaId(id) ? id : undefined);
+  }
 }

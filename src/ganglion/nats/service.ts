@@ -17,12 +17,13 @@ import {
 import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { PeerError } from "../../util/errors.ts";
 import { version } from "../../util/version.ts";
-import { arrivalOf, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
+import { arrivalOf, HeaderWriter, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import type { Subjects } from "./subjects.ts";
 
 const utf8 = new TextEncoder();
 const noBytes = new Uint8Array(0);
+const headerWriter = new HeaderWriter();
 
 /** Publishes a reply to the reply subject of a request. */
 type Respond = (payload: Uint8Array, headers: Uint8Array) => void;
@@ -129,7 +130,11 @@ function requestOf(
       payload,
       label,
       notes,
-      respond: (reply) => respond(reply, noBytes),
+      respond: (reply, schemaId) =>
+        respond(
+          reply,
+          schemaId === undefined ? noBytes : headerWriter.write({ marks: { schemaId } }),
+        ),
       fail: ({ status = failedStatus, message: text, data, refusal }) =>
         respond(data, utf8.encode(errorHeaders(status, text, refusal))),
     };

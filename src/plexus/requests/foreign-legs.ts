@@ -84,10 +84,10 @@ export class InboxLeg implements Leg, ReplyHandler {
     for (const end of this.#ends.splice(0)) end();
   }
 
-  replied(payload: Uint8Array): void {
+  replied(payload: Uint8Array, schemaId?: string): void {
     const request = this.#request;
     const { answered } = request.question;
-    const reply = Impulse.ofBytes(answered, payload);
+    const reply = Impulse.ofBytes(answered, payload, undefined, undefined, { schemaId });
     this.#owner.replied();
     if (request.options.match !== undefined) {
       try {

@@ -83,9 +83,19 @@ export class ProxyEndpoint extends Endpoint {
         if (this.#question?.answered.name !== offer.answer)
           this.#question = new Question(asked, neuronOf(offer.answer), { failure: asked.codec });
         const [question, collector] = [this.#question, new LastReply(asked.name, true)];
-        requester.ask(question, call.message.bytes, { timeoutMs: endsMs - nowMs }, collector);
+        const { bytes, schemaId: requestId } = call.message;
+        let schemaId: string | undefined;
+        const onSchemaId = (_reply: unknown, id?: string): void => void (schemaId = id);
+        requester.ask(
+          question,
+          bytes,
+          { timeoutMs: endsMs - nowMs, onSchemaId },
+          collector,
+          requestId,
+        );
         // "as": the values of a raw neuron are bytes.
-        return Impulse.ofBytes(question.answered, (await collector.reply) as Uint8Array);
+        const reply = (await collector.reply) as Uint8Array;
+        return Impulse.ofBytes(question.answered, reply, undefined, undefined, { schemaId });
       }
       if (call.abortReason !== undefined) break;
       directory.missed(nowMs);

@@ -68,9 +68,14 @@ export class Requester {
     value: unknown,
     options: AskOptions,
     collector: Collector,
+    schemaId?: string,
   ): PendingRequest {
     const type = this.#typeOf.get(question) ?? this.#addType(question);
     const impulse = this.#parts.host.prepare(type.synapse, question.asked, value, requestMetadata);
+    if (schemaId !== undefined) {
+      const { trace, sentAtMs, call } = impulse;
+      impulse.mark({ trace, sentAtMs, call, schemaId });
+    }
     const request = new PendingRequest(type, question, impulse, options, collector);
     const { startedMs, endsMs } = request;
     request.number = this.#requestCount++;

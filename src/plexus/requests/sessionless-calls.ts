@@ -77,7 +77,7 @@ export class ServiceCall extends PublishedCall {
   readonly #publish: Publish;
   readonly #ageMs: number | undefined;
   /** The requester takes only one reply, so it gets the last part. */
-  #last: Uint8Array | undefined;
+  #last: Impulse | undefined;
 
   constructor(
     message: Impulse,
@@ -93,11 +93,17 @@ export class ServiceCall extends PublishedCall {
   }
 
   reply(message: Impulse | undefined, isLast: boolean): undefined {
-    this.#last = message?.bytes ?? this.#last;
-    if (isLast && this.#last !== undefined) this.#request.respond(this.#last);
+    this.#last = message ?? this.#last;
+    if (isLast && this.#last !== undefined) this.#respond(this.#last);
     else if (isLast) this.fail({ name: "Error", message: "there is no reply", data: noData });
     // A copy for subscribers. If it is dropped, that is counted, and the requester has its reply.
     if (message !== undefined) this.sending = this.#publish(message)?.catch(() => {});
+  }
+
+  #respond({ bytes, schemaId }: Impulse): void {
+    // Only a plexus marks its requests. A non-plexo client gets a reply without headers.
+    const isPlexus = this.#request.notes?.call !== undefined;
+    this.#request.respond(bytes, isPlexus ? schemaId : undefined);
   }
 
   fail({ status = failedStatus, message, data }: Failure): void {

@@ -280,8 +280,8 @@ export class TypeRequester implements RequestOwner {
       const text = `nobody answers ${subject}: the server has no subscriber to this subject`;
       request.abort(new NoAnswerError("nobody", text, { details: { subject } }));
     });
-    const { bytes, trace, sentAtMs } = request.impulse;
-    const marks = { trace, sentAtMs, call: this.#openMarkOf(request) };
+    const { bytes, trace, sentAtMs, schemaId } = request.impulse;
+    const marks = { trace, sentAtMs, schemaId, call: this.#openMarkOf(request) };
     for (const each of inboxes) leg.expectUntil(each.request(subject, bytes, marks, leg));
   }
 
