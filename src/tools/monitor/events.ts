@@ -93,7 +93,7 @@ export interface StatusEvent extends Timed {
 export interface TypeEvent extends Timed {
   readonly kind: "type";
   readonly topic: string;
-  /** Undefined if only subscribers describe the type, as for the messages of a non-plexo client. */
+  /** Undefined for the subscribers' description, which applies to the messages of a non-plexo client. */
   readonly sender: string | undefined;
   readonly schema: SchemaText | undefined;
   /** @internal True if `schema` is undefined because no one schema describes all its messages. */

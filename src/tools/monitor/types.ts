@@ -83,22 +83,32 @@ export class Types {
     const all = [...descriptions.values()];
     const answerTopic = all.find((each) => each.answerTopic !== undefined)?.answerTopic;
     const described = new Map<string | undefined, Described>();
+    const rawSenders = this.#rawSendersOf(topic);
     let hasSenderSchema = false;
     for (const [sender, description] of descriptions) {
       if (!isSender(description)) continue;
       const schema = schemas.get(sender);
-      hasSenderSchema ||= schema !== undefined;
+      hasSenderSchema ||= schema !== undefined && !rawSenders.has(sender);
       const kept = description.kept || undefined;
       described.set(sender, { schema, ...this.#severalOf(topic, sender), kept, answerTopic });
     }
+    const own = [...schemas].filter(([node]) => !rawSenders.has(node));
+    const subscribed = own.find(([node]) => (descriptions.get(node)?.reactantCount ?? 0) > 0);
     // A responder announces the schema of its replies before it has sent one.
-    const [schema] = schemas.values();
+    const [, schema] = subscribed ?? (hasSenderSchema ? undefined : own[0]) ?? [];
     const isListened = described.size === 0 && all.some(({ reactantCount }) => reactantCount > 0);
-    if (isListened || (schema !== undefined && !hasSenderSchema)) {
+    if (isListened || schema !== undefined) {
       const kept = all.find((each) => each.kept)?.kept || undefined;
       described.set(undefined, { schema, kept, answerTopic });
     }
     return described;
+  }
+
+  /** The tools that send bytes under the schemas of other programs. */
+  #rawSendersOf(topic: string): ReadonlySet<string | undefined> {
+    const entries = this.#source.all(keyOf.schema(topic));
+    const raw = entries.filter(({ value }) => value.kind === "schema" && value.isRaw === true);
+    return new Set(raw.map(({ sender }) => sender));
   }
 
   #severalOf(topic: string, sender: string): Pick<Described, "hasSeveralSchemas"> | undefined {

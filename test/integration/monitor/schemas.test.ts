@@ -1,9 +1,11 @@
 /** The monitor and its consumers read each message by its own schema. */
 import { readFile, writeFile } from "node:fs/promises";
-import { openGanglion, Question } from "plexo";
+import { Neuron, openGanglion, Question } from "plexo";
+import { avroCodec } from "plexo/avro";
 import { exportTables, openRecording, play, record } from "plexo/record";
 import { idOfSchema, loadDecoder } from "plexo/schemas";
 import { expect, onTestFinished, test } from "vitest";
+import { identityOf } from "../../../src/core/schema-identity.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
 import { degreesIn, heat, heatWith } from "../../support/heat.ts";
@@ -143,6 +145,61 @@ test("bytes without an id have the subscribers' schema, and monitor.send gives t
   await monitor.send(topic, payload, { schema });
   await expect.poll(() => mismatches, patience).toEqual([false, true, true]);
   expect(all("message")[2]).toMatchObject({ schemaId: idOfSchema(schema), schema });
+});
+
+test.each(["a program", "a tool"])(
+  "bytes without an id have the subscribers' schema after %s has sent another",
+  async (kind) => {
+    const [earlier, subscriber, observer] = [quietPlexus(), quietPlexus(), observerPlexus()];
+    const { sender, events, all } = await observeSender({}, observer);
+    await wire(earlier, observer);
+    await earlier.ready(topic, { receivers: 1, watchers: true });
+    const { schema } = identityOf(Old.codec);
+    if (kind === "a program") await earlier.transmit(Old, heat({ actual: 20 }));
+    else await earlier.transmitRaw(topic, Old.codec.encode(heat({ actual: 20 })), { schema });
+    await expect.poll(() => all("type").some((it) => it.sender && it.schema), patience).toBe(true);
+    subscriber.react(New, () => {});
+    await wire(subscriber, observer);
+    const ofSubscribers = () => all("type").findLast((it) => it.sender === undefined)?.schema;
+    await expect.poll(ofSubscribers, patience).toEqual(identityOf(New.codec).schema);
+    await sender.transmitRaw(topic, New.codec.encode(heat({ actual: 21, target: 4 })));
+    await expect.poll(async () => (await actualsOf(events)).at(-1), patience).toBe(21);
+  },
+);
+
+test("a replayed request names its recorded schema, so a responder with another unit refuses it", async () => {
+  const questionIn = (unit) => new Question(degreesIn(unit), degreesIn("°C", {}, "Reached"));
+  const path = await recordSender(async (sender) => {
+    sender.answer(questionIn("°F"), (request) => request);
+    await sender.ask(questionIn("°F"), { tank: "A", degrees: 68 });
+  }, 2);
+  for (const [unit, expected] of [
+    ["°F", [68]],
+    ["°C", []],
+  ]) {
+    const [plexus, handled, kinds] = [quietPlexus(), [], []];
+    plexus.on("incident", ({ kind }) => kinds.push(kind));
+    plexus.answer(questionIn(unit), (request) => (handled.push(request.degrees), request));
+    await play(await openRecording(path), plexus, { speed: Infinity, requests: true });
+    expect([handled, kinds.includes("schema-mismatch")]).toEqual([expected, unit === "°C"]);
+  }
+});
+
+test("an Avro responder resolves a replayed request by its recorded schema", async () => {
+  const questionWith = (...names) => {
+    const fields = names.map((name) => ({ name, type: "int" }));
+    const codec = avroCodec({ type: "record", name: "Dose", fields });
+    return new Question(new Neuron("Dose", Old.namespace, codec), degreesIn("°C"));
+  };
+  const reply = { tank: "A", degrees: 1 };
+  const path = await recordSender(async (sender) => {
+    sender.answer(questionWith("pump", "litres"), () => reply);
+    await sender.ask(questionWith("pump", "litres"), { pump: 1, litres: 20 });
+  }, 2);
+  const [plexus, handled] = [quietPlexus(), []];
+  plexus.answer(questionWith("litres", "pump"), (request) => (handled.push({ ...request }), reply));
+  await play(await openRecording(path), plexus, { speed: Infinity, requests: true });
+  expect(handled).toEqual([{ pump: 1, litres: 20 }]);
 });
 
 test("an export and plexo play read two versions of one program, and earlier releases open the file", async () => {
