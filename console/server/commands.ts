@@ -10,9 +10,9 @@ import {
   Question,
   UsageError,
 } from "plexo";
-import type { Monitor } from "plexo/monitor";
+import type { MessageEvent, Monitor } from "plexo/monitor";
 import type { Network, NetworkType, SchemaText, TypeListener, TypeSender } from "plexo/network";
-import { idOfSchema } from "plexo/schemas";
+import { payloadFormatOf } from "plexo/schemas";
 import type { Asked, Commands, Input, Sent } from "../api.ts";
 import type { Handlers } from "./calls.ts";
 import { contentOf, encode, type Reader, type SchemaLoader } from "./payloads.ts";
@@ -87,9 +87,10 @@ async function awaitReceiver(plexus: Plexus, topic: string): Promise<void> {
 
 async function ask(
   input: Input<"ask">,
-  { plexus, monitor: { network }, readSchema }: CommandOptions,
+  { plexus, monitor, readSchema }: CommandOptions,
 ): Promise<Asked> {
   const { topic } = input;
+  const { network } = monitor;
   const { listeners } = typeOf(topic, network);
   const { answerTopic } = listeners.find((each) => each.answerTopic) ?? {};
   if (answerTopic === undefined) {
@@ -99,13 +100,18 @@ async function ask(
   const responders = readersOf(handlers, network);
   const { payload, schema } = await encode(input, responders, readSchema);
   const question = new Question(rawNeuron(topic, schema), rawNeuron(answerTopic));
+  let origin: ReplyOrigin = { topic: answerTopic, sender: undefined };
+  const onSchemaId = (_reply: unknown, schemaId?: string, sender?: string): void => {
+    origin = { topic: answerTopic, sender, schemaId };
+  };
   const startMs = performance.now();
   try {
-    const bytes = await plexus.ask(question, payload, { timeoutMs });
+    const bytes = await plexus.ask(question, payload, { timeoutMs, onSchemaId });
     const durationMs = performance.now() - startMs;
-    const reply = await contentOf(answerTopic, commonAnswerSchemaOf(handlers), bytes);
-    // `ask` does not say which of several responders has replied.
-    const responderName = responders.length === 1 ? responders[0]?.name : undefined;
+    const index = handlers.findIndex(({ node }) => node === origin.sender);
+    const replySchema = await schemaOfReply(origin, handlers[index], monitor);
+    const reply = await contentOf(answerTopic, replySchema, bytes);
+    const responderName = responders[index]?.name;
     return { durationMs, reply, ...(responderName !== undefined && { responderName }) };
   } catch (error) {
     const durationMs = performance.now() - startMs;
@@ -118,10 +124,18 @@ async function ask(
   }
 }
 
-/** Undefined if the responders have different ones, because any of them may have replied. */
-function commonAnswerSchemaOf(handlers: readonly TypeListener[]): SchemaText | undefined {
-  const ids = new Set(handlers.map(({ answerSchema }) => answerSchema && idOfSchema(answerSchema)));
-  return ids.size === 1 ? handlers[0]?.answerSchema : undefined;
+type ReplyOrigin = Pick<MessageEvent, "topic" | "sender" | "schemaId">;
+
+/** The schema that a reply names or, if it has no id, the one that its responder announces. */
+async function schemaOfReply(
+  origin: ReplyOrigin,
+  responder: TypeListener | undefined,
+  { schemas }: Monitor,
+): Promise<SchemaText | undefined> {
+  if (origin.schemaId === undefined) return responder?.answerSchema;
+  // A reply is shown without units, so only a binary one is worth a wait.
+  if (payloadFormatOf(origin.topic).needsSchema) await schemas.find(origin);
+  return schemas.schemaOf(origin);
 }
 
 function typeOf(topic: string, network: Network): NetworkType {

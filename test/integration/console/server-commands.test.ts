@@ -5,9 +5,11 @@ import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
+import { identityOf } from "../../../src/core/schema-identity.ts";
 import { namespace, ping, startBrewery, valve } from "../../support/console/brewery.ts";
 import { openNetwork } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
+import { degreesIn, heat, heatWith } from "../../support/heat.ts";
 
 async function start() {
   const { via, program } = await openNetwork();
@@ -67,6 +69,42 @@ test("a binary request and its reply use the responder's schemas", async () => {
     responderName: "cellar",
   });
   await expect(server.call("ask", { topic: stock.name, json: "{}" })).rejects.toThrow("beer");
+});
+
+test("each reply is read by its own schema, and names its responder", async () => {
+  const { server, cellar, program, receiversOf } = await start();
+  const asked = degreesIn("°C");
+  cellar.answer(new Question(asked, heatWith({ actual: 2 })), () => heat({ actual: 20 }));
+  const newer = new Question(asked, heatWith({ target: 2, actual: 3 }));
+  (await program("attic")).answer(newer, () => heat({ actual: 21, target: 4 }));
+  await expect.poll(() => receiversOf(asked)).toEqual(["attic", "cellar"]);
+  const actuals = {};
+  const askOnce = async () => {
+    const json = '{"tank":"A","degrees":1}';
+    const { reply, responderName } = await server.call("ask", { topic: asked.name, json });
+    actuals[responderName] = reply.kind === "json" ? JSON.parse(reply.json).actual : reply.kind;
+    return actuals;
+  };
+  await expect.poll(askOnce, { timeout: 10_000 }).toEqual({ cellar: 20, attic: 21 });
+});
+
+test("a message and a request name the schema that has accepted them", async () => {
+  const { server, cellar, receiversOf } = await start();
+  const [told, asked] = [degreesIn("°C"), degreesIn("°C", {}, "Wanted")];
+  const ids = {};
+  for (const neuron of [told, asked]) {
+    cellar.reactRaw(neuron, (_, { schemaId }) => void (ids[neuron.name] = schemaId));
+  }
+  cellar.answer(new Question(asked, degreesIn("°C", {}, "Reached")), (request) => request);
+  const json = '{"tank":"A","degrees":1}';
+  for (const [command, neuron] of [
+    ["send", told],
+    ["ask", asked],
+  ]) {
+    await expect.poll(() => receiversOf(neuron)).toEqual(["cellar"]);
+    await server.call(command, { topic: neuron.name, json });
+    await expect.poll(() => ids[neuron.name]).toBe(identityOf(neuron.codec).id);
+  }
 });
 
 test("a compressed request and its reply are JSON for the page", async () => {
