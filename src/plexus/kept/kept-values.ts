@@ -268,6 +268,7 @@ export class KeptValues implements ControlHandler {
   valueReceived(topic: string, sender: PlexusId, received: ReceivedValue): void {
     const replica = this.#replicas.get(topic);
     if (replica === undefined) return;
+    if (sender === this.#host.origin.text && this.#holdOwn(replica, received)) return;
     const { neuron } = replica;
     const { sequence, payload, ageMs, markedAgoMs, isOmitted } = received;
     if (sender !== this.#lastSender.text)
@@ -306,6 +307,31 @@ export class KeptValues implements ControlHandler {
     // Reactants get each sender's value of such a type.
     if (!neuron.hasKeys && replica.view.all(key).every(({ details }) => !details.isDurable))
       replica.repeatCurrent(key, sender);
+  }
+
+  /**
+   * Delays a value that this plexus has sent with another neuron, until their schemas are compared.
+   * @returns False if the value can be read now.
+   */
+  #holdOwn(replica: Replica, { sequence, fields }: ReceivedValue): boolean {
+    const { name: topic } = replica.neuron;
+    const verdict = replica.checkOf(schemaIdIn(fields))?.wait({ label: undefined });
+    if (verdict === undefined) return false;
+    const { heldOwn } = replica;
+    const sequences = heldOwn.get(verdict) ?? new Set<number>();
+    if (!heldOwn.has(verdict)) {
+      void verdict.then(() => {
+        heldOwn.delete(verdict);
+        if (this.#replicas.get(topic) !== replica) return;
+        // From the cache, because a value may have been replaced, marked or withdrawn meanwhile.
+        for (const value of [...(this.#cache.topics.get(topic)?.values ?? [])]) {
+          if (sequences.has(value.sequence))
+            this.valueReceived(topic, this.#host.origin.text, value);
+        }
+      });
+    }
+    heldOwn.set(verdict, sequences.add(sequence));
+    return true;
   }
 
   snapshotReceived(topic: string, sender: PlexusId, values: readonly KeptValue[]): void {
@@ -349,6 +375,7 @@ export class KeptValues implements ControlHandler {
     replica.isSynced = true;
     // Once the state is ready, all messages must arrive, even from senders that keep nothing.
     await replica.inEffect;
+    if (replica.heldOwn.size > 0) await Promise.all(replica.heldOwn.keys());
     await this.#readServers(replica);
     replica.becameReady(output);
   }

@@ -91,6 +91,8 @@ export class Replica {
   hasOtherKeys = false;
   /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
+  /** The sequence numbers of this plexus's own values, by the verdict that they wait for. */
+  readonly heldOwn: Map<Promise<void>, Set<number>> = new Map();
   #readiness: StateReadiness | undefined;
   readonly #observers = new Observers((cause) => this.recorder.reactantFailed(cause));
   #resolveReady: (readiness: StateReadiness) => void = () => {};
@@ -178,7 +180,7 @@ export class Replica {
   read(impulse: Impulse): unknown {
     const check = this.checkOf(impulse.schemaId);
     if (check === undefined) return impulse.valueBy(this.neuron);
-    // Only a value that this plexus has sent with another neuron has not waited for its verdict.
+    // A check that was evicted since the value has waited for it starts again.
     void check.wait(impulse);
     return check.read(this.neuron, impulse);
   }
