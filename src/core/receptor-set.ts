@@ -148,8 +148,12 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     const delivered = held.add(verdict, heldOverheadBytes + copy.heldByteCount, () => {
       this.queueDepth -= 1;
       const isRecalled = receipt?.isRecalled === true;
-      if (isRecalled) receipt.failed(noRoomError("closed"));
-      const wait = isRecalled ? undefined : this.decodeFor(receptor, copy, patience, check);
+      // The schema that did not get its time may be one that the neuron refuses.
+      const isDropped = check?.isCutShort === true && receptor.neuron?.mismatch === "refuse";
+      if (isDropped && !isRecalled) this.dropped("closed");
+      const isSkipped = isRecalled || isDropped;
+      if (isSkipped) receipt?.failed(noRoomError("closed"));
+      const wait = isSkipped ? undefined : this.decodeFor(receptor, copy, patience, check);
       receipt?.release();
       return wait;
     });

@@ -2,7 +2,7 @@
 
 import type { Codec } from "../codec/codec.ts";
 import type { Obstacle, SchemaVerdict } from "../codec/schema.ts";
-import { CodecError } from "../util/errors.ts";
+import { ClosedError, CodecError } from "../util/errors.ts";
 import { onOneLine } from "../util/text/one-line.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { Impulse } from "./impulse.ts";
@@ -42,6 +42,8 @@ export class SchemaCheck {
   verdict: SchemaVerdict | undefined;
   /** False until there is a verdict, or the wait for one has ended. */
   isSettled = false;
+  /** True if the plexus has closed before the schema could arrive. */
+  isCutShort = false;
   /** A promise until the schema has been requested. Unlike the reply, that needs no network. */
   requested: Wait;
   /** Called with a verdict that comes after messages have been read without one. */
@@ -67,7 +69,10 @@ export class SchemaCheck {
     if (this.isSettled) return undefined;
     if (this.#settling !== undefined) return this.#settling;
     const loading = this.#owner.loadJudge();
-    const giveUp = (): void => this.settle(undefined, "a sender");
+    const giveUp = (cause?: unknown): void => {
+      this.isCutShort = cause instanceof ClosedError;
+      this.settle(undefined, "a sender");
+    };
     if (loading === undefined) {
       giveUp();
       return undefined;

@@ -37,6 +37,7 @@ export class Judge implements SchemaJudge {
     if (sentNeuron !== undefined) table.add(id, identityOf(sentNeuron.codec).schema);
     await find();
     await comparing;
+    check.isCutShort = comparing === undefined && table.isClosing;
     check.settle(undefined, nameOfSender());
     check.retry = () => void find();
   }

@@ -64,6 +64,11 @@ export class SchemaTable implements ControlHandler {
     this.#kept = kept;
   }
 
+  /** True once it looks for no more schemas. */
+  get isClosing(): boolean {
+    return this.#host.isClosing();
+  }
+
   /** The same object for as long as the table has the schema. */
   get(id: string): SchemaText | undefined {
     return this.#schemas.get(id);

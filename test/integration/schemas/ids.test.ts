@@ -1,5 +1,5 @@
 /** How a message's schema id travels, and how a subscriber finds the schema. */
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Impulse } from "../../../src/core/impulse.ts";
@@ -163,10 +163,58 @@ test.each(["plexus", "ganglion"])("two versions in one process, sent on a %s", a
   expect([got, state.entry("A").stale.reason]).toEqual([["68!"], "mismatch"]);
 });
 
+test.each([
+  [undefined, ["68!"], ["mismatch"]],
+  ["refuse", [], []],
+])(
+  "a value that the plexus has sent with another unit is never fresh, with mismatch: %s",
+  async (mismatch, expected, expectedStatuses) => {
+    const [plexus, Fahrenheit] = [quietPlexus(), temperatureIn("°F")];
+    await plexus.transmit(Fahrenheit, reading(68));
+    const Celsius = temperatureIn("°C", { mismatch });
+    const [state, statuses] = [plexus.state(Celsius), []];
+    state.on("change", ({ stale }) => statuses.push(stale?.reason ?? "fresh"));
+    const got = handled(plexus, Celsius, { kept: true });
+    await state.ready;
+    expect(state.all("A").map(({ stale }) => stale?.reason)).toEqual(expectedStatuses);
+    await expect.poll(() => [got, statuses]).toEqual([expected, expectedStatuses]);
+  },
+);
+
+test("an own value that is withdrawn during the comparison does not return", async () => {
+  const plexus = quietPlexus();
+  for (const tank of ["A", "B"]) await plexus.transmit(withNote(), reading(20, tank));
+  const { kept } = await plexus.internals.control.load();
+  const source = kept.sourceOf(temperatureIn("°C"));
+  plexus.withdraw(withNote(), "A");
+  await source.ready;
+  expect([[...source.keys], source.current("B").isStale]).toEqual([["B"], false]);
+});
+
+test.each([
+  [undefined, "begun", [68], undefined],
+  ["refuse", "begun", [], 1],
+  ["refuse", "not begun", [], 1],
+])(
+  "closing ends the wait for a schema, with mismatch: %s, if the search has %s",
+  async (mismatch, search, expected, droppedCount) => {
+    const { sender, panel } = programs({ visibility: "no-schemas" });
+    const got = handled(panel, temperatureIn("°C", { keep: false, mismatch }));
+    const Fahrenheit = temperatureIn("°F", { keep: false });
+    await wire(sender, panel);
+    await sender.ready(Fahrenheit);
+    const arrived = new Promise((resolve) => panel.reactRaw(Fahrenheit, resolve));
+    await sender.transmit(Fahrenheit, reading(68));
+    await arrived;
+    if (search === "begun") await panel.internals.control.load();
+    await panel.close();
+    expect([got, panel.stats().dropped.closed]).toEqual([expected, droppedCount]);
+  },
+);
+
 test("a ganglion without a plexus delivers at once, and says that it cannot compare", async () => {
   const [near, far] = await openPair();
-  await using _near = near;
-  await using _far = far;
+  onTestFinished(async () => void (await Promise.all([near.close(), far.close()])));
   const [got, incidents] = [handled(far, temperatureIn("°C")), incidentsOf(far)];
   await near.ready(temperatureIn("°F"));
   await near.transmit(temperatureIn("°F"), reading(68));
