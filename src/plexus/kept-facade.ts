@@ -24,7 +24,7 @@ import { isReserved } from "./control/reserved-topics.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control } from "./internals.ts";
 import { checkKept, checkStore, differentKeepError, noNeuronError } from "./kept/checks.ts";
-import type { EarlyMessage } from "./kept/kept-values.ts";
+import type { EarlyMessage, KeptValues } from "./kept/kept-values.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource, unreadable } from "./kept/pending-source.ts";
@@ -186,19 +186,27 @@ export class KeptFacade {
     // Non-plexo senders do not repeat the messages that arrive while the code is loading.
     const early = new Set<EarlyMessage>();
     const buffer = (value: unknown, impulse: Impulse): void => {
-      if (this.#control.services?.kept.hasReplica(neuron.name) === true) return;
+      // A message that has waited for its schema may be older than the replica.
+      const isPrompt = receptor.held === undefined;
+      if (isPrompt && this.#control.services?.kept.hasReplica(neuron.name) === true) return;
       early.add({ value, impulse });
       evictOldest(early, earlyMax);
     };
     const missed = (impulse: Impulse): void => buffer(unreadable, impulse);
-    const receptor = new Receptor(neuron, buffer, {}, missed);
+    const receptor: Receptor = new Receptor(neuron, buffer, {}, missed);
     receptor.role = roles.observer;
     const buffering = isReserved(neuron.name)
       ? undefined
       : this.#host.addReceptor(neuron, receptor);
+    // Unsubscribing would drop the messages that wait for their schema.
+    const open = (kept: KeptValues): StateSource<T> | Promise<StateSource<T>> =>
+      receptor.held?.idle?.then(() => {
+        this.#host.checkOpen();
+        return open(kept);
+      }) ?? kept.sourceOf(neuron, early, staleAfterMs);
     const pending = this.#control
       .load()
-      .then(({ kept }) => kept.sourceOf(neuron, early, staleAfterMs))
+      .then(({ kept }) => open(kept))
       .finally(() => buffering?.unsubscribe());
     if (buffering !== undefined) this.#holdTransmitsUntil(pending);
     return pending;

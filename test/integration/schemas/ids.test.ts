@@ -181,6 +181,21 @@ test.each([
   },
 );
 
+test("a new state gets a message that waits for its schema while the state's code loads", async () => {
+  const { sender, panel, incidents } = programs();
+  const [Celsius, NotKept] = [temperatureIn("°C"), withNote({ keep: false })];
+  let state;
+  panel.reactRaw(Celsius, () => void (state ??= panel.state(Celsius)));
+  await wire(sender, panel);
+  await sender.ready(NotKept);
+  await Promise.all(
+    "A B C D E F".split(" ").map((tank) => sender.transmit(NotKept, reading(20, tank))),
+  );
+  // The first message has created the state.
+  await expect.poll(() => state?.size, patience).toBe(5);
+  expect(incidents).toEqual([]);
+});
+
 test("an own value that is withdrawn during the comparison does not return", async () => {
   const plexus = quietPlexus();
   for (const tank of ["A", "B"]) await plexus.transmit(withNote(), reading(20, tank));
