@@ -24,6 +24,13 @@ export type Outline = ReadonlyMap<string, OutlineField>;
 export interface OutlineField {
   /** Equal for fields that can hold the same values. */
   readonly type: string;
+  /** For an array, the `type` of its elements. */
+  readonly elementType?: string | undefined;
+  readonly unit?: unknown;
+  /** What a reader gets if a value lacks the field. */
+  readonly default?: unknown;
+  /** True if a writer may omit the field, and has no default for it. */
+  readonly isOptional?: boolean;
   /** The fields of a nested object. */
   readonly inner?: (() => Outline) | undefined;
 }
@@ -34,23 +41,35 @@ const searchedMax = 500;
 
 /**
  * Pairs each field that only the writer has with one of the same type that only the reader has:
- * beside it under another name, or in another object under the same name.
+ * beside it under another name, or in another object under the same name. A field of the reader
+ * that has a default needs neither the same type nor the same name.
  */
 export function renames(reader: Outline, writer: Outline): Obstacle[] {
   const unsent = new Map([...reader].filter(([name]) => !writer.has(name)));
-  const renamed = [...writer].flatMap(([name, { type }]) => {
+  const renamed = [...writer].flatMap(([name, field]) => {
     if (reader.has(name)) return [];
-    const [other] = [...unsent].find(([, each]) => each.type === type) ?? [];
+    const [other] = [...unsent].find((each) => mayBeRenamed([name, field], each)) ?? [];
     if (other === undefined) return [];
     unsent.delete(other);
     return guess([name], [other], "renamed");
   });
-  return renamed.length > 0 ? renamed : moves(reader, writer);
+  if (renamed.length > 0) return renamed;
+  const [taken, sent] = [nestedFieldsOf(reader), nestedFieldsOf(writer)];
+  const moved = moves(taken, sent);
+  return moved.length > 0 ? moved : replacements(taken, sent);
+}
+
+type Named = readonly [name: string, field: OutlineField];
+
+/** The fields have the same type, or one is a list of the other, as with `hop` and `hops`. */
+function mayBeRenamed(one: Named, other: Named): boolean {
+  const isListOf = ([name, { elementType }]: Named, [single, { type }]: Named): boolean =>
+    elementType === type && name.toLowerCase().includes(single.toLowerCase().replace(/y$/, ""));
+  return one[1].type === other[1].type || isListOf(one, other) || isListOf(other, one);
 }
 
 /** Leaves the moves inside one nested object to the comparison of that object. */
-function moves(reader: Outline, writer: Outline): Obstacle[] {
-  const [taken, sent] = [nestedFieldsOf(reader), nestedFieldsOf(writer)];
+function moves(taken: NestedFields, sent: NestedFields): Obstacle[] {
   const unsent = [...taken].flatMap(([pointer, field]) => (sent.has(pointer) ? [] : field));
   return [...sent].flatMap(([pointer, { path, type }]) => {
     if (taken.has(pointer)) return [];
@@ -61,9 +80,28 @@ function moves(reader: Outline, writer: Outline): Obstacle[] {
   });
 }
 
-type Path = readonly string[];
+/** Finds a default that the reader gets, while it ignores a field that may have the real value. */
+function replacements(taken: NestedFields, sent: NestedFields): Obstacle[] {
+  const ignored = [...sent].flatMap(([pointer, field]) => (taken.has(pointer) ? [] : field));
+  return [...taken].flatMap(([pointer, { path, default: fallback }]) => {
+    const parent = path.slice(0, -1);
+    const isOmitted = sent.has(pointer)
+      ? sent.get(pointer)?.isOptional === true
+      : parent.length === 0 || sent.has(pointerOf(parent));
+    // Null shows that the value is missing.
+    if (!isOmitted || fallback === undefined || fallback === null) return [];
+    const other = ignored.find((each) => each.path[0] !== path[0]);
+    if (other === undefined) return [];
+    const reason = `the writer has ${other.path.join(".")}, and the reader uses its default of ${path.join(".")} instead: possibly replaced`;
+    return { path: pointerOf(other.path), reason, isDoubt: true, change: "field" };
+  });
+}
 
-function nestedFieldsOf(outline: Outline): ReadonlyMap<string, OutlineField & { path: Path }> {
+type Path = readonly string[];
+/** By pointer. */
+type NestedFields = ReadonlyMap<string, OutlineField & { path: Path }>;
+
+function nestedFieldsOf(outline: Outline): NestedFields {
   const found = new Map<string, OutlineField & { path: Path }>();
   const add = (parent: Path, fields: Outline): void => {
     for (const [name, field] of fields) {

@@ -1,5 +1,5 @@
 /** Decides whether two spellings name the same unit. */
-import { changeOf } from "./changes.ts";
+import { below, changeOf, type Outline } from "./changes.ts";
 import type { Obstacle } from "./schema.ts";
 
 /** Each entry lists the spellings of one unit. Case matters only in those of up to three letters. */
@@ -96,6 +96,24 @@ export function unitChange(reader: unknown, writer: unknown): readonly Obstacle[
   if (result === "same") return [];
   const changes = changeOf("unit", reader, writer);
   return result === "different" ? changes : changes.map((each) => ({ ...each, isDoubt: true }));
+}
+
+/** Finds the units that one version declares, and that the other has in a field of each value. */
+export function unitsInFields(reader: Outline, writer: Outline): readonly Obstacle[] {
+  const unitFieldOf = (one: Outline, other: Outline): string | undefined =>
+    [...one.keys()].find((name) => /(?:^u|_u|U)(?:nits?|om)$/.test(name) && !other.has(name));
+  const [ofReader, ofWriter] = [unitFieldOf(reader, writer), unitFieldOf(writer, reader)];
+  const assumed = ofReader && reader.get(ofReader)?.default;
+  return [...reader].flatMap(([name, { unit: taken }]) => {
+    const sent = writer.get(name)?.unit;
+    let changes: readonly Obstacle[] = [];
+    if (taken === undefined) changes = unitChange(assumed ?? undefined, sent);
+    else if (sent === undefined && writer.has(name) && ofWriter !== undefined) {
+      const reason = `the unit is ${JSON.stringify(taken)} for the reader, and the writer has the field ${ofWriter} instead`;
+      changes = [{ path: "", reason, change: "unit" }];
+    }
+    return below([name], changes).map((each) => ({ ...each, isDoubt: true }));
+  });
 }
 
 /** `unknown` if the texts differ, but may still name one unit. */

@@ -2,7 +2,7 @@
 import { isObject } from "../../util/checks/is-object.ts";
 import { below, changeOf, type Outline, renames } from "../changes.ts";
 import type { Obstacle } from "../schema.ts";
-import { unitChange } from "../units.ts";
+import { unitChange, unitsInFields } from "../units.ts";
 
 /** A type or a field, of a schema that avsc has accepted. */
 interface Node {
@@ -50,7 +50,8 @@ export function changesOfMeaning(reader: unknown, writer: unknown): readonly Obs
       );
     });
     const named = fields.map((each) => ({ ...each, name: (sourceOf(each) ?? each).name }));
-    return below(path, [...inFields, ...renames(outlineOf(named), outlineOf(sent))]);
+    const outlines = [outlineOf(named), outlineOf(sent)] as const;
+    return below(path, [...inFields, ...renames(...outlines), ...unitsInFields(...outlines)]);
   });
   return [...unitChanges(reader, writer), ...inRecords];
 }
@@ -121,7 +122,14 @@ function outlineOf(fields: readonly Node[]): Outline {
     const layers = layersOf(field);
     const type = layers.filter((each) => typeof each === "string" && each !== "null").join();
     const nested = (layers.filter(isObject) as Node[]).find((each) => each.fields)?.fields;
-    return [field.name, { type, inner: nested && (() => outlineOf(nested)) }] as const;
+    const outline = {
+      type,
+      elementType: /^array,(.+)/.exec(type)?.[1],
+      unit: leavesOf(field, {})[0]?.unit,
+      default: field["default"],
+      inner: nested && (() => outlineOf(nested)),
+    };
+    return [field.name, outline] as const;
   });
   return new Map(entries);
 }

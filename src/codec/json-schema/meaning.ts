@@ -9,8 +9,9 @@ import {
 } from "../changes.ts";
 import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
-import { unitChange } from "../units.ts";
+import { unitChange, unitsInFields } from "../units.ts";
 import { Comparison, isLikely, requiredIn, tagsIn, tooIntricate, unique } from "./compatibility.ts";
+import { isSameData } from "./deep-equal.ts";
 import { hints } from "./hints.ts";
 import { elementsOf } from "./members.ts";
 import { type Keywords, type Part, partsByName, UnsupportedSchema } from "./subschema.ts";
@@ -79,7 +80,7 @@ class MeaningComparison {
       const isUnion = sent.some((other) => other !== variant && other.type === variant.type);
       return [
         ...(isUnion && each.some(({ length }) => length === 0) ? [] : (each[0] ?? [])),
-        ...this.#unrefused(reader, taken, variant),
+        ...this.#unrefused(reader, taken, variant, sent),
       ];
     });
     // Certain changes come first, so that the limit drops none of them in favour of a doubt.
@@ -126,17 +127,20 @@ class MeaningComparison {
       ...[...sent].flatMap(([name, part]) =>
         below([name], this.#compare(taken.get(name) ?? taken.get("*") ?? true, part, depth)),
       ),
-      ...(writer.type === "object"
-        ? renames(outlineOf(taken, this.#reader), outlineOf(sent, this.#writer))
-        : []),
+      ...(writer.type === "object" ? this.#changesOfFields(reader, writer) : []),
       ...(this.#isUnchecked ? unsentOf(reader, writer) : []).map((name) =>
         doubt(pointerOf([name]), "the writer lacks it, and the reader does not check that"),
       ),
     ];
   }
 
+  #changesOfFields(reader: Variant, writer: Variant): readonly Obstacle[] {
+    const outlines = [outlineOf(reader, this.#reader), outlineOf(writer, this.#writer)] as const;
+    return [...renames(...outlines), ...unitsInFields(...outlines)];
+  }
+
   /** A lenient reader passes on or replaces the values that its schema forbids. */
-  #unrefused(reader: Part, taken: readonly Variant[], variant: Variant): readonly Obstacle[] {
+  #unrefused(reader: Part, taken: readonly Variant[], variant: Variant, sent: readonly Variant[]): readonly Obstacle[] {
     const isReplacing = taken.some(({ parts }) =>
       parts.some((part) => isLenient(part) && (reader !== this.#reader || "default" in part)),
     );
@@ -149,7 +153,8 @@ class MeaningComparison {
     }
     // The fallback of an enum is meant for new values.
     const isEnum = variant.constant !== undefined && alike.every(({ constant }) => constant);
-    if (!isReplacing || isEnum || this.#accepts(reader, variant)) return [];
+    if (isReplacing && isEnum) return renamedValue(alike, variant, sent);
+    if (!isReplacing || this.#accepts(reader, variant)) return [];
     return [doubt("", "the reader may replace values of the writer that its schema forbids")];
   }
 }
@@ -160,6 +165,19 @@ export function isLenient({ $comment }: Keywords): boolean {
 
 function doubt(path: string, reason: string): Obstacle {
   return { path, reason, isDoubt: true, change: "type" };
+}
+
+/** A value that the reader replaces by its fallback, while it has another that the writer lacks. */
+function renamedValue(taken: readonly Variant[], variant: Variant, sent: readonly Variant[]): readonly Obstacle[] {
+  const has = (variants: readonly Variant[], { constant }: Variant): boolean =>
+    variants.some((each) => each.constant && isSameData(each.constant.value, constant?.value));
+  if (has(taken, variant)) return [];
+  const unsent = taken.find(
+    (each) => !isSameData(each.constant?.value, annotationOf(each, "default")) && !has(sent, each),
+  );
+  if (unsent === undefined) return [];
+  const [value, other] = [variant, unsent].map(({ constant }) => JSON.stringify(constant?.value));
+  return [doubt("", `the writer has ${value} and the reader has ${other} instead: probably renamed`)];
 }
 
 /** The properties that the reader requires, and the writer never sends. */
@@ -233,21 +251,35 @@ function membersOf({ type, parts }: Variant): ReadonlyMap<string, Part> {
 }
 
 /** The type of each property, regardless of null and of limits. */
-function outlineOf(members: ReadonlyMap<string, Part>, root: Part): Outline {
+function outlineOf(object: Variant, root: Part): Outline {
   const outline = new Map<string, OutlineField>();
-  for (const [name, part] of members) {
+  const required = new Set(object.parts.flatMap(requiredIn));
+  const variantsIn = (part: Part): readonly Variant[] =>
+    knownVariants(part, root).filter(({ type }) => type !== "null");
+  for (const [name, part] of membersOf(object)) {
     if (name === "*") continue;
-    const variants = knownVariants(part, root).filter(({ type }) => type !== "null");
-    const kinds = variants.map(
-      (variant) => `${kindOf(variant.type)} ${String(annotationOf(variant, "instanceOf"))}`,
-    );
-    const [only] = variants.length === 1 ? variants : [];
+    const variants = variantsIn(part);
+    const [first] = variants;
+    const only = variants.length === 1 ? first : undefined;
+    const element = only?.type === "array" ? membersOf(only).get("*") : undefined;
+    const fallback = first && annotationOf(first, "default");
     outline.set(name, {
-      type: [...new Set(kinds)].sort().join(),
-      inner: only?.type === "object" ? () => outlineOf(membersOf(only), root) : undefined,
+      type: typeOf(variants),
+      elementType: element === undefined ? undefined : typeOf(variantsIn(element)),
+      unit: first && unitOf(first, root),
+      default: fallback,
+      isOptional: fallback === undefined && !required.has(name),
+      inner: only?.type === "object" ? () => outlineOf(only, root) : undefined,
     });
   }
   return outline;
+}
+
+function typeOf(variants: readonly Variant[]): string {
+  const kinds = variants.map(
+    (variant) => `${kindOf(variant.type)} ${String(annotationOf(variant, "instanceOf"))}`,
+  );
+  return [...new Set(kinds)].sort().join();
 }
 
 function kindOf(type: string): string {
