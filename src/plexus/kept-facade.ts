@@ -33,6 +33,8 @@ import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 /** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;
+/** How long a sender of ever new schemas can delay a state. */
+const heldMsMax = 3_000;
 
 export class KeptFacade {
   /** Created with the first kept message, or when the control code is loaded. */
@@ -196,15 +198,24 @@ export class KeptFacade {
     const buffering = isReserved(neuron.name)
       ? undefined
       : this.#host.addReceptor(neuron, receptor);
-    const pending = this.#control
-      .load()
-      .then(({ kept }) => kept.sourceOf(neuron, early, staleAfterMs))
+    const loaded = this.#control.load();
+    const pending = loaded
+      .then(async ({ kept }) => {
+        // A message that waits for its schema belongs in the buffer, and a closed receptor would drop it.
+        const endsMs = systemClock.nowMs() + heldMsMax;
+        while (receptor.held?.idle !== undefined && systemClock.nowMs() < endsMs)
+          await receptor.held.idle;
+        this.#host.checkOpen();
+        return kept.sourceOf(neuron, early, staleAfterMs);
+      })
       .finally(() => buffering?.unsubscribe());
-    if (buffering !== undefined) this.#holdTransmitsUntil(pending);
+    // A transmit waits for the code, but not for a schema.
+    const unlessHeld = (): unknown => (receptor.held?.idle === undefined ? pending : undefined);
+    if (buffering !== undefined) this.#holdTransmitsUntil(loaded.then(unlessHeld));
     return pending;
   }
 
-  /** States get their sources in the order of their creation, so the newest one stands for all. */
+  /** All states wait for the same code, so the newest one stands for all. */
   #holdTransmitsUntil(pending: Promise<unknown>): void {
     const release = (): void => {
       if (this.loading === loading) this.loading = undefined;

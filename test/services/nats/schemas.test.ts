@@ -1,5 +1,5 @@
 /** A stream's bucket has the schemas of its messages, so that they outlive their senders. */
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { z } from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
@@ -94,4 +94,29 @@ test.each([
   const state = (await program(server)).state(temperatureIn("°C", kept));
   await state.ready;
   expect(state.entry()).toMatchObject({ value: 50, isStored: true, stale: { reason } });
+});
+
+test("a handler beside a new state runs once for a message with a harmless other schema", async () => {
+  const server = await startServer({ jetstream: true });
+  const probe = await program(server);
+  await probe.transmit(temperatureIn("C", { keep: true }), 20, { confirm: true });
+  await probe.close();
+  const panel = await program(server, {}, { from: "all" });
+  const [attempts, incidents] = [[], incidentsOf(panel)];
+  const Celsius = temperatureIn("°C", { keep: true });
+  // The state's code arrives after the message, and before the verdict.
+  const { control } = panel.internals;
+  const load = control.load.bind(control);
+  const isHeld = () => panel.stats().topics[Celsius.name]?.queueDepth > 0;
+  vi.spyOn(control, "load").mockImplementationOnce(async () => {
+    const services = await load();
+    while (!isHeld() && attempts.length === 0) await new Promise(setImmediate);
+    return services;
+  });
+  const state = panel.state(Celsius);
+  panel.react(Celsius, (_, { delivery }) => void attempts.push(delivery.attempt));
+  await state.ready;
+  await expect.poll(() => attempts.length, patience).toBeGreaterThan(0);
+  await panel.close();
+  expect([attempts, incidents.of("dropped")]).toEqual([[1], []]);
 });
