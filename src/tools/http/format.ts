@@ -4,15 +4,15 @@ import { bytesCodec } from "../../codec/bytes.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
-import { isObject } from "../../util/checks/is-object.ts";
 import { CodecError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { JsonCheck, type Misfit } from "../json-check.ts";
+import { readUnits } from "../schemas/declared-units.ts";
+import { type Leaf, leavesOf } from "../schemas/leaves.ts";
 import { loadLibraryCodecs } from "../schemas/load-binary-codecs.ts";
 import { loadTranscoder } from "../schemas/load-transcoder.ts";
 import { loadDecoder } from "../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../schemas/payload-format.ts";
-import { siblingUnitOf } from "../schemas/sibling-unit.ts";
 import type { Posted } from "./body.ts";
 import { Problem } from "./problem.ts";
 
@@ -29,16 +29,6 @@ export interface Format {
   toJson(payload: Uint8Array): string;
 }
 
-/** A field that is not an object. */
-export interface Leaf {
-  /** Such as `probe.celsius`; empty for the whole value. */
-  readonly name: string;
-  readonly value: unknown;
-  readonly unit: string | undefined;
-}
-
-const depthMax = 8;
-
 /** @throws {Problem} (rejects) if the gateway cannot convert the topic's codec. */
 export async function loadFormat(topic: string, schema: SchemaText | undefined): Promise<Format> {
   const { codecName, compression, needsSchema } = payloadFormatOf(topic);
@@ -51,11 +41,11 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     // The gateway has parsed the text already.
     const toBytes = codecName === "json" ? (json: string) => Buffer.from(json) : fromJson;
     const check = schema?.notation === "json-schema" ? new JsonCheck(schema.text) : undefined;
-    const fields = readFields(schema);
+    const units = readUnits(schema);
     return {
       schema,
-      fields,
-      leavesOf: (value) => leavesOf(value, fields),
+      fields: readFields(schema),
+      leavesOf: (value) => leavesOf(value, units),
       misfitsOf({ json, value }) {
         try {
           if (needsSchema) fromJson(json);
@@ -72,19 +62,4 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
   } catch (cause) {
     throw new Problem(415, "unsupported", `${topic} cannot be converted: ${reasonOf(cause)}`);
   }
-}
-
-/** @param whole The value of the message, on which the units in a union depend. */
-function leavesOf(
-  value: unknown,
-  field?: SchemaField,
-  whole: unknown = value,
-  path: readonly string[] = [],
-  siblingUnit?: string,
-): Leaf[] {
-  if (!isObject(value) || Array.isArray(value) || path.length >= depthMax)
-    return [{ name: path.join("."), value, unit: siblingUnit ?? field?.unitIn(whole) }];
-  return Object.entries(value).flatMap(([name, each]) =>
-    leavesOf(each, field?.at([name]), whole, [...path, name], siblingUnitOf(value, name)),
-  );
 }

@@ -3,8 +3,9 @@ import { idOfSchema } from "../../core/schema-identity.ts";
 import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { NetworkType, TypeListener, TypeSender } from "../network/network.ts";
+import { disputedIn, type Leaf } from "../schemas/leaves.ts";
 import type { Posted } from "./body.ts";
-import { type Format, type Leaf, loadFormat } from "./format.ts";
+import { type Format, loadFormat } from "./format.ts";
 import { Problem } from "./problem.ts";
 
 /** A received value. */
@@ -144,13 +145,6 @@ export class ServedType {
       return undefined;
     }
   }
-}
-
-/** The fields to which the readings of one value give different units. */
-function disputedIn(readings: readonly (readonly Leaf[])[]): Set<string> {
-  const leaves = readings.flat().filter(({ unit }) => unit !== undefined);
-  const units = new Map(leaves.map(({ name, unit }) => [name, unit]));
-  return new Set(leaves.flatMap(({ name, unit }) => (units.get(name) === unit ? [] : name)));
 }
 
 function strictestOf(all: readonly KeptDescription[]): number | undefined {

@@ -4,6 +4,7 @@ import { create, toBinary } from "@bufbuild/protobuf";
 import { FieldDescriptorProto_Type, FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { readXlsx } from "hucre/xlsx";
 import { bytesCodec, StoreError, UsageError } from "plexo";
+import { avroCodec } from "plexo/avro";
 import { compressedCodec } from "plexo/compressed";
 import type { MonitorEvent } from "plexo/monitor";
 import { type ExportOptions, type ExportProgress, exportTables } from "plexo/record";
@@ -88,6 +89,24 @@ describe("columns", () => {
       '"us",,,68,,,',
       ',,,,3,"bar",90',
     ]);
+  });
+
+  test("each unit and each precision of a time in Avro has its own column", async () => {
+    const eventsOf = (sender: string, unit: string, logicalType: string): MonitorEvent[] => {
+      const fields = [
+        { name: "t", type: "double", unit },
+        { name: "at", type: { type: "long", logicalType } },
+      ];
+      const codec = avroCodec({ type: "record", name: "R", fields });
+      const [more, text] = [{ topic: "dev.Reading.avro", sender }, codec.schema?.text ?? ""];
+      const payload = codec.encode({ t: 20, at: 1 });
+      return [described(0, { notation: "avro", text }, more), message(0, 0, { ...more, payload })];
+    };
+    const { lines } = await csvOf([
+      ...eventsOf("a", "°C", "timestamp-millis"),
+      ...eventsOf("b", "°F", "timestamp-micros"),
+    ]);
+    expect(lines[0]).toContain('"t (°C)","at (ms)","t (°F)","at (µs)"');
   });
 
   test("a sender whose description was not recorded does not get the subscribers' unit", async () => {

@@ -1,7 +1,8 @@
 /** Flattens the values of one type into cells, and adds a column for each new field and unit. */
 
-import { readFields, type SchemaField } from "../../../codec/json-schema/fields.ts";
+import type { SchemaField } from "../../../codec/json-schema/fields.ts";
 import type { SchemaText } from "../../../plexus/network/description.ts";
+import { readUnits } from "../../schemas/declared-units.ts";
 import { isUnit, siblingUnitOf } from "../../schemas/sibling-unit.ts";
 import { jsonOfValue } from "../../schemas/value-to-json.ts";
 import type { Cell } from "./row.ts";
@@ -129,6 +130,6 @@ function cellOf(value: unknown): Cell {
 
 /** Returns the field at a path, if it can have a unit. The schema may be malformed. */
 function declaredFieldOf(schema: SchemaText, path: readonly string[]): SchemaField | undefined {
-  const field = schema.text.includes('"unit"') ? readFields(schema)?.at(path) : undefined;
+  const field = readUnits(schema)?.at(path);
   return field?.units.length === 0 ? undefined : field;
 }
