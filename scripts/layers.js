@@ -58,6 +58,8 @@ const forbidden = [
       "!ganglion/openable.ts",
       "!io/key-file.ts",
       "!tools/json-check.ts",
+      "!tools/schemas/declared-units.ts",
+      "!tools/schemas/leaves.ts",
       "!io/staging.ts",
       "!util/",
     ],

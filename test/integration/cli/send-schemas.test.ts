@@ -94,6 +94,20 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
     },
   );
 
+  test.each([
+    [
+      "°F",
+      /^plexo: warning: the subscribers read t of message 1 in different units: °. for \w+, °. for \w+\n$/,
+    ],
+    ["C", /^$/],
+  ])("warns once if the subscribers have different units: °C and %s", async (unit, expected) => {
+    const codecIn = (name: string) => jsonCodec(z.object({ t: z.number().meta({ unit: name }) }));
+    const office = await openOffice(codecIn("°C"));
+    const cellar = await openOffice(codecIn(unit), { name: "cellar" });
+    const { exitCode, stderr } = await send(office, ["--via", cellar.url, '{"t":1}', '{"t":2}']);
+    expect([exitCode, stderr]).toEqual([0, expect.stringMatching(expected)]);
+  });
+
   test("goes on after refused lines, and counts those that it does not name", {
     tags: "long",
   }, async () => {

@@ -3,6 +3,8 @@ import { CodecError, stringCodec } from "plexo";
 import type { SchemaText } from "plexo/network";
 import type { Transcoder } from "plexo/schemas";
 import type { Misfit } from "../../json-check.ts";
+import { readUnits } from "../../schemas/declared-units.ts";
+import { type Leaf, leavesOf } from "../../schemas/leaves.ts";
 import { isSelfDescribing, needsSchema, transcoderOf } from "./binary-codecs.ts";
 
 export interface SchemaReader {
@@ -11,6 +13,8 @@ export interface SchemaReader {
    * @throws {Error} if the schema turns out to be unusable.
    */
   readonly misfitsOf: (payload: Uint8Array) => readonly Misfit[];
+  /** Lists the fields of a payload with their units. Absent unless a JSON Schema declares a unit. */
+  readonly leavesOf?: (payload: Uint8Array) => readonly Leaf[];
   /**
    * Encodes JSON, in the form that `echo` prints. Absent for codecs that need no schema.
    * @throws {CodecError} if the value does not fit.
@@ -37,7 +41,11 @@ async function jsonSchemaReader(codecName: string, text: string): Promise<Schema
   const { JsonCheck } = await import("../../json-check.ts");
   const check = new JsonCheck(text);
   const decode = codecName === "json" ? parseJson : (await transcoderOf(codecName)).decode;
-  return { misfitsOf: (payload) => check.misfitsOf(decode(payload)) };
+  const units = readUnits({ notation: "json-schema", text });
+  return {
+    misfitsOf: (payload) => check.misfitsOf(decode(payload)),
+    ...(units && { leavesOf: (payload) => leavesOf(decode(payload), units) }),
+  };
 }
 
 function parseJson(payload: Uint8Array): unknown {

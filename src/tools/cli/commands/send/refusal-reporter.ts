@@ -8,6 +8,7 @@
 import type { TypeListener } from "plexo/network";
 import { reasonOf } from "../../../../util/text/failure-reason.ts";
 import type { Misfit } from "../../../json-check.ts";
+import { disputedIn } from "../../../schemas/leaves.ts";
 import type { Message } from "../../input/messages.ts";
 import type { SchemaReader } from "../../payload/schema-reader.ts";
 import { report, type Shell } from "../../shell.ts";
@@ -49,6 +50,7 @@ export class RefusalReporter {
   #listeners: readonly TypeListener[] = [];
   #targets: readonly Target[] = [];
   #lineCount = 0;
+  #hasWarnedOfUnits = false;
 
   constructor(
     subscribers: SubscriberDiscovery,
@@ -81,6 +83,28 @@ export class RefusalReporter {
     }
     if (deliveries.some(({ verdict }) => verdict !== "accepted"))
       await this.#report(place, deliveries);
+  }
+
+  /** Call it after `watch`, for a message without a schema id: no subscriber can notice another unit. */
+  warnOfUnits({ place, payload }: Message): void {
+    if (this.#isQuiet || this.#hasWarnedOfUnits) return;
+    if (new Set(this.#targets.map(({ listener }) => listener.schema?.text)).size < 2) return;
+    const readings = this.#targets.flatMap((target) => {
+      const { listener, subscriber, reader } = target;
+      if (typeof reader !== "object" || reader.leavesOf === undefined) return [];
+      const isRefused = this.#misfitsAt(target, payload).some(({ isDoubt }) => !isDoubt);
+      if (isRefused || !subscriber.isChecked) return [];
+      return { node: listener.node, leaves: reader.leavesOf(payload) };
+    });
+    const [name] = disputedIn(readings.map(({ leaves }) => leaves));
+    if (name === undefined) return;
+    this.#hasWarnedOfUnits = true;
+    const units = readings.flatMap(({ node, leaves }) => {
+      const unit = leaves.find((leaf) => leaf.name === name)?.unit?.slice(0, misfitLengthMax);
+      return unit === undefined ? [] : `${unit} for ${this.#subscribers.nameOf(node)}`;
+    });
+    const fact = `the subscribers read ${name || "the value"} of ${place} in different units`;
+    report(this.#shell, `warning: ${fact}: ${listFirst(units, ", ")}`);
   }
 
   end(): void {

@@ -162,6 +162,7 @@ class Sender {
       const { payload, schema }: Encoded = encoded?.[index] ?? message;
       const transmit = (): Promise<void> => this.#transmit(place, { payload, schema });
       await (refusals?.watch({ place, payload }, transmit) ?? transmit());
+      if (schema === undefined) refusals?.warnOfUnits(message);
     }
   }
 
