@@ -35,6 +35,8 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
    * or unsubscribe during its call, and thousands may come and go between two deliveries.
    */
   #inOrder: readonly Receptor[] | undefined;
+  /** The messages that have been reported, although each receptor decodes them by itself. */
+  #unreadable: WeakSet<Impulse> | undefined;
 
   get hasReceptors(): boolean {
     return this.sole !== undefined || this.#several !== undefined;
@@ -109,11 +111,13 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     return this.decodeFor(receptor, impulse, patience, undefined);
   }
 
+  /** @param original The message of which `impulse` is a copy. */
   private decodeFor(
     receptor: Receptor,
     impulse: Impulse,
     patience: Patience | undefined,
     check: SchemaCheck | undefined,
+    original = impulse,
   ): Wait {
     const { neuron } = receptor;
     let input: unknown;
@@ -121,7 +125,8 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       if (neuron === undefined) input = impulse.bytes;
       else input = check === undefined ? impulse.valueBy(neuron) : check.read(neuron, impulse);
     } catch (cause) {
-      this.unreadable(impulse, cause);
+      if (!this.#unreadable?.has(original)) this.unreadable(impulse, cause);
+      if (this.#several !== undefined) (this.#unreadable ??= new WeakSet()).add(original);
       receptor.missed?.(impulse, cause);
       return undefined;
     }
@@ -149,7 +154,9 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       this.queueDepth -= 1;
       const isRecalled = receipt?.isRecalled === true;
       if (isRecalled) receipt.failed(noRoomError("closed"));
-      const wait = isRecalled ? undefined : this.decodeFor(receptor, copy, patience, check);
+      const wait = isRecalled
+        ? undefined
+        : this.decodeFor(receptor, copy, patience, check, impulse);
       receipt?.release();
       return wait;
     });

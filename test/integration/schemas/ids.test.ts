@@ -57,6 +57,22 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     expect(incidents[0].message).toMatch(/probe.*\/degrees.*°F/);
   });
 
+  test("a refused message is reported once, although a handler and a state miss it", async () => {
+    const { sender, panel, incidents } = programs();
+    const [Celsius, Fahrenheit] = [
+      temperatureIn("°C", { mismatch: "refuse" }),
+      temperatureIn("°F"),
+    ];
+    const got = handled(panel, Celsius);
+    await panel.state(Celsius).ready;
+    await wire(sender, panel, transport);
+    await sender.ready(Fahrenheit);
+    for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
+    await sender.transmit(Celsius, reading(20));
+    await expect.poll(() => got, patience).toEqual([20]);
+    expect(incidents.filter(({ kind }) => kind === "dropped")).toHaveLength(2);
+  });
+
   test("a burst of two versions from one program arrives whole and in order", async () => {
     const { sender, panel, incidents } = programs();
     const versions = ["°F", "°C"].map((unit) => temperatureIn(unit, { keep: false }));
