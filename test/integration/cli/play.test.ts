@@ -173,3 +173,20 @@ test.each([
   const outcome = await new TestShell().run("play", file, "--live", "--via", url);
   expect(outcome).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(text) });
 });
+
+test("--live prints no warning of Node for many types", async () => {
+  const url = await multicast();
+  const neurons = Array.from(
+    { length: 12 },
+    (_, at) => new Neuron(`Heat${at}`, namespace, jsonCodec()),
+  );
+  const plexus = await join(url);
+  for (const neuron of neurons) plexus.react(neuron, () => {});
+  const file = await fileOf(neurons.map((neuron) => message(0, neuron, 1)));
+  const warnings: Error[] = [];
+  const note = (warning: Error): unknown => warnings.push(warning);
+  process.on("warning", note);
+  const outcome = await new TestShell().run("play", file, "--live", "--via", url);
+  process.off("warning", note);
+  expect([outcome.exitCode, warnings]).toEqual([0, []]);
+});

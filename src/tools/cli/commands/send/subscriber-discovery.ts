@@ -8,6 +8,7 @@ import { CodecError, type Plexus, UsageError } from "plexo";
 import type { Network, NetworkType, SchemaText, TypeListener } from "plexo/network";
 import { idOfSchema } from "plexo/schemas";
 import { reasonOf } from "../../../../util/text/failure-reason.ts";
+import { onAbort } from "../../../../util/waiting/abort.ts";
 import type { Message } from "../../input/messages.ts";
 import { codecNameOf } from "../../payload/payload-text.ts";
 import { readSchema, type SchemaReader } from "../../payload/schema-reader.ts";
@@ -264,10 +265,10 @@ function wakeableDelay(
     const timer = setTimeout(() => wake(), timeoutMs);
     wake = () => {
       clearTimeout(timer);
-      signal.removeEventListener("abort", wake);
+      forgetSignal();
       resolve();
     };
-    signal.addEventListener("abort", wake);
+    const forgetSignal = onAbort(signal, wake);
   });
   return { promise, wake };
 }
