@@ -129,7 +129,7 @@ describe("a reader takes", () => {
       "what it refuses by additionalProperties",
       { ...reading, additionalProperties: false },
       readingWith({ properties: { unit } }),
-      ["/unit: the reader takes nothing here"],
+      ["/unit: the reader does not allow this member"],
     ],
     [
       "longer text",
@@ -153,7 +153,7 @@ describe("a reader takes", () => {
       "more elements than a closed tuple has",
       { prefixItems: [{ type: "number" }], items: false },
       { type: "array", prefixItems: [{ type: "number" }, { type: "string" }] },
-      ["/1: the reader takes nothing here"],
+      ["/1: the reader does not allow this member"],
     ],
     [
       "null of a nullable type",
@@ -171,7 +171,7 @@ describe("a reader takes", () => {
       "a required name without a type that it has no place for",
       { ...reading, additionalProperties: false },
       readingWith({ required: ["unit"] }),
-      ["/unit: the reader takes nothing here"],
+      ["/unit: the reader does not allow this member"],
     ],
     [
       "a map of anything as one of numbers",

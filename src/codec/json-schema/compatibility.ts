@@ -103,7 +103,10 @@ export class Comparison {
   #checkKeywords(reader: Part, variant: Variant, path: readonly string[]): readonly Obstacle[] {
     const at = (reason: string): Obstacle => ({ path: pointerOf(path), reason });
     if (reader === true) return [];
-    if (reader === false) return [at("the reader takes nothing here")];
+    if (reader === false)
+      return [
+        at(`the reader ${path.length > 0 ? "does not allow this member" : "takes no value"}`),
+      ];
     const types = typesIn(reader);
     if (types !== undefined && !types.some((type) => includes(type, variant.type))) {
       return [at(`the reader takes ${types.join(" or ")}, not ${variant.type}`)];

@@ -461,3 +461,11 @@ test("--via names the running programs that would break", async () => {
     /tank.*\n +affects program office/,
   );
 });
+
+test("lists the refused types of one field in one finding", async () => {
+  await record([reading()]);
+  const { stdout } = await check([reading({ room: z.union([z.string(), z.number(), z.null()]) })]);
+  expect(stdout.match(/\/room: .*/g)).toEqual([
+    "/room: the old version takes string, not null or number",
+  ]);
+});

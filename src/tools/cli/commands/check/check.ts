@@ -183,6 +183,20 @@ function verdictTextOf(changes: readonly Change[]): string {
   return kind === "mismatch" ? "a schema mismatch; " : "a doubtful change; ";
 }
 
+/** Names all types that the reader refuses at one place, so that they make one finding. */
+function reasonAmong(changes: readonly Change[], change: Change): string {
+  const partsOf = ({ reason }: Change): readonly string[] =>
+    /^(the reader takes [a-z ]+, not )([a-z]+)$/.exec(reason)?.slice(1) ?? [];
+  const [start] = partsOf(change);
+  if (start === undefined) return change.reason;
+  const place = ["topic", "path", "direction", "against", "isInFailure"] as const;
+  const types = changes
+    .filter((other) => place.every((name) => other[name] === change[name]))
+    .map(partsOf)
+    .flatMap(([other, type = ""]) => (other === start ? type : []));
+  return start + [...new Set(types)].join(" or ");
+}
+
 /** Merges the changes that differ only in direction, version or program. */
 function groupByText(changes: readonly Change[]): Map<string, [Change, ...Change[]]> {
   const groups = new Map<string, [Change, ...Change[]]>();
@@ -197,7 +211,7 @@ function groupByText(changes: readonly Change[]): Map<string, [Change, ...Change
       (other.path === path || change.change === "field");
     if (direction === "forward" && change.change !== undefined && changes.some(isMirrored))
       continue;
-    const reason = change.reason.replace(/the (reader|writer)/g, (_, role) =>
+    const reason = reasonAmong(changes, change).replace(/the (reader|writer)/g, (_, role) =>
       (role === "reader") === (direction === "backward") ? "the new version" : "the old version",
     );
     const text = `${topic}${isInFailure ? " failure" : ""}${path && ` at ${path}`}: ${isDoubt ? "in doubt, " : ""}${reason}`;
