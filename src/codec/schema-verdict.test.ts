@@ -42,7 +42,10 @@ test.each([
   ["m", "ms", "mismatch"],
   ["K", "°C", "mismatch"],
   ["km/h", "m/s", "mismatch"],
-  ["g/l", "kg/m3", "doubtful"],
+  ["g/L", "kg/m³", "compatible"],
+  ["°P", "°Plato", "compatible"],
+  ["g/l", "g/m3", "mismatch"],
+  ["l/s", "ml/ms", "doubtful"],
   ["rpm", "1/min", "doubtful"],
   ["°C", "Grad", "doubtful"],
   [5, "°C", "doubtful"],
@@ -75,6 +78,14 @@ describe("JSON Schema", () => {
     expect(kindOf(jsonCodec(z.object({ low, band: z.object({ low }) })), writer)).toBe(
       "compatible",
     );
+  });
+
+  test("a writer's old shape beside the new one is a rename only if the reader accepts it", () => {
+    const shape = (celsius) => z.object({ celsius });
+    const writer = jsonCodec(z.union([shape(z.number()), z.object({ target: z.number() })]));
+    expect(kindOf(jsonCodec(shape(z.number())), writer)).toBe("compatible");
+    expect(kindOf(jsonCodec(shape(z.number().default(4))), writer)).toBe("doubtful");
+    expect(kindOf(jsonCodec(shape(z.number().catch(4))), writer)).toBe("doubtful");
   });
 
   test("finds another unit that has moved from a matrix to its elements", () => {

@@ -74,6 +74,7 @@ const spellings: readonly string[] = [
   "rad radian",
   "% pct percent %RH",
   "‰ permille",
+  "°P °Plato Plato degP degreePlato degreesPlato",
   "ppm",
   "ppb",
   "bit",
@@ -84,6 +85,13 @@ const spellings: readonly string[] = [
   "MiB mebibyte",
   "GB gigabyte",
   "GiB gibibyte",
+];
+
+/** Quotients in which the changes of both parts cancel out. */
+const equalQuotients: readonly (readonly string[])[] = [
+  ["mg/l", "g/m3", "μg/ml"],
+  ["g/l", "kg/m3", "mg/ml"],
+  ["kg/l", "t/m3", "g/ml"],
 ];
 
 /** No longer text is a spelling of a known unit. */
@@ -122,9 +130,10 @@ function compareUnits(one: string, other: string): "same" | "different" | "unkno
   const [left, right] = [partsOf(one), partsOf(other)];
   const wholes = [left.join("/"), right.join("/")];
   if (wholes[0] === wholes[1]) return "same";
+  if (equalQuotients.some((equal) => wholes.every((each) => equal.includes(each)))) return "same";
   if (wholes.every(symbolOf)) return "different";
   if (left.length !== right.length || ![...left, ...right].every(symbolOf)) return "unknown";
-  // Two changes in a quotient can cancel out, as in g/l and kg/m3.
+  // Two changes in a quotient can cancel out, as in l/s and ml/ms.
   const changedCount = left.filter((part, index) => part !== right[index]).length;
   return changedCount === 1 ? "different" : "unknown";
 }

@@ -74,7 +74,10 @@ class MeaningComparison {
       knownVariants(writer, this.#writer),
     ];
     const changes = sent.flatMap((variant) => {
-      const branches = this.#branchesFor(variant, taken);
+      // Beside a variant that fits, one that the reader refuses is no rename, but another shape.
+      const branches = this.#branchesFor(variant, taken).filter(
+        (one) => !this.#refuses(one, variant) || !sent.some((other) => hasFieldsOf(one, other)),
+      );
       const each = branches.map((one) => this.#changesIn(one, variant, depth + 1));
       // Validators take the first branch that fits, unless the writer distinguishes them too.
       const isUnion = sent.some((other) => other !== variant && other.type === variant.type);
@@ -110,6 +113,15 @@ class MeaningComparison {
     );
   }
 
+  /** Whether the writer lacks a property that the reader neither does without nor replaces. */
+  #refuses(reader: Variant, writer: Variant): boolean {
+    const isChecked = (name: string): boolean =>
+      !knownVariants(membersOf(reader).get(name) ?? true, this.#reader).some(({ parts }) =>
+        parts.some((part) => isLenient(part) || "default" in part),
+      );
+    return !this.#isUnchecked && unsentOf(reader, writer).some(isChecked);
+  }
+
   #accepts(reader: Part, variant: Variant): boolean {
     if (this.#comparison === undefined) throw new TooComplex();
     return this.#comparison.accepts(reader, variant);
@@ -140,7 +152,12 @@ class MeaningComparison {
   }
 
   /** A lenient reader passes on or replaces the values that its schema forbids. */
-  #unrefused(reader: Part, taken: readonly Variant[], variant: Variant, sent: readonly Variant[]): readonly Obstacle[] {
+  #unrefused(
+    reader: Part,
+    taken: readonly Variant[],
+    variant: Variant,
+    sent: readonly Variant[],
+  ): readonly Obstacle[] {
     const isReplacing = taken.some(({ parts }) =>
       parts.some((part) => isLenient(part) && (reader !== this.#reader || "default" in part)),
     );
@@ -168,7 +185,11 @@ function doubt(path: string, reason: string): Obstacle {
 }
 
 /** A value that the reader replaces by its fallback, while it has another that the writer lacks. */
-function renamedValue(taken: readonly Variant[], variant: Variant, sent: readonly Variant[]): readonly Obstacle[] {
+function renamedValue(
+  taken: readonly Variant[],
+  variant: Variant,
+  sent: readonly Variant[],
+): readonly Obstacle[] {
   const has = (variants: readonly Variant[], { constant }: Variant): boolean =>
     variants.some((each) => each.constant && isSameData(each.constant.value, constant?.value));
   if (has(taken, variant)) return [];
@@ -177,13 +198,19 @@ function renamedValue(taken: readonly Variant[], variant: Variant, sent: readonl
   );
   if (unsent === undefined) return [];
   const [value, other] = [variant, unsent].map(({ constant }) => JSON.stringify(constant?.value));
-  return [doubt("", `the writer has ${value} and the reader has ${other} instead: probably renamed`)];
+  return [
+    doubt("", `the writer has ${value} and the reader has ${other} instead: probably renamed`),
+  ];
 }
 
 /** The properties that the reader requires, and the writer never sends. */
 function unsentOf(reader: Variant, writer: Variant): readonly string[] {
   const sent = membersOf(writer);
   return reader.parts.flatMap(requiredIn).filter((name) => !sent.has(name) && !sent.has("*"));
+}
+
+function hasFieldsOf(reader: Variant, writer: Variant): boolean {
+  return writer.type === "object" && unsentOf(reader, writer).length === 0;
 }
 
 /** Whether a property's type or its listed values keep the reader's branch from every value. */
