@@ -13,15 +13,13 @@ export async function watchFleet(
 ): Promise<string> {
   const url = `nats://${server.address}`;
   await using fleet = new Fleet(url);
-  await using _serve = await startServe(url);
+  await startServe(fleet);
   const states = await fleet.startReaders(3);
   await fleet.startSensors(size);
   await untilFresh(states, size);
   let changeCount = 0;
   // The sensors send nothing more, so each change is a value that turns stale, or fresh again.
-  for (const state of states) state.watch(() => void changeCount++);
-  await sleep(0);
-  changeCount = 0;
+  for (const state of states) state.on("change", () => void changeCount++);
   await sleep(watchMs);
   const staleCount = changeCount;
   await server.stop("SIGKILL");

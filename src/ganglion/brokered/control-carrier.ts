@@ -173,7 +173,7 @@ export class BrokeredControl implements Talk {
   #setRole(target: TopicPattern, role: Role, wanted: boolean): void {
     const known = this.#attended.get(target);
     if (wanted === (known?.roles.has(role) === true)) return;
-    const attended = known ?? { roles: new Set(), subscriptions: new Map() };
+    const attended: Attended = known ?? { roles: new Set(), subscriptions: new Map() };
     const { roles, subscriptions } = attended;
     if (wanted) roles.add(role);
     else roles.delete(role);

@@ -13,7 +13,7 @@ import { startServer } from "./server.ts";
 
 process.setMaxListeners(0);
 
-async function startFleet(configuration = "", login = undefined) {
+async function startFleet(configuration = "", login?: { user: string; password: string }) {
   const server = await startServer({ configuration });
   const fleet = new Fleet(`nats://${server.address}`, login);
   onTestFinished(() => fleet[Symbol.asyncDispose]());
