@@ -24,7 +24,7 @@ import { isReserved } from "./control/reserved-topics.ts";
 import type { PlexusHost } from "./host.ts";
 import type { Control } from "./internals.ts";
 import { checkKept, checkStore, differentKeepError, noNeuronError } from "./kept/checks.ts";
-import type { EarlyMessage, KeptValues } from "./kept/kept-values.ts";
+import type { EarlyMessage } from "./kept/kept-values.ts";
 import { LastValueCache } from "./kept/last-value-cache.ts";
 import { OutOfOrderFilter } from "./kept/out-of-order-filter.ts";
 import { PendingSource, unreadable } from "./kept/pending-source.ts";
