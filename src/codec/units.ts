@@ -1,5 +1,5 @@
 /** Decides whether two spellings name the same unit. */
-import { changeOf } from "./changes.ts";
+import { below, changeOf, type Outline } from "./changes.ts";
 import type { Obstacle } from "./schema.ts";
 
 /** Each entry lists the spellings of one unit. Case matters only in those of up to three letters. */
@@ -74,6 +74,7 @@ const spellings: readonly string[] = [
   "rad radian",
   "% pct percent %RH",
   "‰ permille",
+  "°P °Plato Plato degP degreePlato degreesPlato",
   "ppm",
   "ppb",
   "bit",
@@ -84,6 +85,13 @@ const spellings: readonly string[] = [
   "MiB mebibyte",
   "GB gigabyte",
   "GiB gibibyte",
+];
+
+/** Quotients in which the changes of both parts cancel out. */
+const equalQuotients: readonly (readonly string[])[] = [
+  ["mg/l", "g/m3", "μg/ml"],
+  ["g/l", "kg/m3", "mg/ml"],
+  ["kg/l", "t/m3", "g/ml"],
 ];
 
 /** No longer text is a spelling of a known unit. */
@@ -98,15 +106,34 @@ export function unitChange(reader: unknown, writer: unknown): readonly Obstacle[
   return result === "different" ? changes : changes.map((each) => ({ ...each, isDoubt: true }));
 }
 
+/** Finds the units that one version declares, and that the other has in a field of each value. */
+export function unitsInFields(reader: Outline, writer: Outline): readonly Obstacle[] {
+  const unitFieldOf = (one: Outline, other: Outline): string | undefined =>
+    [...one.keys()].find((name) => /(?:^u|_u|U)(?:nits?|om)$/.test(name) && !other.has(name));
+  const [ofReader, ofWriter] = [unitFieldOf(reader, writer), unitFieldOf(writer, reader)];
+  const assumed = ofReader && reader.get(ofReader)?.default;
+  return [...reader].flatMap(([name, { unit: taken }]) => {
+    const sent = writer.get(name)?.unit;
+    let changes: readonly Obstacle[] = [];
+    if (taken === undefined) changes = unitChange(assumed ?? undefined, sent);
+    else if (sent === undefined && writer.has(name) && ofWriter !== undefined) {
+      const reason = `the unit is ${JSON.stringify(taken)} for the reader, and the writer has the field ${ofWriter} instead`;
+      changes = [{ path: "", reason, change: "unit" }];
+    }
+    return below([name], changes).map((each) => ({ ...each, isDoubt: true }));
+  });
+}
+
 /** `unknown` if the texts differ, but may still name one unit. */
 function compareUnits(one: string, other: string): "same" | "different" | "unknown" {
   if (one.length > lengthMax || other.length > lengthMax) return "unknown";
   const [left, right] = [partsOf(one), partsOf(other)];
   const wholes = [left.join("/"), right.join("/")];
   if (wholes[0] === wholes[1]) return "same";
+  if (equalQuotients.some((equal) => wholes.every((each) => equal.includes(each)))) return "same";
   if (wholes.every(symbolOf)) return "different";
   if (left.length !== right.length || ![...left, ...right].every(symbolOf)) return "unknown";
-  // Two changes in a quotient can cancel out, as in g/l and kg/m3.
+  // Two changes in a quotient can cancel out, as in l/s and ml/ms.
   const changedCount = left.filter((part, index) => part !== right[index]).length;
   return changedCount === 1 ? "different" : "unknown";
 }
