@@ -19,7 +19,7 @@ import {
   shop,
 } from "../../support/requests/network.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
-import { startServer } from "./server.ts";
+import { connect, startServer } from "./server.ts";
 
 const job = (index: number) => new Question(new Neuron(`Job${index}`, shop, jsonCodec()), Receipt);
 /** Unlike `ask`, it waits for all offers. */
@@ -121,6 +121,18 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     expect(senders.size).toBe(2);
     expect(await askAll(requester, 500)).toEqual([500]);
   });
+});
+
+test("with a stream, where no native request can stand in, the first ask of a further type succeeds", async () => {
+  const { address } = await startServer({ jetstream: true });
+  const join = async () =>
+    quietPlexus([(await connect({ address }, { stream: { name: "SHOP" } })).ganglion]);
+  for (const index of [0, 1]) await (await join()).answer(job(index), () => index).ready;
+  const requester = await join();
+  expect(await askAll(requester, 0)).toEqual([0]);
+  // Past the wait for the offers of a new connection.
+  await sleep(500);
+  expect(await requester.ask(job(1), 0, patient)).toBe(1);
 });
 
 describe.each(["e1bdc62a", "4bf95755", "ef526646"])("beside release %s", (commit) => {
