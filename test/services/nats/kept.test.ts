@@ -116,7 +116,7 @@ test("other programs see none of it, whatever pattern they react to", async () =
 });
 
 test.each(["publish", "subscribe"])(
-  "who may not %s it works on, without incidents",
+  "a user who may not %s there gets live values, and an incident names the subjects",
   async (act) => {
     const server = await startServer({
       configuration: `authorization: { users: [
@@ -133,7 +133,10 @@ test.each(["publish", "subscribe"])(
     await panel.ganglion.ready(Door);
     await hall.plexus.transmit(Door, back);
     await expect.poll(() => doors.get("back")).toEqual(back);
-    expect([...hall.incidents, ...panel.incidents]).toEqual([]);
+    expect(hall.incidents).toEqual([]);
+    expect(panel.incidents.map(({ message }) => message)).toEqual([
+      expect.stringContaining(`${act} to $plexo.${Door.name} and $plexo.${Door.name}.*`),
+    ]);
   },
 );
 
