@@ -26,8 +26,7 @@ export type AbortReason = "cancelled" | "expired" | "closing";
  */
 export abstract class Call<M> {
   readonly message: M;
-  /** The call must not start after this time. */
-  readonly startByMs: number;
+  readonly #startByMs: number;
   /** The handler is aborted after this time, in case the cancellation is lost. */
   readonly abortAtMs: number;
   /** Undefined while the requester waits for the outcome. */
@@ -44,8 +43,13 @@ export abstract class Call<M> {
 
   constructor(message: M, startByMs: number, abortAtMs: number) {
     this.message = message;
-    this.startByMs = startByMs;
+    this.#startByMs = startByMs;
     this.abortAtMs = abortAtMs;
+  }
+
+  /** The call must not start after this time. */
+  get startByMs(): number {
+    return this.#startByMs;
   }
 
   /** Undefined for a requester without an id. */

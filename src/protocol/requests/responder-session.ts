@@ -19,6 +19,7 @@ import {
 import type { CallQueue } from "./call-queue.ts";
 import { IdTable } from "./id-table.ts";
 import { type CallSession, SessionCall } from "./session-call.ts";
+import { SteadyDelay } from "./steady-delay.ts";
 
 /** The memory that all sessions of a responder share. */
 export interface SessionBudget {
@@ -85,6 +86,9 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   /** When the link last returned after a stall, and the `beat` at that time. */
   #resumedMs = Number.NEGATIVE_INFINITY;
   #resumedBeat = 0;
+  readonly #steadyDelay = new SteadyDelay();
+  /** True if a `welcome` was sent since the last tick to measure the round trip. */
+  #hasProbed = false;
 
   constructor(parts: ResponderSessionParts<M>) {
     const { address, requestTopic, channel, token, queue, budget } = parts;
@@ -104,6 +108,10 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     return this.#newestMs - this.#doubtMs;
   }
 
+  get steadyDelayMs(): number {
+    return this.#steadyDelay.ms;
+  }
+
   get isSilent(): boolean {
     return this.#untimedMs >= overdueMs;
   }
@@ -116,7 +124,8 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
       case "hello":
         this.#openedMs ??= nowMs;
         this.#observe(frame, nowMs);
-        return this.#welcome();
+        if (frame.token === 0) this.#steadyDelay.stillOpening(frame.sentMs, this.#openedMs);
+        return this.#welcome(nowMs);
       case "cancel":
         // A cancellation may overtake its request.
         this.#use(frame.id);
@@ -124,7 +133,9 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
       case "credit":
         return this.#calls.get(frame.id)?.credit(frame.consumed);
       case "check":
-        return this.#check(frame);
+        this.#steadyDelay.checked(frame.beat, nowMs);
+        this.#check(frame);
+        return this.queue.unblocked();
       case "bye":
         return this.close();
       default:
@@ -135,6 +146,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
   tick(): void {
     this.silentMs += tickMs;
     this.#untimedMs += tickMs;
+    this.#hasProbed = false;
     this.#calls.trim();
     if (this.silentMs < (this.channel.isReachable ? silenceMsMax : disconnectedMsMax)) return;
     for (const { id, state } of this.#calls.values()) if (state !== "ended") this.#forget(id);
@@ -169,8 +181,9 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     this.#budget.freeCost -= call.reservedCost;
   }
 
-  #welcome(): void {
+  #welcome(nowMs: number): void {
     const { address, token } = this;
+    this.#steadyDelay.welcomed(this.beat + 1, nowMs);
     this.channel.send({ kind: "welcome", address, token, beat: ++this.beat });
   }
 
@@ -179,16 +192,21 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     const delayMs = this.#observe(frame, nowMs);
     this.#offsetMsMin = Math.max(this.#offsetMsMin, (this.#openedMs ?? nowMs) - frame.sentMs);
     this.#doubtMs = Math.min(this.#doubtMs, Math.max(0, this.#offsetMs - this.#offsetMsMin));
+    this.#steadyDelay.limit(this.#offsetMs - this.#offsetMsMin);
     if (!this.#use(id)) return;
     const endsMs = nowMs + timeoutMs;
     const call = new SessionCall(this, id, message, endsMs - delayMs, endsMs);
+    call.leftMs = timeoutMs - delayMs;
     call.resumedMs = this.#resumedMs;
     call.wasHeld = this.confirmedMs < call.resumedMs;
     this.#calls.add(id, call);
     if (this.#isDraining) return call.refuse("handed-back");
     this.queue.add(call);
     // The requester responds with a `check`, which is sooner than its next `hello`.
-    if (this.confirmedMs < call.resumedMs && this.beat === this.#resumedBeat) this.#welcome();
+    const needsProbe = !this.#hasProbed && this.steadyDelayMs > Math.abs(call.leftMs) / 4;
+    this.#hasProbed ||= needsProbe;
+    if (needsProbe || (this.confirmedMs < call.resumedMs && this.beat === this.#resumedBeat))
+      this.#welcome(nowMs);
   }
 
   /** @returns How much longer the frame was in flight than the fastest frame so far. */
@@ -196,6 +214,7 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
     const driftMs = (nowMs - this.#offsetAtMs) * driftMax;
     this.#offsetMs = Math.min(this.#offsetMs + driftMs, nowMs - sentMs);
     this.#offsetAtMs = nowMs;
+    this.#steadyDelay.offsetChanged(this.#offsetMs);
     const earliestMs = sentMs + this.#offsetMs;
     this.#newestMs = Math.max(this.#newestMs, earliestMs);
     if (endedBelow > this.#endedBelow) this.#forgetBelow(endedBelow);
@@ -259,15 +278,22 @@ export class ResponderSession<M extends CallMessage> implements CallSession<M> {
 
   #forgetBelow(belowId: number): void {
     if (belowId - this.#endedBelow <= this.#calls.size) {
-      for (let id = this.#endedBelow; id < belowId; id++) this.#forget(id);
+      for (let id = this.#endedBelow; id < belowId; id++) this.#acknowledge(id);
     } else {
-      for (const { id } of this.#calls.values()) if (id < belowId) this.#forget(id);
+      for (const { id } of this.#calls.values()) if (id < belowId) this.#acknowledge(id);
     }
     if (this.#skipped.size > 0) {
       for (const id of this.#skipped) if (id < belowId) this.#skipped.delete(id);
     }
     this.#endedBelow = belowId;
     this.#nextId = Math.max(this.#nextId, belowId);
+  }
+
+  #acknowledge(id: number): void {
+    const call = this.#calls.get(id);
+    // No `cancel` came, so the refusal was in time. plexo 0.3 sends no `check` for a short call.
+    if (call?.state === "ended" && call.isInDoubt) this.#steadyDelay.limit(call.leftMs / 2);
+    this.#forget(id);
   }
 
   #forget(id: number): void {

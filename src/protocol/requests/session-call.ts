@@ -30,6 +30,8 @@ export interface CallSession<M extends CallMessage> {
   readonly confirmedMs: number;
   /** True while the requester's heartbeats are overdue. */
   readonly isSilent: boolean;
+  /** The delay that every frame may have had; see `SteadyDelay`. */
+  readonly steadyDelayMs: number;
   /** The call has sent its last frame. */
   completed(call: SessionCall<M>): void;
 }
@@ -52,6 +54,8 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
   resumedMs: number = Number.NEGATIVE_INFINITY;
   /** True if it has had to wait for a confirmation before. */
   wasHeld = false;
+  /** The time that was left at its arrival, if the link has no steady delay. */
+  leftMs: number = Number.POSITIVE_INFINITY;
   readonly #session: CallSession<M>;
   /** The frames that were sent but not consumed, starting with part `#consumed`. */
   #sent: SentFrame<M>[] = [];
@@ -75,9 +79,19 @@ export class SessionCall<M extends CallMessage> extends Call<M> {
     return this.#session.readUntilMs;
   }
 
+  /** True if the steady delay may have used up the timeout. The call then awaits a measurement. */
+  get isInDoubt(): boolean {
+    return this.leftMs > 0 && this.#session.steadyDelayMs >= this.leftMs;
+  }
+
+  /** The measurement and the call take a round trip each, so each has half of the time. */
+  override get startByMs(): number {
+    return super.startByMs - (this.isInDoubt ? this.leftMs / 2 : this.#session.steadyDelayMs);
+  }
+
   get isBlocked(): boolean {
     const { channel, isSilent, confirmedMs } = this.#session;
-    return channel.isBlocked || isSilent || confirmedMs < this.resumedMs;
+    return channel.isBlocked || isSilent || confirmedMs < this.resumedMs || this.isInDoubt;
   }
 
   get hasCredit(): boolean {
