@@ -7,6 +7,7 @@ import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { ReplyHandler, RequestFailure } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import { systemClock } from "../../io/clock.ts";
 import { stallMs } from "../../protocol/requests/call-frame.ts";
 import type { Leg, PendingRequest } from "./pending-request.ts";
 import { handlerError, noReplyError } from "./request-errors.ts";
@@ -62,6 +63,7 @@ export class InboxLeg implements Leg, ReplyHandler {
   readonly #request: PendingRequest;
   readonly #owner: InboxOwner;
   readonly #ends: (() => void)[] = [];
+  readonly #sentMs = systemClock.nowMs();
   #noResponderCount = 0;
 
   constructor(request: PendingRequest, owner: InboxOwner) {
@@ -108,6 +110,11 @@ export class InboxLeg implements Leg, ReplyHandler {
       // One age may be a delay. A difference of the clocks shows in every attempt.
       const isRepeated = Math.abs(ageMs - request.refusedAgeMs) <= stallMs / 2;
       if (isRepeated) request.clockOffsetMs = (request.clockOffsetMs ?? 0) + ageMs;
+      // So does a steady delay. Only the round trip tells the two apart.
+      const roundTripMs = systemClock.nowMs() - this.#sentMs;
+      const isCorrected = isRepeated && Math.abs(ageMs) > stallMs;
+      if (isCorrected || roundTripMs < (request.steadyDelayMs ?? 0))
+        request.steadyDelayMs = roundTripMs;
       request.refusedAgeMs = !isRepeated && Number.isSafeInteger(ageMs) ? ageMs : Number.NaN;
       this.#giveBack(true);
       return;

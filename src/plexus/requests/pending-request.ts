@@ -57,6 +57,8 @@ export class PendingRequest {
   handedBackMs: number = Number.NEGATIVE_INFINITY;
   /** For native requests: how far the responder's wall clock is ahead of this one. */
   clockOffsetMs: number | undefined = undefined;
+  /** How much of that offset may be a steady delay instead: at most the round trip. */
+  steadyDelayMs: number | undefined = undefined;
   /** The age for which the last native attempt was handed back. */
   refusedAgeMs: number = Number.NaN;
   readonly #owner: RequestOwner;

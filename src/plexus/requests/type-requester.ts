@@ -46,6 +46,8 @@ export class TypeRequester implements RequestOwner {
   #isWatching = false;
   /** The `clockOffsetMs` of the last native request that got a reply. */
   #clockOffsetMs: number | undefined;
+  /** The `steadyDelayMs` of that request. */
+  #steadyDelayMs = 0;
   #nativeReplyMs = Number.NEGATIVE_INFINITY;
   /** The subscription to all replies, which only `match` and notes need. */
   #subscribed: Promise<void> | undefined;
@@ -228,7 +230,9 @@ export class TypeRequester implements RequestOwner {
 
   #openMarkOf(request: PendingRequest): Uint8Array {
     request.clockOffsetMs ??= this.#clockOffsetMs ?? 0;
-    return encodeOpenMark(request.endsMs - systemClock.nowMs(), Date.now() + request.clockOffsetMs);
+    request.steadyDelayMs ??= this.#steadyDelayMs;
+    const leftMs = request.endsMs - systemClock.nowMs() - request.steadyDelayMs;
+    return encodeOpenMark(leftMs, Date.now() + request.clockOffsetMs);
   }
 
   /** A responder ignores a request that was sent to all, unless its broker delivers it as a native one. */
@@ -288,6 +292,7 @@ export class TypeRequester implements RequestOwner {
   #inboxLegOf(request: PendingRequest, unanswered: InboxOwner["unanswered"]): InboxLeg {
     const replied = (): void => {
       this.#clockOffsetMs = request.clockOffsetMs ?? 0;
+      this.#steadyDelayMs = request.steadyDelayMs ?? 0;
       this.#nativeReplyMs = systemClock.nowMs();
     };
     return new InboxLeg(request, { replied, unanswered });

@@ -97,6 +97,21 @@ test("one delay is not taken for a difference of the clocks, which would hide th
   expect(runs).toEqual(["last"]);
 });
 
+test("a steady delay is not taken for a difference of the clocks", async () => {
+  const { requester, runs } = await openAccounts();
+  const take = Reflect.get(Endpoint.prototype, "take");
+  onTestFinished(() => void vi.restoreAllMocks());
+  const spy = vi.spyOn(Endpoint.prototype, "take").mockImplementation(function (request) {
+    setTimeout(() => take.call(this, request), 800);
+  });
+  await requester.ask(Pay, "patient", patient);
+  await requester.ask(Pay, "hasty", { timeoutMs: 400 }).catch(() => {});
+  await requester.ask(Pay, "still slow", patient);
+  spy.mockRestore();
+  await requester.ask(Pay, "fast again", { timeoutMs: 750 });
+  expect(runs).toEqual(["patient", "still slow", "fast again"]);
+});
+
 async function openBridged(running?) {
   const [server, pair] = [running ?? (await startServer()), await createNetwork("pair")];
   const bridge = await openBridge([await pair(0), (await connect(server)).ganglion]);
