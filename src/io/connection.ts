@@ -265,6 +265,7 @@ export class Connection {
       subscribe: (prefix) => this.#sink.subscribe?.(prefix),
       cancel: (prefix) => this.#sink.cancel?.(prefix),
       pingContext: () => this.#sink.pingContext(),
+      awaitsConfirmation: () => this.#sink.awaitsConfirmation?.() === true,
       ping: (context) => this.#sink.ping(context),
       pong: (context) => this.#sink.pong(context),
       talk: (message) => this.#sink.talk?.(message),
@@ -303,6 +304,7 @@ export class Connection {
 
   /** @returns True if the kernel has accepted everything. */
   #write(pieces: readonly Uint8Array[]): boolean {
+    this.#session.bytesSent();
     const socket = this.#socket;
     socket.cork();
     for (const piece of pieces) socket.write(piece, this.#onWritten);

@@ -499,6 +499,10 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
     return this.isPlexoPeer ? this.#count.context() : nothing;
   }
 
+  awaitsConfirmation(): boolean {
+    return this.#count.unconfirmed > 0;
+  }
+
   ping(context: Uint8Array): void {
     if (this.isPlexoPeer) this.#count.pinged(context);
   }

@@ -62,7 +62,7 @@ describe("handshake time-out", () => {
 });
 
 describe("RFC 37, Connection Heartbeating: PINGs of this end", () => {
-  test("one is sent every interval, even during traffic", () => {
+  test("one is sent every interval, even during incoming traffic", () => {
     const { session, recorder } = pairInTraffic({ heartbeat }, readyOfOurs);
     expect(session.deadlineMs).toBe(500);
     for (const at of [100, 200, 300, 400]) session.receive(message, at);
@@ -147,6 +147,51 @@ describe("RFC 37, Connection Heartbeating: PINGs of this end", () => {
     const { session, recorder } = pairInTraffic({ heartbeat: { ...heartbeat, timeoutMs: 1e6 } });
     for (const at of [499, 2_600, 2_600, 2_601]) session.wake(at);
     expect([recorder.takeSent(), session.deadlineMs]).toEqual([ping, 3_100]);
+  });
+});
+
+describe("while traffic flows both ways", () => {
+  const patient = { intervalMs: 500, timeoutMs: 2_500, ttlMs: 0 };
+  const busy = (options = patient, ready = readyOfOurs, received = message) => {
+    const opened = pairInTraffic({ heartbeat: options }, ready);
+    opened.session.receive(received, 400);
+    opened.session.bytesSent();
+    opened.recorder.takeSent();
+    return opened;
+  };
+
+  test("the PING is skipped, and a dead peer is detected at the same time as with it", () => {
+    const { session, recorder } = busy();
+    expect(pingTimes(session, recorder, 3_000)).toEqual([1_000, 1_500, 2_000, 2_500]);
+    expect(() => session.wake(3_000)).toThrow("nothing came from the peer for 2600 ms");
+  });
+
+  test("a peer that only sends gets PINGs again, because its own may wait behind its data", () => {
+    const { session, recorder } = busy();
+    session.wake(500);
+    session.receive(message, 900);
+    expect(pingTimes(session, recorder, 1_001)).toEqual([1_000]);
+  });
+
+  test.each([
+    ["a message is unconfirmed", ({ recorder }) => (recorder.awaitsConfirmation = () => true)],
+    ["reading is paused", ({ session }) => session.pause()],
+    ["the socket is blocked", ({ session }) => session.sendBlocked()],
+    ["the timeout is short", () => {}, heartbeat],
+    ["the PING has a TTL", () => {}, { ...patient, ttlMs: 1_000 }],
+    ["only a PING has arrived", () => {}, patient, bytesOf(ping)],
+    ["only a PONG has arrived", () => {}, patient, bytesOf(pong)],
+  ])("the PING is sent if %s", (_, change, options, received) => {
+    const opened = busy(options, readyOfOurs, received);
+    change(opened);
+    expect(pingTimes(opened.session, opened.recorder, 501)).toEqual([500]);
+  });
+
+  test("a non-plexo peer gets its PING after a silent interval", () => {
+    const { session, recorder } = pairInTraffic({ heartbeat: patient });
+    session.receive(message, 400);
+    session.bytesSent();
+    expect(pingTimes(session, recorder, 901)).toEqual([900]);
   });
 });
 

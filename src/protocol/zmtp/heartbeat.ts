@@ -9,8 +9,8 @@ import { encodePing, encodePong, parsePing, parsePong, pingTtlMsMax } from "./co
 
 export interface HeartbeatOptions {
   /**
-   * The interval between PINGs. A plexo peer always gets them; a non-plexo peer gets one only after
-   * it has been silent for this long.
+   * The interval between PINGs. A plexo peer gets them unless traffic flows both ways; a non-plexo
+   * peer gets one only after it has been silent for this long.
    */
   readonly intervalMs: number;
   /** The peer is considered dead if nothing arrives for this long after a PING. */
@@ -24,6 +24,8 @@ export interface HeartbeatSink {
   send(bytes: Uint8Array): void;
   /** Returns the context for the next PING: at most 16 bytes, often none. */
   pingContext(): Uint8Array;
+  /** True while sent messages await the confirmation that a PONG brings. */
+  awaitsConfirmation?(): boolean;
   /** The peer has sent a PING. The PONG has already been sent. */
   ping(context: Uint8Array): void;
   /** The peer has answered a PING with this `context`. */
@@ -35,6 +37,8 @@ export interface HeartbeatSink {
  * PINGs, and a bound pair of plexo 0.1.0 gives its slot to a new peer after a second of silence.
  */
 const suspendedIntervalMs = 500;
+/** With a timeout of fewer intervals, a PING that follows a skipped one would have too little time. */
+const skippingIntervalsMin = 4;
 const never = Number.POSITIVE_INFINITY;
 /**
  * This many PONGs take less than a megabyte. A plexo peer that is paused by a slow reactant sends a
@@ -48,12 +52,15 @@ export class Heartbeat {
   #options: HeartbeatOptions | undefined;
   #isPlexoPeer = false;
   readonly #sink: HeartbeatSink;
-  /** When the last PING was sent; initially, when traffic began. */
+  /** When the last PING was sent or skipped; initially, when traffic began. */
   #pingedMs = never;
   /** When the oldest unanswered PING was sent. */
   #unansweredSinceMs = never;
   #lastReceivedMs = never;
   #peerTtlMs = never;
+  /** Whether there was traffic since `#pingedMs`. Bytes that end in a PING or PONG do not count. */
+  #hasReceived = false;
+  #hasSent = false;
   #suspended = false;
   #echoes = true;
   #sendBlocked = false;
@@ -89,6 +96,12 @@ export class Heartbeat {
     this.#lastReceivedMs = nowMs;
     this.#unansweredSinceMs = never;
     this.#peerTtlMs = never;
+    this.#hasReceived = true;
+  }
+
+  /** Records that bytes were written to the socket. */
+  bytesSent(): void {
+    this.#hasSent = true;
   }
 
   /**
@@ -97,7 +110,19 @@ export class Heartbeat {
    */
   wake(nowMs: number): void {
     if (nowMs >= this.#silenceEndsMs) throw this.#silenceError(nowMs);
-    if (nowMs >= this.#nextPingMs) this.#sendPing(nowMs);
+    if (nowMs < this.#nextPingMs) return;
+    // A skipped PING starts the timeout too, so a dead peer is detected at the same time.
+    if (this.#canSkipPing) this.#startInterval(nowMs);
+    else this.#sendPing(nowMs);
+  }
+
+  /** Both directions count: the peer's own PING may wait behind its data on a slow link. */
+  get #canSkipPing(): boolean {
+    if (this.#options === undefined || !this.#isPlexoPeer) return false;
+    const { intervalMs, timeoutMs, ttlMs } = this.#options;
+    if (ttlMs > 0 || timeoutMs < skippingIntervalsMin * intervalMs) return false;
+    if (this.#suspended || this.#sendBlocked) return false;
+    return this.#hasReceived && this.#hasSent && this.#sink.awaitsConfirmation?.() !== true;
   }
 
   /**
@@ -110,11 +135,17 @@ export class Heartbeat {
     this.#sendPing(nowMs);
   }
 
-  #sendPing(nowMs: number): void {
+  #startInterval(nowMs: number): void {
     this.#pingedMs = nowMs;
+    this.#hasReceived = false;
+    this.#hasSent = false;
     if (this.#options !== undefined && this.#unansweredSinceMs === never) {
       this.#unansweredSinceMs = nowMs;
     }
+  }
+
+  #sendPing(nowMs: number): void {
+    this.#startInterval(nowMs);
     if (this.#sendBlocked && ++this.#unsentPings > 1) return;
     this.#sink.send(encodePing(this.#options?.ttlMs ?? 0, this.#sink.pingContext()));
   }
@@ -126,6 +157,7 @@ export class Heartbeat {
    */
   receivePing(data: Uint8Array, isLast: boolean): void {
     const { ttlMs, context } = parsePing(data);
+    this.#hasReceived = false;
     if (this.#sendBlocked && ++this.#unsentPongs > unsentPongsMax) {
       throw new PeerError(
         `the peer sends PINGs and reads no answers: ${unsentPongsMax} wait, and no more are accepted`,
@@ -139,6 +171,7 @@ export class Heartbeat {
 
   /** @throws {PeerError} if its context is longer than 16 bytes. */
   receivePong(data: Uint8Array): void {
+    this.#hasReceived = false;
     this.#sink.pong(parsePong(data));
   }
 

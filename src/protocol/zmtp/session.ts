@@ -256,6 +256,11 @@ export class Session implements FrameHandler {
     this.#heartbeat.stopEchoing();
   }
 
+  /** Bytes were written to the socket. While traffic flows both ways, PINGs are skipped. */
+  bytesSent(): void {
+    this.#heartbeat.bytesSent();
+  }
+
   /** The socket accepts no more bytes. Call `sendProgressed` when it drains. */
   sendBlocked(): void {
     this.#heartbeat.sendBlocked();
