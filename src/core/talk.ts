@@ -59,6 +59,11 @@ export interface Talk {
   readonly renewalMs?: number;
   /** @internal See `Channel.covers`. */
   covers?(topic: string, sender: string): boolean | undefined;
+  /**
+   * @internal From now on, calls `lost` when the server reports that a peer's connection has broken.
+   * A later call replaces the callback. Absent if the server reports no such thing.
+   */
+  readonly watchPeers?: ((lost: (peer: string) => void) => void) | undefined;
   /** Subscribes to, or unsubscribes from, the control messages about these topics. */
   attend(target: TopicPattern, wanted: boolean): void;
   /**

@@ -39,6 +39,7 @@ import { MqttRequests } from "./mqtt/requests.ts";
 import { MqttSender } from "./mqtt/sender.ts";
 import { type MqttSynapse, MqttTopicState } from "./mqtt/topic-state.ts";
 import { isTopicName, MqttTopics, topicErrorOf } from "./mqtt/topics.ts";
+import { Wills } from "./mqtt/wills.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
 
@@ -72,6 +73,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
   readonly #requests: MqttRequests;
   readonly #control: BrokeredControl;
   readonly #calls: MqttCalls;
+  readonly #wills: Wills;
   /** True after the first connection, or the first failed attempt. */
   #hasAttempted = false;
   /** True if the broker supports only MQTT 3.1.1. */
@@ -98,6 +100,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     }));
     const link = (this.#link = new MqttLink(linkOptions, {
       check: (connection) => this.#check(connection),
+      optionalWill: () => this.#wills.of(this.#control.name),
       connected: () => this.#connected(),
       disconnected: (count) => this.#disconnected(count),
       writable: () => {
@@ -157,6 +160,8 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       publish: (synapse, impulse, marks) => this.#sender.publish(synapse, impulse, marks),
     });
     this.#control.calls = this.#calls;
+    this.#wills = new Wills(topics.wills, link.subscriptions);
+    this.#control.watchPeers = (lost) => this.#wills.watch(lost);
     this.opening.begin(this.#open());
   }
 
@@ -358,6 +363,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (this.junction !== undefined) return;
     this.#adapters.stop();
     this.#control.leave();
+    this.#wills.watch(undefined);
   }
 
   // Receiving.

@@ -61,6 +61,7 @@ export class BrokeredControl implements Talk {
   readonly store: ServerStore | undefined;
   readonly realm?: string;
   calls: CallCarrier | undefined;
+  watchPeers: Talk["watchPeers"];
   readonly #frames = new BroadcastFrames(new Origin().text);
   readonly #headByteCount = this.#frames.frame(new Uint8Array(0), undefined).length;
   readonly #link: ControlMedium;

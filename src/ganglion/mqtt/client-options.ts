@@ -76,16 +76,13 @@ export function linkOptionsOf(options: MqttOptions, will?: Will): LinkOptions {
       ...(tls?.caFile !== undefined && { ca: readCertificateFile(tls.caFile) }),
       ...(tls?.certFile !== undefined && { cert: readCertificateFile(tls.certFile) }),
       ...(tls?.keyFile !== undefined && { key: readCertificateFile(tls.keyFile) }),
-      ...(will && {
-        will: {
-          topic: will.topic,
-          payload: asBuffer(will.payload),
-          retain: will.retain === true,
-          qos: 1,
-        },
-      }),
+      ...(will && { will: willOptionOf(will, 1) }),
     }),
   };
+}
+
+export function willOptionOf(will: Will, qos: 0 | 1): NonNullable<IClientOptions["will"]> {
+  return { topic: will.topic, payload: asBuffer(will.payload), retain: will.retain === true, qos };
 }
 
 function passwordIn(path: string): string {

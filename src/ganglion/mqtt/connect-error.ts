@@ -18,6 +18,11 @@ export function isVersionRefusal(cause: unknown): boolean {
   return versionCodes.includes(codeOf(cause));
 }
 
+/** True if the broker has sent a CONNACK with an error other than an unsupported version. */
+export function isConnectRefusal(cause: unknown): boolean {
+  return typeof codeOf(cause) === "number" && !isVersionRefusal(cause);
+}
+
 /** True if the broker does not support the QoS of the will. */
 export function isQosRefusal(cause: unknown): boolean {
   return codeOf(cause) === 0x9b;

@@ -159,6 +159,13 @@ export class MqttConnection {
     return this.#awaitsReply;
   }
 
+  /** After `opened` has rejected: true if the server closed the connection without a reply. */
+  get wasDropped(): boolean {
+    // "as": reading a member of any error is safe.
+    const code = (this.#cause as { readonly code?: unknown } | undefined)?.code;
+    return this.#awaitsReply && (this.#cause === undefined || code === "ECONNRESET");
+  }
+
   get packetBytesMax(): number {
     return this.#limits.maximumPacketSize ?? packetBytesMaxOfMqtt;
   }

@@ -7,8 +7,14 @@ import { systemClock } from "../../io/clock.ts";
 import { ClosedError, type PlexoError, TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
-import { type LinkOptions, loadMqtt, type MqttLibrary } from "./client-options.ts";
-import { connectError, isQosRefusal, isVersionRefusal } from "./connect-error.ts";
+import {
+  type LinkOptions,
+  loadMqtt,
+  type MqttLibrary,
+  type Will,
+  willOptionOf,
+} from "./client-options.ts";
+import { connectError, isConnectRefusal, isQosRefusal, isVersionRefusal } from "./connect-error.ts";
 import { MqttConnection, packetBytesMaxOfMqtt } from "./connection.ts";
 import { SubscriptionTable } from "./subscription-table.ts";
 
@@ -16,6 +22,8 @@ import { SubscriptionTable } from "./subscription-table.ts";
 export interface LinkOwner {
   /** Returns an error if the connection lacks something that the owner needs. */
   check?(connection: MqttConnection | "3.1.1"): PlexoError | undefined;
+  /** A will for MQTT 5. The link omits it if the broker refuses. */
+  optionalWill?(): Will;
   connected(): void;
   /** The connection is gone, and `unconfirmedCount` messages may be lost with it. */
   disconnected(unconfirmedCount: number): void;
@@ -89,7 +97,8 @@ export class MqttLink {
   async #negotiate(library: MqttLibrary): Promise<MqttConnection> {
     const isBrief = this.#version5 === "ignored";
     try {
-      return await this.#dial(library, 5, isBrief ? { connectTimeout: briefTimeoutMs } : {});
+      if (isBrief) return await this.#dial(library, 5, { connectTimeout: briefTimeoutMs });
+      return await this.#dialWithWill(library);
     } catch (cause) {
       const isIgnored = this.#version5 !== "accepted" && this.#attempt?.wasIgnored === true;
       if (!(isIgnored || isVersionRefusal(cause))) throw cause;
@@ -102,6 +111,18 @@ export class MqttLink {
       const error = this.#owner.check?.("3.1.1");
       if (error !== undefined) throw error;
       return await this.#dial(library, 4);
+    }
+  }
+
+  async #dialWithWill(library: MqttLibrary): Promise<MqttConnection> {
+    const will = this.#owner.optionalWill?.();
+    if (will === undefined) return await this.#dial(library, 5);
+    try {
+      return await this.#dial(library, 5, { will: willOptionOf(will, 0) });
+    } catch (cause) {
+      // A broker refuses a will like a login, or closes the connection without a reply.
+      if (!isConnectRefusal(cause) && this.#attempt?.wasDropped !== true) throw cause;
+      return await this.#dial(library, 5);
     }
   }
 

@@ -110,6 +110,11 @@ export class MqttTopics {
     return `${this.#start}${internalStart}adapters`;
   }
 
+  /** Where the broker publishes the wills of plexuses. */
+  get wills(): string {
+    return `${this.#start}${internalStart}will`;
+  }
+
   /** The response topic of a client. */
   inboxOf(client: string): string {
     return `${this.#start}${internalStart}reply/${client}`;

@@ -385,6 +385,7 @@ export class ControlRouter implements ClosingRouter {
       case "say": {
         const { message } = output;
         const route = output.route as ChannelRoute;
+        if (message.kind === "follow" && !isReserved(message.topic)) this.#watchPeers(route);
         const isOfValues = ["here", "beat", "told"].includes(message.kind);
         if (!isOfValues || !this.#isPrivate(message.from, message.topic, route))
           void sendControl(route, message);
@@ -411,6 +412,13 @@ export class ControlRouter implements ClosingRouter {
       default:
         output satisfies never;
     }
+  }
+
+  /** Only a plexus that sends or forwards subscriptions to kept values learns of lost peers. */
+  #watchPeers({ channel }: ChannelRoute): void {
+    channel.control.watchPeers?.((peer) =>
+      this.#perGanglion.act((protocol, nowMs) => protocol.peerLost({ channel, peer }, nowMs)),
+    );
   }
 
   /** Whether the route leaves the process, and the sender's values of the topic must not. */

@@ -97,6 +97,7 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       writer.block(message.content);
       break;
     case "lost":
+      if (message.isOffline === true) writer.byte(1);
       break;
     default:
       message satisfies never;
@@ -154,8 +155,10 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       return { kind: "told", ...head, to: readIds(reader), ...readSnapshot(reader) };
     case kinds.letter:
       return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
-    case kinds.lost:
-      return { kind: "lost", ...head };
+    case kinds.lost: {
+      const isOffline = !reader.isAtEnd && (reader.byte() & 1) !== 0;
+      return { kind: "lost", ...head, ...(isOffline && { isOffline }) };
+    }
     default:
       return undefined;
   }

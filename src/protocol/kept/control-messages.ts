@@ -70,6 +70,8 @@ export interface Heartbeat extends Flooded, SenderInfo {
  */
 export interface RouteLost extends Head {
   readonly kind: "lost";
+  /** True if a server has reported that the sender's own connection has broken. */
+  readonly isOffline?: boolean;
 }
 
 /**

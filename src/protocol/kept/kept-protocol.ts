@@ -269,6 +269,12 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     this.#wakeAtMs = Math.min(this.#wakeAtMs, nowMs);
   }
 
+  /** A server has reported that its connection to a peer has broken. */
+  peerLost(route: Route, nowMs: number): void {
+    for (const topic of this.#topics.values())
+      if (topic.peerLost(route, nowMs)) this.#schedule(topic.wake(nowMs));
+  }
+
   /**
    * Announces the subscribers on a channel whose `mayKeep` has become true.
    * @param topic Undefined for all topics.

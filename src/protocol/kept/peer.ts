@@ -62,6 +62,11 @@ export class Peer {
     return (this.#beat ?? this.#follow)?.route ?? this.#firstRoute;
   }
 
+  /** True if no bridge forwards what the peer sends about its values. */
+  get isDirectSender(): boolean {
+    return (this.#beat?.hops ?? this.snapshotHops) === 0;
+  }
+
   /** The peer's last `follow`; undefined if there was none. */
   get follow(): FloodRecord | undefined {
     return this.#follow;

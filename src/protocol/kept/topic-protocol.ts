@@ -314,6 +314,27 @@ export class TopicProtocol<T> {
     this.#probe(this.#losses.detect(nowMs), nowMs);
   }
 
+  /**
+   * See `KeptProtocol.peerLost`.
+   * @returns True if a sender was reached through the peer.
+   */
+  peerLost(route: Route, nowMs: number): boolean {
+    const notices = this.#losses.detectBehind(route, nowMs);
+    this.#handleLosses(notices, nowMs);
+    return notices.length > 0;
+  }
+
+  #handleLosses(notices: readonly RouteLost[], nowMs: number): void {
+    const cutOff: PlexusId[] = [];
+    for (const { from, isOffline } of notices) {
+      if (isOffline === true) this.#subscriber?.senderOffline(from, nowMs);
+      else cutOff.push(from);
+    }
+    this.#probe(cutOff, nowMs);
+    // A sender that has another transport learns the route from a renewal.
+    if (cutOff.length < notices.length && this.#channels.length > 1) this.renew();
+  }
+
   /** Looks for other routes to senders whose connection has closed. */
   #probe(senders: readonly PlexusId[], nowMs: number): void {
     const ids = senders.filter((id) => this.#subscriber?.isAlive(id));
@@ -328,7 +349,7 @@ export class TopicProtocol<T> {
   receive(message: KeptMessage, route: Route, nowMs: number): boolean {
     if (message.from === this.#owner.id) return false;
     if (message.kind === "lost") {
-      if (this.#losses.accept(message, route, nowMs)) this.#probe([message.from], nowMs);
+      if (this.#losses.accept(message, route, nowMs)) this.#handleLosses([message], nowMs);
       return true;
     }
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
@@ -568,6 +589,20 @@ class RouteLosses {
       lost.push(from);
     }
     return lost;
+  }
+
+  /** Returns a notice for each sender that was reached through a peer whose connection has broken. */
+  detectBehind({ channel, peer }: Route, nowMs: number): RouteLost[] {
+    const notices: RouteLost[] = [];
+    for (const [from, remote] of this.#peerTable) {
+      const route = remote.routeToSender;
+      if (!remote.isReachableSender || route.peer !== peer || route.channel !== channel) continue;
+      const isOffline = remote.isDirectSender;
+      const notice: RouteLost = { kind: "lost", topic: this.#topic, from, hops: 0, isOffline };
+      this.#passOn(notice, remote, nowMs);
+      notices.push(notice);
+    }
+    return notices;
   }
 
   /** Returns false unless the notice comes from the bridge that has forwarded the sender's heartbeats. */

@@ -331,6 +331,18 @@ export class TopicSubscriber<T> {
     this.#checkRouteProbe(nowMs);
   }
 
+  /**
+   * A server has reported that the sender's connection has broken. The report may arrive after the
+   * sender has reconnected; its reply to the resync request then makes the values fresh again.
+   */
+  senderOffline(id: PlexusId, nowMs: number): void {
+    const sender = this.#senders.get(id);
+    if (sender === undefined || sender.liveness.isStale) return;
+    this.#updateLiveness(sender, { kind: "probed" }, nowMs);
+    this.#updateLiveness(sender, { kind: "unreachable" }, nowMs);
+    this.#owner.requestResync(id, sender.gaps.upTo);
+  }
+
   #checkRouteProbe(nowMs: number): void {
     const unreachable = this.#routeProbe?.result(this.#owner.channels, nowMs);
     if (unreachable === undefined) return;
