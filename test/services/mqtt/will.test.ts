@@ -80,7 +80,11 @@ test.each(Object.keys(places))("a reconnect or a late will is temporary %s", asy
   await publish(`mqtt://127.0.0.1:${relay.address.port}`, "one");
   const changes = await watch(await places[place](url), ["one"]);
   const blip = ["one connection-lost", "one fresh"];
+  const { target } = relay;
+  relay.target = undefined;
   relay.cut();
+  await expect.poll(() => changes, patiently).toEqual(["one connection-lost"]);
+  relay.target = target;
   await expect.poll(() => changes, patiently).toEqual(blip);
   await client.publishAsync(willTopic, "not a name");
   await client.publishAsync(willTopic, packets[0].payload);
