@@ -89,6 +89,8 @@ export class Heartbeat {
     this.#isPlexoPeer = isPlexoPeer;
     this.#lastReceivedMs = nowMs;
     this.#pingedMs = nowMs;
+    // The handshake is not traffic.
+    this.#hasReceived = false;
   }
 
   /** Records that bytes have arrived. This also cancels the TTL of the peer's last PING. */
