@@ -104,6 +104,8 @@ export interface SubscriberQuery extends Head {
  */
 export interface RouteLost extends Head {
   readonly kind: "lost";
+  /** True if a server has reported that the sender's own connection has broken. */
+  readonly isOffline?: boolean;
 }
 
 /**

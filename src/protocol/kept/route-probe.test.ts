@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { decodeKeptMessage, encodeKeptMessage } from "./control-codec.ts";
 import { KeptProtocol } from "./kept-protocol.ts";
 import { SubscriberView } from "./subscriber-view.ts";
 
@@ -93,6 +94,39 @@ test("only the neighbour on the sender's route can report it as lost", () => {
   expect(protocol.drain()).toEqual([]);
   receive("sender", { kind: "lost", from: sender });
   expect(protocol.drain()).toMatchObject([{ message: { kind: "follow", isNew: true } }]);
+});
+
+test("a will makes the values of its sender stale without a probe", () => {
+  const { protocol, channel, reason } = subscriberWith(["bridge"]);
+  protocol.peerLost({ channel, peer: "bridge" }, 1_000);
+  expect(reason()).toBeUndefined();
+  protocol.peerLost({ channel, peer: "sender" }, 1_000);
+  expect(reason()).toBe("connection-lost");
+  expect(protocol.drain()).toMatchObject([{ message: { kind: "ask", to: [sender] } }]);
+});
+
+test("the will of a bridge starts a probe, because its senders may have another route", () => {
+  const { protocol, channel, receive, reason } = subscriberWith(["bridge"], {
+    hasHeartbeat: false,
+  });
+  const beat = { kind: "beat", from: sender, number: 0, latest: 0, intervalMs: 1_000 };
+  receive("bridge", { ...beat, hops: 1 });
+  protocol.drain();
+  protocol.peerLost({ channel, peer: "bridge" }, 1_000);
+  expect(reason()).toBeUndefined();
+  expect(protocol.drain()).toMatchObject([{ message: { kind: "follow", isNew: true } }]);
+});
+
+test("a bridge passes a will on, and the subscriber behind it needs no probe either", () => {
+  const near = subscriberWith([]);
+  const follow = { kind: "follow", topic, from: bridge, hops: 0, number: 0, leaseMs: 30_000 };
+  const route = { channel: { ...near.channel }, peer: "far" };
+  near.protocol.receive({ message: follow, route }, 1_000);
+  near.protocol.peerLost({ channel: near.channel, peer: "sender" }, 1_000);
+  const { message } = near.protocol.drain().find((output) => output.message?.kind === "lost");
+  const far = subscriberWith(["bridge"]);
+  far.receive("sender", decodeKeptMessage(encodeKeptMessage(message)));
+  expect(far.reason()).toBe("connection-lost");
 });
 
 test("a message that was still queued does not revive a sender", () => {
