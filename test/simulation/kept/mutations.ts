@@ -67,7 +67,7 @@ export const keptMutations: readonly Mutation[] = [
     broken: "!isOpening",
   }),
   mutation("no-renewal", "a follower renews its lease", "topic-protocol.js", {
-    code: "#scheduleRenewal(nowMs);\n            this.#sendFollow();",
+    code: "#scheduleRenewal(nowMs);\n            this.#sendFollow(undefined, true);",
     broken: "#scheduleRenewal(nowMs);",
   }),
   mutation("no-bridge", "who is on several networks passes messages on", "topic-protocol.js", {
