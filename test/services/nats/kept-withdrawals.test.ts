@@ -149,6 +149,7 @@ test("the value of a type without keys stays withdrawn too", async () => {
   const Mode = new Neuron("Mode", SetPoint.namespace, jsonCodec(), { keep: true, durable: true });
   const first = await program(server, { store });
   await first.transmit(Mode, "heating");
+  await first.flush();
   await first.close();
   await withdrawByScript(server, Mode);
   const second = await program(server, { store });
