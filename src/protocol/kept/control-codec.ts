@@ -138,6 +138,8 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
       writeBatch(writer, message);
       break;
     case "lost":
+      if (message.isOffline === true) writer.byte(1);
+      break;
     case "query":
       break;
     default:
@@ -202,8 +204,10 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       return { kind: "told", ...head, to: readIds(reader), ...readSnapshot(reader) };
     case kinds.letter:
       return { kind: "letter", ...head, to: readIds(reader), content: reader.block() };
-    case kinds.lost:
-      return { kind: "lost", ...head };
+    case kinds.lost: {
+      const isOffline = !reader.isAtEnd && (reader.byte() & 1) !== 0;
+      return { kind: "lost", ...head, ...(isOffline && { isOffline }) };
+    }
     case kinds.beats:
       return { kind: "beats", ...head, number: reader.varint(), ...readBatch(reader, head.topic) };
     case kinds.query:
