@@ -171,6 +171,9 @@ test("a sensor's value becomes stale when it ends, after the console has given u
   await expect
     .poll(() => server.call("type", { topic }))
     .toMatchObject({ kept: { keyField: "tank" }, schema: { notation: "json-schema" } });
+  // Multicast may leave the key out of a sender's first message, and the sensor ends before a repair.
+  await sensor.transmit(reading, { tank: "B", celsius: 2 });
+  await sensor.flush();
   await server.call("send", { topic, json: '{"tank":"A","celsius":9}' });
   await server.call("send", { topic, json: '{"tank":"B","celsius":9}' });
   await expect.poll(celsiusOf("A")).toEqual([9]);
