@@ -4,6 +4,7 @@ import { Monitor, type MonitorEvent } from "plexo/monitor";
 import type { Commands, RecordCommands, Status } from "../api.ts";
 import { type Handlers, refusedCommands, refusedRecordCommands, runCall } from "./calls.ts";
 import { createCommands } from "./commands.ts";
+import { CounterLease } from "./counter-lease.ts";
 import { Downloads } from "./downloads.ts";
 import { Eras } from "./eras.ts";
 import { bytesMaxDefault, Store } from "./history/store.ts";
@@ -18,6 +19,8 @@ import { joinedEvents, seamOf } from "./seam.ts";
 interface NetworkOptions {
   /** A hidden, passive plexus with its transports. The caller closes it. */
   readonly plexus: Plexus;
+  /** The plexus in which `plexus` is nested, if that one subscribes to the descriptions anyway. */
+  readonly parent?: Plexus | undefined;
   /** The names of the transports, without credentials. */
   readonly places: readonly string[];
   /** Their URLs, without credentials. */
@@ -100,6 +103,7 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
     status: async (query) => ({ ...(await full.status(query)), ...refused }),
     ...refusalsOf(tokenReason),
   };
+  const counters = live && new CounterLease(live.monitor.network);
   const downloads = new Downloads({
     span() {
       const { firstMs, nowMs } = queries.span;
@@ -112,9 +116,13 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
   });
   return {
     readOnlyReason,
-    call: (call, access) => use(() => runCall(access === "full" ? full : readOnly, call)),
+    async call(call, access) {
+      await counters?.renew();
+      return await use(() => runCall(access === "full" ? full : readOnly, call));
+    },
     download: (request, signal, send) => use(() => downloads.run(request, signal, send)),
     async close() {
+      counters?.close();
       await Promise.all([live?.close(), givenLog?.close(), own?.close(), downloads.settled()]);
     },
   };
@@ -150,6 +158,8 @@ function observe(options: NetworkOptions, store: Store, isLocal: boolean): Obser
       record,
     );
   const monitor: Monitor = new Monitor(plexus, {
+    parent: options.parent,
+    skipsCounters: true,
     onEvent(event) {
       onEvent?.(event);
       eras.add(event);

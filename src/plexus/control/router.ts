@@ -16,6 +16,7 @@ import {
   senderNameLengthMax,
 } from "../../protocol/kept/control-codec.ts";
 import type {
+  Follow,
   KeptMessage,
   KeptValue,
   PlexusId,
@@ -41,7 +42,7 @@ import type { PlexusHost } from "../host.ts";
 import { AbsentClientsChannel, ClientChannel, ControlChannel } from "./channel.ts";
 import type { ClosingRouter } from "./close-notice.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
-import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
+import { isReserved, networkTopic, reservedTopicOf } from "./reserved-topics.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
 
 /** The events that a feature can register for. Each handler gets the events of all topics. */
@@ -49,8 +50,9 @@ export interface ControlHandler {
   /**
    * This plexus or another one has subscribed to a topic. The reply has not been built yet.
    * @param isNew False for the renewal of a subscription.
+   * @param follow Undefined for a subscription of this plexus.
    */
-  subscriptionReceived?(topic: string, isNew: boolean): void;
+  subscriptionReceived?(topic: string, isNew: boolean, follow?: Follow): void;
   /** A control message has arrived. The protocol has not processed it yet. */
   messageReceived?(message: KeptMessage): void;
   /** Returns a promise if a part of a snapshot for this plexus cannot be read yet. */
@@ -92,6 +94,8 @@ export class ControlRouter implements ClosingRouter {
   /** The topics for which this plexus serves snapshots. */
   readonly #served = new Set<string>();
   readonly #subscribed = new Set<string>();
+  /** The readers of descriptions in this plexus that want counters. */
+  readonly counterReaders: Set<object> = new Set();
 
   constructor(host: PlexusHost) {
     this.#host = host;
@@ -101,6 +105,7 @@ export class ControlRouter implements ClosingRouter {
       id: this.#id,
       name: host.senderName?.slice(0, senderNameLengthMax),
       isInternal: isReserved,
+      skipsCounters: (topic: string) => topic === networkTopic && this.counterReaders.size === 0,
     };
     this.#perGanglion = new ControlDriver(options, this.#clock, perform);
     this.#perConnection = new ControlDriver(options, this.#clock, perform);
@@ -145,6 +150,11 @@ export class ControlRouter implements ClosingRouter {
     return this.driverOf(topic).protocol.hasSubscribers(topic, this.#clock.nowMs());
   }
 
+  /** Whether another plexus wants the counters in descriptions. */
+  hasCounterSubscribers(): boolean {
+    return this.#perConnection.protocol.hasCounterSubscribers(networkTopic, this.#clock.nowMs());
+  }
+
   hasSubscriber(topic: string, id: PlexusId): boolean {
     return this.driverOf(topic).protocol.hasSubscriber(topic, id, this.#clock.nowMs());
   }
@@ -186,8 +196,8 @@ export class ControlRouter implements ClosingRouter {
    * are present or known to be joining.
    * @param from The channel on which it arrived; undefined for a subscription of this plexus.
    */
-  #handleSubscription(topic: string, isNew: boolean, from: ControlChannel | undefined): void {
-    for (const handler of this.#handlers) handler.subscriptionReceived?.(topic, isNew);
+  #handleSubscription(topic: string, isNew: boolean, from?: ControlChannel, follow?: Follow): void {
+    for (const handler of this.#handlers) handler.subscriptionReceived?.(topic, isNew, follow);
     if (!isNew || !reservedTopicOf(topic)?.invitesPeers) return;
     for (const channel of this.#channels) if (channel !== from) channel.control.call?.();
   }
@@ -350,7 +360,8 @@ export class ControlRouter implements ClosingRouter {
       this.#decline(message, { channel, peer });
       return;
     }
-    if (message.kind === "follow") this.#handleSubscription(message.topic, message.isNew, channel);
+    if (message.kind === "follow")
+      this.#handleSubscription(message.topic, message.isNew, channel, message);
     for (const handler of this.#handlers) handler.messageReceived?.(message);
     const driver = this.driverOf(message.topic);
     const line =

@@ -22,8 +22,11 @@ import { type TypeSample, TypeStats } from "./type-stats.ts";
 /** The data about the plexus that is described. */
 export interface NodeInfo {
   node(): Omit<NodeDescription, "kind" | "typeCount">;
-  /** All types that the plexus knows. */
-  types(nowMs: number): Iterable<TypeSample>;
+  /**
+   * All types that the plexus knows.
+   * @param isCounting If false, their `activity` may be as old as its last periodic sample.
+   */
+  types(nowMs: number, isCounting: boolean): Iterable<TypeSample>;
   /** True if a transport cannot make observers wait for this plexus, as with NATS. */
   mayBeMissed(): boolean;
   /** Brings the counts of `troubles` up to date. */
@@ -54,6 +57,9 @@ export class Announcer {
     // A type has three keys, and few topics have only troubles.
     new CacheBudget({ keysMax: 4 * typesMax, bytesMax: Number.POSITIVE_INFINITY }),
   );
+  /** If false, `update` stores only structural changes. */
+  isCounting = true;
+  #wasCounting = true;
   readonly #info: NodeInfo;
   readonly #types = new Map<string, TypeStats>();
   #node = "";
@@ -93,7 +99,7 @@ export class Announcer {
     let typeCount = 0;
     this.#seenCount = 0;
     const newSchemas: (readonly [TypeStats, TypeSample])[] = [];
-    for (const sample of this.#info.types(nowMs)) {
+    for (const sample of this.#info.types(nowMs, this.isCounting)) {
       const { topic, sentCount, reactantCount, isForwarded, awaitedCount } = sample;
       this.#seenCount += 1;
       const isUsed = isSender(sample) || reactantCount > 0;
@@ -123,16 +129,20 @@ export class Announcer {
         if (type.retract()) this.cache.withdraw(keyOf.type(topic), this.#sequence++);
         continue;
       }
-      const description = type.update(sample, nowMs, isRequested);
+      const description = this.isCounting
+        ? type.update(sample, nowMs, isRequested)
+        : type.updateStructure(sample);
       if (description === undefined) continue;
       this.#keep({ ...description, withheldFrom: this.#info.withheldFrom(topic) });
     }
     const wasPartial = this.#isPartial;
     this.#isPartial = !this.#announceSchemas(newSchemas);
     if (isRequested) this.#info.recountTroubles();
-    this.#announceTroubles(isRequested);
+    if (this.isCounting) this.#announceTroubles(isRequested);
     for (const topic of gone) this.#forget(topic);
-    const isDue = isFirst || isRequested || nowMs >= this.#nodeAtMs + nodeIntervalMs;
+    const hasSwitched = this.isCounting !== this.#wasCounting;
+    this.#wasCounting = this.isCounting;
+    const isDue = isFirst || isRequested || hasSwitched || nowMs >= this.#nodeAtMs + nodeIntervalMs;
     if (isDue || typeCount !== this.#typeCount || wasPartial !== this.#isPartial) {
       this.#typeCount = typeCount;
       this.#nodeAtMs = nowMs;
@@ -146,7 +156,8 @@ export class Announcer {
    */
   #announceNode(isRequested: boolean): void {
     const state = { typeCount: this.#typeCount, isPartial: this.#isPartial || undefined };
-    const node = { kind: "node", ...this.#info.node(), ...state } as const;
+    const hasOldCounts = !this.isCounting || undefined;
+    const node = { kind: "node", ...this.#info.node(), ...state, hasOldCounts } as const;
     const text = JSON.stringify(node);
     if (text === this.#node && !isRequested) return;
     this.#node = text;

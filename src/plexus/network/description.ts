@@ -42,6 +42,8 @@ export interface NodeDescription {
   readonly clockMs?: number | undefined;
   /** True while it is still serializing its schemas. */
   readonly isPartial?: boolean | undefined;
+  /** True while no observer wants counters. Its troubles and the counts of its types are then old. */
+  readonly hasOldCounts?: boolean | undefined;
 }
 
 /** One ganglion (transport) of a node, and the peers that it receives from. */
@@ -104,6 +106,8 @@ export interface TypeDescription {
   readonly activity?: ActivityDescription | undefined;
   /** False if the plexus knows the type as not kept. Absent in earlier versions. */
   readonly kept?: KeptDescription | false | undefined;
+  /** True while no observer wants counters. It then has no rates, times or `activity`. */
+  readonly hasOldCounts?: boolean | undefined;
 }
 
 /** How the values of a type are kept for late subscribers (the option `keep`). */
@@ -246,6 +250,7 @@ const nodeChecks: Checks<NodeDescription> = {
   patternCount: optional(isCount),
   clockMs: optional(isNumber),
   isPartial: optional(isFlag),
+  hasOldCounts: optional(isFlag),
 };
 
 const schemaTextChecks: Checks<SchemaText> = {
@@ -315,6 +320,7 @@ const typeChecks: Checks<TypeDescription> = {
   arrivalsPerSecond: optional(isNumber),
   activity: optional(hasShape(activityChecks)),
   kept: optional((value) => value === false || isKeptDescription(value)),
+  hasOldCounts: optional(isFlag),
 };
 
 const troubleChecks: Checks<Trouble> = {

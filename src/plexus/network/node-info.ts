@@ -92,8 +92,8 @@ export function nodeInfoOf(
       ...(hasPatterns() && { hasPatterns: true, patternCount: patterns().length }),
     }),
     recountTroubles: sources.recountTroubles,
-    *types(nowMs): Generator<TypeSample> {
-      activity.sample(nowMs);
+    *types(nowMs, isCounting): Generator<TypeSample> {
+      if (isCounting) activity.sample(nowMs);
       for (const { pattern, isListened } of patterns()) {
         const patternUse = isListened ? "listens" : "forwards";
         yield { ...unused, topic: pattern, awaitedCount: 0, patternUse };

@@ -5,7 +5,7 @@ import type { Question } from "../../core/question.ts";
 import type { TypeActivity } from "./activity-sampler.ts";
 import type { SchemaSource } from "./announced-schemas.ts";
 import { describeActivity } from "./describe-activity.ts";
-import type { KeptDescription, TypeDescription } from "./description.ts";
+import { isSender, type KeptDescription, type TypeDescription } from "./description.ts";
 
 /** The counters of a type at one moment. */
 export interface TypeSample {
@@ -59,7 +59,17 @@ const counted = [
   "arrivalsPerSecond",
 ] as const;
 
-const keptMembers = ["hasKeys", "keyField", "isDurable", "staleAfterMs", "keyCount"] as const;
+/** The members whose changes every observer gets. */
+const structural = [
+  "reactantCount",
+  "isForwarded",
+  "awaitedCount",
+  "answerTopic",
+  "patternUse",
+] as const;
+
+const keptOptions = ["hasKeys", "keyField", "isDurable", "staleAfterMs"] as const;
+const keptMembers = [...keptOptions, "keyCount"] as const;
 
 export class TypeStats {
   /** The codec and the revision of the synapse when its schemas were sent. */
@@ -68,6 +78,8 @@ export class TypeStats {
   /** The question whose failure schema was sent with it. */
   question: Question | undefined;
   #announced: TypeSample | undefined;
+  /** True if the last description came from `updateStructure`. */
+  #hasOldCounts = false;
   #announcedMs = Number.NEGATIVE_INFINITY;
   #announcedPerSecond: number | undefined;
   #sentCount: number;
@@ -96,6 +108,7 @@ export class TypeStats {
   ): Omit<TypeDescription, "withheldFrom"> | undefined {
     const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sample;
     const { isForwarded, receiverCount, awaitedCount, answerTopic } = sample;
+    if (this.#hasOldCounts) this.#restart(sentCount, nowMs);
     this.#watchBusy(sample, nowMs);
     if (sentCount !== this.#sentCount) this.#lastSentMs = Date.now();
     this.#sentCount = sentCount;
@@ -112,7 +125,7 @@ export class TypeStats {
     const hasSameCounts =
       announced !== undefined &&
       counted.every((name) => announced[name] === sample[name]) &&
-      isSameKept(announced.kept, sample.kept);
+      isSameKept(announced.kept, sample.kept, keptMembers);
     // `busyMs` keeps growing while messages wait for a busy reactant.
     const isStuck = waitingCount > 0 && this.#busySinceMs !== undefined;
     if (hasSameCounts && !isStuck && this.#announcedPerSecond === perSecond) return undefined;
@@ -139,6 +152,49 @@ export class TypeStats {
       activity: sample.activity && describeActivity(sample.activity),
       kept: sample.kept,
     };
+  }
+
+  /**
+   * Like `update`, while no observer wants counters.
+   * @returns Undefined if only counters have changed.
+   */
+  updateStructure(sample: TypeSample): Omit<TypeDescription, "withheldFrom"> | undefined {
+    const announced = this.#hasOldCounts ? this.#announced : undefined;
+    const isSame =
+      announced !== undefined &&
+      structural.every((name) => announced[name] === sample[name]) &&
+      isSender(announced) === isSender(sample) &&
+      isSameKept(announced.kept, sample.kept, keptOptions);
+    if (isSame) return undefined;
+    this.#announced = sample;
+    this.#hasOldCounts = true;
+    const { topic, sentCount, reactantCount, deliveredCount, waitingCount } = sample;
+    const { isForwarded, awaitedCount, answerTopic, patternUse, kept } = sample;
+    return {
+      kind: "type",
+      topic,
+      sentCount,
+      reactantCount,
+      deliveredCount,
+      waitingCount,
+      ...(isForwarded && { isForwarded }),
+      answerTopic,
+      ...(awaitedCount > 0 && { awaitedCount }),
+      patternUse,
+      kept,
+      hasOldCounts: true,
+    };
+  }
+
+  /** Rates and times must not cover the period in which the counters were not read. */
+  #restart(sentCount: number, nowMs: number): void {
+    this.#hasOldCounts = false;
+    this.#announced = undefined;
+    this.#sentCount = sentCount;
+    this.#lastSentMs = undefined;
+    this.#busySinceMs = undefined;
+    this.#windowStart = { sentCount, atMs: nowMs };
+    this.#windowBefore = this.#windowStart;
   }
 
   /** Forgets the description that was sent. Returns false if there was none. */
@@ -169,9 +225,13 @@ export class TypeStats {
   }
 }
 
-function isSameKept(one: TypeSample["kept"], other: TypeSample["kept"]): boolean {
+function isSameKept(
+  one: TypeSample["kept"],
+  other: TypeSample["kept"],
+  members: readonly (keyof KeptDescription)[],
+): boolean {
   if (!one || !other) return one === other;
-  return keptMembers.every((name) => one[name] === other[name]);
+  return members.every((name) => one[name] === other[name]);
 }
 
 interface WindowStart {

@@ -28,7 +28,7 @@ import type {
 // Kind 0 is reserved: on a connection it begins an introduction (see `src/ganglion/wire/`).
 const kinds = { follow: 1, beat: 2, here: 3, ask: 4, told: 5, letter: 6, lost: 7 } as const;
 
-const followFlags = { isNew: 1 } as const;
+const followFlags = { isNew: 1, skipsCounters: 16 } as const;
 export const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
@@ -57,7 +57,10 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
   }
   switch (message.kind) {
     case "follow":
-      writer.byte(message.isNew ? followFlags.isNew : 0);
+      writer.byte(
+        (message.isNew ? followFlags.isNew : 0) |
+          (message.skipsCounters ? followFlags.skipsCounters : 0),
+      );
       writer.varint(message.leaseMs);
       break;
     case "beat":
@@ -117,7 +120,8 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const number = reader.varint();
       const flags = reader.byte();
       const isNew = (flags & followFlags.isNew) !== 0;
-      return { kind: "follow", ...head, number, isNew, leaseMs: reader.varint() };
+      const skips = (flags & followFlags.skipsCounters) !== 0 && { skipsCounters: true };
+      return { kind: "follow", ...head, number, isNew, ...skips, leaseMs: reader.varint() };
     }
     case kinds.beat: {
       const number = reader.varint();

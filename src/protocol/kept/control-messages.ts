@@ -37,6 +37,8 @@ export interface Follow extends Flooded {
   readonly leaseMs: number;
   /** True during the initial sync: the subscriber wants a snapshot and a `FollowAck`. */
   readonly isNew: boolean;
+  /** True if a subscriber to descriptions needs no counters. Bridges up to plexo 0.4 drop it. */
+  readonly skipsCounters?: boolean | undefined;
 }
 
 /** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */

@@ -75,6 +75,8 @@ export interface KeptProtocolOptions {
    * reconnect, so that open requests survive it.
    */
   readonly isInternal?: (topic: string) => boolean;
+  /** See `Follow.skipsCounters`. */
+  readonly skipsCounters?: (topic: string) => boolean;
   /** Whole milliseconds since 1970. Without it, subscribers cannot tell that heartbeats are late. */
   readonly wallClockMs?: () => number;
 }
@@ -99,7 +101,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   #number = 0;
   #wakeAtMs: number = Number.POSITIVE_INFINITY;
 
-  constructor({ id, channels, name, isInternal = () => false, wallClockMs }: KeptProtocolOptions) {
+  constructor(options: KeptProtocolOptions) {
+    const { id, channels, name, isInternal = () => false, wallClockMs } = options;
     this.#channels = channels;
     const beatMs = (): number => this.#beatMs();
     this.#owner = {
@@ -111,6 +114,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
         return beatMs();
       },
       isInternal,
+      skipsCounters: options.skipsCounters ?? (() => false),
       nameFor: (topic) => (isInternal(topic) ? undefined : name),
       // An overloaded responder must not count as gone.
       sentAtMsFor: (topic) => (isInternal(topic) ? undefined : wallClockMs?.()),
@@ -227,6 +231,11 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   /** Whether a topic has a subscriber, local or remote. */
   hasSubscribers(topic: string, nowMs: number): boolean {
     return this.#topics.get(topic)?.hasSubscribers(nowMs) ?? false;
+  }
+
+  /** Whether a remote subscriber to a topic wants counters. */
+  hasCounterSubscribers(topic: string, nowMs: number): boolean {
+    return this.#topics.get(topic)?.hasCounterSubscribers(nowMs) ?? false;
   }
 
   subscribe(topic: string, view: SubscriberView<T>, nowMs: number): void {

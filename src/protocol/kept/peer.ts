@@ -27,6 +27,8 @@ export class Peer {
   /** True from the peer's heartbeat or snapshot, until its route is reported as lost. */
   isReachableSender = false;
   subscribedUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** As in the peer's last `follow`. */
+  skipsCounters = false;
   lastSeenMs: number;
   /** True once the peer has unsubscribed. Late messages do not subscribe it again. */
   hasLeft = false;
@@ -126,6 +128,7 @@ export class Peer {
     if (message.kind === "follow") {
       this.#follow = record;
       this.hasLeft = message.leaseMs === 0;
+      this.skipsCounters = message.skipsCounters === true;
     } else this.#beat = record;
     return isUnseen ? "news" : "again";
   }

@@ -32,6 +32,8 @@ import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.t
 export interface TopicProtocolOwner extends HeartbeatsOwner {
   /** True for a topic of plexo itself; see `KeptProtocolOptions.isInternal`. */
   isInternal(topic: string): boolean;
+  /** See `Follow.skipsCounters`. */
+  skipsCounters(topic: string): boolean;
   /** A kept value has arrived, and must be decoded and passed to `TopicSubscriber.put`. */
   valueReceived(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A `Unicast` for this plexus has arrived. */
@@ -134,6 +136,13 @@ export class TopicProtocol<T> {
   /** Whether the topic has a subscriber, local or remote. */
   hasSubscribers(nowMs: number): boolean {
     return this.#subscriber !== undefined || this.#peerTable.hasSubscribers(nowMs);
+  }
+
+  /** Whether a remote subscriber wants counters. */
+  hasCounterSubscribers(nowMs: number): boolean {
+    for (const remote of this.#peerTable.values())
+      if (!remote.skipsCounters && remote.isSubscribed(nowMs)) return true;
+    return false;
   }
 
   /** Whether the given plexus subscribes. */
@@ -273,13 +282,14 @@ export class TopicProtocol<T> {
       const hops = remote.follow.hops + 1;
       if (hops > keptHopsMax) continue;
       const isNew = unacknowledged.has(from);
-      send({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew });
+      const skips = remote.skipsCounters && { skipsCounters: true };
+      send({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew, ...skips });
     }
     if (this.#subscriber === undefined) return;
     const { isNew } = this.#subscriber;
     // Reuse the number, or neighbours would reroute through the new peer.
     const number = this.#followNumber;
-    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew });
+    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew, ...this.#skips });
   }
 
   /**
@@ -518,7 +528,11 @@ export class TopicProtocol<T> {
   #sendFollow(isNew = this.#subscriber?.isNew === true): void {
     const head = this.#floodedHeader();
     this.#followNumber = head.number;
-    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew });
+    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew, ...this.#skips });
+  }
+
+  get #skips(): Pick<Follow, "skipsCounters"> {
+    return this.#owner.skipsCounters(this.topic) ? { skipsCounters: true } : {};
   }
 
   #requestResync(to: PlexusId, since: number): void {

@@ -72,6 +72,7 @@ export class Catalog {
     this.monitor = new Monitor(plexus, {
       topics,
       onlyMessages: true,
+      skipsCounters: true,
       onEvent: (event) => {
         if (event.kind === "message" || event.kind === "loss") onMessage(event);
         else if (event.kind === "type") this.#reviewSchemas(event.topic);

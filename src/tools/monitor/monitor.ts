@@ -9,6 +9,7 @@ import { identityOf } from "../../core/schema-identity.ts";
 import type { StateReadiness, StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { checkPattern, isPattern, isTopic, type TopicPattern } from "../../core/topic.ts";
+import { alignedDelayMs } from "../../io/aligned-delay.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { PlexusInternals } from "../../plexus/internals.ts";
 import {
@@ -52,6 +53,13 @@ export interface MonitorOptions {
    * Until then, messages that can be decoded without a schema may lack theirs.
    */
   readonly onlyMessages?: boolean | undefined;
+  /** @internal If true, `network` has old counters, except during its `setCounting(true)`. */
+  readonly skipsCounters?: boolean | undefined;
+  /**
+   * @internal The parent of the monitored plexus. If given, the monitor reads descriptions and schemas
+   * there, so that the process receives them once.
+   */
+  readonly parent?: Plexus | undefined;
 }
 
 /** What the programs report about themselves and their types. */
@@ -79,6 +87,8 @@ const optionTable: OptionTable<MonitorOptions> = {
   topics: "an array",
   onEvent: "a function",
   onlyMessages: "a boolean",
+  skipsCounters: "a boolean",
+  parent: "an object",
 };
 const sendOptionTable: OptionTable<MonitorSendOptions> = {
   key: "a string",
@@ -87,6 +97,8 @@ const sendOptionTable: OptionTable<MonitorSendOptions> = {
 };
 
 const checkIntervalMs = 250;
+/** For the tools that run unattended, and should cost little while idle. */
+const toolCheckIntervalMs = 500;
 /** Reading the drop counters takes milliseconds with thousands of topics. */
 const lossIntervalMs = 1_000;
 /** A missing message may take this long by another route. */
@@ -114,6 +126,9 @@ export class Monitor implements AsyncDisposable {
   readonly #closeCalled = makeLatch();
   readonly #plexus: Plexus;
   readonly #internals: PlexusInternals;
+  /** The plexus that subscribes to the descriptions. */
+  readonly #observer: Plexus;
+  readonly #skipsCounters: boolean;
   readonly #queue: EventQueue;
   readonly #topics: TopicTable;
   readonly #schemas: MessageSchemas;
@@ -150,6 +165,8 @@ export class Monitor implements AsyncDisposable {
     this.closed = this.#closeCalled.opened.then(() => this.#closing);
     this.#plexus = plexus;
     this.#internals = plexus.internals;
+    this.#observer = options.parent ?? plexus;
+    this.#skipsCounters = options.skipsCounters === true;
     const { host } = this.#internals;
     host.checkOpen();
     const failed = (what: string, cause: unknown): void =>
@@ -168,7 +185,7 @@ export class Monitor implements AsyncDisposable {
     this.#topics = topics;
     const schemas = new MessageSchemas({
       id: this.id,
-      control: this.#internals.control,
+      control: this.#observer.internals.control,
       queue,
       topics,
       onlyMessages,
@@ -277,8 +294,8 @@ export class Monitor implements AsyncDisposable {
 
   #openDirectory(): Directory {
     this.#checkOpen();
-    const network = new Network(this.#plexus);
-    const descriptions = this.#plexus.state(networkNeuron).source;
+    const network = new Network(this.#observer, { skipsCounters: this.#skipsCounters });
+    const descriptions = this.#observer.state(networkNeuron).source;
     const types = new Types(this.#queue, this.#schemas, descriptions);
     const programs = new Programs(this.#queue, (node) => this.#wasRunning(node));
     const directory = { network, descriptions, programs, types };
@@ -289,6 +306,9 @@ export class Monitor implements AsyncDisposable {
       this.#schemas.endWaits();
     });
     void watch.ended.then(() => {
+      // A plexus does not receive its own close notice.
+      const { host } = this.#observer.internals;
+      if (this.#observer !== this.#plexus && host.isClosing()) programs.closed(host.origin.text);
       this.#schemas.close();
       return this.close();
     });
@@ -340,7 +360,7 @@ export class Monitor implements AsyncDisposable {
     if (this.#countTransports() === this.#firstTransportCount) return first;
     // The first request may have preceded the transports. The replies to a second one arrive after
     // the descriptions that the programs have sent since.
-    const second = new Network(this.#subscriber);
+    const second = new Network(this.#subscriber, { skipsCounters: this.#skipsCounters });
     try {
       return await second.ready;
     } finally {
@@ -404,7 +424,7 @@ export class Monitor implements AsyncDisposable {
     this.#renewal = background.startTimer(this.#renewableMs - systemClock.nowMs(), () => {
       this.#renewal = undefined;
       this.#renewableMs = systemClock.nowMs() + renewalIntervalMs;
-      this.#internals.control.services?.router.renew(networkNeuron.name);
+      this.#observer.internals.control.services?.router.renew(networkNeuron.name);
     });
   }
 
@@ -436,7 +456,8 @@ export class Monitor implements AsyncDisposable {
   }
 
   #check(): void {
-    this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
+    const delayMs = this.#skipsCounters ? toolCheckIntervalMs : checkIntervalMs;
+    this.#timer = background.startTimer(alignedDelayMs(delayMs), () => this.#check());
     this.#queue.calibrate();
     this.#noticeTransports();
     this.#ownTypes.check();

@@ -52,6 +52,13 @@ export class Programs {
     }
   }
 
+  /** Reports the end of a program whose close notice will not arrive. */
+  closed(id: string): void {
+    const node = this.#online.get(id);
+    this.#online.delete(id);
+    if (node !== undefined) this.#report(id, node, "closed");
+  }
+
   #report(id: string, { name, host }: NodeDescription, status: ProgramEvent["status"]): void {
     this.#queue.push({ kind: "program", timeMs: this.#queue.nowMs(), id, name, host, status });
   }

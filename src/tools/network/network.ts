@@ -22,7 +22,7 @@ import { legacyCodeOf } from "./legacy-codes.ts";
 import { type SampleSeries, Samples } from "./samples.ts";
 
 /** A plexus on the network. */
-export interface NetworkNode extends Omit<NodeDescription, "kind" | "clockMs"> {
+export interface NetworkNode extends Omit<NodeDescription, "kind" | "clockMs" | "hasOldCounts"> {
   /** As in `impulse.id.origin`, in hexadecimal. */
   readonly id: string;
 }
@@ -143,6 +143,9 @@ export interface NetworkSnapshot {
 /** How long `ready` waits for a plexus that is still serializing its schemas. */
 const partialMsMax = 20_000;
 const partialCheckMs = 50;
+/** How long `ready` waits for a plexus to resume its counters, and how often it asks again. */
+const countersMsMax = 2_000;
+const countersRetryMs = 500;
 
 /**
  * A live view of the plexuses on a network, including this one, and of their types. Plexuses
@@ -164,6 +167,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   readonly #nodeArrivedMs = new WeakMap<Description, number>();
   readonly #samples = new Samples();
   #isClosed = false;
+  #isCounting = false;
   #ready: Promise<StateReadiness> | undefined;
   #readiness: StateReadiness | undefined;
   #nodes: readonly NetworkNode[] = [];
@@ -173,9 +177,15 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   #snapshot: NetworkSnapshot | undefined;
 
   /** @throws {ClosedError} if the plexus is closed. */
-  constructor(plexus: Plexus) {
-    this.#state = plexus.state(networkNeuron);
+  constructor(plexus: Plexus);
+  /** @internal With `skipsCounters`, counters and troubles are old until `setCounting(true)`. */
+  constructor(plexus: Plexus, options: { readonly skipsCounters: boolean });
+  constructor(plexus: Plexus, { skipsCounters = false } = {}) {
     this.#plexus = plexus;
+    plexus.internals.host.checkOpen();
+    // First, so that the first `follow` already asks for counters.
+    this.setCounting(!skipsCounters);
+    this.#state = plexus.state(networkNeuron);
     this.#state.on("change", ({ key }) => {
       if (key === keyOf.node)
         for (const { value } of this.#liveEntries(key)) this.#nodeArrivalOf(value);
@@ -209,8 +219,38 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     while (partialCount() > 0 && !this.#isClosed && systemClock.nowMs() < endsMs) {
       await new Promise<void>((resolve) => systemClock.startTimer(partialCheckMs, resolve));
     }
-    if (partialCount() === 0) return readiness;
-    return { isComplete: false, missingCount: readiness.missingCount + partialCount() };
+    const lateCount = (await this.counted()) + partialCount();
+    if (lateCount === 0) return readiness;
+    return { isComplete: false, missingCount: readiness.missingCount + lateCount };
+  }
+
+  /** @internal Starts or stops asking the plexuses for their counters. */
+  setCounting(isCounting: boolean): void {
+    if (this.#isClosed || isCounting === this.#isCounting) return;
+    this.#isCounting = isCounting;
+    const { control } = this.#plexus.internals;
+    if (control.services !== undefined) control.services.setCounterDemand(this, isCounting);
+    else void control.whenLoaded((services) => services.setCounterDemand(this, this.#isCounting));
+  }
+
+  /**
+   * @internal Waits for current counters. Another reader in the plexus may have subscribed without
+   * them.
+   * @returns The number of plexuses whose counters are still old.
+   */
+  async counted(): Promise<number> {
+    const { control, host } = this.#plexus.internals;
+    for (let waitedMs = 0; this.#isCounting && !host.isClosing(); waitedMs += partialCheckMs) {
+      const { length } = this.#liveEntries(keyOf.node).filter(
+        ({ value }) => value.kind === "node" && value.hasOldCounts === true,
+      );
+      if (length === 0 || waitedMs >= countersMsMax) return length;
+      // A datagram may have been lost.
+      if (waitedMs > 0 && waitedMs % countersRetryMs === 0)
+        control.services?.router.renew(networkNeuron.name);
+      await new Promise<void>((resolve) => systemClock.startTimer(partialCheckMs, resolve));
+    }
+    return 0;
   }
 
   /** @internal Like `ready`, but also waits until a transport has discovered its slow peers. */
@@ -260,7 +300,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     const nodes: NetworkNode[] = [];
     for (const { value, sender } of this.#liveEntries("")) {
       if (value.kind !== "node") continue;
-      const { kind: _, clockMs: _clockMs, ...node } = value;
+      const { kind: _, clockMs: _clockMs, hasOldCounts: _hasOldCounts, ...node } = value;
       nodes.push({ id: sender, ...node });
     }
     nodes.sort((one, other) => compare(one.name, other.name) || compare(one.id, other.id));
@@ -420,8 +460,9 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
 
   /** Stops observing the network. The last known state stays readable. */
   close(): void {
-    this.#isClosed = true;
     this.#state.close();
+    this.setCounting(false);
+    this.#isClosed = true;
   }
 
   [Symbol.dispose](): void {

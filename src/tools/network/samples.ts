@@ -37,7 +37,9 @@ export class Samples {
         byNode.set(node, known);
         continue;
       }
-      const samples = [...(known ?? [])];
+      // The growth since an old count did not happen within the window.
+      const isGap = value.hasOldCounts === true || known?.[0].value.hasOldCounts === true;
+      const samples = isGap ? [] : [...(known ?? [])];
       if (samples.at(-1)?.value !== value) samples.push({ atMs: nowMs, value });
       const start = samples.findLastIndex(({ atMs }) => atMs <= nowMs - windowMs);
       // "as": the slice always keeps the last sample.

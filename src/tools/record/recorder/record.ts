@@ -48,7 +48,7 @@ export async function record(plexus: Plexus, options: RecordOptions): Promise<Pl
     return opening.opened.then(() => recorder?.write(copy));
   };
   // The monitor comes first, so that a malformed topic leaves no file.
-  const monitor = new Monitor(plexus, { topics: options.topics, onEvent });
+  const monitor = new Monitor(plexus, { topics: options.topics, skipsCounters: true, onEvent });
   try {
     recorder = await openRecorder(settings, () => monitor.close());
   } catch (cause) {

@@ -37,7 +37,7 @@ export async function runConsole(
     const ganglia = await Promise.race([joinAsObserver(plexus, urls, shell.interruption), stopped]);
     if (ganglia === undefined) return exitCodes.done;
     troubles.watch(ganglia);
-    const seen = new Network(plexus);
+    const seen = new Network(plexus, { skipsCounters: true });
     let hints: readonly string[] = [];
     void hintsAt(seen, ganglia).then((found) => {
       hints = found;

@@ -25,6 +25,7 @@ export interface RunningConsole {
 
 export interface NetworkOptions {
   readonly plexus: Plexus;
+  readonly parent?: Plexus | undefined;
   readonly places: readonly string[];
   readonly urls: readonly string[];
   readonly readOnlyReason: string | undefined;

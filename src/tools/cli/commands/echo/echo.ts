@@ -91,7 +91,7 @@ export async function echo(
     // Subscribe before the transports open, so that a malformed topic opens none and no message is
     // missed.
     for (const topic of topics) checkTopic(topic, kept, plexus);
-    monitor = new Monitor(plexus, { topics, onEvent, onlyMessages: !kept });
+    monitor = new Monitor(plexus, { topics, onEvent, onlyMessages: !kept, skipsCounters: true });
     // A sender may be gone by the time that its first message has prompted a request for its schema.
     if (topics.some(mayNeedSchema)) void monitor.network;
     for (const topic of options.quiet ? [] : topics) {

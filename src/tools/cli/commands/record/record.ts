@@ -101,7 +101,11 @@ class Session {
     if (last !== undefined) process.on("SIGUSR2", save);
     try {
       // In this order, a malformed topic leaves no file, and a wrong file disturbs no network.
-      const monitor = new Monitor(this.#plexus, { topics, onEvent: (event) => this.#add(event) });
+      const monitor = new Monitor(this.#plexus, {
+        topics,
+        skipsCounters: true,
+        onEvent: (event) => this.#add(event),
+      });
       // But a wrong transport must not cost the file that --force replaces.
       const joinsFirst = await replacesFile(this.#flags);
       if (joinsFirst) await loadWriter();

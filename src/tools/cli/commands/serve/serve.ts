@@ -119,6 +119,7 @@ async function mountConsole(
     ownLog: log,
     network: {
       plexus,
+      parent: bridge,
       places: transports.map(({ name }) => name),
       urls: urls.map(withLoginHidden),
       readOnlyReason: undefined,
