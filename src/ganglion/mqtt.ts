@@ -139,6 +139,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     this.#control = new BrokeredControl(medium, {
       isOpening: () => !this.#hasAttempted || (!this.#adapters.isReady && medium.isConnected),
       isLoading: () => !this.#adapters.isReady && link.isOnFirstConnection,
+      plexusId: () => this.junction?.nodeId,
       received: heard,
       malformed,
       tooLong: (topic, cause) => this.#report({ topic, ...dropIncident("unsendable", 1, cause) }),
@@ -226,6 +227,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       if (isForDevicesOnly)
         this.#report({ kind: "peer-refused", message: versionError(this.#address).message });
     }
+    this.#control.connected();
     this.#outbox.connect(this.#sender);
     this.#broker.connectionChanged();
     this.#attemptFinished();

@@ -209,6 +209,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   #makeControl({ protectedState }: NatsOptions): BrokeredControl {
     return new BrokeredControl(controlMediumOf(this.#link, this.#subjects), {
       isOpening: () => !this.#hasAttempted,
+      plexusId: () => this.junction?.nodeId,
       // Pass the topic: permission to publish on one topic does not extend to others.
       received: (message, peer, topic) => this.junction?.heard?.(message, this, peer, topic),
       malformed: (topic, cause) => this.droppedElsewhere("malformed", topic, cause),
@@ -268,6 +269,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   // The connection.
 
   #connected(): void {
+    this.#control.connected();
     this.#outbox.connect(this);
     this.#store?.connectionChanged(true);
     this.readinessChanged();

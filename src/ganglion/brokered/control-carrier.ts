@@ -13,6 +13,7 @@ import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import {
   decodeKeptMessage,
+  encodeKeptMessage,
   isFollow,
   isFromSender,
   isQuery,
@@ -78,6 +79,7 @@ export interface ControlOwner {
   /** True until there is a connection, or the first attempt has failed. */
   isOpening(): boolean;
   isLoading?(): boolean;
+  plexusId(): string | undefined;
   received(message: Uint8Array, peer: string, topic: string): void;
   malformed(topic: string, cause: PeerError): void;
   /** A message is too long for the server. Called once for each topic. */
@@ -114,6 +116,8 @@ export class BrokeredControl implements Talk {
   readonly #refusedTopics = new Map<string, { isChecking?: boolean }>();
   readonly #released = new Map<string, ReleasedSenders>();
   readonly #reported = new Set<string>();
+  /** The topic of the plexus's descriptions; undefined if the plexus is hidden. */
+  #expected: string | undefined;
   #aheadBytes = 0;
 
   constructor(link: ControlMedium, owner: ControlOwner) {
@@ -156,6 +160,19 @@ export class BrokeredControl implements Talk {
 
   expect(topic: string): void {
     this.#setRole(topic, "sender", true);
+    if (this.#expected === topic) return;
+    this.#expected = topic;
+    this.connected();
+  }
+
+  /**
+   * Asks the observers to subscribe here, also if the plexus has not loaded its control code. They
+   * would otherwise have to renew their subscriptions at all programs.
+   */
+  connected(): void {
+    const [topic, from] = [this.#expected, this.#owner.plexusId()];
+    if (topic === undefined || from === undefined) return;
+    void this.say(topic, encodeKeptMessage({ kind: "query", topic, from, hops: 0 }), undefined);
   }
 
   /** Subscribes to the replies of a topic until `leave`. */
@@ -165,6 +182,7 @@ export class BrokeredControl implements Talk {
 
   /** Ends all subscriptions, because the plexus has detached. */
   leave(): void {
+    this.#expected = undefined;
     for (const [target, { roles }] of this.#attended) {
       for (const role of [...roles]) this.#setRole(target, role, false);
     }

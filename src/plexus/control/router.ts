@@ -192,6 +192,15 @@ export class ControlRouter implements ClosingRouter {
     return this.driverOf(topic).protocol.subscriberOf(topic);
   }
 
+  /** Renews a subscription at one sender on a broker. Returns false if that is not possible. */
+  renewAt(topic: string, sender: PlexusId): boolean {
+    let isSent = false;
+    this.driverOf(topic).act((protocol, nowMs) => {
+      isSent = protocol.renewAt(topic, sender, nowMs);
+    });
+    return isSent;
+  }
+
   /** Renews the subscription to a topic now. */
   renew(topic: string): void {
     this.driverOf(topic).act((protocol) => protocol.renew(topic));

@@ -29,7 +29,7 @@ export class Judge implements SchemaJudge {
       );
     };
     const find = (): Promise<void> | undefined => {
-      const wait = table.find(topic, id, compare);
+      const wait = table.find(topic, id, compare, sender);
       const schema = table.get(id);
       if (schema !== undefined && comparing === undefined) compare(schema);
       return wait;

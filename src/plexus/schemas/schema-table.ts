@@ -92,15 +92,16 @@ export class SchemaTable implements ControlHandler {
   /**
    * Looks for a schema, unless the table has it. Call it for each message whose schema is missing.
    * @param found Called if the schema is missing now, and arrives later. Pass the same function each time.
+   * @param sender The sender of the message, if it is known.
    * @returns A promise if the caller should wait before it calls `get`. It never rejects.
    */
-  find(topic: string, id: string, found?: (schema: SchemaText) => void): Wait {
+  find(topic: string, id: string, found?: (schema: SchemaText) => void, sender?: string): Wait {
     if (this.#schemas.has(id) || this.#host.isClosing()) return undefined;
     const lack = this.#lacks.get(`${topic} ${id}`) ?? this.#noteLack(topic, id);
     if (lack === undefined) return undefined;
     if (found !== undefined) lack.listeners.add(found);
     const isDue = lack.timer === undefined && systemClock.nowMs() >= lack.nextSearchMs;
-    if (isDue && this.#searches.size < searchesMax) this.#search(lack);
+    if (isDue && this.#searches.size < searchesMax) this.#search(lack, sender);
     return lack.wait;
   }
 
@@ -157,7 +158,7 @@ export class SchemaTable implements ControlHandler {
     return lack;
   }
 
-  #search(lack: Lack): void {
+  #search(lack: Lack, sender: string | undefined): void {
     this.#searches.add(lack);
     lack.timer = background.startTimer(searchMs, () => {
       lack.nextSearchMs = systemClock.nowMs() + lack.pauseMs;
@@ -166,7 +167,9 @@ export class SchemaTable implements ControlHandler {
     });
     this.#readServers(lack);
     // Behind a broker, a new sender has missed an earlier subscription.
-    if (this.#kept.hasReplica(networkNeuron.name)) this.#router.renew(networkNeuron.name);
+    const { name: topic } = networkNeuron;
+    if (this.#kept.hasReplica(topic) && !(sender && this.#router.renewAt(topic, sender)))
+      this.#router.renew(topic);
     if (this.#descriptions === undefined) {
       this.#descriptions = this.#kept.sourceOf(networkNeuron);
       this.#descriptions.watch((key) => this.#readDescriptions(key));

@@ -216,6 +216,11 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     for (const topic of this.#topics.values()) topic.resumed(nowMs);
   }
 
+  /** See `TopicProtocol.renewAt`. */
+  renewAt(topic: string, sender: PlexusId, nowMs: number): boolean {
+    return this.#topics.get(topic)?.renewAt(sender, nowMs) ?? false;
+  }
+
   /** See `TopicProtocol.renew`. */
   renew(topic: string): void {
     this.#topics.get(topic)?.renew();

@@ -36,6 +36,8 @@ export class Peer {
   takesBatches = false;
   /** When the peer last requested a resync. */
   resyncedMs: number = Number.NEGATIVE_INFINITY;
+  /** When this plexus last sent its `follow` to the peer alone. */
+  renewedMs: number = Number.NEGATIVE_INFINITY;
   /** How many snapshots were started for the peer. Only the latest is completed. */
   snapshotCount = 0;
   /** The most plexuses that have forwarded a part of the peer's snapshot, or a later change. */

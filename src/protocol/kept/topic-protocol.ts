@@ -30,6 +30,9 @@ import type { SubscriberView } from "./subscriber-view.ts";
 import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
 
+/** The least time between two renewals at one sender, which may start with a thousand topics. */
+const renewalPauseMs = 20;
+
 /** What a `TopicProtocol` needs from its plexus. */
 export interface TopicProtocolOwner extends HeartbeatsOwner {
   /** True for a topic of plexo itself; see `KeptProtocolOptions.isInternal`. */
@@ -222,6 +225,20 @@ export class TopicProtocol<T> {
     if (this.#subscriber !== undefined) this.#sendFollow();
   }
 
+  /**
+   * Repeats the subscription to one sender on a broker, so that the others do not receive it.
+   * @returns False if no such route to the sender is known.
+   */
+  renewAt(id: PlexusId, nowMs: number): boolean {
+    const remote = this.#peerTable.get(id);
+    if (remote?.routeToSender.channel.isDirected !== true) return false;
+    if (nowMs < remote.renewedMs + renewalPauseMs) return true;
+    remote.renewedMs = nowMs;
+    const { channel, peer } = remote.routeToSender;
+    this.#announceSubscribers(channel, [peer], this.#replies.unacknowledged, nowMs);
+    return true;
+  }
+
   /** See `KeptProtocol.resumed`. */
   resumed(nowMs: number): void {
     this.renew();
@@ -367,6 +384,8 @@ export class TopicProtocol<T> {
       return true;
     }
     if (message.kind === "query") {
+      // For `renewAt`.
+      if (this.#subscriber !== undefined) this.#peerTable.getOrAdd(message.from, route, nowMs);
       this.#announceSubscribers(route.channel, [route.peer], this.#replies.unacknowledged, nowMs);
       return false;
     }

@@ -98,10 +98,10 @@ export class MessageSchemas {
     if (schemaId === undefined)
       return this.#awaitDescription({ topic, sender }, topics.obtain(topic));
     if (control.services !== undefined)
-      return control.services.schemas.find(topic, schemaId, found);
+      return control.services.schemas.find(topic, schemaId, found, sender);
     // The plexus reports a failure to load.
     return control.load().then(
-      ({ schemas }) => schemas.find(topic, schemaId, found),
+      ({ schemas }) => schemas.find(topic, schemaId, found, sender),
       () => {},
     );
   }

@@ -417,10 +417,14 @@ export class Monitor implements AsyncDisposable {
     return this.#queue.wait;
   }
 
-  /** Behind a broker, a new sender would learn of this monitor only from its next renewal. */
+  /**
+   * Behind a broker, a new sender that has sent no query, as with plexo 0.4, would learn of this
+   * monitor only from its next renewal.
+   */
   #requestDescription(sender: string): void {
     if (sender === this.id || this.#directory?.programs.hasAll([sender]) !== false) return;
-    if (this.#renewal !== undefined) return;
+    const router = this.#observer.internals.control.services?.router;
+    if (router?.renewAt(networkNeuron.name, sender) || this.#renewal !== undefined) return;
     this.#renewal = background.startTimer(this.#renewableMs - systemClock.nowMs(), () => {
       this.#renewal = undefined;
       this.#renewableMs = systemClock.nowMs() + renewalIntervalMs;
