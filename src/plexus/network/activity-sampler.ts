@@ -6,6 +6,7 @@
 
 import type { Receptor } from "../../core/receptor.ts";
 import type { RequestStats } from "../../core/stats.ts";
+import { alignedDelayMs } from "../../io/aligned-delay.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 
@@ -120,7 +121,10 @@ export class ActivitySampler {
       const activity = reference.deref();
       if (activity === undefined) return;
       const typeCount = activity.sample(systemClock.nowMs());
-      ActivitySampler.#schedule(reference, Math.max(sampleMsMin, typeCount / typesPerMs));
+      ActivitySampler.#schedule(
+        reference,
+        Math.max(alignedDelayMs(sampleMsMin), typeCount / typesPerMs),
+      );
       activity.#source.sampled();
     });
     // "as": the caller holds a strong reference.

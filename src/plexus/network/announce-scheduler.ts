@@ -14,7 +14,7 @@ const updateIntervalMs = 100;
 /** For other observers, updates slow down after this time without a change. */
 const settlingMs = 2_000;
 /** A monitor waits a second for the description of a new type, so this must be shorter. */
-const settledIntervalMs = 750;
+const settledIntervalMs = 500;
 /** With more types, updates are less frequent. */
 const typesPerMs = 100;
 

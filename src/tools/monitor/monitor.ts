@@ -101,6 +101,7 @@ const checkIntervalMs = 250;
 const toolCheckIntervalMs = 500;
 /** Reading the drop counters takes milliseconds with thousands of topics. */
 const lossIntervalMs = 1_000;
+const toolLossIntervalMs = 1_750;
 /** A missing message may take this long by another route. */
 const reorderMs = 2_000;
 /** Programs on a new transport have described themselves within this time. */
@@ -470,7 +471,7 @@ export class Monitor implements AsyncDisposable {
     // While a transport is paused, what explains a gap may be waiting unread.
     const isPaused = this.#internals.host.ganglia().some(({ control }) => control?.isHeld);
     if (nowMs < this.#lossCheckMs) return;
-    this.#lossCheckMs = nowMs + lossIntervalMs;
+    this.#lossCheckMs = nowMs + (this.#skipsCounters ? toolLossIntervalMs : lossIntervalMs);
     this.#losses.check(nowMs - (isPaused ? 10 : 1) * reorderMs);
   }
 
