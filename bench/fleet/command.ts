@@ -5,6 +5,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { endWithUs } from "../../test/support/end-with-us.ts";
+import type { Fleet } from "../../test/support/fleet.ts";
 import { freePort } from "../../test/support/free-port.ts";
 
 const command = fileURLToPath(new URL("../../../dist/cli/main.js", import.meta.url));
@@ -20,20 +21,21 @@ export async function runPlexo(...args: string[]): Promise<string> {
 }
 
 /** Resolves when `plexo serve` has printed its address. */
-export async function startServe(url: string): Promise<AsyncDisposable> {
-  const args = [command, "serve", url, "--port", `${await freePort()}`];
+export async function startServe(fleet: Fleet): Promise<void> {
+  const args = [command, "serve", fleet.url, "--port", `${await freePort()}`];
   const child = spawn(process.execPath, args, { stdio: ["ignore", "pipe", "ignore"] });
   endWithUs(child);
   const ended = once(child, "exit");
   for await (const line of createInterface({ input: child.stdout })) {
     if (!line.includes("http")) continue;
     child.stdout.resume();
-    return {
-      async [Symbol.asyncDispose]() {
+    fleet.add({
+      async close() {
         child.kill("SIGKILL");
         await ended;
       },
-    };
+    });
+    return;
   }
   throw new Error("plexo serve has ended before it printed its address");
 }

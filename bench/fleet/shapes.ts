@@ -1,7 +1,7 @@
 /** The networks of the fleet benchmark. Each function builds one, and counts the server's deliveries. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, type NatsConnection } from "@nats-io/transport-node";
-import type { State } from "../../src/index.ts";
+import type { State } from "plexo";
 import { Door, Fleet, freshCountOf, jobOf, Temperature } from "../../test/support/fleet.ts";
 import type { NatsServer, Traffic } from "../../test/support/nats-server.ts";
 import { runPlexo, startServe } from "./command.ts";
@@ -38,16 +38,16 @@ export const shapes: readonly { name: string; plexo: Measure; rival?: Measure }[
   {
     name: "publishers beside `plexo serve`: idle, per second",
     async plexo(server, size) {
-      await using _fleet = await publishers(server, size);
-      await using _serve = await startServe(urlOf(server));
+      await using fleet = await publishers(server, size);
+      await startServe(fleet);
       return await idle(server);
     },
   },
   {
     name: "the first `plexo nodes`",
     async plexo(server, size) {
-      await using _fleet = await publishers(server, size);
-      return await server.trafficOf(() => runPlexo("nodes", "--via", urlOf(server)));
+      await using fleet = await publishers(server, size);
+      return await server.trafficOf(() => runPlexo("nodes", "--via", fleet.url));
     },
   },
   {

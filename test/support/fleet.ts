@@ -1,6 +1,7 @@
 /** Fleet: many programs in this process, each with its own connection to a broker. */
-import { jsonCodec } from "../../src/codec/json.ts";
-import { Namespace, Neuron, openGanglion, Plexus, Question, type State } from "../../src/index.ts";
+
+import { Namespace, Neuron, openGanglion, Plexus, Question, type State } from "plexo";
+import { jsonCodec } from "plexo/json";
 
 const namespace = new Namespace("dev.fleet");
 
@@ -33,21 +34,26 @@ interface Login {
 }
 
 export class Fleet implements AsyncDisposable {
-  readonly #url: string;
+  readonly url: string;
   readonly #login: Login | undefined;
-  readonly #programs: Plexus[] = [];
+  readonly #programs: { close(): Promise<void> }[] = [];
 
   constructor(url: string, login?: Login) {
-    this.#url = url;
+    this.url = url;
     this.#login = login;
   }
 
   async start(): Promise<Plexus> {
-    const plexus = new Plexus({ ganglia: [await openGanglion(this.#url, this.#login)] });
+    const plexus = new Plexus({ ganglia: [await openGanglion(this.url, this.#login)] });
     // A restart of the server causes incidents in every program.
     plexus.on("incident", () => {});
     this.#programs.push(plexus);
     return plexus;
+  }
+
+  /** Ends a further program together with the fleet. */
+  add(program: { close(): Promise<void> }): void {
+    this.#programs.push(program);
   }
 
   /** Starts programs one after the other. */
@@ -72,6 +78,6 @@ export class Fleet implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all(this.#programs.map((plexus) => plexus.close()));
+    await Promise.all(this.#programs.map((program) => program.close()));
   }
 }

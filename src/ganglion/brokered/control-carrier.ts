@@ -105,6 +105,7 @@ export class BrokeredControl implements Talk {
   readonly store: ServerStore | undefined;
   readonly realm?: string;
   calls: CallCarrier | undefined;
+  watchPeers: Talk["watchPeers"];
   readonly #frames = new BroadcastFrames(new Origin().text);
   readonly #headByteCount = this.#frames.frame(new Uint8Array(0), undefined).length;
   readonly #link: ControlMedium;
@@ -191,7 +192,7 @@ export class BrokeredControl implements Talk {
   #setRole(target: TopicPattern, role: Role, wanted: boolean): void {
     const known = this.#attended.get(target);
     if (wanted === (known?.roles.has(role) === true)) return;
-    const attended = known ?? { roles: new Set(), subscriptions: new Map() };
+    const attended: Attended = known ?? { roles: new Set(), subscriptions: new Map() };
     const { roles, subscriptions } = attended;
     if (wanted) roles.add(role);
     else roles.delete(role);

@@ -149,7 +149,9 @@ describe("without the option, on NATS", () => {
     await plexus.transmit(SetPoint, { tank: "A", celsius: 12 });
     await until("both are reported", () => incidents.length === 2);
     const subjects = `to $plexo.${SetPoint.name} and $plexo.${SetPoint.name}.*`;
-    expect(incidents.map(({ message }) => message).sort()).toEqual(
+    expect(
+      incidents.map(({ message }) => message).sort((one, other) => one.localeCompare(other)),
+    ).toEqual(
       ["publish", "subscribe"].map((action) => expect.stringContaining(`${action} ${subjects}`)),
     );
   });
