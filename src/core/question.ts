@@ -155,14 +155,6 @@ export interface AskOptions<Asked = unknown, Answered = unknown> {
     | undefined;
 }
 
-export const askOptionTable: OptionTable<AskOptions> = {
-  timeoutMs: "a number",
-  signal: "an AbortSignal",
-  match: "a function",
-  onSchemaId: "a function",
-  subject: "a string",
-};
-
 /** @throws {UsageError} unless a NATS client can publish to the subject. */
 export function checkSubject(subject: string): void {
   const isValid = (part: string): boolean => /^[^\s\p{Cc}]+$/u.test(part) && !/^[*>]$/.test(part);

@@ -11,17 +11,22 @@ import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import { type ReactOptions, reactOptionTable } from "../core/reactant.ts";
 import { checkFunction, wrongArgument } from "../util/checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { checkOptions, type OptionTable, withUnlisted } from "../util/checks/options.ts";
 import { checkMilliseconds } from "../util/checks/ranges.ts";
 import { UsageError } from "../util/errors.ts";
 
-const transmitOptionTable: OptionTable<TransmitOptions> = {
-  signal: "an AbortSignal",
-  timeoutMs: "a number",
-  confirm: "a boolean",
-  idempotencyKey: "a string",
-  schema: "an object",
-};
+const transmitOptionTable: OptionTable<TransmitOptions> = withUnlisted<
+  OptionTable<TransmitOptions>
+>(
+  {
+    signal: "an AbortSignal",
+    timeoutMs: "a number",
+    confirm: "a boolean",
+    idempotencyKey: "a string",
+    schema: "an object",
+  },
+  "schema",
+);
 
 const keyLengthMax = 256;
 

@@ -16,6 +16,7 @@ import {
   senderNameLengthMax,
 } from "../../protocol/kept/control-codec.ts";
 import type {
+  Follow,
   HeartbeatBatch,
   KeptMessage,
   KeptValue,
@@ -43,7 +44,7 @@ import type { PlexusHost } from "../host.ts";
 import { AbsentClientsChannel, ClientChannel, ControlChannel } from "./channel.ts";
 import type { ClosingRouter } from "./close-notice.ts";
 import { NeighbourChannels } from "./neighbour-channels.ts";
-import { isReserved, reservedTopicOf } from "./reserved-topics.ts";
+import { isReserved, networkTopic, reservedTopicOf } from "./reserved-topics.ts";
 import { onlyPermitted } from "./snapshot-filter.ts";
 
 /** The events that a feature can register for. Each handler gets the events of all topics. */
@@ -51,8 +52,9 @@ export interface ControlHandler {
   /**
    * This plexus or another one has subscribed to a topic. The reply has not been built yet.
    * @param isNew False for the renewal of a subscription.
+   * @param follow Undefined for a subscription of this plexus.
    */
-  subscriptionReceived?(topic: string, isNew: boolean): void;
+  subscriptionReceived?(topic: string, isNew: boolean, follow?: Follow): void;
   /** A control message has arrived. The protocol has not processed it yet. */
   messageReceived?(message: KeptMessage): void;
   /** Returns a promise if a part of a snapshot for this plexus cannot be read yet. */
@@ -94,6 +96,8 @@ export class ControlRouter implements ClosingRouter {
   /** The topics for which this plexus serves snapshots. */
   readonly #served = new Set<string>();
   readonly #subscribed = new Set<string>();
+  /** The readers of descriptions in this plexus that want counters. */
+  readonly counterReaders: Set<object> = new Set();
 
   constructor(host: PlexusHost) {
     this.#host = host;
@@ -103,6 +107,7 @@ export class ControlRouter implements ClosingRouter {
       id: this.#id,
       name: host.senderName?.slice(0, senderNameLengthMax),
       isInternal: isReserved,
+      skipsCounters: (topic: string) => topic === networkTopic && this.counterReaders.size === 0,
     };
     this.#perGanglion = new ControlDriver(options, this.#clock, perform);
     this.#perConnection = new ControlDriver(options, this.#clock, perform);
@@ -141,14 +146,14 @@ export class ControlRouter implements ClosingRouter {
     this.driverOf(topic).act((protocol, nowMs) => protocol.announce(topic, change, nowMs));
   }
 
-  /** Asks the subscribers of a topic on brokers to announce themselves. Other senders do not hear it. */
-  query(topic: string): void {
-    this.driverOf(topic).act((protocol) => protocol.query(topic));
-  }
-
   /** Whether any plexus subscribes to a topic, including this one. */
   hasSubscribers(topic: string): boolean {
     return this.driverOf(topic).protocol.hasSubscribers(topic, this.#clock.nowMs());
+  }
+
+  /** Whether another plexus wants the counters in descriptions. */
+  hasCounterSubscribers(): boolean {
+    return this.#perConnection.protocol.hasCounterSubscribers(networkTopic, this.#clock.nowMs());
   }
 
   hasSubscriber(topic: string, id: PlexusId): boolean {
@@ -182,6 +187,15 @@ export class ControlRouter implements ClosingRouter {
     return this.driverOf(topic).protocol.subscriberOf(topic);
   }
 
+  /** Renews a subscription at one sender on a broker. Returns false if that is not possible. */
+  renewAt(topic: string, sender: PlexusId): boolean {
+    let isSent = false;
+    this.driverOf(topic).act((protocol, nowMs) => {
+      isSent = protocol.renewAt(topic, sender, nowMs);
+    });
+    return isSent;
+  }
+
   /** Renews the subscription to a topic now. */
   renew(topic: string): void {
     this.driverOf(topic).act((protocol) => protocol.renew(topic));
@@ -192,8 +206,8 @@ export class ControlRouter implements ClosingRouter {
    * are present or known to be joining.
    * @param from The channel on which it arrived; undefined for a subscription of this plexus.
    */
-  #handleSubscription(topic: string, isNew: boolean, from: ControlChannel | undefined): void {
-    for (const handler of this.#handlers) handler.subscriptionReceived?.(topic, isNew);
+  #handleSubscription(topic: string, isNew: boolean, from?: ControlChannel, follow?: Follow): void {
+    for (const handler of this.#handlers) handler.subscriptionReceived?.(topic, isNew, follow);
     if (!isNew || !reservedTopicOf(topic)?.invitesPeers) return;
     for (const channel of this.#channels) if (channel !== from) channel.control.call?.();
   }
@@ -365,7 +379,8 @@ export class ControlRouter implements ClosingRouter {
       this.#decline(message, { channel, peer });
       return;
     }
-    if (message.kind === "follow") this.#handleSubscription(message.topic, message.isNew, channel);
+    if (message.kind === "follow")
+      this.#handleSubscription(message.topic, message.isNew, channel, message);
     for (const handler of this.#handlers) handler.messageReceived?.(message);
     const driver = this.driverOf(message.topic);
     const line =

@@ -10,7 +10,6 @@ import {
   type AnswerOptions,
   type AskOptions,
   answerOptionTable,
-  askOptionTable,
   checkQuestion,
   checkSubject,
   type Question,
@@ -19,7 +18,7 @@ import {
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
 import { checkFunction } from "../../util/checks/arguments.ts";
-import { checkOptions } from "../../util/checks/options.ts";
+import { checkOptions, type OptionTable, withUnlisted } from "../../util/checks/options.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
 import { unlessAborted } from "../../util/waiting/abort.ts";
@@ -30,6 +29,17 @@ import { importRequests, prefetch } from "../on-demand/node.ts";
 import { addPendingOffer } from "./pending-offers.ts";
 import type { RequestService } from "./request-service.ts";
 import type { EndpointHandle } from "./responder.ts";
+
+const askOptionTable: OptionTable<AskOptions> = withUnlisted<OptionTable<AskOptions>>(
+  {
+    timeoutMs: "a number",
+    signal: "an AbortSignal",
+    match: "a function",
+    onSchemaId: "a function",
+    subject: "a string",
+  },
+  "onSchemaId",
+);
 
 const concurrencyDefault = 100;
 const waitingMaxDefault = 1_000;

@@ -41,7 +41,13 @@ const kinds = {
   query: 9,
 } as const;
 
-const followFlags = { isNew: 1, isRoutine: 2, takesBatches: 4, keys: 8 } as const;
+const followFlags = {
+  isNew: 1,
+  isRoutine: 2,
+  takesBatches: 4,
+  keys: 8,
+  skipsCounters: 16,
+} as const;
 export const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
 const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8 } as const;
@@ -93,7 +99,8 @@ export function encodeKeptMessage(message: KeptMessage): Uint8Array {
         (message.isNew ? followFlags.isNew : 0) |
           (message.isRoutine ? followFlags.isRoutine : 0) |
           (message.takesBatches ? followFlags.takesBatches : 0) |
-          (message.keys ? followFlags.keys : 0),
+          (message.keys ? followFlags.keys : 0) |
+          (message.skipsCounters ? followFlags.skipsCounters : 0),
       );
       writer.varint(message.leaseMs);
       if (message.keys) writeNames(writer, message.keys);
@@ -164,6 +171,7 @@ export function decodeKeptMessage(bytes: Uint8Array): KeptMessage | undefined {
       const hints = {
         ...((flags & followFlags.isRoutine) !== 0 && { isRoutine: true }),
         ...((flags & followFlags.takesBatches) !== 0 && { takesBatches: true }),
+        ...((flags & followFlags.skipsCounters) !== 0 && { skipsCounters: true }),
       };
       const leaseMs = reader.varint();
       const keys = (flags & followFlags.keys) === 0 ? undefined : limitKeys(readNames(reader));

@@ -55,6 +55,8 @@ export interface Follow extends Flooded {
   readonly takesBatches?: boolean | undefined;
   /** Only senders that keep one of these keys need to reply. Undefined for all keys. */
   readonly keys?: readonly string[] | undefined;
+  /** True if a subscriber to descriptions needs no counters. Bridges up to plexo 0.4 drop it. */
+  readonly skipsCounters?: boolean | undefined;
 }
 
 /** A heartbeat, with the number of the sender's last change. It goes only to subscribers. */

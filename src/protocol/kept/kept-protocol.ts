@@ -76,6 +76,8 @@ export interface KeptProtocolOptions {
    * reconnect, so that open requests survive it.
    */
   readonly isInternal?: (topic: string) => boolean;
+  /** See `Follow.skipsCounters`. */
+  readonly skipsCounters?: (topic: string) => boolean;
   /** Whole milliseconds since 1970. Without it, subscribers cannot tell that heartbeats are late. */
   readonly wallClockMs?: () => number;
 }
@@ -103,7 +105,8 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   #number = 0;
   #wakeAtMs: number = Number.POSITIVE_INFINITY;
 
-  constructor({ id, channels, name, isInternal = () => false, wallClockMs }: KeptProtocolOptions) {
+  constructor(options: KeptProtocolOptions) {
+    const { id, channels, name, isInternal = () => false, wallClockMs } = options;
     this.#channels = channels;
     const beatMs = (): number => this.#beatMs();
     this.#owner = {
@@ -115,6 +118,7 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
         return beatMs();
       },
       isInternal,
+      skipsCounters: options.skipsCounters ?? (() => false),
       nameFor: (topic) => (isInternal(topic) ? undefined : name),
       // An overloaded responder must not count as gone.
       sentAtMsFor: (topic) => (isInternal(topic) ? undefined : wallClockMs?.()),
@@ -213,18 +217,14 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
     for (const topic of this.#topics.values()) topic.resumed(nowMs);
   }
 
+  /** See `TopicProtocol.renewAt`. */
+  renewAt(topic: string, sender: PlexusId, nowMs: number): boolean {
+    return this.#topics.get(topic)?.renewAt(sender, nowMs) ?? false;
+  }
+
   /** See `TopicProtocol.renew`. */
   renew(topic: string): void {
     this.#topics.get(topic)?.renew();
-  }
-
-  /** Asks the subscribers of a topic on all brokers to announce themselves. */
-  query(topic: string): void {
-    const message = { kind: "query", topic, from: this.#owner.id, hops: 0 } as const;
-    for (const channel of this.#channels()) {
-      if (channel.isDirected && channel.carries(topic))
-        this.#owner.send({ channel, peer: undefined }, message);
-    }
   }
 
   /**
@@ -248,6 +248,11 @@ export class KeptProtocol<T> implements Machine<ReceivedMessage, KeptOutput> {
   /** Whether a topic has a subscriber, local or remote. */
   hasSubscribers(topic: string, nowMs: number): boolean {
     return this.#topics.get(topic)?.hasSubscribers(nowMs) ?? false;
+  }
+
+  /** Whether a remote subscriber to a topic wants counters. */
+  hasCounterSubscribers(topic: string, nowMs: number): boolean {
+    return this.#topics.get(topic)?.hasCounterSubscribers(nowMs) ?? false;
   }
 
   subscribe(topic: string, view: SubscriberView<T>, nowMs: number): void {

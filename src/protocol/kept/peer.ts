@@ -28,6 +28,8 @@ export class Peer {
   /** True from the peer's heartbeat or snapshot, until its route is reported as lost. */
   isReachableSender = false;
   subscribedUntilMs: number = Number.NEGATIVE_INFINITY;
+  /** As in the peer's last `follow`. */
+  skipsCounters = false;
   lastSeenMs: number;
   /** True once the peer has unsubscribed. Late messages do not subscribe it again. */
   hasLeft = false;
@@ -35,6 +37,8 @@ export class Peer {
   takesBatches = false;
   /** When the peer last requested a resync. */
   resyncedMs: number = Number.NEGATIVE_INFINITY;
+  /** When this plexus last sent its `follow` to the peer alone. */
+  renewedMs: number = Number.NEGATIVE_INFINITY;
   /** How many snapshots were started for the peer. Only the latest is completed. */
   snapshotCount = 0;
   /** The most plexuses that have forwarded a part of the peer's snapshot, or a later change. */
@@ -135,6 +139,7 @@ export class Peer {
     if (message.kind === "follow") {
       this.#follow = record;
       this.hasLeft = message.leaseMs === 0;
+      this.skipsCounters = message.skipsCounters === true;
     } else this.#beat = record;
     return isUnseen ? "news" : "again";
   }

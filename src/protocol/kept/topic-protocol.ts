@@ -31,10 +31,15 @@ import type { CacheChange, TopicCache } from "./topic-cache.ts";
 import { TopicSubscriber, type TopicSubscriberOwner } from "./topic-subscriber.ts";
 import { isAnonymous } from "./wanted-keys.ts";
 
+/** The least time between two renewals at one sender, which may start with a thousand topics. */
+const renewalPauseMs = 20;
+
 /** What a `TopicProtocol` needs from its plexus. */
 export interface TopicProtocolOwner extends HeartbeatsOwner {
   /** True for a topic of plexo itself; see `KeptProtocolOptions.isInternal`. */
   isInternal(topic: string): boolean;
+  /** See `Follow.skipsCounters`. */
+  skipsCounters(topic: string): boolean;
   /** A kept value has arrived, and must be decoded and passed to `TopicSubscriber.put`. */
   valueReceived(topic: string, sender: PlexusId, value: ReceivedValue): void;
   /** A `Unicast` for this plexus has arrived. */
@@ -163,6 +168,13 @@ export class TopicProtocol<T> {
     return this.#subscriber !== undefined || this.#peerTable.hasSubscribers(nowMs);
   }
 
+  /** Whether a remote subscriber wants counters. */
+  hasCounterSubscribers(nowMs: number): boolean {
+    for (const remote of this.#peerTable.values())
+      if (!remote.skipsCounters && remote.isSubscribed(nowMs)) return true;
+    return false;
+  }
+
   /** Whether the given plexus subscribes. */
   hasSubscriber(id: PlexusId, nowMs: number): boolean {
     return this.#peerTable.get(id)?.isSubscribed(nowMs) === true;
@@ -238,6 +250,20 @@ export class TopicProtocol<T> {
   /** Renews the lease early, so that a bridge that has just started learns of this subscriber. */
   renew(): void {
     if (this.#subscriber !== undefined) this.#sendFollow();
+  }
+
+  /**
+   * Repeats the subscription to one sender on a broker, so that the others do not receive it.
+   * @returns False if no such route to the sender is known.
+   */
+  renewAt(id: PlexusId, nowMs: number): boolean {
+    const remote = this.#peerTable.get(id);
+    if (remote?.routeToSender.channel.isDirected !== true) return false;
+    if (nowMs < remote.renewedMs + renewalPauseMs) return true;
+    remote.renewedMs = nowMs;
+    const { channel, peer } = remote.routeToSender;
+    this.#announceSubscribers(channel, [peer], this.#replies.unacknowledged, nowMs);
+    return true;
   }
 
   /** See `KeptProtocol.resumed`. */
@@ -326,22 +352,25 @@ export class TopicProtocol<T> {
       const hops = remote.follow.hops + 1;
       if (hops > keptHopsMax) continue;
       const isNew = unacknowledged.has(from);
-      send({
-        kind: "follow",
-        topic,
-        from,
-        hops,
-        number,
-        leaseMs: leftMs,
-        isNew,
+      const wishes = {
         keys: remote.wanted.list,
-      });
+        ...(remote.skipsCounters && { skipsCounters: true }),
+      };
+      send({ kind: "follow", topic, from, hops, number, leaseMs: leftMs, isNew, ...wishes });
     }
     if (this.#subscriber === undefined) return;
     const { isNew } = this.#subscriber;
     // Reuse the number, or neighbours would reroute through the new peer.
     const number = this.#followNumber;
-    send({ kind: "follow", ...this.#header(), number, leaseMs, isNew, keys: this.#keys });
+    send({
+      kind: "follow",
+      ...this.#header(),
+      number,
+      leaseMs,
+      isNew,
+      keys: this.#keys,
+      ...this.#skips,
+    });
   }
 
   /**
@@ -416,6 +445,8 @@ export class TopicProtocol<T> {
       return true;
     }
     if (message.kind === "query") {
+      // For `renewAt`.
+      if (this.#subscriber !== undefined) this.#peerTable.getOrAdd(message.from, route, nowMs);
       this.#announceSubscribers(route.channel, [route.peer], this.#replies.unacknowledged, nowMs);
       return false;
     }
@@ -646,12 +677,24 @@ export class TopicProtocol<T> {
     const head = this.#floodedHeader();
     this.#followNumber = head.number;
     const hint = isRoutine && !isNew && { isRoutine };
-    this.#broadcast({ kind: "follow", ...head, leaseMs, isNew, keys: this.#keys, ...hint });
+    this.#broadcast({
+      kind: "follow",
+      ...head,
+      leaseMs,
+      isNew,
+      keys: this.#keys,
+      ...hint,
+      ...this.#skips,
+    });
   }
 
   #followFor(channel: Channel, follow: Follow): Follow {
     const takesBatches = this.#readable.has(channel);
     return takesBatches === (follow.takesBatches === true) ? follow : { ...follow, takesBatches };
+  }
+
+  get #skips(): Pick<Follow, "skipsCounters"> {
+    return this.#owner.skipsCounters(this.topic) ? { skipsCounters: true } : {};
   }
 
   #requestResync(to: PlexusId, since: number): void {

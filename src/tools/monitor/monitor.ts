@@ -9,6 +9,7 @@ import { identityOf } from "../../core/schema-identity.ts";
 import type { StateReadiness, StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { checkPattern, isPattern, isTopic, type TopicPattern } from "../../core/topic.ts";
+import { alignedDelayMs } from "../../io/aligned-delay.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { PlexusInternals } from "../../plexus/internals.ts";
 import {
@@ -20,7 +21,7 @@ import {
 import { Plexus } from "../../plexus/plexus.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { checkFunction, wrongArgument } from "../../util/checks/arguments.ts";
-import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
+import { checkOptions, type OptionTable, withUnlisted } from "../../util/checks/options.ts";
 import { ClosedError, UsageError } from "../../util/errors.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -52,6 +53,13 @@ export interface MonitorOptions {
    * Until then, messages that can be decoded without a schema may lack theirs.
    */
   readonly onlyMessages?: boolean | undefined;
+  /** @internal If true, `network` has old counters, except during its `setCounting(true)`. */
+  readonly skipsCounters?: boolean | undefined;
+  /**
+   * @internal The parent of the monitored plexus. If given, the monitor reads descriptions and schemas
+   * there, so that the process receives them once.
+   */
+  readonly parent?: Plexus | undefined;
 }
 
 /** What the programs report about themselves and their types. */
@@ -75,11 +83,17 @@ export interface MonitorSendOptions {
   readonly kept?: { readonly staleAfterMs: number | undefined } | undefined;
 }
 
-const optionTable: OptionTable<MonitorOptions> = {
-  topics: "an array",
-  onEvent: "a function",
-  onlyMessages: "a boolean",
-};
+const optionTable: OptionTable<MonitorOptions> = withUnlisted<OptionTable<MonitorOptions>>(
+  {
+    topics: "an array",
+    onEvent: "a function",
+    onlyMessages: "a boolean",
+    skipsCounters: "a boolean",
+    parent: "an object",
+  },
+  "skipsCounters",
+  "parent",
+);
 const sendOptionTable: OptionTable<MonitorSendOptions> = {
   key: "a string",
   schema: "an object",
@@ -87,8 +101,11 @@ const sendOptionTable: OptionTable<MonitorSendOptions> = {
 };
 
 const checkIntervalMs = 250;
+/** For the tools that run unattended, and should cost little while idle. */
+const toolCheckIntervalMs = 500;
 /** Reading the drop counters takes milliseconds with thousands of topics. */
 const lossIntervalMs = 1_000;
+const toolLossIntervalMs = 1_750;
 /** A missing message may take this long by another route. */
 const reorderMs = 2_000;
 /** Programs on a new transport have described themselves within this time. */
@@ -114,6 +131,9 @@ export class Monitor implements AsyncDisposable {
   readonly #closeCalled = makeLatch();
   readonly #plexus: Plexus;
   readonly #internals: PlexusInternals;
+  /** The plexus that subscribes to the descriptions. */
+  readonly #observer: Plexus;
+  readonly #skipsCounters: boolean;
   readonly #queue: EventQueue;
   readonly #topics: TopicTable;
   readonly #schemas: MessageSchemas;
@@ -150,6 +170,8 @@ export class Monitor implements AsyncDisposable {
     this.closed = this.#closeCalled.opened.then(() => this.#closing);
     this.#plexus = plexus;
     this.#internals = plexus.internals;
+    this.#observer = options.parent ?? plexus;
+    this.#skipsCounters = options.skipsCounters === true;
     const { host } = this.#internals;
     host.checkOpen();
     const failed = (what: string, cause: unknown): void =>
@@ -168,7 +190,7 @@ export class Monitor implements AsyncDisposable {
     this.#topics = topics;
     const schemas = new MessageSchemas({
       id: this.id,
-      control: this.#internals.control,
+      control: this.#observer.internals.control,
       queue,
       topics,
       onlyMessages,
@@ -277,8 +299,8 @@ export class Monitor implements AsyncDisposable {
 
   #openDirectory(): Directory {
     this.#checkOpen();
-    const network = new Network(this.#plexus);
-    const descriptions = this.#plexus.state(networkNeuron).source;
+    const network = new Network(this.#observer, { skipsCounters: this.#skipsCounters });
+    const descriptions = this.#observer.state(networkNeuron).source;
     const types = new Types(this.#queue, this.#schemas, descriptions);
     const programs = new Programs(this.#queue, (node) => this.#wasRunning(node));
     const directory = { network, descriptions, programs, types };
@@ -289,6 +311,9 @@ export class Monitor implements AsyncDisposable {
       this.#schemas.endWaits();
     });
     void watch.ended.then(() => {
+      // A plexus does not receive its own close notice.
+      const { host } = this.#observer.internals;
+      if (this.#observer !== this.#plexus && host.isClosing()) programs.closed(host.origin.text);
       this.#schemas.close();
       return this.close();
     });
@@ -340,7 +365,7 @@ export class Monitor implements AsyncDisposable {
     if (this.#countTransports() === this.#firstTransportCount) return first;
     // The first request may have preceded the transports. The replies to a second one arrive after
     // the descriptions that the programs have sent since.
-    const second = new Network(this.#subscriber);
+    const second = new Network(this.#subscriber, { skipsCounters: this.#skipsCounters });
     try {
       return await second.ready;
     } finally {
@@ -397,14 +422,18 @@ export class Monitor implements AsyncDisposable {
     return this.#queue.wait;
   }
 
-  /** Behind a broker, a new sender would learn of this monitor only from its next renewal. */
+  /**
+   * Behind a broker, a new sender that has sent no query, as with plexo 0.4, would learn of this
+   * monitor only from its next renewal.
+   */
   #requestDescription(sender: string): void {
     if (sender === this.id || this.#directory?.programs.hasAll([sender]) !== false) return;
-    if (this.#renewal !== undefined) return;
+    const router = this.#observer.internals.control.services?.router;
+    if (router?.renewAt(networkNeuron.name, sender) || this.#renewal !== undefined) return;
     this.#renewal = background.startTimer(this.#renewableMs - systemClock.nowMs(), () => {
       this.#renewal = undefined;
       this.#renewableMs = systemClock.nowMs() + renewalIntervalMs;
-      this.#internals.control.services?.router.renew(networkNeuron.name);
+      this.#observer.internals.control.services?.router.renew(networkNeuron.name);
     });
   }
 
@@ -436,7 +465,8 @@ export class Monitor implements AsyncDisposable {
   }
 
   #check(): void {
-    this.#timer = background.startTimer(checkIntervalMs, () => this.#check());
+    const delayMs = this.#skipsCounters ? toolCheckIntervalMs : checkIntervalMs;
+    this.#timer = background.startTimer(alignedDelayMs(delayMs), () => this.#check());
     this.#queue.calibrate();
     this.#noticeTransports();
     this.#ownTypes.check();
@@ -445,7 +475,7 @@ export class Monitor implements AsyncDisposable {
     // While a transport is paused, what explains a gap may be waiting unread.
     const isPaused = this.#internals.host.ganglia().some(({ control }) => control?.isHeld);
     if (nowMs < this.#lossCheckMs) return;
-    this.#lossCheckMs = nowMs + lossIntervalMs;
+    this.#lossCheckMs = nowMs + (this.#skipsCounters ? toolLossIntervalMs : lossIntervalMs);
     this.#losses.check(nowMs - (isPaused ? 10 : 1) * reorderMs);
   }
 

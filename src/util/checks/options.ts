@@ -87,6 +87,12 @@ export function checkOptions<Options>(
   checkTable(`what was given to ${what} as options`, what, given, table);
 }
 
+/** Keeps options that only plexo's own tools pass out of the error messages. A copy of the table lacks them. */
+export function withUnlisted<Given extends object>(table: Given, ...names: (keyof Given)[]): Given {
+  for (const name of names) Object.defineProperty(table, name, { enumerable: false });
+  return table;
+}
+
 /** The fast path of `checkTable`: it builds no strings. */
 function isPlainlyValid(given: unknown, table: Table): boolean {
   if (typeof given !== "object" || given?.constructor !== Object) return false;

@@ -22,8 +22,8 @@ export const keptMutations: readonly Mutation[] = [
     },
   ),
   mutation("one-beat", "a sender says that it lives as long as somebody follows", "heartbeats.js", {
-    code: "this.send(this.#peerTable.subscriberRoutes(nowMs));\n        this.schedule(nowMs);",
-    broken: "this.send(this.#peerTable.subscriberRoutes(nowMs));",
+    code: "this.send(routes);\n        this.#nextAtMs = nowMs + this.#owner.beatMs;",
+    broken: "this.send(routes);",
   }),
   mutation("never-silent", "a sender that is not heard is stale", "sender-liveness.js", {
     code: "nowMs + beatsMissedMax * intervalMs",
