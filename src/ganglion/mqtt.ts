@@ -129,7 +129,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     const requests = this.#requests;
     const refused = (synapse: MqttSynapse, cause: unknown): void => {
       this.#refusals.add(synapse.topic, cause);
-      this.#control.messageRefused(synapse.topic);
+      if (isNotAuthorized(cause)) this.#control.messageRefused(synapse.topic);
       synapse.dropped("refused", 1, cause);
     };
     this.#sender = new MqttSender({ link, traces, requests, qosOf, isAside, member, refused });
@@ -487,4 +487,10 @@ function checkDelivery(group: string | undefined, qos: number): void {
   throw new UsageError(`group ${JSON.stringify(group)} must be a name without /, + or #`, {
     details: { group },
   });
+}
+
+/** Other refusals, such as an exceeded quota, say nothing about the topic's next message. */
+function isNotAuthorized(refusal: unknown): boolean {
+  // "as": the client library's error has the reason code of the PUBACK.
+  return (refusal as { cause?: { code?: unknown } }).cause?.code === 0x87;
 }

@@ -10,7 +10,7 @@ import type { Incident } from "../../core/incident.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { Talk } from "../../core/talk.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
-import { systemClock } from "../../io/clock.ts";
+import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import {
   decodeKeptMessage,
   encodeKeptMessage,
@@ -18,6 +18,7 @@ import {
   isFromSender,
   isQuery,
 } from "../../protocol/kept/control-codec.ts";
+import { leaseMs } from "../../protocol/kept/peer-table.ts";
 import { callKinds } from "../../protocol/requests/call-kinds.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { PeerError, UsageError } from "../../util/errors.ts";
@@ -42,12 +43,14 @@ const reportedMax = 1_000;
 /** The limit of each table by topic. The oldest entry goes first. */
 const topicsMax = 16_384;
 
-type Role = "sender" | "subscriber" | "requester" | "bridge";
+/** A `former` subscriber still takes the batches of heartbeats that travel under the topic. */
+type Role = "sender" | "subscriber" | "former" | "requester" | "bridge";
 
 interface Attended {
   readonly roles: Set<Role>;
   /** By subject, the function that unsubscribes. */
   readonly subscriptions: Map<string, () => void>;
+  formerTimer?: Pick<ClockTimer, "cancel">;
 }
 
 interface ControlListener {
@@ -156,6 +159,15 @@ export class BrokeredControl implements Talk {
 
   /** @internal */
   attendAs(topic: string, role: "sender" | "subscriber", wanted: boolean): void {
+    const attended = this.#attended.get(topic);
+    if (!wanted && role === "subscriber" && attended?.roles.has(role) === true) {
+      // A sender that misses the end of the subscription continues until its lease expires.
+      this.#setRole(topic, "former", true);
+      attended.formerTimer?.cancel();
+      attended.formerTimer = background.startTimer(leaseMs, () =>
+        this.#setRole(topic, "former", false),
+      );
+    }
     this.#setRole(topic, role, wanted);
   }
 
@@ -184,7 +196,8 @@ export class BrokeredControl implements Talk {
   /** Ends all subscriptions, because the plexus has detached. */
   leave(): void {
     this.#expected = undefined;
-    for (const [target, { roles }] of this.#attended) {
+    for (const [target, { roles, formerTimer }] of this.#attended) {
+      formerTimer?.cancel();
       for (const role of [...roles]) this.#setRole(target, role, false);
     }
   }
@@ -222,12 +235,14 @@ export class BrokeredControl implements Talk {
    */
   #subjectsOf(target: TopicPattern, role: Role): string[] {
     if (role === "bridge") return [target];
-    const subjects = [target, subjectOf(target, this.name)];
-    if (role === "sender") subjects.push(subjectOf(target, toSenders));
-    if (role !== "subscriber") return subjects;
-    subjects.push(subjectOf(target, toSubscribers));
-    if (!this.#isProtected(target)) return subjects;
-    return [...subjects, protectedSubjectOf(target), protectedSubjectOf(target, this.name)];
+    const isProtected = this.#isProtected(target);
+    const inbox = subjectOf(target, this.name);
+    if (role === "sender") return [target, inbox, subjectOf(target, toSenders)];
+    const valuesInbox = isProtected ? protectedSubjectOf(target, this.name) : inbox;
+    if (role === "former") return [valuesInbox];
+    if (role === "requester") return [target, inbox, valuesInbox];
+    const broadcasts = isProtected ? [protectedSubjectOf(target)] : [];
+    return [target, inbox, valuesInbox, subjectOf(target, toSubscribers), ...broadcasts];
   }
 
   #isProtected(topic: string): boolean {
@@ -255,7 +270,7 @@ export class BrokeredControl implements Talk {
 
   #subjectFor(topic: string, message: Uint8Array, peer: string | undefined): string {
     const isProtected = this.#isProtected(topic);
-    if (isProtected && isFromSender(message)) return protectedSubjectOf(topic, peer);
+    if (isProtected && changesState(message)) return protectedSubjectOf(topic, peer);
     if (peer !== undefined) return subjectOf(topic, peer);
     if (isQuery(message)) return subjectOf(topic, toSubscribers);
     if (!isFollow(message)) return topic;
@@ -347,14 +362,15 @@ export class BrokeredControl implements Talk {
   }
 
   #accepts(topic: string, subject: string, message: Uint8Array, from: string): boolean {
-    const isOfState = isFollow(message) || isFromSender(message);
+    const isOfState = isFollow(message) || changesState(message);
     if (!isOfState) return true;
     const isOnProtected = subject.startsWith(protectedSubjectOf(topic, ""));
     if (this.#isProtected(topic)) {
-      const isRight = isFromSender(message) ? isOnProtected : subject !== topic;
+      const isRight = changesState(message) ? isOnProtected : subject !== topic;
       if (!isRight) this.#reportUnprotected(topic);
       return isRight;
     }
+    if (message[0] === callKinds.reply) return true;
     const decoded = subject === topic ? decodeKeptMessage(message) : undefined;
     if (decoded !== undefined) this.#releasedOf(topic).heard(decoded, from, systemClock.nowMs());
     if (isFromSender(message)) return true;
@@ -366,7 +382,7 @@ export class BrokeredControl implements Talk {
     if (!this.#isFirstReport(`unprotected ${topic}`)) return;
     const message =
       `a program without the option protectedState uses ${topic} on ${this.#link.names.server}, ` +
-      "so it exchanges no heartbeats or snapshots with this one; set the option there too";
+      "so it exchanges no heartbeats, snapshots or replies with this one; set the option there too";
     this.#owner.report({ kind: "peer-refused", topic, message });
   }
 
@@ -388,4 +404,9 @@ export class BrokeredControl implements Talk {
     );
     this.#owner.tooLong(topic, cause);
   }
+}
+
+/** A reply counts too, because the states of its type take its value. */
+function changesState(message: Uint8Array): boolean {
+  return isFromSender(message) || message[0] === callKinds.reply;
 }

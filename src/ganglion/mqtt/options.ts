@@ -43,8 +43,8 @@ export interface MqttOptions extends GanglionOptions, MqttConnectionOptions {
   /** The first levels of every plexo topic: `plant7` or `eu/plant7`. Routes and discovery ignore it. */
   readonly prefix?: string | undefined;
   /**
-   * Sends the heartbeats and snapshots of kept values on topics that read-only users may not publish
-   * to, and ignores them elsewhere. Set it in all programs that share kept types through this broker;
+   * Sends heartbeats, snapshots and replies on topics that read-only users may not publish
+   * to, and ignores them elsewhere. Set it in all programs that use kept types or requests on this broker;
    * plexo 0.4 and earlier cannot take part. Default: false.
    */
   readonly protectedState?: boolean | undefined;

@@ -107,8 +107,8 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
   /** Prefix of every subject, without the trailing dot: `plant7`. Default: none. */
   readonly prefix?: string | undefined;
   /**
-   * Sends the heartbeats and snapshots of kept values on subjects that read-only users may not publish
-   * to, and ignores them elsewhere. Set it in all programs that share kept types through this server;
+   * Sends heartbeats, snapshots and replies on subjects that read-only users may not publish
+   * to, and ignores them elsewhere. Set it in all programs that use kept types or requests on this server;
    * plexo 0.4 and earlier cannot take part. Default: false.
    */
   readonly protectedState?: boolean | undefined;

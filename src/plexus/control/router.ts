@@ -370,7 +370,11 @@ export class ControlRouter implements ClosingRouter {
   #handle(message: KeptMessage, channel: ControlChannel, peer: string | undefined): void {
     const isAllowed = (each: string): boolean =>
       channel.carries(each) && this.#host.plexus.capable(each);
+    // Only brokers carry these, and other transports' guards do not know them.
+    if ((message.kind === "beats" || message.kind === "query") && !channel.isDirected) return;
     if (message.kind === "beats") {
+      // Every user may publish on plexo's own topics.
+      if (isReserved(message.topic)) return;
       const entries = message.entries.filter(({ topic }) => !isReserved(topic) && isAllowed(topic));
       this.#perGanglion.receive({ message: { ...message, entries }, route: { channel, peer } });
       return;

@@ -12,6 +12,7 @@ export class HeartbeatBatches {
   /** The topics with a subscriber that takes batches. */
   readonly #topics = new Set<Heartbeats>();
   #nextAtMs: number = Number.POSITIVE_INFINITY;
+  #round = 0;
 
   constructor(owner: HeartbeatsOwner) {
     this.#owner = owner;
@@ -45,6 +46,7 @@ export class HeartbeatBatches {
       }
     }
     const number = this.#owner.nextNumber();
+    this.#round += 1;
     for (const [channel, byPeer] of batches) {
       for (const [peer, entries] of byPeer) this.#send({ channel, peer }, entries, number);
     }
@@ -52,7 +54,10 @@ export class HeartbeatBatches {
     return this.#nextAtMs;
   }
 
-  #send(route: Route, entries: readonly BatchEntry[], number: number): void {
+  #send(route: Route, all: readonly BatchEntry[], number: number): void {
+    // The topics take turns to carry the batch, because a broker may silently drop those of one.
+    const start = this.#round % all.length;
+    const entries = [...all.slice(start), ...all.slice(0, start)];
     const topic = entries[0]?.topic ?? "";
     const head = { kind: "beats", topic, from: this.#owner.id, hops: 0, number } as const;
     const sentAtMs = this.#owner.sentAtMsFor(topic);

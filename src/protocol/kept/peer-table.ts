@@ -58,24 +58,31 @@ export class PeerTable extends Map<PlexusId, Peer> {
       // Without `except`, the message is of this plexus itself.
       (except !== undefined || !remote.wanted.isUnmatched) &&
       relays(except, remote.routeToSubscriber.channel);
-    return distinctRoutes(this.values(), isWanted);
+    return distinctRoutes(this.values(), isWanted, true);
   }
 }
 
-function distinctRoutes(peers: Iterable<Peer>, isWanted: (peer: Peer) => boolean): Route[] {
+function distinctRoutes(
+  peers: Iterable<Peer>,
+  isWanted: (peer: Peer) => boolean,
+  hasSpares = false,
+): Route[] {
   const routes: Route[] = [];
   // Most channels have one route, and a server asks for a thousand of them with each heartbeat.
   const firstPeers = new Map<Channel, string | undefined>();
   const furtherPeers = new Map<Channel, Set<string | undefined>>();
-  for (const remote of peers) {
-    if (!isWanted(remote)) continue;
-    const route = remote.routeToSubscriber;
+  const add = (route: Route): void => {
     const { channel } = route;
     const peer = channel.isBroadcastOnly ? undefined : route.peer;
     if (!firstPeers.has(channel)) firstPeers.set(channel, peer);
-    else if (firstPeers.get(channel) === peer || furtherPeers.get(channel)?.has(peer)) continue;
+    else if (firstPeers.get(channel) === peer || furtherPeers.get(channel)?.has(peer)) return;
     else furtherPeers.set(channel, (furtherPeers.get(channel) ?? new Set()).add(peer));
     routes.push({ channel, peer });
+  };
+  for (const remote of peers) {
+    if (!isWanted(remote)) continue;
+    add(remote.routeToSubscriber);
+    if (hasSpares) for (const spare of remote.spareRoutes) add(spare);
   }
   return routes;
 }

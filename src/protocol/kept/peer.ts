@@ -24,7 +24,14 @@ function isConnected({ channel, peer }: Route): boolean {
   return peer === undefined || (channel.neighbours ?? channel.peers)?.has(peer) !== false;
 }
 
+const spareRoutesMax = 3;
+const noRoutes: readonly Route[] = [];
+
 export class Peer {
+  /** Further bridges to this subscriber. They get heartbeats too, because a broker does not report the end of one. */
+  spareRoutes: readonly Route[] = noRoutes;
+  /** The number of the `follow` that has come by those routes. */
+  #sparesNumber = -1;
   /** True from the peer's heartbeat or snapshot, until its route is reported as lost. */
   isReachableSender = false;
   subscribedUntilMs: number = Number.NEGATIVE_INFINITY;
@@ -144,12 +151,27 @@ export class Peer {
     return isUnseen ? "news" : "again";
   }
 
-  /** Call it after `recordFlooded`. A neighbour repeats the last `follow` once it takes batches. */
-  recordBatches({ number, takesBatches }: Follow, { channel, peer }: Route): void {
+  /**
+   * Call it after `recordFlooded`, also for a duplicate: a neighbour repeats the last `follow` once it
+   * takes batches, and a redundant bridge forwards its own copy.
+   */
+  recordNeighbour({ number, takesBatches }: Follow, route: Route): void {
     const last = this.#follow;
-    if (last?.number !== number || last.route.channel !== channel || last.route.peer !== peer)
-      return;
-    this.takesBatches = channel.isDirected === true && takesBatches === true;
+    if (last?.number !== number) return;
+    const isSame = ({ channel, peer }: Route): boolean =>
+      channel === route.channel && peer === route.peer;
+    if (this.#sparesNumber !== number) this.spareRoutes = noRoutes;
+    this.#sparesNumber = number;
+    const isOnBroker = route.channel.isDirected === true;
+    if (isSame(last.route)) this.takesBatches = isOnBroker && takesBatches === true;
+    else if (
+      isOnBroker &&
+      route.channel === last.route.channel &&
+      last.hops > 0 &&
+      !this.spareRoutes.some(isSame)
+    ) {
+      this.spareRoutes = [route, ...this.spareRoutes].slice(0, spareRoutesMax);
+    }
   }
 
   /**

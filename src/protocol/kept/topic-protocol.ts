@@ -502,7 +502,7 @@ export class TopicProtocol<T> {
 
   /** @returns True if the subscriber's heartbeats go in batches. */
   #noteBatches(follow: Follow, remote: Peer, route: Route, nowMs: number): boolean {
-    remote.recordBatches(follow, route);
+    remote.recordNeighbour(follow, route);
     if (remote.takesBatches) this.#heartbeats.startBatches(nowMs);
     return remote.takesBatches;
   }

@@ -3,11 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@nats-io/transport-node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
-import { Namespace, Neuron } from "../../../src/index.ts";
-import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
+import { BroadcastFrames } from "../../../src/ganglion/control/broadcast-frames.ts";
+import { Namespace, Neuron, openGanglion, Plexus } from "../../../src/index.ts";
+import { decodeKeptMessage, encodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { until } from "../../../src/testing/until.ts";
 import { Fleet, freshCountOf, Temperature } from "../../support/fleet.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
+import { Relay } from "../../support/relay.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { startServer } from "./server.ts";
 
@@ -18,6 +20,13 @@ async function startFleet(configuration = "", login?: { user: string; password: 
   const fleet = new Fleet(`nats://${server.address}`, login);
   onTestFinished(() => fleet[Symbol.asyncDispose]());
   return { server, fleet };
+}
+
+async function relayTo({ port }: NatsServer) {
+  const relay = await Relay.open();
+  relay.target = { host: "127.0.0.1", port };
+  onTestFinished(() => relay.close());
+  return relay;
 }
 
 /** Collects the control messages that programs publish. */
@@ -106,11 +115,45 @@ describe("a sender of many types", () => {
     for (const type of [hidden, first, second, unwanted]) await sender.transmit(type, 1);
     for (const type of [hidden, first, second]) display.state(type);
     const batches = () => heard.filter(({ kind }) => kind === "beats");
-    await until("there are batches", () => batches().length > 2);
+    await until("there are batches", () => batches().length > 3);
+    const carriers = batches().map(({ topic }) => topic);
+    expect(new Set(carriers)).toEqual(new Set([first.name, second.name]));
     const listed = batches().flatMap(({ entries }) => entries.map(({ topic }) => topic));
     expect(new Set(listed)).toEqual(new Set([first.name, second.name]));
   }, 60_000);
 });
+
+test("a value stays fresh when either of two bridges between servers is cut off", async () => {
+  const [near, far] = [await startFleet(), await startFleet()];
+  await Promise.all(
+    [0, 1].map(async (lostIndex) => {
+      const urlOf = (address: string) => `nats://${address}?prefix=case${lostIndex}`;
+      const links = [];
+      while (links.length < 2) {
+        const relays = [await relayTo(near.server), await relayTo(far.server)];
+        const ganglia = await Promise.all(
+          relays.map(({ address }) => openGanglion(urlOf(`127.0.0.1:${address.port}`))),
+        );
+        const bridge = new Plexus({ ganglia });
+        bridge.on("incident", () => {});
+        await bridge.reactRaw(">", () => {}).ready;
+        onTestFinished(() => bridge.close({ lingerMs: 0 }));
+        links.push(relays);
+      }
+      await using sensors = new Fleet(urlOf(near.server.address));
+      await using readers = new Fleet(urlOf(far.server.address));
+      await sensors.startSensors(1);
+      const [state] = await readers.startReaders(1);
+      await until("it is fresh", () => freshCountOf(state) === 1);
+      await sleep(1_000);
+      const changes = [];
+      state.on("change", (change) => changes.push(change));
+      for (const relay of links[lostIndex]) relay.close();
+      await sleep(5_000);
+      expect(changes).toEqual([]);
+    }),
+  );
+}, 60_000);
 
 test("values stay fresh in both directions beside each release", async () => {
   const server = await startServer();
@@ -155,3 +198,22 @@ test("values stay fresh in both directions beside each release", async () => {
     }),
   );
 }, 60_000);
+
+test("a batch under one of plexo's own topics, which all users may publish, is ignored", async () => {
+  const { server, fleet } = await startFleet();
+  const [sensor, reader] = [await fleet.start(), await fleet.start()];
+  await sensor.transmit(Temperature, { id: "A", celsius: 12 });
+  const state = reader.state(Temperature);
+  await until("it is fresh", () => freshCountOf(state) === 1);
+  const topic = "$plexo.Network.json";
+  const entries = [{ topic: Temperature.name, latest: 0 }];
+  // Its number would make the sensor's own heartbeats seem old.
+  const batch = { kind: "beats", topic, from: sensor.id, hops: 0, number: 2 ** 50, entries };
+  const frame = new BroadcastFrames("0123456789abcdef").frame(encodeKeptMessage(batch), undefined);
+  const client = await connect({ servers: server.address });
+  client.publish(`$plexo.${topic}`, frame);
+  await client.drain();
+  await sensor.close();
+  await until("it is stale", () => freshCountOf(state) === 0);
+  expect(state.entry("A").stale.reason).toBe("closed");
+});

@@ -5,6 +5,7 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace, Neuron, openGanglion, Plexus } from "../../../src/index.ts";
 import { until } from "../../../src/testing/until.ts";
+import { jobOf } from "../../support/fleet.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
@@ -94,6 +95,20 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (_, startBro
     for (const state of [running, late])
       expect(state.all("A").map(({ value }) => value.celsius)).toEqual([12]);
     expect(peeking.get("A")).toBeUndefined();
+  }, 30_000);
+
+  test("requests get their replies, but not from a responder without the option", async () => {
+    const url = await startBroker();
+    const [protectedJob, plainJob] = [jobOf(1), jobOf(2)];
+    const [requester, responder] = [
+      await join(`${url}?protectedState`, "plant"),
+      await join(`${url}?protectedState`, "plant"),
+    ];
+    await responder.plexus.answer(protectedJob, () => "done").ready;
+    await (await join(url, "plant")).plexus.answer(plainJob, () => "forged").ready;
+    expect(await requester.plexus.ask(protectedJob, "")).toBe("done");
+    await expect(requester.plexus.ask(plainJob, "", { timeoutMs: 2_000 })).rejects.toThrow();
+    expect(requester.incidents).toMatchObject([{ kind: "peer-refused" }]);
   }, 30_000);
 
   test("a program without the option is reported", async () => {
