@@ -207,8 +207,9 @@ test("a batch under one of plexo's own topics, which all users may publish, is i
   await until("it is fresh", () => freshCountOf(state) === 1);
   const topic = "$plexo.Network.json";
   const entries = [{ topic: Temperature.name, latest: 0 }];
+  const from = state.entry("A").sender;
   // Its number would make the sensor's own heartbeats seem old.
-  const batch = { kind: "beats", topic, from: sensor.id, hops: 0, number: 2 ** 50, entries };
+  const batch = { kind: "beats", topic, from, hops: 0, number: 2 ** 50, entries };
   const frame = new BroadcastFrames("0123456789abcdef").frame(encodeKeptMessage(batch), undefined);
   const client = await connect({ servers: server.address });
   client.publish(`$plexo.${topic}`, frame);

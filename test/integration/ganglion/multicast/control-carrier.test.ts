@@ -51,7 +51,9 @@ test("with a group key, a newcomer has the values of all senders, also of one th
   await until("it has come", () => doors.get("front").by === "attic");
   await attic.close();
   await until("it is stale", () => senders().get("attic"));
-  expect(senders().get("hall")).toBe(false);
+  // An older value takes over only after its sender's next heartbeat.
+  await until("the others are fresh", () => !senders().get("hall") && !senders().get("cellar"));
+  expect(senders().size).toBe(3);
 });
 
 test("a value that was sent just before is there, though its sender was not known to keep any", async () => {
