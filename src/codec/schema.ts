@@ -28,7 +28,6 @@ export interface Schema {
   decoderFor?(writer: Schema, decode: Decode): Decode;
 }
 
-/** @internal */
 type Decode = (bytes: Uint8Array) => unknown;
 
 /** One reason why the reader cannot read every value of the writer. */

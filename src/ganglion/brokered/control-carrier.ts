@@ -310,7 +310,7 @@ export class BrokeredControl implements Talk {
     const needed = (common.includes(permission) ? common : [permission]).map(this.#link.nameOf);
     const message =
       `${this.#link.names.server} does not let this client ${action} to ${needed.join(" and ")}; ` +
-      `allow that, or kept values and replies of ${topic} do not work`;
+      `allow that, or no heartbeats, snapshots or replies of ${topic} get through`;
     this.#owner.report({ kind: "connection-failed", topic, message, cause });
   }
 

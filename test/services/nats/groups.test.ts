@@ -50,7 +50,8 @@ test("a state gets the member's share if the server permits its topic only in th
   await member.react(Mode, () => {}).ready;
   await (await connect(server)).ganglion.transmit(Mode, 7);
   await expect.poll(() => mode.get()).toBe(7);
-  expect(incidents).toEqual([]);
+  // This user may not subscribe to the control subjects either.
+  expect(incidents).toMatchObject([{ message: expect.stringContaining(`to $plexo.${Mode.name}`) }]);
 });
 
 test("plexo send fails if the server denies the message", async () => {

@@ -134,7 +134,7 @@ test.each(["publish", "subscribe"])(
     await hall.plexus.transmit(Door, back);
     await expect.poll(() => doors.get("back")).toEqual(back);
     expect(hall.incidents).toEqual([]);
-    expect(panel.incidents.map(({ message }) => message)).toEqual([
+    expect(panel.incidents).toEqual([
       expect.stringContaining(`${act} to $plexo.${Door.name} and $plexo.${Door.name}.*`),
     ]);
   },
