@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- fleet`: what nats-server delivers to 10, 100 and 1,000 programs, beside nats.js.
- * `--quick` has only 10 programs. `restart` instead watches 1,000 sensors for five minutes, and then
+ * Numbers give other sizes, and `--quick` has only 10. `restart` instead watches 1,000 sensors for five minutes, and then
  * restarts the server.
  */
 import process from "node:process";
@@ -13,7 +13,8 @@ import { amount } from "./report.ts";
 import { tell } from "./results-file.ts";
 
 const isQuick = process.argv.includes("--quick");
-const sizes = isQuick ? [10] : [10, 100, 1_000];
+const givenSizes = process.argv.slice(2).map(Number).filter(Number.isInteger);
+const sizes = givenSizes.length > 0 ? givenSizes : isQuick ? [10] : [10, 100, 1_000];
 const { file, version } = await setUpNatsServer();
 // Each program listens for the end of the process.
 process.setMaxListeners(0);
@@ -47,6 +48,9 @@ if (process.argv.includes("restart")) {
     lines.push(`| ${name} | ${cells.join(" | ")} | ${rivals ?? ""} |`);
     console.error(lines.at(-1));
   }
-  lines.push("", `Made by \`npm run bench -- fleet\` on ${machine}, with nats-server ${version}.`);
+  lines.push(
+    "",
+    `Made by \`npm run bench -- fleet ${sizes.join(" ")}\` on ${machine}, with nats-server ${version}.`,
+  );
   await tell([{ title: "Fleet", text: lines.join("\n") }], { keeps: !isQuick });
 }

@@ -17,6 +17,7 @@ export async function watchFleet(
   const states = await fleet.startReaders(3);
   await fleet.startSensors(size);
   await untilFresh(states, size);
+  console.error(`all values are fresh ${Math.round(performance.now() / 1_000)} s after the start`);
   let changeCount = 0;
   // The sensors send nothing more, so each change is a value that turns stale, or fresh again.
   for (const state of states) state.on("change", () => void changeCount++);

@@ -371,7 +371,8 @@ export class BrokeredControl implements Talk {
       return isRight;
     }
     if (message[0] === callKinds.reply) return true;
-    const decoded = subject === topic ? decodeKeptMessage(message) : undefined;
+    const renews = this.#released.has(topic);
+    const decoded = subject === topic && renews ? decodeKeptMessage(message) : undefined;
     if (decoded !== undefined) this.#releasedOf(topic).heard(decoded, from, systemClock.nowMs());
     if (isFromSender(message)) return true;
     // Other subscribers would all reply, and remember each other.

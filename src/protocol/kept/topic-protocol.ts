@@ -450,6 +450,9 @@ export class TopicProtocol<T> {
       this.#announceSubscribers(route.channel, [route.peer], this.#replies.unacknowledged, nowMs);
       return false;
     }
+    // On a broker, each sender hears the first heartbeat of all later ones, and need not remember them.
+    const isOnlySender = this.#subscriber === undefined && this.#owner.channels.length === 1;
+    if (message.kind === "beat" && route.channel.isDirected && isOnlySender) return false;
     const remote = this.#peerTable.getOrAdd(message.from, route, nowMs);
     if (remote === undefined) return false;
     remote.lastSeenMs = nowMs;
