@@ -98,7 +98,7 @@ export type BatchEntry = Pick<Heartbeat, "topic" | "latest" | "storeId">;
  * Like a heartbeat with `seeks`, but only subscribers hear it, and only those of later versions than
  * 0.4. It is not forwarded.
  */
-export interface SubscriberQuery extends Head {
+interface SubscriberQuery extends Head {
   readonly kind: "query";
 }
 

@@ -107,7 +107,8 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (_, startBro
     await responder.plexus.answer(protectedJob, () => "done").ready;
     await (await join(url, "plant")).plexus.answer(plainJob, () => "forged").ready;
     expect(await requester.plexus.ask(protectedJob, "")).toBe("done");
-    await expect(requester.plexus.ask(plainJob, "", { timeoutMs: 2_000 })).rejects.toThrow();
+    const asking = requester.plexus.ask(plainJob, "", { timeoutMs: 2_000 });
+    await expect(asking).rejects.toMatchObject({ reason: "timed-out" });
     expect(requester.incidents).toMatchObject([{ kind: "peer-refused" }]);
   }, 30_000);
 
