@@ -1,6 +1,7 @@
 /** A session with one peer, with its send queue and its current socket. Both ends use it. */
 
 import type { Impulse } from "../../core/impulse.ts";
+import { failureIncident } from "../../core/incident.ts";
 import { fieldsOf } from "../../core/metadata-fields.ts";
 import type { QueueOptions } from "../../core/queue.ts";
 import { countBy } from "../../core/stats.ts";
@@ -223,12 +224,15 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
   carry(synapse: WireSynapse, impulse: Impulse): void {
     const { topic } = synapse;
     const refusal = this.#owner.refusalOf?.(topic);
-    const fields = withoutLongBaggage(cachedFieldsOf(impulse));
+    const allFields = cachedFieldsOf(impulse);
+    const fields = withoutLongBaggage(allFields);
     if (refusal !== undefined) synapse.dropped("refused", 1, refusal);
     else if ((fields?.length ?? 0) > headBytesMax) {
       synapse.dropped("unsendable", 1, new PeerError("its metadata is too long"));
-    } else
+    } else {
       this.session.send({ topic, label: impulse.label, fields, payload: impulse.bytes, synapse });
+      if (fields !== allFields) reportOmittedBaggage(synapse);
+    }
   }
 
   // Control messages and call frames.
@@ -275,6 +279,22 @@ export function tooLargeError(topic: string, byteCount: number, bytesMax: number
 function withoutLongBaggage(fields: Uint8Array | undefined): Uint8Array | undefined {
   if (fields === undefined || fields.length <= headBytesMax) return fields;
   return encodeFields({ ...decodeFields(fields), baggage: undefined });
+}
+
+const withOmittedBaggage = new WeakSet<WireSynapse>();
+
+/** Once for each topic, because a server would repeat it for each client. */
+function reportOmittedBaggage(synapse: WireSynapse): void {
+  if (withOmittedBaggage.has(synapse)) return;
+  withOmittedBaggage.add(synapse);
+  const { topic, owner } = synapse;
+  const cause = new UsageError(`WebSocket carries at most ${headBytesMax} bytes of metadata`);
+  const incident = failureIncident(
+    "transmit-failed",
+    "a message was sent without its baggage",
+    cause,
+  );
+  owner.report({ topic, ganglion: owner.name, ...incident });
 }
 
 /** A server sends one impulse to many clients in a row. Weak, so that it can be collected. */

@@ -15,11 +15,19 @@ test.each([
   const url = `ws://127.0.0.1:${await freePort()}`;
   const server = quietPlexus([await openGanglion(`${url}?bind`)]);
   const client = quietPlexus([await openGanglion(url)], { traceContext: () => sent });
+  const incidents = [];
+  client.on("incident", ({ topic, message }) => incidents.push({ topic, message }));
   const traces = [];
   const subscription = server.react(Charge, (_value, { trace }) => traces.push(trace));
   await client.ready(Charge);
   await client.transmit(Charge, 7);
-  await expect.poll(() => traces).toEqual([expected]);
+  await client.transmit(Charge, 8);
+  await expect.poll(() => traces).toEqual([expected, expected]);
+  const omission = {
+    topic: Charge.name,
+    message: expect.stringMatching(/without its baggage.*4096/),
+  };
+  expect(incidents).toEqual(sent === fitting ? [] : [omission]);
   subscription.unsubscribe();
 
   server.answer(Pay, (_request, { trace }) => trace.baggage);
