@@ -4,13 +4,18 @@
 const aheadMax = 4_096;
 
 export class SequenceTracker {
-  #upTo = -1;
+  #upTo: number;
   /** The ranges that arrived beyond a gap, from start (exclusive) to end (inclusive). */
   readonly #ahead = new Map<number, number>();
   /** The start of the range that was added last. */
   #lastAfter = -1;
 
-  /** The last number without a gap before it; -1 at the start. */
+  /** @param upTo The numbers up to this one count as arrived. */
+  constructor(upTo = -1) {
+    this.#upTo = upTo;
+  }
+
+  /** The last number without a gap before it. */
   get upTo(): number {
     return this.#upTo;
   }

@@ -149,7 +149,7 @@ export class TopicSubscriber<T> {
     const { liveness, gaps, ages } = sender;
     if (liveness.isStale && version !== undefined) {
       const isLate = liveness.measureMessage(this.view.wallClockMs() - version / 1_000);
-      if (isLate) ages.timelyUpTo ??= gaps.announcedUpTo;
+      if (isLate) ages.doubtAfter(gaps.announcedUpTo);
     }
     const hasOtherSigns = liveness.sendsHeartbeats || gaps.hasSnapshot;
     this.#updateLiveness(sender, { kind: hasOtherSigns ? "message" : "sign" }, nowMs);
@@ -299,13 +299,13 @@ export class TopicSubscriber<T> {
     const apparentMs = sentAtMs === undefined ? undefined : this.view.wallClockMs() - sentAtMs;
     const punctuality = liveness.measureHeartbeat(intervalMs, apparentMs, atMs);
     if (punctuality === "late") {
-      ages.timelyUpTo ??= gaps.announcedUpTo;
+      ages.doubtAfter(gaps.announcedUpTo);
       if (this.#isBack(sender)) this.#updateLiveness(sender, { kind: "backlog" }, nowMs);
       const pauseMs = liveness.isStale ? lateProbeMs : beatMsMin;
       if (atMs >= this.#clockProbe.atMs + pauseMs) this.#clockProbe = this.#probe();
     } else if (ages.timelyUpTo !== undefined) {
       const wasNeverLate = punctuality === "clock" && !liveness.isStale;
-      if (wasNeverLate || ages.timelyUpTo >= latest) ages.timelyUpTo = undefined;
+      if (wasNeverLate || ages.timelyUpTo >= latest) ages.endDoubt();
       else this.#owner.requestResync(id, Math.min(ages.timelyUpTo, gaps.upTo));
     }
   }
