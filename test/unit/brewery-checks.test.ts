@@ -274,6 +274,23 @@ test("the brewery test notices a mismatch of a value whose meaning has not chang
   expect(countOf("a handler gets the right value, or sees the mismatch")).toBe(1);
 });
 
+test.each([
+  { incidents: ["schema-unchecked"], stallEndMs: 9_500, count: 0 },
+  { incidents: ["schema-unchecked"], stallEndMs: 8_900, count: 1 },
+  { incidents: ["schema-unchecked", "schema-mismatch"], stallEndMs: 9_500, count: 1 },
+  { incidents: [], stallEndMs: 9_500, count: 1 },
+])("a misread value after $incidents and a stall until $stallEndMs ms: $count findings", (row) => {
+  const { history, byReader, sendInOtherUnit, show, item } = scene();
+  sendInOtherUnit(9, 2);
+  history.trouble("sender", "stall", 5_000, row.stallEndMs);
+  for (const kind of row.incidents) byReader("incident", 10, { ...mismatchIncident, kind });
+  show(10, 2);
+  byReader("handled", 10, { ...item(2), isMismatch: false });
+  const countOf = (name) => runCheck(checks[name], truthOf(history, 60_000)).findings.length;
+  expect(countOf("a value arrives as it was sent, with its key and unit")).toBe(row.count);
+  expect(countOf("a handler gets the right value, or sees the mismatch")).toBe(row.count);
+});
+
 test.each(Object.keys(checks))("a run in which nothing happens does not show that %s", (name) => {
   const history = new History();
   const { findings, shortfalls } = runCheck(checks[name], truthOf(history, 60_000));

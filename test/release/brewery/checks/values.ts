@@ -1,13 +1,16 @@
 /** No reader shows a wrong value. */
-import { readingLimitMs } from "../history.ts";
+import { type Item, readingLimitMs } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
 import { type Checks, delayMs, describe, silenceMs, type Where } from "./check.ts";
 
 export const valueChecks: Checks = {
   "a value arrives as it was sent, with its key and unit": {
     casesMin: { all: 1_000, Heat: 20, Gravity: 20, Sample: 3 },
-    judge({ history, fresh, sent }, expect) {
-      for (const item of [...fresh, ...history.all("received", "recorded", "exported")]) {
+    judge(truth, expect) {
+      const { history, fresh, sent } = truth;
+      const lacksSchema = schemaLacksOf(truth);
+      const judged = fresh.filter((item) => !lacksSchema(item));
+      for (const item of [...judged, ...history.all("received", "recorded", "exported")]) {
         const real = sent.get(item.serial);
         const isSame =
           real?.type === item.type && real.key === item.key && real.value === item.value;
@@ -20,8 +23,10 @@ export const valueChecks: Checks = {
 
   "a handler gets the right value, or sees the mismatch": {
     casesMin: { right: 20, Pressure: 1, Heat: 1 },
-    judge({ history, sent }, expect) {
-      for (const item of history.all("handled")) {
+    judge(truth, expect) {
+      const { history, sent } = truth;
+      const lacksSchema = schemaLacksOf(truth);
+      for (const item of history.all("handled").filter((each) => !lacksSchema(each))) {
         const real = sent.get(item.serial);
         const mark = item.isMismatch ? "as a mismatch" : "without a mismatch";
         const text = `handles ${describe(item)} ${mark}, and the truth is ${describe(real)}`;
@@ -208,4 +213,33 @@ function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, 
     if (value && shownMs > ms)
       yield [shown, value, `shows ${describe(value)} as fresh for ${shownMs} ms`];
   }
+}
+
+/** How long a typed reader waits for an unknown schema. */
+const schemaWaitMs = 1_000;
+
+/**
+ * A typed reader can notice another meaning only if it gets the sender's schema.
+ * @returns A test of whether it has reported that it lacks the schema, after trouble during its wait.
+ */
+function schemaLacksOf({
+  history,
+  sent,
+  pathOf,
+  troublesOf,
+}: Truth): (item: Item & Where) => boolean {
+  const incidents = history.all("incident").filter(({ kind }) => kind?.startsWith("schema-"));
+  return ({ run: reader, type, serial, atMs }) => {
+    const real = sent.get(serial);
+    if (!real?.hasOtherMeaning) return false;
+    const last = incidents.findLast(
+      (each) => each.run === reader && each.type === type && each.atMs <= atMs,
+    );
+    if (last?.kind !== "schema-unchecked") return false;
+    const sender = real.run;
+    const waitStartMs = Math.max(last.atMs - schemaWaitMs, reader.upMs, sender.upMs);
+    const troubles = troublesOf([sender.place, ...pathOf(reader, sender)], waitStartMs, last.atMs);
+    // Neither a start nor the recovery from earlier trouble is an excuse.
+    return troubles.some(({ toMs }) => toMs > waitStartMs);
+  };
 }
