@@ -184,6 +184,7 @@ export const releaseStages = [
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
     clients: "generated Python, Go and TypeScript clients work, and schemathesis finds no mismatch",
+    jest: "the manual's settings let Jest test a CommonJS project that uses plexo",
     alarms: "the example alerts of Prometheus fire at a webhook, and resolve",
     "raspberry-pi": "the guide's brewery works on two hosts, through failures and a power cut",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
