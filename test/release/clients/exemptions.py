@@ -2,7 +2,8 @@
 
 import schemathesis
 
-SERVER_ERROR = "ST101"
+# The second is the same error, if the request has a media type that the document does not list.
+SERVER_ERRORS = ("ST101", "ST102")
 INVALID_ACCEPTED = "ST201"
 VALID_REJECTED = "ST202"
 
@@ -20,6 +21,6 @@ def filter_failure(context, failure, case, response):
     if failure.code == VALID_REJECTED:
         return "does not fit a double" not in response.text
     # A timeout such as 1ms can expire, and then these are the documented responses.
-    if failure.code == SERVER_ERROR and "timeout" in (case.query or {}):
+    if failure.code in SERVER_ERRORS and "timeout" in (case.query or {}):
         return response.status_code not in (503, 504)
     return True
