@@ -6,8 +6,6 @@ import { isObject } from "../util/checks/is-object.ts";
 import { descriptorSetLengthMax, idOfSchema, schemaTextLengthMax } from "./schema-identity.ts";
 
 const nameLengthMax = 1_024;
-/** JSON takes at most six bytes for a character. */
-const recordBytesMax = 6 * (schemaTextLengthMax + 2 * nameLengthMax) + descriptorSetLengthMax + 100;
 
 export function encodeSchemaRecord({
   notation,
@@ -21,6 +19,9 @@ export function encodeSchemaRecord({
 /** Undefined unless the bytes are the record of the schema with this id. */
 export function decodeSchemaRecord(id: string, bytes: Uint8Array): SchemaText | undefined {
   try {
+    // JSON takes at most six bytes for a character.
+    const recordBytesMax =
+      6 * (schemaTextLengthMax + 2 * nameLengthMax) + descriptorSetLengthMax + 100;
     if (bytes.length > recordBytesMax) return undefined;
     return verifiedSchema(id, JSON.parse(decodeUtf8(bytes)));
   } catch {

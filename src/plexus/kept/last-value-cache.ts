@@ -3,7 +3,6 @@
  * that a plexus transmits, and passes each change on to the stores.
  */
 
-import type { SchemaText } from "../../codec/schema.ts";
 import { Impulse } from "../../core/impulse.ts";
 import { failureIncident, ignoredOptionIncident } from "../../core/incident.ts";
 import type { Replay } from "../../core/local-sender.ts";
@@ -43,15 +42,6 @@ export interface CacheWatcher {
   keptSilently(topic: string, after: number): void;
   /** The highest version that a subscriber in this plexus has of a key; 0 if there is none. */
   versionOf(topic: string, key: string): number;
-}
-
-/** A value that an earlier run of this program has sent. */
-export interface LoggedValue {
-  readonly key: string | undefined;
-  readonly payload: Uint8Array;
-  readonly sentAtMs: number;
-  readonly schemaId?: string | undefined;
-  readonly schema?: SchemaText | undefined;
 }
 
 const noFields = new Uint8Array(0);
@@ -173,18 +163,16 @@ export class LastValueCache {
   }
 
   /**
-   * Keeps a value from a log as stale, unless this plexus has one for its key. No store learns of it.
+   * Keeps a value from a log as stale. No store learns of it.
    * @throws {UsageError} if the cache is full.
    */
-  keepLogged(synapse: PlexusSynapse, value: LoggedValue): void {
-    const { key = "", payload, sentAtMs, schemaId, schema } = value;
-    const known = this.#topics.get(synapse.topic)?.byKey.get(key);
-    const version = unknownVersion;
-    if (known && decodeFields(known.fields).version !== version) return;
-    if (schemaId !== undefined && schema !== undefined) synapse.noteServed(schemaId, schema);
-    const fields = encodeFields({ key: value.key, sentAtMs, version, isStored: true, schemaId });
-    const ageMs = Math.max(0, Date.now() - sentAtMs);
-    this.#add(synapse, key, { payload, fields }, version + 1, ageMs, false);
+  keepLogged(
+    synapse: PlexusSynapse,
+    key: string,
+    message: Pick<CachedValue, "payload" | "fields">,
+    ageMs: number,
+  ): void {
+    this.#add(synapse, key, message, unknownVersion + 1, ageMs, false);
     this.#announceReplay(synapse, key, { isStale: true });
   }
 

@@ -84,17 +84,18 @@ export function isSnapshot(bytes: Uint8Array): boolean {
   return bytes[0] === kinds.told;
 }
 
-const senderKinds: ReadonlySet<number | undefined> = new Set([
-  kinds.beat,
-  kinds.beats,
-  kinds.here,
-  kinds.told,
-  kinds.lost,
-]);
-
 /** Whether a message goes from a sender to subscribers, and so can change their state. */
 export function isFromSender(bytes: Uint8Array): boolean {
-  return senderKinds.has(bytes[0]);
+  switch (bytes[0]) {
+    case kinds.beat:
+    case kinds.beats:
+    case kinds.here:
+    case kinds.told:
+    case kinds.lost:
+      return true;
+    default:
+      return false;
+  }
 }
 
 export function encodeKeptMessage(message: KeptMessage): Uint8Array {

@@ -3,14 +3,26 @@ import { hostname } from "node:os";
 import { setImmediate } from "node:timers/promises";
 import type { Plexus } from "plexo";
 import { openRecording, type Recording, type RecordingInfo } from "plexo/record";
+import type { SchemaText } from "../../../../codec/schema.ts";
 import { Fallback } from "../../../../devices/discovery/fallback-types.ts";
-import type { LoggedValue } from "../../../../plexus/kept/last-value-cache.ts";
+import { decodeFields, encodeFields } from "../../../../protocol/compact/fields.ts";
+import { unknownVersion } from "../../../../protocol/kept/version.ts";
 import type { MessageEvent, MonitorEvent } from "../../../monitor/events.ts";
 
 /** Counted from the end of the log. Without a limit, a sensor that was removed would return for ever. */
 const ageMsMax = 7 * 86_400_000;
 /** Of a busy log, only about this many messages are read. */
 const messagesMax = 250_000;
+
+/** A value that an earlier run of this program has sent. */
+interface LoggedValue {
+  readonly topic: string;
+  readonly key: string | undefined;
+  readonly payload: Uint8Array;
+  readonly sentAtMs: number;
+  readonly schemaId?: string | undefined;
+  readonly schema?: SchemaText | undefined;
+}
 
 interface Found {
   readonly message: MessageEvent;
@@ -27,7 +39,7 @@ export function openEnd(path: string): Promise<Recording> {
 /** @throws {StoreError | UsageError} (rejects) if the log cannot be read, or the cache is full. */
 export async function restoreLastValues(plexus: Plexus, recording: Recording): Promise<void> {
   const { info } = recording;
-  const { host, cache, obtainSynapse } = plexus.internals;
+  const { host } = plexus.internals;
   // Durable values have a store, and a fallback ends with its adapter.
   const topics = info.topics
     .filter(({ topic, kept }) => kept?.isDurable === false && topic !== Fallback.name)
@@ -41,8 +53,21 @@ export async function restoreLastValues(plexus: Plexus, recording: Recording): P
     if (host.isClosing()) return;
   }
   for (const value of values.since(info.lastMs - ageMsMax)) {
-    if (!host.isClosing()) cache().keepLogged(obtainSynapse(value.topic), value);
+    if (!host.isClosing()) restore(plexus, value);
   }
+}
+
+/** Keeps the value as stale, unless the plexus has one for its key. */
+function restore(plexus: Plexus, value: LoggedValue): void {
+  const { cache, obtainSynapse } = plexus.internals;
+  const { topic, key = "", payload, sentAtMs, schemaId, schema } = value;
+  const known = cache().topics.get(topic)?.byKey.get(key);
+  const version = unknownVersion;
+  if (known && decodeFields(known.fields).version !== version) return;
+  const synapse = obtainSynapse(topic);
+  if (schemaId !== undefined && schema !== undefined) synapse.noteServed(schemaId, schema);
+  const fields = encodeFields({ key: value.key, sentAtMs, version, isStored: true, schemaId });
+  cache().keepLogged(synapse, key, { payload, fields }, Math.max(0, Date.now() - sentAtMs));
 }
 
 function startOf({ firstMs, lastMs, messageCount }: RecordingInfo): number {
@@ -84,7 +109,7 @@ class LastValues {
     for (const each of this.#found.values()) each.isOfRun = false;
   }
 
-  *since(fromMs: number): Generator<LoggedValue & { readonly topic: string }> {
+  *since(fromMs: number): Generator<LoggedValue> {
     for (const { message, sentAtMs } of this.#found.values()) {
       if (sentAtMs >= fromMs && this.#ids.has(message.sender))
         yield { ...message, sentAtMs: Math.round(sentAtMs) };
