@@ -262,6 +262,7 @@ describe.each([
     const [ofSender, ofResponder] = await makeUrls();
     const responder = start("responder", ofResponder);
     await responder.prints("waiting for Foos");
+    await expect.poll(() => responder.complaints).toMatch(lonelyResponder);
     const sender = start("sender", ofSender);
     await expectConversation(sender, responder);
     expect(responder.complaints).toMatch(lonelyResponder);
@@ -272,6 +273,7 @@ describe.each([
     const [ofSender, ofResponder] = await makeUrls();
     const sender = start("sender", ofSender);
     await sender.prints("sending Foos");
+    await expect.poll(() => sender.complaints).toMatch(lonelySender);
     const responder = start("responder", ofResponder);
     await expectConversation(sender, responder);
     expect(sender.complaints).toMatch(lonelySender);
