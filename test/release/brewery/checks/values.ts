@@ -222,24 +222,25 @@ const schemaWaitMs = 1_000;
  * A typed reader can notice another meaning only if it gets the sender's schema.
  * @returns A test of whether it has reported that it lacks the schema, after trouble during its wait.
  */
-function schemaLacksOf({
-  history,
-  sent,
-  pathOf,
-  troublesOf,
-}: Truth): (item: Item & Where) => boolean {
+function schemaLacksOf(truth: Truth): (item: Item & Where) => boolean {
+  const { history, sent, pathOf, troublesOf, connectedMs } = truth;
   const incidents = history.all("incident").filter(({ kind }) => kind?.startsWith("schema-"));
+  const changed = [...sent.values()].filter(({ hasOtherMeaning }) => hasOtherMeaning);
   return ({ run: reader, type, serial, atMs }) => {
     const real = sent.get(serial);
     if (!real?.hasOtherMeaning) return false;
+    const sender = real.run;
     const last = incidents.findLast(
       (each) => each.run === reader && each.type === type && each.atMs <= atMs,
     );
-    if (last?.kind !== "schema-unchecked") return false;
-    const sender = real.run;
-    const waitStartMs = Math.max(last.atMs - schemaWaitMs, reader.upMs, sender.upMs);
+    if (last?.kind !== "schema-unchecked" || !last.message.includes("not available")) return false;
+    if (connectedMs(reader, [sender], last.atMs, atMs) > delayMs) return false;
+    const waitStartMs = last.atMs - schemaWaitMs;
+    const firstSentMs = changed.find((each) => each.type === type)?.atMs ?? real.atMs;
+    const hasWaited = waitStartMs >= Math.max(reader.startMs, firstSentMs);
     const troubles = troublesOf([sender.place, ...pathOf(reader, sender)], waitStartMs, last.atMs);
     // Neither a start nor the recovery from earlier trouble is an excuse.
-    return troubles.some(({ toMs }) => toMs > waitStartMs);
+    const fromMs = Math.max(waitStartMs, reader.upMs, sender.upMs);
+    return hasWaited && troubles.some(({ toMs }) => toMs > fromMs);
   };
 }
