@@ -8,7 +8,7 @@ import type { TraceContext } from "../../core/trace-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import type { Failure } from "../../protocol/requests/call-frame.ts";
-import type { AbortReason, Call } from "../../protocol/requests/call-queue.ts";
+import type { AbortReason, Call, CallQueue } from "../../protocol/requests/call-queue.ts";
 import { SessionCall } from "../../protocol/requests/session-call.ts";
 import { AnswerError, CodecError } from "../../util/errors.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
@@ -23,6 +23,7 @@ import { PublishedCall } from "./sessionless-calls.ts";
 export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
   readonly question: Question;
   readonly handler: Answerer<unknown, unknown>;
+  readonly queue: CallQueue<Impulse>;
   readonly synapse: PlexusSynapse;
   readonly replySynapse: PlexusSynapse;
   /** The handler of a call has ended. @param failure Undefined if it has succeeded. */
@@ -66,10 +67,15 @@ export class HandlerRun {
     if (verdict === undefined) return this.#run(message, check);
     const copy = message.copy();
     void verdict.then(() => {
-      // The request may have been cancelled or have expired meanwhile.
-      if (this.#call.abortReason === undefined) this.#run(copy, check);
+      if (this.#abortReasonAfterWait() === undefined) this.#run(copy, check);
       else this.#finish(undefined);
     });
+  }
+
+  /** Reads the clock, because the queue notices an expired call only at its next tick. */
+  #abortReasonAfterWait(): AbortReason | undefined {
+    this.#parts.queue.abortIfExpired(this.#call, systemClock.nowMs());
+    return this.#call.abortReason;
   }
 
   #run(message: Impulse, check: SchemaCheck | undefined): void {
@@ -103,8 +109,7 @@ export class HandlerRun {
     if (host.aroundHandler === undefined) return this.#handle(value, call);
     const info = { kind: "request", topic: synapse.topic, value, trace: call.trace, call } as const;
     return runInHook(host.aroundHandler, info, () => {
-      // The request may have been cancelled or have expired while the hook was waiting.
-      const { abortReason } = this.#call;
+      const abortReason = this.#abortReasonAfterWait();
       if (abortReason !== undefined) throw new Error(abortTexts[abortReason]);
       return this.#handle(value, call);
     });

@@ -2,6 +2,7 @@ import { AnswerError, Neuron, Plexus, UsageError } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test, vi } from "vitest";
 import { withHook } from "../../../src/core/handler-hook.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import {
   Charge,
@@ -118,6 +119,26 @@ test("a request that is cancelled while the hook waits does not start its handle
   );
   await ended.opened;
   expect(handler).not.toHaveBeenCalled();
+});
+
+test("a request that expires while its process is paused in the hook does not start", async () => {
+  const { nowMs } = systemClock;
+  const ended = makeLatch();
+  const plexus = hooked(async (_, next) => {
+    // The clock moves on, but no timer has run yet.
+    const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(nowMs() + 2 * patient.timeoutMs);
+    const running = next();
+    clock.mockRestore();
+    await running.finally(ended.open);
+  });
+  const handler = vi.fn(() => "paid");
+  plexus.answer(Pay, handler);
+  const aborter = new AbortController();
+  const outcome = plexus.ask(Pay, 7, { ...patient, signal: aborter.signal }).catch(() => "none");
+  await ended.opened;
+  aborter.abort();
+  expect(handler).not.toHaveBeenCalled();
+  expect(await outcome).toBe("none");
 });
 
 test("a value counts as dropped if its loop ends while the hook waits", async () => {
