@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { ManualClock } from "../../test/support/zmtp/manual-clock.ts";
 import { Alarm } from "./alarm.ts";
+import { nextImmediate } from "./immediate.ts";
 import { StallAwareClock } from "./stall-aware-clock.ts";
 
 test("it equals the other clock while timers ring in time, or a little late", () => {
@@ -49,4 +50,27 @@ test("a cancelled timer delays nothing", () => {
   system.advance(5_000);
   expect(clock.nowMs()).toBe(5_000);
   expect(system.timerCount).toBe(0);
+});
+
+test.for([40, 5_000])("a deadline passes although each event-loop tick takes %i ms", (tickMs) => {
+  const system = new ManualClock();
+  const clock = new StallAwareClock(system);
+  const rings: number[] = [];
+  new Alarm(clock, () => rings.push(clock.nowMs())).set(1_000);
+  system.advance(1_000 + tickMs);
+  expect(rings).toEqual([]);
+  system.advance(10 + tickMs);
+  expect(rings).toEqual([1_000]);
+});
+
+test("short stalls are reported each time they add up to a long one", async () => {
+  const system = new ManualClock();
+  const reports: number[] = [];
+  const clock = new StallAwareClock(system, () => reports.push(system.nowMs()));
+  for (let count = 0; count < 9; count++) {
+    clock.startTimer(100, () => {});
+    system.advance(600);
+    await nextImmediate();
+  }
+  expect(reports).toEqual([2_400, 4_800]);
 });

@@ -6,6 +6,9 @@
  * timer is overdue, this clock skips the stall: it continues from just before the timer was due,
  * which leaves time to read that data. The clock never goes backwards.
  *
+ * In a process that is always busy, every timer is overdue. A deadline is therefore postponed only
+ * once: otherwise this clock would stop, and with it all heartbeats and timeouts.
+ *
  * The timers of a hidden tab are always late, although it reads its messages promptly. That is no
  * stall: skipping it would slow this clock down, and with it the heartbeats.
  */
@@ -17,7 +20,7 @@ import { probeThrottling, throttlingMs } from "./throttling.ts";
 /** After a stall, the clock resumes this long before the overdue timer, to read pending data. */
 const readingMs = 10;
 
-/** After a stall of this length, peers may soon take the process for dead. */
+/** After stalls of this total length, peers may soon take the process for dead. */
 const longStallMs = 2_000;
 
 export class StallAwareClock implements Clock {
@@ -29,7 +32,7 @@ export class StallAwareClock implements Clock {
   #lastMs = Number.NEGATIVE_INFINITY;
   readonly #resumed: (() => void) | undefined;
 
-  /** @param resumed Called after a long stall, in a task of its own. */
+  /** @param resumed Called after a long stall, or many short ones, in a task of its own. */
   constructor(clock: Clock, resumed?: () => void) {
     this.#resumed = resumed;
     this.#clock = clock;
@@ -41,7 +44,8 @@ export class StallAwareClock implements Clock {
     for (const eachMs of this.#due.values()) dueMs = Math.min(dueMs, eachMs);
     if (nowMs > dueMs + latenessMs && this.#isStall(nowMs - dueMs)) {
       const thenMs = Math.max(this.#lastMs, dueMs - readingMs);
-      if (this.#resumed && nowMs - thenMs >= longStallMs) scheduleImmediate(this.#resumed);
+      const unreportedMs = (this.#stalledMs % longStallMs) + nowMs - thenMs;
+      if (this.#resumed && unreportedMs >= longStallMs) scheduleImmediate(this.#resumed);
       this.#stalledMs += nowMs - thenMs;
       nowMs = thenMs;
     }
@@ -58,7 +62,8 @@ export class StallAwareClock implements Clock {
   /** After a stall the timer fires early by this clock, so the callback must check the time. */
   startTimer(delayMs: number, callback: () => void): ClockTimer {
     const key = {};
-    this.#due.set(key, this.nowMs() + Math.max(0, delayMs));
+    // The first `readingMs` of a timer always count, so one that was restarted after a stall expires.
+    this.#due.set(key, this.nowMs() + Math.max(2 * readingMs, delayMs));
     const timer = this.#clock.startTimer(delayMs, () => {
       // Update the clock while this timer is still registered, so that its lateness is detected.
       this.nowMs();
