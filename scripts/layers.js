@@ -57,6 +57,7 @@ const forbidden = [
       "!ganglion/open.ts",
       "!ganglion/openable.ts",
       "!io/key-file.ts",
+      "!plexus/requests/proxy-endpoint.ts",
       "!tools/http/declared-types.ts",
       "!tools/json-check.ts",
       "!tools/schemas/declared-units.ts",

@@ -15,13 +15,14 @@ import { AnswerError, NoAnswerError, type NoAnswerReason } from "../../util/erro
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { LastReply } from "./collectors.ts";
 import { Endpoint, type EndpointOwner } from "./endpoint.ts";
+import type { RequestService } from "./request-service.ts";
 import type { Requester } from "./requester.ts";
 import type { ServiceParts } from "./service-parts.ts";
 
 /** Creates a neuron whose values are the payloads of a topic. */
 export type RawNeuronOf = (topic: string) => Neuron<Uint8Array>;
 
-export interface ProxyParts extends ServiceParts {
+interface ProxyParts extends ServiceParts {
   readonly requester: Requester;
   readonly neuronOf: RawNeuronOf;
 }
@@ -39,7 +40,13 @@ const statuses: Readonly<Record<NoAnswerReason, number>> = {
 };
 const noData = new Uint8Array(0);
 
-export class ProxyEndpoint extends Endpoint {
+/** Sends the native requests of a topic, which has no handler here, to its responders. */
+export function serveAsProxy(service: RequestService, topic: string, neuronOf: RawNeuronOf): void {
+  const { proxyParts, responder } = service;
+  responder.serve(new ProxyEndpoint(topic, { ...proxyParts, neuronOf }, responder));
+}
+
+class ProxyEndpoint extends Endpoint {
   override readonly isProxy: boolean = true;
   /** The responder publishes the copy of its reply. */
   override readonly publish = (): undefined => undefined;

@@ -16,7 +16,6 @@ import { AllReplies, LastReply } from "./collectors.ts";
 import { RequestCounters } from "./counters.ts";
 import { Directory } from "./directory.ts";
 import { RequestHost } from "./host.ts";
-import { ProxyEndpoint, type RawNeuronOf } from "./proxy-endpoint.ts";
 import { Requester } from "./requester.ts";
 import { Responder } from "./responder.ts";
 import type { ServiceParts } from "./service-parts.ts";
@@ -87,10 +86,9 @@ export class RequestService implements CallEndpoint {
     }
   }
 
-  /** Sends the native requests of a topic, which has no handler here, to its responders. */
-  proxy(topic: string, neuronOf: RawNeuronOf): void {
-    const parts = { ...this.#parts, requester: this.#requester, neuronOf };
-    this.responder.serve(new ProxyEndpoint(topic, parts, this.responder));
+  /** For `serveAsProxy`, which is not a method so that web pages do not download it. */
+  get proxyParts(): ServiceParts & { readonly requester: Requester } {
+    return { ...this.#parts, requester: this.#requester };
   }
 
   receive(frame: CallFrame<Impulse>, hop: Hop, hopCount: number): void {

@@ -1,6 +1,7 @@
 /** `plexo bridge --answer`: replies to the requests of plain MQTT 5 and NATS clients. */
 
 import { type Plexus, UsageError } from "plexo";
+import { serveAsProxy } from "../../../../plexus/requests/proxy-endpoint.ts";
 import { isCompleteTopic, rawNeuron } from "../../payload/raw-neuron.ts";
 
 /**
@@ -23,6 +24,6 @@ export async function answerClients(bridge: Plexus, topics: readonly string[]): 
           "this topic; check the URLs, --topic and --ignore",
       );
     }
-    (await requests.load()).proxy(topic, rawNeuron);
+    serveAsProxy(await requests.load(), topic, rawNeuron);
   }
 }
