@@ -122,11 +122,11 @@ test("a request that is cancelled while the hook waits does not start its handle
 });
 
 test("a request that expires while its process is paused in the hook does not start", async () => {
-  const { nowMs } = systemClock;
   const ended = makeLatch();
   const plexus = hooked(async (_, next) => {
     // The clock moves on, but no timer has run yet.
-    const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(nowMs() + 2 * patient.timeoutMs);
+    const laterMs = systemClock.nowMs() + 2 * patient.timeoutMs;
+    const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(laterMs);
     const running = next();
     clock.mockRestore();
     await running.finally(ended.open);
