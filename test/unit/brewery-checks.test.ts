@@ -274,29 +274,6 @@ test("the brewery test notices a mismatch of a value whose meaning has not chang
   expect(countOf("a handler gets the right value, or sees the mismatch")).toBe(1);
 });
 
-const unavailable = { ...mismatchIncident, kind: "schema-unchecked", message: "is not available" };
-
-test.each([
-  ["is excused after a stall during the wait for its schema", {}, 0],
-  ["is found after an earlier stall", { stallEndMs: 8_900 }, 1],
-  ["is found if the reader has not waited", { sentAt: 9.4 }, 1],
-  ["is found once the schema has arrived", { incidents: [unavailable, mismatchIncident] }, 1],
-  ["is found once the path is calm", { readAt: 30 }, 1],
-  ["is found after a doubtful verdict", { incidents: [{ ...unavailable, message: "" }] }, 1],
-  ["is found without an incident", { incidents: [] }, 1],
-])("a misread value %s", (_, facts, count) => {
-  const { incidents = [unavailable], stallEndMs = 9_500, sentAt = 8, readAt = 10 } = facts;
-  const { history, byReader, sendInOtherUnit, show, item } = scene();
-  sendInOtherUnit(sentAt, 2);
-  history.trouble("sender", "stall", 5_000, stallEndMs);
-  for (const incident of incidents) byReader("incident", 10, incident);
-  show(readAt, 2);
-  byReader("handled", readAt, { ...item(2), isMismatch: false });
-  const countOf = (name) => runCheck(checks[name], truthOf(history, 60_000)).findings.length;
-  expect(countOf("a value arrives as it was sent, with its key and unit")).toBe(count);
-  expect(countOf("a handler gets the right value, or sees the mismatch")).toBe(count);
-});
-
 test.each(Object.keys(checks))("a run in which nothing happens does not show that %s", (name) => {
   const history = new History();
   const { findings, shortfalls } = runCheck(checks[name], truthOf(history, 60_000));

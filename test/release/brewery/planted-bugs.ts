@@ -43,12 +43,6 @@ export const plantedBugs: readonly PlantedBug[] = [
     broken: "",
   },
   {
-    name: "schema-not-awaited",
-    check: "a handler gets the right value, or sees the mismatch",
-    code: "return lack.wait;",
-    broken: "return undefined;",
-  },
-  {
     name: "fallback-sent-once",
     check: "the relay is off while its thermostat or thermometer is gone",
     code: "&& wanted.isReached",

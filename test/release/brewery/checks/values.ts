@@ -1,16 +1,13 @@
 /** No reader shows a wrong value. */
-import { type Item, readingLimitMs } from "../history.ts";
+import { readingLimitMs } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
 import { type Checks, delayMs, describe, silenceMs, type Where } from "./check.ts";
 
 export const valueChecks: Checks = {
   "a value arrives as it was sent, with its key and unit": {
     casesMin: { all: 1_000, Heat: 20, Gravity: 20, Sample: 3 },
-    judge(truth, expect) {
-      const { history, fresh, sent } = truth;
-      const lacksSchema = schemaLacksOf(truth);
-      const judged = fresh.filter((item) => !lacksSchema(item));
-      for (const item of [...judged, ...history.all("received", "recorded", "exported")]) {
+    judge({ history, fresh, sent }, expect) {
+      for (const item of [...fresh, ...history.all("received", "recorded", "exported")]) {
         const real = sent.get(item.serial);
         const isSame =
           real?.type === item.type && real.key === item.key && real.value === item.value;
@@ -23,10 +20,8 @@ export const valueChecks: Checks = {
 
   "a handler gets the right value, or sees the mismatch": {
     casesMin: { right: 20, Pressure: 1, Heat: 1 },
-    judge(truth, expect) {
-      const { history, sent } = truth;
-      const lacksSchema = schemaLacksOf(truth);
-      for (const item of history.all("handled").filter((each) => !lacksSchema(each))) {
+    judge({ history, sent }, expect) {
+      for (const item of history.all("handled")) {
         const real = sent.get(item.serial);
         const mark = item.isMismatch ? "as a mismatch" : "without a mismatch";
         const text = `handles ${describe(item)} ${mark}, and the truth is ${describe(real)}`;
@@ -213,34 +208,4 @@ function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, 
     if (value && shownMs > ms)
       yield [shown, value, `shows ${describe(value)} as fresh for ${shownMs} ms`];
   }
-}
-
-/** How long a typed reader waits for an unknown schema. */
-const schemaWaitMs = 1_000;
-
-/**
- * A typed reader can notice another meaning only if it gets the sender's schema.
- * @returns A test of whether it has reported that it lacks the schema, after trouble during its wait.
- */
-function schemaLacksOf(truth: Truth): (item: Item & Where) => boolean {
-  const { history, sent, pathOf, troublesOf, connectedMs } = truth;
-  const incidents = history.all("incident").filter(({ kind }) => kind?.startsWith("schema-"));
-  const changed = [...sent.values()].filter(({ hasOtherMeaning }) => hasOtherMeaning);
-  return ({ run: reader, type, serial, atMs }) => {
-    const real = sent.get(serial);
-    if (!real?.hasOtherMeaning) return false;
-    const sender = real.run;
-    const last = incidents.findLast(
-      (each) => each.run === reader && each.type === type && each.atMs <= atMs,
-    );
-    if (last?.kind !== "schema-unchecked" || !last.message.includes("not available")) return false;
-    if (connectedMs(reader, [sender], last.atMs, atMs) > delayMs) return false;
-    const waitStartMs = last.atMs - schemaWaitMs;
-    const firstSentMs = changed.find((each) => each.type === type)?.atMs ?? real.atMs;
-    const hasWaited = waitStartMs >= Math.max(reader.startMs, firstSentMs);
-    const troubles = troublesOf([sender.place, ...pathOf(reader, sender)], waitStartMs, last.atMs);
-    // Neither a start nor the recovery from earlier trouble is an excuse.
-    const fromMs = Math.max(waitStartMs, reader.upMs, sender.upMs);
-    return hasWaited && troubles.some(({ toMs }) => toMs > fromMs);
-  };
 }
