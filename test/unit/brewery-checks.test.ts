@@ -264,6 +264,21 @@ test.for([
   },
 );
 
+test.for([
+  ["plain", 30, 1],
+  ["released", 30, 0],
+  ["released", 1_000, 1],
+] as const)(
+  "the brewery test judges a missing schema of a %s sender that has run for %i ms",
+  ([version, lifeMs, count]) => {
+    const { history, sender, byReader } = scene();
+    Object.assign(sender, { version, upMs: 1_000, endMs: 1_000 + lifeMs });
+    byReader("undecoded", 1, { serial: "1" });
+    const check = checks["a recording has the schema of each sender"];
+    expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+  },
+);
+
 test("the brewery test notices a mismatch of a value whose meaning has not changed", () => {
   const { history, byReader, show, item } = scene();
   byReader("incident", 2, mismatchIncident);

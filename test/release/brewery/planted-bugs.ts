@@ -48,6 +48,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     code: "&& wanted.isReached",
     broken: "&& wanted.wasDelivered",
   },
+  {
+    name: "released-schema-ignored",
+    check: "a recording has the schema of each sender",
+    code: "|| isStale !== areStale",
+    broken: "|| isStale !== areStale || value.id === undefined",
+  },
 ];
 
 /**

@@ -5,6 +5,8 @@ import { type Checks, delayMs, describe, type Where } from "./check.ts";
 
 /** A logger notices a step of its clock within this time. */
 const stepMs = 1_500;
+/** plexo 0.3 announces a schema within this time, but not when it closes. */
+const releasedAnnouncesMs = 1_000;
 
 export const recordingChecks: Checks = {
   "a recording has the schema of each sender": {
@@ -17,8 +19,13 @@ export const recordingChecks: Checks = {
         // That the sender has just started or soon closes is no excuse.
         const isExcuse = ({ place, cause }: Trouble) =>
           place !== value.run.place || cause !== "down";
+        const mayBeUnannounced =
+          value.run.version === "released" &&
+          value.run.endMs < value.run.upMs + releasedAnnouncesMs;
         const isRight =
-          "value" in item || troublesOf(path, value.atMs, value.atMs + delayMs).some(isExcuse);
+          "value" in item ||
+          mayBeUnannounced ||
+          troublesOf(path, value.atMs, value.atMs + delayMs).some(isExcuse);
         expect(isRight, { ...value, run }, `cannot decode ${describe(value)}`);
       }
     },
