@@ -54,7 +54,7 @@ export interface NeuronOptions<T> {
   /**
    * What happens to a message whose sender's schema gives it another meaning, as with another unit.
    * By default, handlers get it with `impulse.mismatch`, and a state has it as stale. `refuse` makes it
-   * undecodable. `accept` compares no schemas.
+   * undecodable, and waits up to 10 s for a schema that is late. `accept` compares no schemas.
    */
   readonly mismatch?: "refuse" | "accept" | undefined;
 }

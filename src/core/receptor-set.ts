@@ -3,7 +3,7 @@
 import type { Codec } from "../codec/codec.ts";
 import { HeldActions, heldBytesMax } from "../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
-import { noRoomError } from "./delivery.ts";
+import { noRoomError, roles } from "./delivery.ts";
 import type { Impulse } from "./impulse.ts";
 import type { DropReason } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
@@ -140,8 +140,10 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
     impulse: Impulse,
     patience: Patience | undefined,
   ): Wait {
-    const check = receptor.neuron && this.checkOf(receptor.neuron, impulse.schemaId);
-    const verdict = check?.wait(impulse);
+    const { neuron, role } = receptor;
+    const check = neuron && this.checkOf(neuron, impulse.schemaId);
+    const verdict =
+      role === roles.state ? check?.wait(impulse) : neuron && check?.waitToHandle(neuron, impulse);
     if (verdict === undefined && receptor.held?.idle === undefined) {
       return this.decodeFor(receptor, impulse, patience, check);
     }
@@ -154,7 +156,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       this.queueDepth -= 1;
       const isRecalled = receipt?.isRecalled === true;
       // The schema that did not get its time may be one that the neuron refuses.
-      const isDropped = check?.isCutShort === true && receptor.neuron?.mismatch === "refuse";
+      const isDropped = check?.isCutShort === true && neuron?.mismatch === "refuse";
       if (isDropped && !isRecalled) this.dropped("closed");
       const isSkipped = isRecalled || isDropped;
       if (isSkipped) receipt?.failed(noRoomError("closed"));

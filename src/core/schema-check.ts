@@ -46,7 +46,11 @@ export class SchemaCheck {
   isCutShort = false;
   /** A promise until the schema has been requested. Unlike the reply, that needs no network. */
   requested: Wait;
-  /** Called with a verdict that comes after messages have been read without one. */
+  /** A promise while the check is settled without a verdict, but the schema is still expected. */
+  expected: Wait;
+  /** The part of that time in which a known peer has yet to reply. */
+  replies: Wait;
+  /** Called after messages have been read without a verdict: when one comes, or is no longer expected. */
   readonly lateListeners: Set<() => void> = new Set();
   /** Called for each message that is read without a verdict. */
   retry: (() => void) | undefined;
@@ -62,6 +66,16 @@ export class SchemaCheck {
 
   get mismatch(): Obstacle | undefined {
     return this.verdict?.kind === "mismatch" ? this.verdict.obstacle : undefined;
+  }
+
+  /**
+   * Like `wait`, for a handler, which cannot correct a value later. It also waits for the
+   * known peers, or for the whole search if its neuron refuses mismatches.
+   */
+  waitToHandle(neuron: Neuron, first: FirstMessage): Wait {
+    if (this.verdict !== undefined) return undefined;
+    const rest = (): Wait => (neuron.mismatch === "refuse" ? this.expected : this.replies);
+    return this.wait(first)?.then(rest) ?? rest();
   }
 
   /** Starts the comparison at the first call. @returns A promise until the check is settled. */

@@ -17,7 +17,7 @@ export type StaleReason =
   | "connection-lost"
   /** Its sender has sent no heartbeat for several seconds. */
   | "silent"
-  /** Its sender's heartbeats take several seconds to arrive, as through an overloaded bridge. */
+  /** Its sender's heartbeats or schema take several seconds to arrive, as through an overloaded bridge. */
   | "delayed"
   /** Its key has not been updated within `staleAfterMs`. */
   | "expired"

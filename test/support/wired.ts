@@ -19,6 +19,9 @@ export interface Wire {
   /** Breaks the connection, and refuses new ones. */
   cut(): void;
   restore(): void;
+  /** Holds up all data, but both ends stay connected. */
+  stall(): void;
+  resume(): void;
 }
 
 /** Connects two plexuses. With pub/sub, the first one publishes. */
@@ -51,6 +54,8 @@ export async function wire(
     restore: () => {
       relay.target = target;
     },
+    stall: () => relay.stall(),
+    resume: () => relay.resume(),
   };
 }
 

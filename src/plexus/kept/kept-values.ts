@@ -37,7 +37,7 @@ import type { PlexusHost } from "../host.ts";
 import type { LastValueCache } from "./last-value-cache.ts";
 import { reportOtherSchema } from "./other-schema.ts";
 import { unreadable } from "./pending-source.ts";
-import { idOfValue, Replica } from "./replica.ts";
+import { idOfValue, Replica, schemaDoubtOf } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { SnapshotReplay } from "./snapshot-replay.ts";
 import { StateSubscriptions } from "./state-subscriptions.ts";
@@ -460,7 +460,7 @@ export class KeptValues implements ControlHandler {
       isOmitted: history?.isOmitted,
       schemaId: impulse.schemaId,
       otherSchema,
-      isMismatch: otherSchema?.mismatch !== undefined,
+      schemaDoubt: otherSchema && schemaDoubtOf(otherSchema),
     };
   }
 

@@ -3,6 +3,7 @@
  * it.
  */
 
+import type { Obstacle } from "../../codec/schema.ts";
 import { Impulse } from "../../core/impulse.ts";
 import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
@@ -19,7 +20,7 @@ import { earliestOf } from "../../protocol/kept/key-decision.ts";
 import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { versionOf } from "../../protocol/kept/version.ts";
-import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
+import type { SchemaDoubt, ValueDetails, ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { isSame } from "../../util/collections/is-same.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -72,6 +73,19 @@ const unheardChange: PendingChange = {};
 /** A value keeps this id when its sender restores it. */
 export function idOfValue({ sender, sequence, details }: ViewedValue<unknown>): string {
   return details.durableId ?? durableIdOf(sender, sequence);
+}
+
+export function schemaDoubtOf({
+  verdict,
+  mismatch,
+  expected,
+}: SchemaCheck): SchemaDoubt | undefined {
+  if (mismatch !== undefined) return "mismatch";
+  return verdict === undefined && expected !== undefined ? "delayed" : undefined;
+}
+
+function mismatchOf({ otherSchema }: ValueDetails): Obstacle | undefined {
+  return otherSchema instanceof SchemaCheck ? otherSchema.mismatch : undefined;
 }
 
 export class Replica {
@@ -160,9 +174,9 @@ export class Replica {
     if (check === undefined || check.verdict !== undefined || this.#awaited.has(check))
       return check;
     const correct = (): void => {
-      this.#awaited.delete(check);
+      if (check.verdict !== undefined) this.#awaited.delete(check);
       // Without the decoder of a late verdict, the values may have been misread.
-      if (check.mismatch ?? check.verdict?.decode) this.view.setMismatch(check);
+      this.view.setSchemaDoubt(check, check.verdict?.decode ? "mismatch" : schemaDoubtOf(check));
     };
     this.#awaited.set(check, correct);
     check.lateListeners.add(correct);
@@ -246,8 +260,8 @@ export class Replica {
   #admits({ expiry, withheld }: User, entry: ViewedValue<unknown>): boolean {
     const { key, stale, doubts } = entry;
     // Handlers get a value with another meaning, as they get its message.
-    const isStale =
-      stale?.reason === "mismatch" ? earliestOf({ ...doubts, mismatch: undefined }) : stale;
+    const isMarked = this.neuron.mismatch !== "refuse" && mismatchOf(entry.details) !== undefined;
+    const isStale = isMarked ? earliestOf({ ...doubts, mismatch: undefined }) : stale;
     const isCurrent = !this.neuron.hasKeys || entry === expiry.current(key);
     const isAdmitted = !isStale && isCurrent && !this.stored.byKey.has(key);
     if (!isAdmitted)
@@ -278,8 +292,8 @@ export class Replica {
 
   #impulseOf({ key, value, sender, sequence, version, details }: ViewedValue<unknown>): Impulse {
     const impulse = Impulse.ofValue(this.neuron, value);
-    const { sentAtMs, otherSchema } = details;
-    const mismatch = otherSchema instanceof SchemaCheck ? otherSchema.mismatch : undefined;
+    const { sentAtMs } = details;
+    const mismatch = mismatchOf(details);
     impulse.mark({ key: this.neuron.hasKeys ? key : undefined, sentAtMs, version, mismatch });
     if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
     return impulse;

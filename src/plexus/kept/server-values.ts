@@ -133,7 +133,8 @@ export class ServerValues {
 
   /** Applies a change at once, unless its value or an earlier one waits for the verdict on a schema. */
   #inTurn(impulse: Impulse | undefined, apply: () => void): void {
-    const verdict = impulse && this.#owner.checkOf(impulse.schemaId)?.wait(impulse);
+    const verdict =
+      impulse && this.#owner.checkOf(impulse.schemaId)?.waitToHandle(this.#owner.neuron, impulse);
     if (verdict === undefined && this.#held.idle === undefined) apply();
     else void this.#held.add(verdict, 0, apply);
   }

@@ -155,9 +155,14 @@ export class Announcer {
    * @param isRequested If true, resends it with the time, from which a new observer computes ages.
    */
   #announceNode(isRequested: boolean): void {
-    const state = { typeCount: this.#typeCount, isPartial: this.#isPartial || undefined };
-    const hasOldCounts = !this.isCounting || undefined;
-    const node = { kind: "node", ...this.#info.node(), ...state, hasOldCounts } as const;
+    const node = {
+      kind: "node",
+      ...this.#info.node(),
+      typeCount: this.#typeCount,
+      isPartial: this.#isPartial || undefined,
+      withholdsSchemas: !this.#info.announcesSchemas || undefined,
+      hasOldCounts: !this.isCounting || undefined,
+    } as const;
     const text = JSON.stringify(node);
     if (text === this.#node && !isRequested) return;
     this.#node = text;

@@ -42,6 +42,8 @@ export interface NodeDescription {
   readonly clockMs?: number | undefined;
   /** True while it is still serializing its schemas. */
   readonly isPartial?: boolean | undefined;
+  /** True if it announces no schemas, so that a subscriber need not expect one. */
+  readonly withholdsSchemas?: boolean | undefined;
   /** True while no observer wants counters. Its troubles and the counts of its types are then old. */
   readonly hasOldCounts?: boolean | undefined;
 }
@@ -252,6 +254,7 @@ const nodeChecks: Checks<NodeDescription> = {
   patternCount: optional(isCount),
   clockMs: optional(isNumber),
   isPartial: optional(isFlag),
+  withholdsSchemas: optional(isFlag),
   hasOldCounts: optional(isFlag),
 };
 

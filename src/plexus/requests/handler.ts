@@ -12,6 +12,7 @@ import type { AbortReason, Call, CallQueue } from "../../protocol/requests/call-
 import { SessionCall } from "../../protocol/requests/session-call.ts";
 import { AnswerError, CodecError } from "../../util/errors.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -63,10 +64,15 @@ export class HandlerRun {
     const { question, synapse } = this.#parts;
     const { message } = this.#call;
     const check = synapse.checkOf(question.asked, message.schemaId);
-    const verdict = check?.wait(message);
+    const verdict = check?.waitToHandle(question.asked, message);
     if (verdict === undefined) return this.#run(message, check);
     const copy = message.copy();
-    void verdict.then(() => {
+    // An aborted call frees its slot at once, because the wait may last seconds.
+    const aborted = makeLatch();
+    this.#call.onChange = () => {
+      if (this.#call.abortReason !== undefined) aborted.open();
+    };
+    void Promise.race([verdict, aborted.opened]).then(() => {
       if (this.#abortReasonAfterWait() === undefined) this.#run(copy, check);
       else this.#finish(undefined);
     });
@@ -74,7 +80,7 @@ export class HandlerRun {
 
   /** Reads the clock, because the queue notices an expired call only at its next tick. */
   #abortReasonAfterWait(): AbortReason | undefined {
-    this.#parts.queue.abortIfExpired(this.#call, systemClock.nowMs());
+    this.#parts.queue.refuseIfExpired(this.#call, systemClock.nowMs());
     return this.#call.abortReason;
   }
 

@@ -107,7 +107,7 @@ export class PendingRequest {
    */
   reply(leg: Leg, message: Impulse, consumed?: () => void): boolean {
     const check = this.#owner.replySynapse.checkOf(this.question.answered, message.schemaId);
-    const verdict = check?.wait(message);
+    const verdict = check?.waitToHandle(this.question.answered, message);
     if (verdict === undefined && this.#held?.idle === undefined) {
       return this.#read(leg, message, check, consumed);
     }

@@ -360,7 +360,9 @@ export class TypeRequester implements RequestOwner {
       // Two questions with the same topics may have different schemas.
       const { answered } = leg;
       if (failed.has(answered.codec)) continue;
-      const verdict = this.replySynapse.checkOf(answered, impulse.schemaId)?.wait(impulse);
+      const verdict = this.replySynapse
+        .checkOf(answered, impulse.schemaId)
+        ?.waitToHandle(answered, impulse);
       if (verdict !== undefined) {
         const copy = impulse.copy();
         void verdict.then(() => this.#offer(leg, copy));

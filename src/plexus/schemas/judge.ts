@@ -18,7 +18,7 @@ export class Judge implements SchemaJudge {
     const { topic, id } = check;
     const sender = label && textOfOrigin(label);
     const nameOfSender = (): string =>
-      sender === undefined ? "a sender" : `the sender ${table.nameOf(sender) ?? sender}`;
+      sender === undefined ? "a sender" : `the sender ${table.nodeOf(sender)?.name ?? sender}`;
     // Loaded only now, because most programs never meet another schema.
     const loading = import("../../codec/schema-verdict.ts").catch(() => undefined);
     let comparing: Promise<void> | undefined;
@@ -38,6 +38,19 @@ export class Judge implements SchemaJudge {
     await find();
     await comparing;
     check.isCutShort = comparing === undefined && table.isClosing;
+    check.expected = table.expected(topic, id)?.then(async () => {
+      await comparing;
+      check.expected = undefined;
+      if (check.verdict !== undefined) return;
+      check.isCutShort = table.isClosing;
+      if (!check.isCutShort) for (const listener of check.lateListeners) listener();
+    });
+    const endWait = async (): Promise<void> => {
+      await comparing;
+      check.replies = undefined;
+    };
+    if (check.expected !== undefined)
+      check.replies = Promise.race([check.expected, table.replies]).then(endWait, endWait);
     check.settle(undefined, nameOfSender());
     check.retry = () => void find();
   }

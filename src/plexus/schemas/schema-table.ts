@@ -16,14 +16,18 @@ import type { ControlHandler, ControlRouter } from "../control/router.ts";
 import type { PlexusHost } from "../host.ts";
 import type { KeptValues } from "../kept/kept-values.ts";
 import { serverStoresOf } from "../kept/server-stores.ts";
-import { type Description, keyOf, networkNeuron } from "../network/description.ts";
+import {
+  type Description,
+  keyOf,
+  type NodeDescription,
+  networkNeuron,
+} from "../network/description.ts";
 
-/**
- * Messages wait this long for their schema, once for each id. The time is counted in steps, so that a
- * process that was too busy to read the schema does not use up the wait.
- */
+/** Every reader waits this long for a schema, once for each id. */
 export const schemaWaitMs = 1_000;
-const stepMs = 50;
+/** Times are counted in steps, so that a process that was too busy to read the schema does not use them up. */
+const waitStepMs = 50;
+const searchStepMs = 500;
 /** A search lasts this long. A later message starts another, after a pause that doubles each time. */
 const searchMs = 10_000;
 const pauseMsMax = 3_600_000;
@@ -40,6 +44,9 @@ interface Lack {
   /** A promise during the one wait. */
   wait: Wait;
   readonly endWait: () => void;
+  /** A promise until the first search has ended, or the sender has said that it withholds its schemas. */
+  expected: Wait;
+  readonly stopExpecting: () => void;
   /** Set during a search. */
   timer: Pick<ClockTimer, "cancel"> | undefined;
   pauseMs: number;
@@ -67,6 +74,11 @@ export class SchemaTable implements ControlHandler {
   /** True once it looks for no more schemas. */
   get isClosing(): boolean {
     return this.#host.isClosing();
+  }
+
+  /** During a search: resolves when the known peers have replied to it, or have timed out. */
+  get replies(): Promise<unknown> | undefined {
+    return this.#descriptions?.ready;
   }
 
   /** The same object for as long as the table has the schema. */
@@ -107,7 +119,13 @@ export class SchemaTable implements ControlHandler {
     if (found !== undefined) lack.listeners.add(found);
     const isDue = lack.timer === undefined && systemClock.nowMs() >= lack.nextSearchMs;
     if (isDue && this.#searches.size < searchesMax) this.#search(lack, sender);
+    if (lack.timer === undefined) lack.stopExpecting();
     return lack.wait;
+  }
+
+  /** A promise while a missing schema is expected to arrive. It never rejects. */
+  expected(topic: string, id: string): Wait {
+    return this.#lacks.get(`${topic} ${id}`)?.expected;
   }
 
   /** Resolves with the schema of a message, or with undefined after one search. */
@@ -120,10 +138,10 @@ export class SchemaTable implements ControlHandler {
     });
   }
 
-  /** The name of a plexus, while the descriptions are being followed. */
-  nameOf(sender: string): string | undefined {
+  /** The description of a plexus, while the descriptions are being followed. */
+  nodeOf(sender: string): NodeDescription | undefined {
     const { value } = this.#descriptions?.all(keyOf.node).find((it) => it.sender === sender) ?? {};
-    return value?.kind === "node" ? value.name : undefined;
+    return value?.kind === "node" ? value : undefined;
   }
 
   /** @returns Undefined if this plexus has the schema itself. */
@@ -134,10 +152,11 @@ export class SchemaTable implements ControlHandler {
     const own = synapse?.servedSchemas?.get(id) ?? identities.find((it) => it?.id === id)?.schema;
     if (own !== undefined && this.add(id, own) !== undefined) return undefined;
     const waiting = makeLatch();
+    const expecting = makeLatch();
     let timer: ClockTimer;
     const waitFor = (leftMs: number): void => {
-      timer = systemClock.startTimer(stepMs, () => {
-        if (leftMs > stepMs) return waitFor(leftMs - stepMs);
+      timer = systemClock.startTimer(waitStepMs, () => {
+        if (leftMs > waitStepMs) return waitFor(leftMs - waitStepMs);
         lack.endWait();
         // A bridge stores the schema of a message that it forwards only once it has found it.
         this.#readServers(lack);
@@ -153,6 +172,11 @@ export class SchemaTable implements ControlHandler {
         lack.wait = undefined;
         waiting.open();
       },
+      expected: expecting.opened,
+      stopExpecting: () => {
+        lack.expected = undefined;
+        expecting.open();
+      },
       timer: undefined,
       pauseMs: searchMs,
       nextSearchMs: 0,
@@ -165,11 +189,16 @@ export class SchemaTable implements ControlHandler {
 
   #search(lack: Lack, sender: string | undefined): void {
     this.#searches.add(lack);
-    lack.timer = background.startTimer(searchMs, () => {
-      lack.nextSearchMs = systemClock.nowMs() + lack.pauseMs;
-      lack.pauseMs = Math.min(2 * lack.pauseMs, pauseMsMax);
-      this.#endSearch(lack);
-    });
+    const searchFor = (leftMs: number): void => {
+      lack.timer = background.startTimer(searchStepMs, () => {
+        if (sender && this.nodeOf(sender)?.withholdsSchemas) lack.stopExpecting();
+        if (leftMs > searchStepMs) return searchFor(leftMs - searchStepMs);
+        lack.nextSearchMs = systemClock.nowMs() + lack.pauseMs;
+        lack.pauseMs = Math.min(2 * lack.pauseMs, pauseMsMax);
+        this.#endSearch(lack);
+      });
+    };
+    searchFor(searchMs);
     this.#readServers(lack);
     // Behind a broker, a new sender has missed an earlier subscription.
     const { name: topic } = networkNeuron;
@@ -209,6 +238,7 @@ export class SchemaTable implements ControlHandler {
   #endSearch(lack: Lack): void {
     lack.timer?.cancel();
     lack.timer = undefined;
+    lack.stopExpecting();
     this.#searches.delete(lack);
     if (this.#searches.size > 0) return;
     this.#descriptions?.close();
@@ -219,6 +249,7 @@ export class SchemaTable implements ControlHandler {
     for (const lack of this.#lacks.values()) {
       lack.timer?.cancel();
       lack.endWait();
+      lack.stopExpecting();
     }
     this.#lacks.clear();
     this.#searches.clear();

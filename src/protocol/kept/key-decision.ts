@@ -46,7 +46,9 @@ export function decideKey<T, V extends ViewedValue<T>>(
   // Readings of several senders can all be fresh. Of durable values, only the last can.
   const onlyFresh = ordered.some(isDurable) ? ordered.at(-1) : undefined;
   // A running sender's value with another meaning is newer than those before it, though it is never fresh.
-  const lastMismatch = ordered.findLastIndex(({ doubts }) => doubts.mismatch && !doubts.sender);
+  const lastMismatch = ordered.findLastIndex(
+    ({ doubts }) => doubts.mismatch?.reason === "mismatch" && !doubts.sender,
+  );
   const verdicts = ordered.map((value, index): Verdict<V> => {
     const before = value.doubts;
     const isReplaced =

@@ -12,6 +12,7 @@ import {
   type Arrival,
   addDoubts,
   type HeldValue,
+  type SchemaDoubt,
   type SenderStaleReason,
   setStaleness,
   stalenessOf,
@@ -118,12 +119,12 @@ export class SubscriberView<T> {
 
   #valueOf(arrival: Arrival<T>, sequence: number): HeldValue<T> {
     const value = this.#maker.make(arrival, sequence);
-    const { markedAgoMs, isReplaced, isMismatch } = arrival.details ?? {};
+    const { markedAgoMs, isReplaced, schemaDoubt } = arrival.details ?? {};
     if (arrival.isStale) {
       const known = this.#table.senders.get(arrival.sender)?.stale;
       addDoubts(value, { sender: known ?? stalenessOf("silent", this.wallClockMs()) });
     }
-    if (isMismatch) addDoubts(value, { mismatch: stalenessOf("mismatch", this.wallClockMs()) });
+    if (schemaDoubt) addDoubts(value, { mismatch: stalenessOf(schemaDoubt, this.wallClockMs()) });
     const loggedAtMs = arrival.details && loggedAtMsOf(arrival.details);
     if (loggedAtMs !== undefined) addDoubts(value, { own: stalenessOf("restored", loggedAtMs) });
     else if (markedAgoMs !== undefined) {
@@ -155,9 +156,9 @@ export class SubscriberView<T> {
     return true;
   }
 
-  /** Makes the values stale whose `otherSchema` has turned out to give them another meaning. */
-  setMismatch(otherSchema: object): void {
-    const mismatch = stalenessOf("mismatch", this.wallClockMs());
+  /** Applies a late result of the comparison to the values that have this `otherSchema`. */
+  setSchemaDoubt(otherSchema: object, doubt: SchemaDoubt | undefined): void {
+    const mismatch = doubt && stalenessOf(doubt, this.wallClockMs());
     for (const sender of this.#table.senders.keys()) {
       for (const value of this.#table.valuesOf(sender)) {
         if (value.details.otherSchema !== otherSchema) continue;

@@ -5,6 +5,9 @@ import type { Timing } from "./version.ts";
 /** Why all values of a sender are stale. */
 export type SenderStaleReason = "closed" | "connection-lost" | "silent" | "delayed";
 
+/** A value's schema gives it another meaning, or has yet to arrive. */
+export type SchemaDoubt = "mismatch" | "delayed";
+
 /** Why a value is stale, and since when, in milliseconds since 1970. */
 export interface ViewedStaleness {
   readonly reason:
@@ -53,8 +56,7 @@ export interface ArrivalDetails extends ValueDetails {
   readonly markedAgoMs?: number | undefined;
   /** True if its sender has marked it because of a newer value. */
   readonly isReplaced?: boolean | undefined;
-  /** True if its schema gives it another meaning. */
-  readonly isMismatch?: boolean | undefined;
+  readonly schemaDoubt?: SchemaDoubt | undefined;
 }
 
 /** A value that has arrived. */
@@ -76,7 +78,7 @@ export interface Doubts {
   readonly sender?: ViewedStaleness | undefined;
   /** Set for good when the value is marked, or a later one of its sender cannot be used. */
   readonly own?: ViewedStaleness | undefined;
-  /** Set for good if its schema gives it another meaning. */
+  /** Set for good if its schema gives it another meaning, and as `delayed` while that is expected. */
   readonly mismatch?: ViewedStaleness | undefined;
   /** Set while a later change by its sender does not arrive. */
   readonly missed?: ViewedStaleness | undefined;

@@ -187,12 +187,18 @@ export class CallQueue<M> {
   tick(nowMs: number): void {
     this.#running.trim();
     for (const call of this.#waiting()) if (nowMs >= call.startByMs) this.#refuse(call, "expired");
-    for (const call of this.#running.values()) this.abortIfExpired(call, nowMs);
+    for (const call of this.#running.values()) {
+      if (nowMs >= call.abortAtMs) this.#abort(call, "expired");
+    }
     if (this.#isDraining) this.#owner.changed();
   }
 
-  abortIfExpired(call: Call<M>, nowMs: number): void {
-    if (nowMs >= call.abortAtMs) this.#abort(call, "expired");
+  /** For a call that has left the queue, but whose handler has not started. */
+  refuseIfExpired(call: Call<M>, nowMs: number): void {
+    if (nowMs < call.startByMs || call.abortReason !== undefined || call.state !== "running")
+      return;
+    call.refuse("expired");
+    this.#abort(call, "expired");
   }
 
   /** Hands back waiting and future calls. Those that cannot be handed back are still started. */

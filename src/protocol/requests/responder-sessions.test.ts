@@ -74,6 +74,18 @@ test("a request that was held up starts at a later `hello`, as plexo 0.3 sends i
   expect(queue.next(2_400, 2_400)).toMatchObject({ id: 0 });
 });
 
+test("a request that was held up, and then waits for its handler, expires with its requester's timeout", () => {
+  const { queue, sessions, channel, sent } = openResponder();
+  const receive = (frame, nowMs) => sessions.receive({ address, ...frame }, nowMs, () => channel);
+  receive({ ...request, timeoutMs: 10_000 }, 2_000);
+  receive({ kind: "hello", token: 1, endedBelow: 0, sentMs: 2_400 }, 2_400);
+  const call = queue.next(2_400, 2_400);
+  queue.refuseIfExpired(call, 9_000);
+  expect(call.abortReason).toBeUndefined();
+  queue.refuseIfExpired(call, 10_100);
+  expect([call.abortReason, sent.at(-1).reason]).toEqual(["expired", "expired"]);
+});
+
 test("a responder that is blocked again and again starts a request that was confirmed", () => {
   const { queue, sessions, channel, sent } = openResponder();
   const receive = (frame, nowMs) => sessions.receive({ address, ...frame }, nowMs, () => channel);

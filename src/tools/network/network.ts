@@ -24,7 +24,8 @@ import { legacyCodeOf } from "./legacy-codes.ts";
 import { type SampleSeries, Samples } from "./samples.ts";
 
 /** A plexus on the network. */
-export interface NetworkNode extends Omit<NodeDescription, "kind" | "clockMs" | "hasOldCounts"> {
+export interface NetworkNode
+  extends Omit<NodeDescription, "kind" | "clockMs" | "hasOldCounts" | "withholdsSchemas"> {
   /** As in `impulse.id.origin`, in hexadecimal. */
   readonly id: string;
 }
@@ -303,7 +304,13 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     const nodes: NetworkNode[] = [];
     for (const { value, sender } of this.#liveEntries("")) {
       if (value.kind !== "node") continue;
-      const { kind: _, clockMs: _clockMs, hasOldCounts: _hasOldCounts, ...node } = value;
+      const {
+        kind: _,
+        clockMs: _clockMs,
+        hasOldCounts: _hasOldCounts,
+        withholdsSchemas: _withholdsSchemas,
+        ...node
+      } = value;
       nodes.push({ id: sender, ...node });
     }
     nodes.sort((one, other) => compare(one.name, other.name) || compare(one.id, other.id));

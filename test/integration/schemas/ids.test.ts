@@ -141,6 +141,81 @@ test("a withheld schema costs one wait and one incident, and a later one correct
   expect(kinds()).toEqual(["schema-unchecked", "schema-mismatch"]);
 });
 
+describe("a schema that is late", () => {
+  /** Sends a value, and stalls the link before the subscriber can request the schema. */
+  async function stalledAfter(sent, read) {
+    const { sender, panel, kinds } = programs();
+    const link = await wire(sender, panel);
+    const stalled = new Promise((resolve) => panel.reactRaw(read, () => resolve(link.stall())));
+    const [got, state, statuses] = [handled(panel, read), panel.state(read), []];
+    state.on("change", ({ stale }) => statuses.push(stale?.reason ?? "fresh"));
+    await state.ready;
+    await sender.ready(sent);
+    await sender.transmit(sent, reading(68));
+    await stalled;
+    const waitEnded = async () => {
+      await expect.poll(kinds, patience).toEqual(["schema-unchecked"]);
+    };
+    return { panel, link, got, state, statuses, waitEnded };
+  }
+
+  test("is awaited for more than a second if a peer has yet to reply", async () => {
+    const { link, got, waitEnded } = await stalledAfter(temperatureIn("°F"), temperatureIn("°C"));
+    await waitEnded();
+    link.resume();
+    await expect.poll(() => got, patience).toEqual(["68!"]);
+  });
+
+  test.each([
+    ["mismatch", temperatureIn("°F")],
+    ["fresh", withNote()],
+  ])("leaves a value stale until its arrival, and then: %s", async (status, sent) => {
+    const { panel, link, got, state, statuses } = await stalledAfter(sent, temperatureIn("°C"));
+    await expect.poll(() => [got, state.size], patience).toEqual([[68], 1]);
+    expect(new Set(statuses)).toEqual(new Set(["delayed"]));
+    const replayed = handled(panel, temperatureIn("°C"), { kept: true });
+    link.resume();
+    await untilStatus(state, "A", status);
+    await expect.poll(() => replayed, patience).toEqual([status === "fresh" ? 68 : "68!"]);
+    expect(statuses.includes("fresh")).toBe(status === "fresh");
+  });
+
+  test("holds up a handler that refuses mismatches, which then gets no wrong value", async () => {
+    const Celsius = temperatureIn("°C", { mismatch: "refuse" });
+    const { panel, link, got, state, statuses } = await stalledAfter(temperatureIn("°F"), Celsius);
+    await untilStatus(state, "A", "delayed");
+    const replayed = handled(panel, Celsius, { kept: true });
+    await panel.internals.control.services.schemas.replies;
+    link.resume();
+    await untilStatus(state, "A", "mismatch");
+    await expect.poll(() => panel.stats().dropped.undecodable, patience).toBeGreaterThan(0);
+    expect([got, replayed, statuses.includes("fresh")]).toEqual([[], [], false]);
+  });
+
+  test("is not read by a neuron that refuses mismatches when the plexus closes", async () => {
+    const Celsius = temperatureIn("°C", { mismatch: "refuse" });
+    const { panel, got, statuses, waitEnded } = await stalledAfter(temperatureIn("°F"), Celsius);
+    await waitEnded();
+    await panel.close();
+    expect([got, statuses]).toEqual([[], ["delayed"]]);
+    expect(panel.stats().dropped.closed).toBeGreaterThan(0);
+  });
+
+  test("counts as unavailable after the search, and no value is lost", async () => {
+    const { sender, panel } = programs({ visibility: "hidden" });
+    const state = panel.state(temperatureIn("°C"));
+    const got = handled(panel, temperatureIn("°C", { mismatch: "refuse" }));
+    await wire(sender, panel);
+    await sender.ready(withNote());
+    await sender.transmit(withNote(), reading(20));
+    await untilStatus(state, "A", "delayed");
+    await sender.transmit(withNote(), reading(21));
+    expect(got).toEqual([]);
+    await untilStatus(state, "A", "fresh");
+    await expect.poll(() => got).toEqual([20, 21]);
+  }, 30_000);
+});
+
 test("a newer value with another unit makes the older one of another sender stale", async () => {
   const { sender, panel } = programs();
   const Celsius = temperatureIn("°C");
@@ -279,6 +354,34 @@ describe("requests", () => {
     const panel = await dosing((litres) => doses.push(litres));
     await expect(panel.ask(dosingIn("ml", "l"), 500)).rejects.toMatchObject({ status: 400 });
     expect(doses).toEqual([]);
+  });
+
+  test("one whose neuron refuses mismatches waits for a late schema", async () => {
+    const { sender, panel: pump, kinds } = programs({ visibility: "hidden" });
+    const { asked, answered } = dosingIn("l", "l");
+    const Dose = new Neuron("Dose", brewery, asked.codec, { mismatch: "refuse" });
+    const doses = [];
+    pump.answer(new Question(Dose, answered), (litres) => doses.push(litres));
+    await wire(sender, pump);
+    const outcome = sender.ask(dosingIn("ml", "l"), 500, { timeoutMs: 15_000 }).catch((it) => it);
+    await expect.poll(kinds, patience).toEqual(["schema-unchecked"]);
+    const other = quietPlexus();
+    other.react(volumeIn("Dose", "ml"), () => {});
+    await wire(other, pump);
+    expect([await outcome, doses]).toMatchObject([{ status: 400 }, []]);
+  });
+
+  test("one that times out while it waits for a schema frees its slot", async () => {
+    const { sender, panel: pump } = programs({ visibility: "hidden" });
+    const { asked, answered } = dosingIn("l", "l");
+    const Dose = new Neuron("Dose", brewery, asked.codec, { mismatch: "refuse" });
+    pump.answer(new Question(Dose, answered), (litres) => litres, { concurrency: 1 });
+    await wire(sender, pump);
+    expect(await sender.ask(dosingIn("l", "l"), 1)).toBe(1);
+    await expect(sender.ask(dosingIn("ml", "l"), 500, { timeoutMs: 500 })).rejects.toThrow(
+      /500 ms/,
+    );
+    expect(await sender.ask(dosingIn("l", "l"), 2, { timeoutMs: 5_000 })).toBe(2);
   });
 
   test("ask rejects a reply with another unit", async () => {
