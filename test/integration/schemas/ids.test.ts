@@ -379,7 +379,7 @@ describe("requests", () => {
     await wire(sender, pump);
     expect(await sender.ask(dosingIn("l", "l"), 1)).toBe(1);
     await expect(sender.ask(dosingIn("ml", "l"), 500, { timeoutMs: 500 })).rejects.toThrow(
-      /500 ms/,
+      /has not answered in time/,
     );
     expect(await sender.ask(dosingIn("l", "l"), 2, { timeoutMs: 5_000 })).toBe(2);
   });
