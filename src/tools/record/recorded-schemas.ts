@@ -97,7 +97,8 @@ export class RecordedSchemas {
     return events.map((event) => {
       if (event.kind === "type") this.#current.add(event);
       const schema = isUndecided(event) ? this.#schemaOf(event) : undefined;
-      return schema === undefined ? event : { ...event, schema };
+      // In Node 20, a spread that adds a member makes each later access to the copy slow.
+      return schema === undefined ? event : Object.assign({}, event, { schema });
     });
   }
 

@@ -146,7 +146,7 @@ class MessageDecoder {
       const role = roles[flags & detailFlags.role] ?? "message";
       event = { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
       Object.assign(event, reference && this.#definitions.resolve(reference));
-      if (storedAtMs !== undefined) event = { ...event, storedAtMs };
+      if (storedAtMs !== undefined) Object.assign(event, { storedAtMs });
     }
     if (event === undefined) return;
     if (this.#clockStepMs !== undefined) event = { ...event, clockStepMs: this.#clockStepMs };
