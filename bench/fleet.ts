@@ -81,7 +81,7 @@ async function cell(program: BrokerProgram, measure: Measure, size: number): Pro
     return count === 0 ? "0" : `${amount(count)} (${amount(byteCount / 1_000)} kB)`;
   } catch (cause) {
     // A fleet that overloads the machine is a result too.
-    if (cause instanceof NoAnswerError && cause.reason === "timed-out") return "timed out";
+    if (cause instanceof NoAnswerError) return `failed: \`${cause.reason}\``;
     throw cause;
   }
 }
