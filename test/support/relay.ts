@@ -49,6 +49,24 @@ export class Relay {
     }
   }
 
+  /**
+   * Holds up one direction of an open connection, from the next chunk that contains `text`.
+   * Resolves when that chunk comes, with the function that lets it pass.
+   */
+  holdFrom(text: string): Promise<() => void> {
+    let isWatching = true;
+    return new Promise((resolve) => {
+      for (const [socket, other] of this.#sockets) {
+        socket.prependListener("data", (chunk: Buffer) => {
+          if (!isWatching || !chunk.includes(text)) return;
+          isWatching = false;
+          other.cork();
+          resolve(() => other.uncork());
+        });
+      }
+    });
+  }
+
   /** Ends a stall. What was held up arrives now. */
   resume(): void {
     for (const [socket, other] of this.#sockets) socket.pipe(other);

@@ -24,6 +24,22 @@ export function isDiscoverySubject(subject: string): boolean {
   return subject.startsWith("$SRV.");
 }
 
+/** It differs from the control prefix, because bridges subscribe to all control subjects. */
+const unstartedPrefix = "$plexo-jobs.";
+
+/**
+ * The subject on which the workers of a consumer publish the jobs that they return.
+ * @param created The stream's creation time. Another JetStream domain may use the same names.
+ */
+export function unstartedSubjectOf(stream: string, consumer: string, created: string): string {
+  return `${unstartedPrefix}${stream}.${consumer}.${Date.parse(created)}`;
+}
+
+/** True for the subjects that `unstartedSubjectOf` returns, which a program can work without. */
+export function isUnstartedSubject(subject: string): boolean {
+  return subject.startsWith(unstartedPrefix);
+}
+
 export class Subjects {
   readonly #prefix: string;
   readonly #inbox: string;

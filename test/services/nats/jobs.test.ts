@@ -18,6 +18,7 @@ import {
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { until } from "../../../src/testing/until.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
+import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";
 import { startServer } from "./server.ts";
 
@@ -29,8 +30,8 @@ const Secret = typeOf("Secret", {}, "vault");
 const Price = new Question(typeOf("Price"), typeOf("Cents"));
 const never = () => new Promise(() => {});
 
-async function openShop() {
-  const user = '{ user: app, password: app, permissions: { publish: { deny: ["vault.>"] } } }';
+async function openShop(permissions = 'publish: { deny: ["vault.>"] }') {
+  const user = `{ user: app, password: app, permissions: { ${permissions} } }`;
   const configuration = `authorization { users: [${user}] }\nno_auth_user: app`;
   const server = await startServer({ jetstream: true, configuration });
   const { streams, consumers } = await manage(server.address);
@@ -367,31 +368,96 @@ test.each([
   },
 );
 
-test.each([
-  ["unsubscribes and closes", 1, true],
-  ["closes together with three others", 4, false],
-])("a worker that %s returns its jobs without an attempt", async (_, count, unsubscribes) => {
-  const { join, incidents } = await openShop();
-  const api = await join();
-  const workers = await Promise.all(numbers(count).map(() => join({ service: "billing" })));
-  const runs: string[] = [];
-  const halfway = makeLatch();
-  const subscriptions = workers.map((worker) =>
-    worker.react(Order, async (id, { delivery }) => {
-      if (runs.push([id, delivery?.attempt].join("/")) === 200) halfway.open();
-      await new Promise((resolve) => setTimeout(resolve, 2));
-    }),
-  );
-  for (const { ready } of subscriptions) await ready;
-  await Promise.all([store(api, numbers(500)), halfway.opened]);
-  if (unsubscribes) subscriptions[0]?.unsubscribe();
-  await Promise.all(workers.map((worker) => worker.close({ lingerMs: 60_000 })));
-  const next = await join({ service: "billing" });
-  next.react(Order, (id, { delivery }) => void runs.push([id, delivery?.attempt].join("/")));
-  const expected = numbers(500).map((id) => `${id}/1`);
-  await expect.poll(() => runs.toSorted()).toEqual(expected.toSorted());
-  expect(incidents).toEqual([]);
-});
+const leastPermissions =
+  'publish: ["shop.>", "$JS.API.>", "$JS.ACK.>"], subscribe: ["shop.>", "_INBOX.>"]';
+
+test.for([
+  ["unsubscribes and closes", 1, true, undefined],
+  ["closes together with three others", 4, false, undefined],
+  ["may use only the stream", 1, false, leastPermissions],
+] as const)(
+  "a worker that %s returns its jobs without an attempt",
+  async ([, count, unsubscribes, permissions]) => {
+    const { join, incidents } = await openShop(permissions);
+    const api = await join();
+    const workers = await Promise.all(numbers(count).map(() => join({ service: "billing" })));
+    const runs: string[] = [];
+    const halfway = makeLatch();
+    const subscriptions = workers.map((worker) =>
+      worker.react(Order, async (id, { delivery }) => {
+        if (runs.push([id, delivery?.attempt].join("/")) === 200) halfway.open();
+        await new Promise((resolve) => setTimeout(resolve, 2));
+      }),
+    );
+    for (const { ready } of subscriptions) await ready;
+    await Promise.all([store(api, numbers(500)), halfway.opened]);
+    if (unsubscribes) subscriptions[0]?.unsubscribe();
+    await Promise.all(workers.map((worker) => worker.close({ lingerMs: 60_000 })));
+    const next = await join({ service: "billing" });
+    next.react(Order, (id, { delivery }) => void runs.push([id, delivery?.attempt].join("/")));
+    const expected = numbers(500).map((id) => `${id}/1`);
+    await expect.poll(() => runs.toSorted()).toEqual(expected.toSorted());
+    expect(incidents).toEqual([]);
+  },
+);
+
+test.each(["starts later", "keeps running"])(
+  "if a slow worker overwrites another's record of returned jobs, a worker that %s counts no attempt",
+  async (successor) => {
+    const { server, open, plexusOf, join, consumerOf, incidents } = await openShop();
+    const relay = await Relay.open();
+    onTestFinished(() => relay.close());
+    relay.target = { host: "127.0.0.1", port: server.port };
+    const service = { service: "billing", ackWaitMs: 600_000 };
+    const slow = await plexusOf(open(service, { servers: [`127.0.0.1:${relay.address.port}`] }));
+    const [api, quick, last] = [await join(), await join(service), await join(service)];
+    const attempts = new Map();
+    const [closing, overwritten] = [makeLatch(), makeLatch()];
+    let blockedCount = 0;
+    const work = (worker: Plexus, quickCount: number, gate: Promise<void>) => {
+      let runCount = 0;
+      return worker.react(Order, (id, { delivery }) => {
+        attempts.set(id, delivery?.attempt);
+        if (runCount++ !== quickCount) return undefined;
+        blockedCount += 1;
+        return gate;
+      }).ready;
+    };
+    const descriptionOf = async () => (await consumerOf("billing"))?.config.description;
+
+    // After its quick jobs, a worker has pulled further ones ahead.
+    await work(slow, 30, closing.opened);
+    await work(quick, 30, closing.opened);
+    if (successor === "keeps running") await work(last, 0, overwritten.opened);
+    const update = relay.holdFrom("; unstarted:");
+    await store(api, numbers(300));
+    await until("all are blocked", () => blockedCount === (successor === "starts later" ? 2 : 3));
+    const slowClosed = slow.close({ lingerMs: 60_000 });
+    const passUpdate = await update;
+    const quickClosed = quick.close({ lingerMs: 60_000 });
+    closing.open();
+    await quickClosed;
+    const recorded = await descriptionOf();
+    expect(recorded).toMatch(/unstarted: \d/);
+
+    if (successor === "starts later") {
+      passUpdate();
+      await slowClosed;
+      await work(last, 0, Promise.resolve());
+    } else {
+      const nextRead = relay.holdFrom("CONSUMER.INFO");
+      passUpdate();
+      const passRead = await nextRead;
+      overwritten.open();
+      // The server delivers the returned jobs before new ones.
+      await until("the newest job has run", () => attempts.has(299));
+      passRead();
+    }
+    await until("all jobs have run", () => attempts.size === 300);
+    expect([...attempts].filter(([, attempt]) => attempt !== 1)).toEqual([]);
+    expect(incidents).toEqual([]);
+  },
+);
 
 test("a worker without time to linger returns the jobs that it has pulled ahead", async () => {
   const { join, consumerOf } = await openShop();

@@ -11,6 +11,7 @@ import { systemClock } from "../../../io/clock.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
 import { consumerNotFound, isServerError, streamNotFound } from "../server-errors.ts";
+import { unstartedSubjectOf } from "../subjects.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import { Intake } from "./intake.ts";
 import type { RunningJob } from "./job-queue.ts";
@@ -155,7 +156,10 @@ export class StreamConsumer {
     this.#isRunning = true;
     const { domain, name: streamName } = this.#options;
     const api = domain === undefined ? "$JS.API" : `$JS.${domain}.API`;
-    this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`);
+    this.#intake.start(
+      `${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`,
+      unstartedSubjectOf(streamName, this.#name, stream.created),
+    );
   }
 
   reconnected(): void {

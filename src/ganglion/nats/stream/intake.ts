@@ -3,9 +3,7 @@
  * service, it pulls jobs by the handlers' capacity, and returns those that it cannot start to the other
  * workers.
  */
-import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
-import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { NatsLink } from "../link.ts";
 import { signalsPerAckWait } from "./in-flight.ts";
@@ -13,24 +11,19 @@ import { JobQueue, type RunningJob } from "./job-queue.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { Puller } from "./puller.ts";
 import type { StoredMessage } from "./stored-message.ts";
-import { UnstartedLog } from "./unstarted-log.ts";
+import { UnstartedRecord, type UnstartedRecordOwner } from "./unstarted-record.ts";
 
 /** A job that has waited this long for a slot goes back, if the service has another worker. */
 const waitMsMax = 1_000;
 const abandonedDelayMs = 100;
-const recordTriesMax = 10;
-const recordPauses = { retryMinMs: 30, retryMaxMs: 100 };
 
 /** What an intake needs from its consumer. */
-export interface IntakeOwner {
+export interface IntakeOwner extends UnstartedRecordOwner {
   bytesMax(): number;
   /** Returns a prefix of reply subjects that has not been used. */
   newInbox(): string;
   /** @param unstartedCount How many earlier deliveries were no attempts. */
   start(message: StoredMessage, unstartedCount: number): RunningJob | undefined;
-  /** Asks the server. Undefined if it does not reply, or has lost the consumer. */
-  info(): Promise<ConsumerInfo | undefined>;
-  describe(description: string): Promise<unknown>;
   failed(what: string, cause: unknown): void;
 }
 
@@ -46,9 +39,7 @@ export class Intake {
   #subject: string | undefined;
   #puller: Puller | undefined;
   #lastDeliverySequence = 0;
-  #unstarted = new UnstartedLog();
-  /** The read of `#unstarted` that has not been sent yet. */
-  #nextRead: Promise<void> | undefined;
+  readonly #unstarted: UnstartedRecord;
   #returning: Promise<void> | undefined;
   /** The unstarted jobs that go back as soon as they are recorded. */
   #taken: StoredMessage[] = [];
@@ -57,6 +48,7 @@ export class Intake {
     this.#link = link;
     this.#options = options;
     this.#owner = owner;
+    this.#unstarted = new UnstartedRecord(link, owner);
     if (options.service !== undefined) {
       this.#jobs = new JobQueue(options.inFlightMax, {
         start: (job) => owner.start(job, this.#unstarted.countBefore(job.info)),
@@ -67,9 +59,18 @@ export class Intake {
     this.#waitAlarm.unref();
   }
 
-  /** Begins to pull, or begins anew. @param subject That of the consumer's pull requests. */
-  start(subject: string): void {
+  /**
+   * Begins to pull, also again after the server has lost the consumer.
+   * @param subject That of the consumer's pull requests.
+   * @param unstartedSubject That on which its workers publish the jobs that they return.
+   */
+  start(subject: string, unstartedSubject: string): void {
     this.#subject = subject;
+    if (this.#jobs !== undefined) this.#unstarted.start(unstartedSubject);
+    this.#startPuller(subject);
+  }
+
+  #startPuller(subject: string): void {
     void this.#puller?.stop();
     const [jobs, { inFlightMax }] = [this.#jobs, this.#options];
     this.#puller = new Puller(this.#link, subject, this.#owner.newInbox(), {
@@ -96,6 +97,7 @@ export class Intake {
     this.#waitAlarm.set(undefined);
     await this.#returning;
     await this.#returnWaiting();
+    this.#unstarted.stop();
   }
 
   /** Returns the unstarted jobs at once, because `stop` has no more time. Each counts an attempt. */
@@ -113,18 +115,8 @@ export class Intake {
       this.#owner.start(message, 0);
       return;
     }
-    this.#jobs.add(message, deliveryCount > 1 ? this.#readUnstarted() : undefined);
+    this.#jobs.add(message, deliveryCount > 1 ? this.#unstarted.read() : undefined);
     if (!this.#isWatchingWaiting) this.#watchWaiting();
-  }
-
-  /** The messages that arrive together share one request. */
-  #readUnstarted(): Promise<void> {
-    this.#nextRead ??= Promise.resolve().then(async () => {
-      this.#nextRead = undefined;
-      const info = await this.#owner.info();
-      if (info !== undefined) this.#unstarted = new UnstartedLog(info.config.description);
-    });
-    return this.#nextRead;
   }
 
   #watchWaiting(): void {
@@ -154,7 +146,7 @@ export class Intake {
     const hasBusyOther = info.delivered.consumer_seq > this.#lastDeliverySequence;
     if (!hasIdleOther && !hasBusyOther) return;
     await this.#returnWaiting();
-    if (this.#subject !== undefined) this.start(this.#subject);
+    if (this.#subject !== undefined) this.#startPuller(this.#subject);
   }
 
   /** True if another server than the connected one may deliver jobs. */
@@ -171,33 +163,13 @@ export class Intake {
     await puller?.stop();
     if (this.#jobs === undefined) return;
     this.#taken = [...this.#jobs.takeWaiting()];
-    await this.#recordUnstarted().catch((cause: unknown) => {
+    const deliveries = this.#taken.map((job) => job.info);
+    await this.#unstarted.add(deliveries).catch((cause: unknown) => {
       this.#owner.failed(
         `${this.#taken.length} returned jobs will count one attempt too many`,
         cause,
       );
     });
     for (const job of this.#taken.splice(0)) job.nak();
-  }
-
-  /**
-   * The server has no conditional update, so workers that stop together overwrite each other's
-   * entries. Each therefore waits until the others' updates have arrived, and adds what is missing.
-   */
-  async #recordUnstarted(): Promise<void> {
-    const pauses = new BackOff(recordPauses);
-    for (let tryCount = 0; tryCount < recordTriesMax; tryCount++) {
-      const startedMs = systemClock.nowMs();
-      // This request also makes the server drop the ended pull requests. Otherwise nats-server before
-      // 2.10.14 assigns a returned message to one of them, and redelivers it only after `ackWaitMs`.
-      const info = await this.#owner.info();
-      if (info === undefined) return;
-      const log = new UnstartedLog(info.config.description);
-      const missing = this.#taken.map((job) => job.info).filter((each) => !log.has(each));
-      if (missing.length === 0) return;
-      await this.#owner.describe(log.with(missing, info.ack_floor.stream_seq));
-      const pauseMs = systemClock.nowMs() - startedMs + pauses.next();
-      await new Promise<void>((resolve) => systemClock.startTimer(pauseMs, resolve));
-    }
   }
 }

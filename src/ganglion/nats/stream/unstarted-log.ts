@@ -25,16 +25,29 @@ export class UnstartedLog {
   readonly #title: string;
   readonly #ranges: readonly Range[];
 
-  constructor(description = "") {
-    const [title = "", entries = ""] = description.split(separator);
+  constructor(title = "", ranges: readonly Range[] = []) {
     this.#title = title;
-    this.#ranges = [...entries.matchAll(/(\d+)(?:-(\d+))?\/(\d+)/g)].map(
+    this.#ranges = ranges;
+  }
+
+  static parse(description = ""): UnstartedLog {
+    const [title = "", entries = ""] = description.split(separator);
+    const ranges = [...entries.matchAll(/(\d+)(?:-(\d+))?\/(\d+)/g)].map(
       ([, first, last = first, deliveryCount]) => ({
         first: Number(first),
         last: Number(last),
         deliveryCount: Number(deliveryCount),
       }),
     );
+    return new UnstartedLog(title, ranges);
+  }
+
+  static of(returned: readonly Delivery[]): UnstartedLog {
+    return new UnstartedLog("", rangesOf(returned));
+  }
+
+  get description(): string {
+    return `${this.#title}${separator}${this.#ranges.map(entryOf).join("")}`;
   }
 
   /** How many earlier deliveries of a message were returned. */
@@ -46,29 +59,36 @@ export class UnstartedLog {
     return this.#ranges.filter(isEarlier).length;
   }
 
-  has({ streamSequence, deliveryCount }: Delivery): boolean {
-    return this.#ranges.some(
-      (range) =>
-        range.first <= streamSequence &&
-        streamSequence <= range.last &&
-        range.deliveryCount === deliveryCount,
-    );
+  includes(other: UnstartedLog): boolean {
+    const entries = new Set(this.#ranges.map(entryOf));
+    return other.#ranges.every((range) => entries.has(entryOf(range)));
   }
 
   /**
-   * The description with further entries.
+   * This log with the entries of another. If they do not fit, those of the oldest messages go, so
+   * that all workers keep the same ones.
    * @param ackFloor All messages up to this one are finished, and need no entry.
    */
-  with(returned: readonly Delivery[], ackFloor: number): string {
-    const kept = this.#ranges.filter(({ last }) => last > ackFloor);
-    const entries = [...kept, ...rangesOf(returned)].map(
-      ({ first, last, deliveryCount }) =>
-        ` ${first}${last > first ? `-${last}` : ""}/${deliveryCount}`,
+  with(other: UnstartedLog, ackFloor = 0): UnstartedLog {
+    const byEntry = new Map(
+      [...this.#ranges, ...other.#ranges].map((each) => [entryOf(each), each]),
     );
-    let length = this.#title.length + entries.join("").length;
-    while (length > lengthMax && entries.length > 0) length -= entries.shift()?.length ?? 0;
-    return `${this.#title}${separator}${entries.join("")}`;
+    const newestFirst = [...byEntry.values()]
+      .filter(({ last }) => last > ackFloor)
+      .toSorted((a, b) => b.first - a.first || b.deliveryCount - a.deliveryCount);
+    const kept: Range[] = [];
+    let length = this.#title.length;
+    for (const range of newestFirst) {
+      length += entryOf(range).length;
+      if (length > lengthMax) break;
+      kept.push(range);
+    }
+    return new UnstartedLog(this.#title, kept.toReversed());
   }
+}
+
+function entryOf({ first, last, deliveryCount }: Range): string {
+  return ` ${first}${last > first ? `-${last}` : ""}/${deliveryCount}`;
 }
 
 function rangesOf(deliveries: readonly Delivery[]): Range[] {
