@@ -27,12 +27,9 @@ export function isDiscoverySubject(subject: string): boolean {
 /** It differs from the control prefix, because bridges subscribe to all control subjects. */
 const unstartedPrefix = "$plexo-jobs.";
 
-/**
- * The subject on which the workers of a consumer publish the jobs that they return.
- * @param created The stream's creation time. Another JetStream domain may use the same names.
- */
-export function unstartedSubjectOf(stream: string, consumer: string, created: string): string {
-  return `${unstartedPrefix}${stream}.${consumer}.${Date.parse(created)}`;
+/** The subject on which the workers of a consumer publish the jobs that they return. */
+export function unstartedSubjectOf(stream: string, consumer: string): string {
+  return `${unstartedPrefix}${stream}.${consumer}`;
 }
 
 /** True for the subjects that `unstartedSubjectOf` returns, which a program can work without. */

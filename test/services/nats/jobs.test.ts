@@ -1,4 +1,5 @@
 /** The jobs of a service: confirmation, one path, capacity, shutdown and dead letters. */
+import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
@@ -50,6 +51,13 @@ async function openShop(permissions = 'publish: { deny: ["vault.>"] }') {
     return plexus;
   };
   const join = (stream: Partial<NatsStreamOptions> = {}) => plexusOf(open(stream));
+  const joinThroughRelay = async (stream: Partial<NatsStreamOptions>) => {
+    const relay = await Relay.open();
+    onTestFinished(() => relay.close());
+    relay.target = { host: "127.0.0.1", port: server.port };
+    const servers = [`127.0.0.1:${relay.address.port}`];
+    return [await plexusOf(open(stream, { servers })), relay] as const;
+  };
   const countOf = async ({ name }: { name: string }, stream = "SHOP") =>
     (await streams.info(stream, { subjects_filter: name })).state.subjects?.[name] ?? 0;
   const consumerOf = async (service: string, stream = "SHOP") =>
@@ -68,6 +76,8 @@ async function openShop(permissions = 'publish: { deny: ["vault.>"] }') {
   return {
     server,
     streams,
+    consumers,
+    joinThroughRelay,
     incidents,
     open,
     plexusOf,
@@ -404,12 +414,9 @@ test.for([
 test.each(["starts later", "keeps running"])(
   "if a slow worker overwrites another's record of returned jobs, a worker that %s counts no attempt",
   async (successor) => {
-    const { server, open, plexusOf, join, consumerOf, incidents } = await openShop();
-    const relay = await Relay.open();
-    onTestFinished(() => relay.close());
-    relay.target = { host: "127.0.0.1", port: server.port };
+    const { join, joinThroughRelay, consumerOf, incidents } = await openShop();
     const service = { service: "billing", ackWaitMs: 600_000 };
-    const slow = await plexusOf(open(service, { servers: [`127.0.0.1:${relay.address.port}`] }));
+    const [slow, relay] = await joinThroughRelay(service);
     const [api, quick, last] = [await join(), await join(service), await join(service)];
     const attempts = new Map();
     const [closing, overwritten] = [makeLatch(), makeLatch()];
@@ -458,6 +465,48 @@ test.each(["starts later", "keeps running"])(
     expect(incidents).toEqual([]);
   },
 );
+
+test("a closing worker receives and records the jobs of its last pull request", async () => {
+  const { join, joinThroughRelay, consumerOf } = await openShop();
+  const [worker, relay] = await joinThroughRelay({ service: "billing" });
+  const stored = makeLatch();
+  await worker.react(Order, () => stored.opened).ready;
+  await store(await join(), numbers(100));
+  const pull = relay.holdFrom("CONSUMER.MSG.NEXT");
+  stored.open();
+  const passPull = await pull;
+  const nextRequest = relay.holdFrom("\r\n");
+  const closed = worker.close({ lingerMs: 60_000 });
+  (await nextRequest)();
+  passPull();
+  await closed;
+  const { delivered, config } = await consumerOf("billing");
+  expect(config.description).toMatch(new RegExp(`unstarted: (2-)?${delivered.stream_seq}/1$`));
+});
+
+test("a busy worker forgets the returned jobs of a consumer that is recreated", async () => {
+  const { join, consumers, consumerOf, server } = await openShop();
+  const first = await join({ service: "billing" });
+  await first.react(Order, () => {}).ready;
+  await first.close();
+  const { name, config } = await consumerOf("billing");
+  await consumers.update("SHOP", name, { description: "plexo; unstarted: 2/1" });
+  const [worker, gate, attempts] = [await join({ service: "billing" }), makeLatch(), []];
+  await worker.react(Order, (_, { delivery }) => {
+    attempts.push(delivery?.attempt);
+    return gate.opened;
+  }).ready;
+  await store(await join(), numbers(2));
+  await until("it is busy", () => attempts.length === 1);
+  await consumers.delete("SHOP", name);
+  await consumers.add("SHOP", { ...config, deliver_policy: "by_start_sequence", opt_start_seq: 2 });
+  const other = await connect({ servers: server.address });
+  onTestFinished(() => other.close());
+  const pull = `$JS.API.CONSUMER.MSG.NEXT.SHOP.${name}`;
+  (await other.request(pull, "1", { noMux: true, timeout: 60_000 })).respond("-NAK");
+  gate.open();
+  await expect.poll(() => attempts).toEqual([1, 2]);
+});
 
 test("a worker without time to linger returns the jobs that it has pulled ahead", async () => {
   const { join, consumerOf } = await openShop();

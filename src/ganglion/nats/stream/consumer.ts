@@ -11,7 +11,6 @@ import { systemClock } from "../../../io/clock.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
 import { consumerNotFound, isServerError, streamNotFound } from "../server-errors.ts";
-import { unstartedSubjectOf } from "../subjects.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import { Intake } from "./intake.ts";
 import type { RunningJob } from "./job-queue.ts";
@@ -148,7 +147,7 @@ export class StreamConsumer {
     const isRecreated = this.#stream !== undefined && this.#stream.created !== stream.created;
     if (isRecreated) this.#position.restart();
     this.#stream = stream;
-    await this.#ensure(manager);
+    const info = await this.#ensure(manager);
     if (this.#isEnding) {
       await this.#deleteIfUnshared();
       return;
@@ -156,10 +155,7 @@ export class StreamConsumer {
     this.#isRunning = true;
     const { domain, name: streamName } = this.#options;
     const api = domain === undefined ? "$JS.API" : `$JS.${domain}.API`;
-    this.#intake.start(
-      `${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`,
-      unstartedSubjectOf(streamName, this.#name, stream.created),
-    );
+    this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`, info);
   }
 
   reconnected(): void {
@@ -172,7 +168,7 @@ export class StreamConsumer {
    * Creates the consumer on the server. An existing consumer keeps its position, and its limits are
    * updated from the options.
    */
-  async #ensure(manager: JetStreamManager): Promise<void> {
+  async #ensure(manager: JetStreamManager): Promise<ConsumerInfo> {
     const { name: stream } = this.#options;
     const known = await this.#find(manager);
     if (known === undefined) {
@@ -185,6 +181,7 @@ export class StreamConsumer {
       this.#info = isSame ? known : await manager.consumers.update(stream, this.#name, limits);
     }
     this.#position.update(this.#info);
+    return this.#info;
   }
 
   /** @throws {UsageError} (rejects) if another consumer has the name. */

@@ -3,6 +3,7 @@
  * service, it pulls jobs by the handlers' capacity, and returns those that it cannot start to the other
  * workers.
  */
+import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { NatsLink } from "../link.ts";
@@ -62,11 +63,10 @@ export class Intake {
   /**
    * Begins to pull, also again after the server has lost the consumer.
    * @param subject That of the consumer's pull requests.
-   * @param unstartedSubject That on which its workers publish the jobs that they return.
    */
-  start(subject: string, unstartedSubject: string): void {
+  start(subject: string, info: ConsumerInfo): void {
     this.#subject = subject;
-    if (this.#jobs !== undefined) this.#unstarted.start(unstartedSubject);
+    if (this.#jobs !== undefined) this.#unstarted.start(info);
     this.#startPuller(subject);
   }
 
@@ -156,10 +156,17 @@ export class Intake {
     return isInCluster || !hasJetStream || this.#options.domain !== undefined;
   }
 
+  async #hasBacklog(): Promise<boolean> {
+    const info = await this.#owner.info();
+    if (info === undefined) return false;
+    return info.num_pending > 0 && info.num_ack_pending < (info.config.max_ack_pending ?? 0);
+  }
+
   async #returnWaiting(): Promise<void> {
     const puller = this.#puller;
     this.#puller = undefined;
     if (this.#mayGetJobsFromAfar) await puller?.finish();
+    else if (this.#jobs !== undefined) await puller?.settle(() => this.#hasBacklog());
     await puller?.stop();
     if (this.#jobs === undefined) return;
     this.#taken = [...this.#jobs.takeWaiting()];

@@ -25,6 +25,8 @@ const shortPullMs = 1_000;
 const graceMs = 1_000;
 /** The pause after a request that the server could not serve. */
 const retryMs = 250;
+/** How long `settle` waits for requests that the server should serve, but may have lost. */
+const settleMsMax = 500;
 const utf8 = new TextEncoder();
 
 export interface PullerOwner {
@@ -114,6 +116,25 @@ export class Puller {
     this.#isStopped = true;
     if (this.openCount === 0 || !this.#link.isConnected) return Promise.resolve();
     return new Promise((resolve) => (this.#finished = resolve));
+  }
+
+  /**
+   * Makes no further request. Resolves when the connected server has sent what it has for the open
+   * ones, without waiting for them to expire. It counts a delivery even if `stop` overtakes it.
+   * @param hasBacklog Asks the server whether it can deliver further messages.
+   */
+  async settle(hasBacklog: () => Promise<boolean>): Promise<void> {
+    this.#isStopped = true;
+    const endMs = systemClock.nowMs() + settleMsMax;
+    while (this.openCount > 0 && systemClock.nowMs() < endMs) {
+      if (!(await hasBacklog())) break;
+    }
+    if (this.openCount === 0 || !this.#link.isConnected) return;
+    // The server rejects this incomplete request through the queue of its deliveries, so the reply
+    // comes after them. A PONG could overtake them.
+    await this.#link.connection
+      ?.request(this.#subject, "{", { timeout: settleMsMax })
+      .catch(() => {});
   }
 
   /**

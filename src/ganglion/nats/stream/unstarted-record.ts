@@ -10,13 +10,14 @@ import type { ConsumerInfo } from "@nats-io/jetstream";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { NatsLink, NatsSubscription } from "../link.ts";
+import { unstartedSubjectOf } from "../subjects.ts";
 import type { DeliveryInfo } from "./stored-message.ts";
 import { UnstartedLog } from "./unstarted-log.ts";
 
 const triesMax = 10;
 const tryPauses = { retryMinMs: 30, retryMaxMs: 100 };
-/** The server's limit on a description. A longer message is not from a worker. */
-const descriptionBytesMax = 4_096;
+/** A longer message is not from a worker, because the server limits a description to half of it. */
+const payloadBytesMax = 8_192;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -29,8 +30,10 @@ export interface UnstartedRecordOwner {
 export class UnstartedRecord {
   readonly #link: NatsLink;
   readonly #owner: UnstartedRecordOwner;
-  /** The entries that this worker has added, read or received. */
+  /** The entries that this worker has read or received. */
   #known = new UnstartedLog();
+  /** The consumer's creation time. A recreated one, or one in another domain, has the same name. */
+  #created = "";
   #subscription: NatsSubscription | undefined;
   /** The read that has not been sent yet. */
   #nextRead: Promise<void> | undefined;
@@ -40,17 +43,16 @@ export class UnstartedRecord {
     this.#owner = owner;
   }
 
-  /** Subscribes to the other workers' entries, and forgets those of a consumer that was lost. */
-  start(subject: string): void {
+  /** Subscribes to the other workers' entries. */
+  start(info: ConsumerInfo): void {
     this.stop();
-    this.#known = new UnstartedLog();
+    this.#update(info);
     this.#subscription = {
-      subject,
+      subject: unstartedSubjectOf(info.stream_name, info.name),
       queue: undefined,
       isOptional: true,
       callback: (error, message) => {
-        if (error === null && message.data.length <= descriptionBytesMax)
-          this.#merge(UnstartedLog.parse(decoder.decode(message.data)));
+        if (error === null) this.#receive(message.data);
       },
     };
     this.#link.subscribe(this.#subscription);
@@ -71,14 +73,14 @@ export class UnstartedRecord {
     this.#nextRead ??= Promise.resolve().then(async () => {
       this.#nextRead = undefined;
       const info = await this.#owner.info();
-      this.#merge(UnstartedLog.parse(info?.config.description));
+      if (info !== undefined) this.#update(info);
     });
     return this.#nextRead;
   }
 
   /** Adds deliveries to the description. Call it before returning any job. */
   async add(returned: readonly DeliveryInfo[]): Promise<void> {
-    this.#merge(UnstartedLog.of(returned));
+    const own = UnstartedLog.of(returned);
     const pauses = new BackOff(tryPauses);
     for (let tryCount = 0; tryCount < triesMax; tryCount++) {
       const startedMs = systemClock.nowMs();
@@ -86,8 +88,8 @@ export class UnstartedRecord {
       // 2.10.14 assigns a returned message to one of them, and redelivers it only after `ackWaitMs`.
       const info = await this.#owner.info();
       if (info === undefined || returned.length === 0) return;
-      const stored = UnstartedLog.parse(info.config.description);
-      const complete = stored.with(this.#known, info.ack_floor.stream_seq);
+      const stored = this.#update(info);
+      const complete = this.#known.with(own, info.ack_floor.stream_seq);
       if (stored.includes(complete)) return;
       await this.#write(complete.description);
       // A worker without permission for the subject can only wait for the others' updates.
@@ -97,12 +99,24 @@ export class UnstartedRecord {
   }
 
   async #write(description: string): Promise<void> {
+    const payload = encoder.encode(`${this.#created} ${description}`);
     await this.#owner.describe(description);
-    if (this.#subscription === undefined) return;
-    this.#link.publishUncounted(this.#subscription.subject, encoder.encode(description), {});
+    if (this.#subscription !== undefined)
+      this.#link.publishUncounted(this.#subscription.subject, payload, {});
   }
 
-  #merge(log: UnstartedLog): void {
-    this.#known = this.#known.with(log);
+  #receive(payload: Uint8Array): void {
+    if (payload.length > payloadBytesMax) return;
+    const text = decoder.decode(payload);
+    if (text.startsWith(`${this.#created} `))
+      this.#known = this.#known.with(UnstartedLog.parse(text));
+  }
+
+  /** @returns The log in the description. */
+  #update({ created, config }: ConsumerInfo): UnstartedLog {
+    const stored = UnstartedLog.parse(config.description);
+    this.#known = created === this.#created ? stored.with(this.#known) : stored;
+    this.#created = created;
+    return stored;
   }
 }
