@@ -109,7 +109,9 @@ export class MulticastDataPlane implements SynapseDataPlane {
     const { hasLegacyPeers } = control;
     // Only the compact form has the call mark, without which every responder executes a request.
     const needsMark = !isPlainRequest(impulse.call, false);
-    const isCompact = control.isCompact || (needsMark && control.isAlone && !hasLegacyPeers);
+    // A subscriber that is not yet in view would keep a value without its version and schema id.
+    const needsFields = needsMark || impulse.version !== undefined;
+    const isCompact = control.isCompact || (needsFields && control.isAlone && !hasLegacyPeers);
     const message = isCompact ? compactMessageOf(topicBytes, impulse) : undefined;
     // If its trace context makes the message too long, it is sent without one.
     if (message !== undefined && message.length <= this.messageBytesMax) return [message];

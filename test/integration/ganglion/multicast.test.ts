@@ -9,6 +9,7 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { EpgmNode } from "../../../src/ganglion/epgm/node.ts";
+import { ControlPlane } from "../../../src/ganglion/multicast/control-plane.ts";
 import { MulticastGanglion } from "../../../src/ganglion/multicast.ts";
 import { openGanglion } from "../../../src/ganglion/open.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
@@ -143,6 +144,23 @@ test("the trace of a message reaches the other nodes if all read the compact for
   await plexus.transmit(Count, 7);
   await until("it has come", () => got.length > 0);
   expect(got).toEqual([[7, trace]]);
+});
+
+test("a kept value brings its metadata to a node that its sender has not discovered yet", async () => {
+  const Level = new Neuron("Level", namespace, jsonCodec<number>(), { keep: true });
+  const nodes = await MulticastNodes.create();
+  const [sender, receiver] = [await nodes.open(), await nodes.open()];
+  const plexus = new Plexus({ ganglia: [sender], timestamps: true });
+  onTestFinished(() => plexus.close());
+  const got: unknown[] = [];
+  await receiver.react(Level, (_, { sentAt, version }) => void got.push({ sentAt, version })).ready;
+  await plexus.ready(Level, { receivers: 1 });
+  vi.spyOn(ControlPlane.prototype, "isAlone", "get").mockReturnValue(true);
+  vi.spyOn(ControlPlane.prototype, "isCompact", "get").mockReturnValue(false);
+  onTestFinished(() => void vi.restoreAllMocks());
+  await plexus.transmit(Level, 7);
+  await until("it has come", () => got.length > 0);
+  expect(got).toEqual([{ sentAt: expect.any(Date), version: expect.any(Number) }]);
 });
 
 describe("the view of the network", () => {
