@@ -64,10 +64,14 @@ export interface SchemaText {
  * - `mismatch`: it is certain that it can get a wrong value without an error.
  * - `doubtful`: the schemas do not decide that.
  */
-export type SchemaVerdict = {
+export type SchemaFinding =
+  | { readonly kind: "compatible" }
+  | { readonly kind: "mismatch" | "doubtful"; readonly obstacle: Obstacle };
+
+/** The finding for the worst value that a writer can send, and how to read the writer's payloads. */
+export type SchemaVerdict = SchemaFinding & {
   /** Decodes the writer's payloads, if the reader's own `decode` cannot, as with Avro. @throws {CodecError} */
   readonly decode?: Decode | undefined;
-} & (
-  | { readonly kind: "compatible" }
-  | { readonly kind: "mismatch" | "doubtful"; readonly obstacle: Obstacle }
-);
+  /** Set if the change harms only some values. Takes a payload as it was sent, and never throws. */
+  readonly findingOf?: ((payload: Uint8Array) => SchemaFinding) | undefined;
+};
