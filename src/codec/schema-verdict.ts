@@ -3,7 +3,14 @@ import { reasonOf } from "../util/text/failure-reason.ts";
 import { incomparable, tooLarge } from "./changes.ts";
 import type { Codec } from "./codec.ts";
 import { misreadingsOf } from "./compare-schemas.ts";
-import type { Obstacle, Schema, SchemaText, SchemaVerdict } from "./schema.ts";
+import type {
+  Obstacle,
+  ObstacleFinder,
+  Schema,
+  SchemaFinding,
+  SchemaText,
+  SchemaVerdict,
+} from "./schema.ts";
 
 /** No plexus announces a longer text or descriptor set. */
 const textLengthMax = 256 * 1024;
@@ -16,20 +23,48 @@ export function judgeSchema(reader: Codec<unknown>, writer: SchemaText): SchemaV
     const { schema } = reader;
     if (schema === undefined) return { kind: "compatible" };
     const other = schemaOf(writer);
-    const verdict = verdictOf(misreadingsOf(schema, other));
-    if (schema.notation !== other.notation) return verdict;
+    const worst = verdictOf(misreadingsOf(schema, other));
+    if (schema.notation !== other.notation) return worst;
     const decode = schema.decoderFor?.(other, (bytes) => reader.decode(bytes));
-    return decode === undefined ? verdict : { ...verdict, decode };
+    const find = worst.kind === "compatible" ? undefined : obstacleFinderOf(reader, schema, other);
+    return {
+      ...worst,
+      ...(decode && { decode }),
+      ...(find && { findingOf: (payload: Uint8Array) => findingIn(payload, find, worst) }),
+    };
   } catch (cause) {
     return verdictOf([incomparable(reasonOf(cause))]);
   }
 }
 
+/** Undefined if the finding for the worst value applies to every payload. */
+function obstacleFinderOf(
+  reader: Codec<unknown>,
+  schema: Schema,
+  writer: Schema,
+): ObstacleFinder | undefined {
+  try {
+    return schema.obstacleFinderFor?.(writer, reader);
+  } catch {
+    return undefined;
+  }
+}
+
+/** A payload that is malformed, or exceeds a limit of the search, counts as the worst value. */
+function findingIn(payload: Uint8Array, find: ObstacleFinder, worst: SchemaFinding): SchemaFinding {
+  try {
+    return verdictOf(find(payload));
+  } catch {
+    return worst;
+  }
+}
+
 /** An obstacle without a `change` does not count, because the reader's codec refuses such values. */
-export function verdictOf(obstacles: readonly Obstacle[]): SchemaVerdict {
+export function verdictOf(obstacles: readonly Obstacle[]): SchemaFinding {
   const changes = obstacles.filter(({ change }) => change !== undefined);
   // A default matters only for values that lack the field.
-  const certain = changes.find(({ change, isDoubt }) => !isDoubt && change !== "default");
+  const mismatches = changes.filter(({ change, isDoubt }) => !isDoubt && change !== "default");
+  const certain = mismatches.find(({ dependsOnValue }) => !dependsOnValue) ?? mismatches[0];
   const found = certain ?? changes[0];
   if (found === undefined) return { kind: "compatible" };
   const obstacle = { ...found, path: shortened(found.path), reason: shortened(found.reason) };

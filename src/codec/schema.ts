@@ -26,6 +26,18 @@ export interface Schema {
    * `decode` with that schema. `decode` is that of this schema's codec, or of a wrapper around it.
    */
   decoderFor?(writer: Schema, decode: Decode): Decode;
+  /**
+   * @internal For a format that can judge single payloads. `outer` is this schema's codec, or a
+   * wrapper around it. @throws {Error} if the schemas cannot be compared.
+   */
+  obstacleFinderFor?(writer: Schema, outer: Decoder): ObstacleFinder;
+}
+
+/** Lists the changes of meaning that harm one payload. @throws {Error} if it cannot tell. */
+export type ObstacleFinder = (payload: Uint8Array) => readonly Obstacle[];
+
+export interface Decoder {
+  readonly decode: Decode;
 }
 
 type Decode = (bytes: Uint8Array) => unknown;
@@ -37,6 +49,8 @@ export interface Obstacle {
   readonly reason: string;
   /** True if the schemas alone cannot decide whether this is an incompatibility. */
   readonly isDoubt?: boolean;
+  /** True for a change that harms only values that do not fit, as with `int64` read as `int32`. */
+  readonly dependsOnValue?: boolean;
   /**
    * Set for a change of meaning, which causes no error: the reader gets a wrong value. `field` is a
    * renamed, moved or renumbered field, and `key` concerns the option `keep`. `type` is another type
