@@ -58,6 +58,8 @@ export interface ArrivalMetadata extends SenderMetadata {
   readonly isReplayed?: boolean | undefined;
   /** True if it was waiting in a stream when this program began to read, as for a restarted service. */
   readonly isBacklog?: boolean | undefined;
+  /** @internal See `Impulse.heldAtMs`. */
+  readonly heldAtMs?: number | undefined;
 }
 
 /**
@@ -215,11 +217,11 @@ export class Impulse<T = unknown> {
   }
 
   /** @internal A copy that owns its bytes, for a reader that gets it later, or has found a mismatch. */
-  copy(mismatch?: Obstacle): Impulse<T> {
+  copy(mismatch?: Obstacle, heldAtMs: number | undefined = this.heldAtMs): Impulse<T> {
     const { trace, sentAtMs, call, key, staleAfterMs, version, schemaId } = this;
     const { delivery, receipt, isRequest, isReplayed, isBacklog } = this;
     const marks = { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, mismatch };
-    const metadata = { ...marks, delivery, receipt, isRequest, isReplayed, isBacklog };
+    const metadata = { ...marks, delivery, receipt, isRequest, isReplayed, isBacklog, heldAtMs };
     const bytes = this.knownBytes && new Uint8Array(this.knownBytes);
     const copy: Impulse<T> = new ImpulseWithMetadata(
       this.address,
@@ -268,6 +270,11 @@ export class Impulse<T = unknown> {
   /** @internal True if it was waiting in a stream when this program began to read. */
   get isBacklog(): boolean {
     return false;
+  }
+
+  /** @internal When it began to wait for its schema, by the monotonic clock. */
+  get heldAtMs(): number | undefined {
+    return undefined;
   }
 
   /** @internal True if a server redelivered the message on purpose. */
@@ -490,6 +497,10 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
 
   override get isBacklog(): boolean {
     return this.#metadata.isBacklog === true;
+  }
+
+  override get heldAtMs(): number | undefined {
+    return this.#metadata.heldAtMs;
   }
 
   override get delivery(): Delivery | undefined {

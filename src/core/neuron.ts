@@ -53,10 +53,11 @@ export interface NeuronOptions<T> {
   readonly usesSentKeys?: boolean | undefined;
   /**
    * What happens to a message whose sender's schema gives it another meaning, as with another unit.
-   * By default, handlers get it with `impulse.mismatch`, and a state has it as stale. `refuse` makes it
-   * undecodable, and waits up to 10 s for a schema that is late. `accept` compares no schemas.
+   * By default, handlers get it with `impulse.mismatch`, and a state has it as stale. `strict` makes it
+   * undecodable, also if the comparison leaves a doubt, or the schema does not come within 10 s.
+   * `refuse` does so only if the mismatch is certain. `accept` compares no schemas.
    */
-  readonly mismatch?: "refuse" | "accept" | undefined;
+  readonly mismatch?: "strict" | "refuse" | "accept" | undefined;
 }
 
 const neuronOptionTable: OptionTable<NeuronOptions<never>> = {
@@ -269,7 +270,7 @@ function checkNeuronOptions<T>(options: NeuronOptions<T>): void {
   const isOther = typeof given === "boolean" || (typeof given === "string" && given !== "");
   checkOptions("Neuron", isOther ? { ...options, keep: undefined } : options, neuronOptionTable);
   const { keep, durable, staleAfterMs, usesSentKeys, mismatch } = options;
-  if (mismatch !== undefined) checkChoice("mismatch", mismatch, ["refuse", "accept"]);
+  if (mismatch !== undefined) checkChoice("mismatch", mismatch, ["strict", "refuse", "accept"]);
   if (staleAfterMs !== undefined) {
     checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
   }

@@ -1,7 +1,8 @@
 /** The local subscribers (receptors) of one topic in one ganglion, and delivery to them. */
 
 import type { Codec } from "../codec/codec.ts";
-import { HeldActions, heldBytesMax } from "../util/waiting/held-actions.ts";
+import { systemClock } from "../io/clock.ts";
+import { HeldActions } from "../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { noRoomError, roles } from "./delivery.ts";
 import type { Impulse } from "./impulse.ts";
@@ -9,14 +10,16 @@ import type { DropReason } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
 import type { Patience } from "./queue.ts";
 import type { DeliveryRecorder, Receptor } from "./receptor.ts";
-import type { SchemaCheck } from "./schema-check.ts";
+import { refusesMismatch, type SchemaCheck } from "./schema-check.ts";
 import { isOtherSchema } from "./schema-identity.ts";
 import { Counters } from "./stats.ts";
 
 // Shared by all topics, because an empty list per topic would make every message touch more memory.
 const none: readonly Receptor[] = [];
-/** The estimated memory of a held message, apart from its payload. */
-const heldOverheadBytes = 1_024;
+/** The lane of all messages while the code of a comparison loads. */
+const entryLane = "entry";
+/** The lane of the messages of a stream, which promises their order. Others have one for each schema. */
+const streamLane = "stream";
 
 /**
  * Counts the outcome of each delivery. `Synapse`, the only direct subclass, reports the failures.
@@ -130,11 +133,11 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       receptor.missed?.(impulse, cause);
       return undefined;
     }
-    const mismatch = check?.mismatch;
+    const mismatch = check?.mismatchOf(impulse);
     return receptor.take(input, mismatch ? impulse.copy(mismatch) : impulse, this, patience);
   }
 
-  /** A message with an unknown schema waits for the verdict, and those after it wait for their turn. */
+  /** A message with an unknown schema waits for the verdict, and later ones with that schema follow it. */
   private transduceChecked(
     receptor: Receptor,
     impulse: Impulse,
@@ -142,33 +145,40 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   ): Wait {
     const { neuron, role } = receptor;
     const check = neuron && this.checkOf(neuron, impulse.schemaId);
-    const verdict =
-      role === roles.state ? check?.wait(impulse) : neuron && check?.waitToHandle(neuron, impulse);
-    if (verdict === undefined && receptor.held?.idle === undefined) {
+    const schemaWait = (): Wait => neuron && check?.wait(neuron, impulse, role === roles.state);
+    const lane = impulse.delivery === undefined ? impulse.schemaId : streamLane;
+    const isBehind = receptor.held?.has(entryLane) || receptor.held?.has(lane);
+    if (schemaWait() === undefined && !isBehind) {
       return this.decodeFor(receptor, impulse, patience, check);
     }
     const held = (receptor.held ??= new HeldActions());
-    const copy = impulse.copy();
-    const { receipt } = copy;
+    const copy = impulse.copy(undefined, systemClock.nowMs());
+    const { receipt, heldByteCount } = copy;
     receipt?.hold();
     this.queueDepth += 1;
-    const delivered = held.add(verdict, heldOverheadBytes + copy.heldByteCount, () => {
+    const deliver = (): Wait => {
       this.queueDepth -= 1;
       const isRecalled = receipt?.isRecalled === true;
       // The schema that did not get its time may be one that the neuron refuses.
-      const isDropped = check?.isCutShort === true && neuron?.mismatch === "refuse";
+      const isDropped = check?.state === "closed" && neuron && refusesMismatch(neuron);
       if (isDropped && !isRecalled) this.dropped("closed");
       const isSkipped = isRecalled || isDropped;
       if (isSkipped) receipt?.failed(noRoomError("closed"));
       const wait = isSkipped ? undefined : this.decodeFor(receptor, copy, patience, check, impulse);
       receipt?.release();
       return wait;
-    });
-    const mayBlock =
-      copy.holdsSentValue || held.waitingCount === 0 || held.byteCount > heldBytesMax;
-    // A connection must go on reading, because the schema comes that way. Until it has been requested,
-    // the sender gets no confirmation, and so does not end.
-    return mayBlock ? delivered : check?.requested;
+    };
+    const enterLane = (): Wait => {
+      const wait = schemaWait();
+      if (wait === undefined && !held.has(lane)) return deliver();
+      const delivered = held.add(lane, wait, heldByteCount, deliver);
+      // A connection must go on reading, because the schema comes that way.
+      return copy.holdsSentValue || held.isFull || !held.isWaiting(lane) ? delivered : undefined;
+    };
+    // Loading needs no network. Meanwhile the sender gets no confirmation, and so does not exit.
+    const loading = check?.state === "loading" ? check.changed : undefined;
+    if (loading === undefined && !held.has(entryLane)) return enterLane();
+    return held.add(entryLane, loading, heldByteCount, enterLane);
   }
 
   private transduceToAll(
@@ -215,5 +225,5 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
 
 function needsCheck({ neuron, held }: Receptor, impulse: Impulse): boolean {
   if (neuron === undefined) return false;
-  return held?.idle !== undefined || isOtherSchema(neuron, impulse.schemaId);
+  return held?.isEmpty === false || isOtherSchema(neuron, impulse.schemaId);
 }

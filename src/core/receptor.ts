@@ -191,8 +191,13 @@ export class Receptor {
 
   /** Resolves when no call is running and no message is queued. */
   idle(): Promise<void> {
-    const holding = this.#closed ? undefined : this.held?.idle;
-    if (holding !== undefined) return holding.then(() => this.idle());
+    if (!this.#closed && this.held?.isEmpty === false)
+      return this.held.idle().then(() => this.idle());
+    return this.callsEnded();
+  }
+
+  /** Like `idle`, but ignores the messages that wait for a schema. */
+  callsEnded(): Promise<void> {
     if (this.#isIdle) return Promise.resolve();
     return new Promise((resolve) => {
       this.needsAfterCall = true;

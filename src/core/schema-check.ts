@@ -1,22 +1,27 @@
-/** What the readers of a topic in one ganglion make of the messages that have another schema. */
+/**
+ * What the readers of a topic in one ganglion make of the messages that have another schema.
+ * `schema-state.ts` has the states.
+ */
 
 import type { Codec } from "../codec/codec.ts";
-import type { Obstacle, SchemaVerdict } from "../codec/schema.ts";
+import type { Obstacle, SchemaFinding, SchemaVerdict } from "../codec/schema.ts";
 import { ClosedError, CodecError } from "../util/errors.ts";
 import { onOneLine } from "../util/text/one-line.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import type { Impulse } from "./impulse.ts";
 import type { Label } from "./impulse-id.ts";
 import type { OtherIncident } from "./incident.ts";
 import type { Neuron } from "./neuron.ts";
+import { nextSchemaState, type SchemaEvent, type SchemaState, waitsIn } from "./schema-state.ts";
 
 /** Finds and compares schemas. Its code loads on demand. */
 export interface SchemaJudge {
   /**
-   * Calls `settle` of the check within a second, and again if a schema that was missing then arrives later.
-   * @returns Resolves after the first call.
+   * Passes the events of one search to the check, and the verdict whenever the schema arrives.
+   * @returns Resolves after the search, with a function that repeats it if that is due.
    */
-  judge(check: SchemaCheck, first: FirstMessage): Promise<void>;
+  judge(check: SchemaCheck, first: FirstMessage): Promise<() => void>;
 }
 
 /** The first message with a schema. */
@@ -33,29 +38,30 @@ export interface SchemaCheckOwner {
   report(incident: OtherIncident): void;
 }
 
+export function refusesMismatch({ mismatch }: Neuron): boolean {
+  return mismatch === "strict" || mismatch === "refuse";
+}
+
 /** The comparison of one codec's schema with that of one id. */
 export class SchemaCheck {
   readonly topic: string;
   readonly codec: Codec<unknown>;
   readonly id: string;
-  /** Undefined while the schema is not available. */
-  verdict: SchemaVerdict | undefined;
-  /** False until there is a verdict, or the wait for one has ended. */
-  isSettled = false;
-  /** True if the plexus has closed before the schema could arrive. */
-  isCutShort = false;
-  /** A promise until the schema has been requested. Unlike the reply, that needs no network. */
-  requested: Wait;
-  /** A promise while the check is settled without a verdict, but the schema is still expected. */
-  expected: Wait;
-  /** The part of that time in which a known peer has yet to reply. */
-  replies: Wait;
-  /** Called after messages have been read without a verdict: when one comes, or is no longer expected. */
-  readonly lateListeners: Set<() => void> = new Set();
-  /** Called for each message that is read without a verdict. */
-  retry: (() => void) | undefined;
+  /** Called after each change of the state. */
+  readonly listeners: Set<() => void> = new Set();
   readonly #owner: SchemaCheckOwner;
-  #settling: Wait;
+  #state: SchemaState = "new";
+  #changed = makeLatch();
+  /** All messages of patient readers share one promise, and so do the others. */
+  readonly #waits = new Map<boolean, Promise<void>>();
+  #verdict: SchemaVerdict | undefined;
+  #writer = "a sender";
+  /** Undefined until the first search. */
+  #searchAgain: (() => void) | undefined;
+  /** The kinds of findings that have been reported. */
+  readonly #reported = new Set<SchemaFinding["kind"]>();
+  /** Each payload is judged once, before a codec can modify it. */
+  readonly #findings = new WeakMap<Impulse, SchemaFinding>();
 
   constructor(owner: SchemaCheckOwner, codec: Codec<unknown>, id: string) {
     this.#owner = owner;
@@ -64,69 +70,126 @@ export class SchemaCheck {
     this.id = id;
   }
 
-  get mismatch(): Obstacle | undefined {
-    return this.verdict?.kind === "mismatch" ? this.verdict.obstacle : undefined;
+  get state(): SchemaState {
+    return this.#state;
+  }
+
+  /** Resolves at the next change of the state. */
+  get changed(): Promise<void> {
+    return this.#changed.opened;
+  }
+
+  /** True if the payloads can only be decoded with the writer's schema. */
+  get needsWriterSchema(): boolean {
+    return this.#verdict?.decode !== undefined;
   }
 
   /**
-   * Like `wait`, for a handler, which cannot correct a value later. It also waits for the
-   * known peers, or for the whole search if its neuron refuses mismatches.
+   * @param writer Names the sender or the store.
+   * @param verdict For the event `verdict`.
    */
-  waitToHandle(neuron: Neuron, first: FirstMessage): Wait {
-    if (this.verdict !== undefined) return undefined;
-    const rest = (): Wait => (neuron.mismatch === "refuse" ? this.expected : this.replies);
-    return this.wait(first)?.then(rest) ?? rest();
+  handle(event: SchemaEvent, writer: string = this.#writer, verdict?: SchemaVerdict): void {
+    const state = nextSchemaState(this.#state, event);
+    if (state === this.#state) return;
+    this.#state = state;
+    this.#writer = writer;
+    this.#verdict = verdict;
+    this.#changed.open();
+    this.#changed = makeLatch();
+    // A doubt about the schema itself is news after the report that it was missing.
+    if (verdict !== undefined) this.#reported.clear();
+    for (const listener of this.listeners) listener();
+    if (!waitsIn(state, false) && verdict?.findingOf === undefined)
+      this.#report(verdict ?? this.#missingFinding());
   }
 
-  /** Starts the comparison at the first call. @returns A promise until the check is settled. */
-  wait(first: FirstMessage): Wait {
-    if (this.isSettled) return undefined;
-    if (this.#settling !== undefined) return this.#settling;
+  /**
+   * Looks for the schema, if that is due. Call it for each message.
+   * @param isForState A state can show an unchecked value as stale, and correct that later.
+   * @returns A promise while the reader must hold the message. It never rejects.
+   */
+  wait(neuron: Neuron, message: FirstMessage, isForState = false): Wait {
+    if (this.#state === "judged") return undefined;
+    if (this.#searchAgain === undefined) this.#search(message);
+    else this.#searchAgain();
+    const isPatient = isForState ? neuron.mismatch === "strict" : refusesMismatch(neuron);
+    if (!waitsIn(this.#state, isPatient)) return undefined;
+    const wait = this.#waits.get(isPatient) ?? this.#untilReadable(isPatient);
+    this.#waits.set(isPatient, wait);
+    return wait;
+  }
+
+  async #untilReadable(isPatient: boolean): Promise<void> {
+    while (waitsIn(this.#state, isPatient)) await this.changed;
+  }
+
+  #search(first: FirstMessage): void {
+    this.#searchAgain = () => {};
     const loading = this.#owner.loadJudge();
-    const giveUp = (cause?: unknown): void => {
-      this.isCutShort = cause instanceof ClosedError;
-      this.settle(undefined, "a sender");
-    };
-    if (loading === undefined) {
-      giveUp();
-      return undefined;
-    }
-    this.#settling = loading.then((judge) => judge.judge(this, first)).catch(giveUp);
-    const end = (): undefined => (this.requested = undefined);
-    this.requested = loading.then(end, end);
-    return this.#settling;
+    this.handle(loading === undefined ? "given-up" : "message");
+    loading
+      ?.then(async (judge) => {
+        this.#searchAgain = await judge.judge(this, first);
+      })
+      .catch((cause: unknown) => this.handle(cause instanceof ClosedError ? "close" : "given-up"));
   }
 
-  /** @param writer Names the sender or the store. */
-  settle(verdict: SchemaVerdict | undefined, writer: string): void {
-    if (this.verdict !== undefined || (this.isSettled && verdict === undefined)) return;
-    this.isSettled = true;
-    this.verdict = verdict;
-    for (const listener of verdict === undefined ? [] : this.lateListeners) listener();
-    if (verdict?.kind === "compatible") return;
-    const kind = verdict?.kind === "mismatch" ? "schema-mismatch" : "schema-unchecked";
-    const outcome = verdict?.kind === "mismatch" ? "so values are wrong" : "so values may be wrong";
-    const why = verdict ? describeObstacle(verdict.obstacle) : `schema ${this.id} is not available`;
-    const message = onOneLine(`${writer} has another schema, ${outcome} here: ${why}`);
-    this.#owner.report({ kind, message });
-  }
-
-  /** @throws {CodecError} if the message cannot be decoded, or the neuron refuses its schema. */
-  read<T>(neuron: Neuron<T>, impulse: Impulse): T {
-    const { verdict } = this;
-    if (verdict === undefined) this.retry?.();
-    if (neuron.mismatch === "refuse") this.refuseMismatch();
-    if (verdict?.decode === undefined || impulse.holdsSentValue) return impulse.valueBy(neuron);
+  /**
+   * @param isCall True for a request or a reply, which cannot be marked as a mismatch.
+   * @throws {CodecError} if the message cannot be decoded, or the neuron refuses its schema.
+   */
+  read<T>(neuron: Neuron<T>, impulse: Impulse, isCall = false): T {
+    const finding = this.#findingOf(impulse);
+    if (finding.kind === "mismatch" && (isCall || refusesMismatch(neuron)))
+      throw this.#refusal("", finding.obstacle);
+    if (finding.kind === "doubtful" && neuron.mismatch === "strict")
+      throw this.#refusal(', and mismatch: "strict" refuses a doubt', finding.obstacle);
+    const decode = this.#verdict?.decode;
+    if (decode === undefined || impulse.holdsSentValue) return impulse.valueBy(neuron);
     // "as": the verdict is that of the neuron's codec.
-    return verdict.decode(impulse.bytes) as T;
+    return decode(impulse.bytes) as T;
   }
 
-  /** @throws {CodecError} if the meaning has changed. */
-  refuseMismatch(): void {
-    const { mismatch, topic } = this;
-    if (mismatch === undefined) return;
-    const message = `a message of ${topic} has another schema: ${describeObstacle(mismatch)}`;
-    throw new CodecError(onOneLine(message), { details: { topic, pointer: mismatch.path } });
+  /** Set if it is certain that the value of this message is wrong here. */
+  mismatchOf(impulse: Impulse): Obstacle | undefined {
+    const finding = this.#findingOf(impulse);
+    return finding.kind === "mismatch" ? finding.obstacle : undefined;
+  }
+
+  #findingOf(impulse: Impulse): SchemaFinding {
+    const verdict = this.#verdict;
+    if (verdict?.findingOf === undefined) return verdict ?? this.#missingFinding();
+    let finding: SchemaFinding;
+    try {
+      finding = this.#findings.get(impulse) ?? verdict.findingOf(impulse.bytes);
+    } catch {
+      // A value from this process has no payload if its own codec refuses it.
+      finding = verdict;
+    }
+    this.#findings.set(impulse, finding);
+    this.#report(finding);
+    return finding;
+  }
+
+  #missingFinding(): SchemaFinding {
+    const reason = `schema ${this.id} is not available`;
+    return { kind: "doubtful", obstacle: { path: "", reason } };
+  }
+
+  #report(finding: SchemaFinding): void {
+    if (finding.kind === "compatible" || this.#reported.has(finding.kind)) return;
+    this.#reported.add(finding.kind);
+    const isCertain = finding.kind === "mismatch";
+    const outcome = isCertain ? "so values are wrong" : "so values may be wrong";
+    const why = describeObstacle(finding.obstacle);
+    const message = onOneLine(`${this.#writer} has another schema, ${outcome} here: ${why}`);
+    this.#owner.report({ kind: isCertain ? "schema-mismatch" : "schema-unchecked", message });
+  }
+
+  #refusal(rule: string, obstacle: Obstacle): CodecError {
+    const { topic } = this;
+    const message = `a message of ${topic} has another schema${rule}: ${describeObstacle(obstacle)}`;
+    return new CodecError(onOneLine(message), { details: { topic, pointer: obstacle.path } });
   }
 }
 

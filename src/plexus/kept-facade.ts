@@ -9,6 +9,7 @@ import type { Replay } from "../core/local-sender.ts";
 import { durableNeurons, type Neuron } from "../core/neuron.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
+import { isOtherSchema } from "../core/schema-identity.ts";
 import { checkedKey, State, type StateOptions, type StateSource } from "../core/state.ts";
 import type { Subscription } from "../core/subscription.ts";
 import { waitAtMost } from "../core/wait-at-most.ts";
@@ -33,8 +34,6 @@ import type { PlexusSynapse } from "./plexus-synapse.ts";
 
 /** How many messages a state buffers while its code is loading. */
 const earlyMax = 10_000;
-/** How long a sender of ever new schemas can delay a state. */
-const heldMsMax = 3_000;
 
 export class KeptFacade {
   /** Created with the first kept message, or when the control code is loaded. */
@@ -188,10 +187,15 @@ export class KeptFacade {
     // Non-plexo senders do not repeat the messages that arrive while the code is loading.
     const early = new Set<EarlyMessage>();
     const buffer = (value: unknown, impulse: Impulse): void => {
-      // A message that has waited for its schema may be older than the replica.
-      const isPrompt = receptor.held === undefined;
-      if (isPrompt && this.#control.services?.kept.hasReplica(neuron.name) === true) return;
-      early.add({ value, impulse });
+      const kept = this.#control.services?.kept;
+      if (kept?.hasReplica(neuron.name) === true) {
+        // A message that has waited for its schema may be older than the replica.
+        if (impulse.heldAtMs !== undefined) kept.takeMessage(value, impulse);
+        return;
+      }
+      // The replica may judge the payload after its buffer has been reused.
+      const isOther = isOtherSchema(neuron, impulse.schemaId);
+      early.add({ value, impulse: isOther ? impulse.copy() : impulse });
       evictOldest(early, earlyMax);
     };
     const missed = (impulse: Impulse): void => buffer(unreadable, impulse);
@@ -200,20 +204,20 @@ export class KeptFacade {
     const buffering = isReserved(neuron.name)
       ? undefined
       : this.#host.addReceptor(neuron, receptor);
-    const loaded = this.#control.load();
-    const pending = loaded
-      .then(async ({ kept }) => {
-        // A message that waits for its schema belongs in the buffer, and a closed receptor would drop it.
-        const endsMs = systemClock.nowMs() + heldMsMax;
-        while (receptor.held?.idle !== undefined && systemClock.nowMs() < endsMs)
-          await receptor.held.idle;
+    const stopBuffering = (): void => {
+      if (receptor.held === undefined) return buffering?.unsubscribe();
+      // A closed receptor would drop the messages that wait for their schemas.
+      this.#host.findSynapse(neuron.name)?.disconnect(receptor);
+      void receptor.held.idle().then(() => buffering?.unsubscribe());
+    };
+    const pending = this.#control
+      .load()
+      .then(({ kept }) => {
         this.#host.checkOpen();
         return kept.sourceOf(neuron, early, staleAfterMs);
       })
-      .finally(() => buffering?.unsubscribe());
-    // A transmit waits for the code, but not for a schema.
-    const unlessHeld = (): unknown => (receptor.held?.idle === undefined ? pending : undefined);
-    if (buffering !== undefined) this.#holdTransmitsUntil(loaded.then(unlessHeld));
+      .finally(stopBuffering);
+    if (buffering !== undefined) this.#holdTransmitsUntil(pending);
     return pending;
   }
 

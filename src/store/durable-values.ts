@@ -1,6 +1,7 @@
 /** Restores the durable values of a plexus from a log, and writes their changes to it. */
 
 import { judgeSchema } from "../codec/schema-verdict.ts";
+import { Impulse } from "../core/impulse.ts";
 import { durableNeurons, type Neuron } from "../core/neuron.ts";
 import type { SchemaCheck } from "../core/schema-check.ts";
 import { identityOf } from "../core/schema-identity.ts";
@@ -222,8 +223,9 @@ export class DurableValues implements OpenStore {
       if (this.#get(topic, from.key) === from) void this.#watch(this.#log.delete(topic, from.key));
     }
     // Subscribers of earlier releases compare no schemas.
-    for (const { key, fields } of checks.size === 0 ? [] : values.values()) {
-      if (checks.get(schemaIdIn(fields))?.mismatch) this.#host.markStale(topic, key);
+    for (const { key, fields, payload } of checks.size === 0 ? [] : values.values()) {
+      const check = checks.get(schemaIdIn(fields));
+      if (check?.mismatchOf(Impulse.ofBytes(neuron, payload))) this.#host.markStale(topic, key);
     }
   }
 
@@ -237,7 +239,8 @@ export class DurableValues implements OpenStore {
       const check = this.#host.checkOf(neuron, id);
       if (check === undefined) continue;
       const schema = this.#schemas.get(check.id);
-      check.settle(schema && judgeSchema(neuron.codec, schema), `a value in ${this.#log.path}`);
+      const verdict = schema && judgeSchema(neuron.codec, schema);
+      check.handle(verdict ? "verdict" : "given-up", `a value in ${this.#log.path}`, verdict);
       checks.set(check.id, check);
     }
     return checks;

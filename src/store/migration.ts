@@ -94,7 +94,7 @@ function checkPayloads(
       const decoded = check ? check.read(neuron, impulse) : impulse.valueBy(neuron);
       const key = neuron.keyOfReceived(decoded, value.key);
       // A key that is read with another meaning must not move the value onto another.
-      if (key === value.key || check?.mismatch) continue;
+      if (key === value.key || check?.mismatchOf(impulse)) continue;
       const rivals = arrivals.get(key) ?? [];
       rivals.push(value);
       arrivals.set(key, rivals);

@@ -37,7 +37,7 @@ import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts
 import type { TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { PeerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
-import { HeldActions, heldBytesMax } from "../../util/waiting/held-actions.ts";
+import { HeldActions } from "../../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
@@ -86,7 +86,7 @@ export class ControlRouter implements ClosingRouter {
   #channels: readonly ControlChannel[] = [];
   readonly #clientChannels = new WeakMap<Talk, ClientChannel>();
   /** By topic, the snapshots that wait for a schema. */
-  readonly #held = new Map<string, HeldActions>();
+  readonly #held = new HeldActions();
   #isClosed = false;
   /** Runs the protocol with one channel for each ganglion. Nearly all topics use this driver. */
   readonly #perGanglion: ControlDriver;
@@ -340,8 +340,8 @@ export class ControlRouter implements ClosingRouter {
   }
 
   /**
-   * Delays a snapshot while its schema is being compared, and those of its topic that follow it. To the
-   * protocol, that is a slow network.
+   * Delays a snapshot while its schema is being compared, and those of its topic and sender that follow
+   * it. To the protocol, that is a slow network.
    */
   #hold(
     snapshot: Snapshot,
@@ -353,16 +353,21 @@ export class ControlRouter implements ClosingRouter {
     if (!snapshot.to.includes(this.#id) || !channel.carries(topic)) return false;
     let wait: Wait;
     for (const handler of this.#handlers) wait = joinWaits(wait, handler.waitBefore?.(snapshot));
-    if (wait === undefined && !this.#held.has(topic)) return false;
-    const held = this.#held.get(topic) ?? new HeldActions();
+    const lane = `${topic} ${snapshot.from}`;
+    if (wait === undefined && !this.#held.has(lane)) return false;
     // The subscriber requests a part that is dropped again.
-    if (held.byteCount > heldBytesMax) return true;
-    this.#held.set(topic, held);
+    if (this.#held.isFull) return true;
     const copy = new Uint8Array(bytes);
-    void held.add(wait, copy.length, () => {
-      if (held.byteCount === 0) this.#held.delete(topic);
+    const heldAtMs = systemClock.nowMs();
+    void this.#held.add(lane, wait, copy.length, () => {
       const message = this.#isClosed ? undefined : decodeKeptMessage(copy);
-      if (message !== undefined) this.#handle(message, channel, peer);
+      if (message?.kind !== "told") return;
+      // Otherwise its values would seem newer than those that have arrived meanwhile.
+      const heldMs = systemClock.nowMs() - heldAtMs;
+      const values = message.values.map((each) =>
+        each.ageMs === undefined ? each : { ...each, ageMs: each.ageMs + heldMs },
+      );
+      this.#handle({ ...message, values }, channel, peer);
     });
     return true;
   }

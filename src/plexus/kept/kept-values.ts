@@ -37,10 +37,11 @@ import type { PlexusHost } from "../host.ts";
 import type { LastValueCache } from "./last-value-cache.ts";
 import { reportOtherSchema } from "./other-schema.ts";
 import { unreadable } from "./pending-source.ts";
-import { idOfValue, Replica, schemaDoubtOf } from "./replica.ts";
+import { idOfValue, Replica } from "./replica.ts";
 import { serverStoresOf } from "./server-stores.ts";
 import { SnapshotReplay } from "./snapshot-replay.ts";
 import { StateSubscriptions } from "./state-subscriptions.ts";
+import { ValueSchema } from "./value-schema.ts";
 
 /** A message that arrived while this code was loading. */
 export interface EarlyMessage {
@@ -259,7 +260,7 @@ export class KeptValues implements ControlHandler {
       if (id === lastId) continue;
       lastId = id;
       const label = { ...originOfText(from), sequence: 0, hops: 0 };
-      wait = joinWaits(wait, replica.checkOf(id)?.wait({ label }));
+      wait = joinWaits(wait, replica.checkOf(id)?.wait(replica.neuron, { label }, true));
     }
     return wait;
   }
@@ -302,7 +303,9 @@ export class KeptValues implements ControlHandler {
     };
     const key = this.#put(replica, value, impulse, { sender, sequence }, history);
     if (key === undefined) return;
-    const mismatch = replica.hasReactants ? replica.checkOf(impulse.schemaId)?.mismatch : undefined;
+    const mismatch = replica.hasReactants
+      ? replica.checkOf(impulse.schemaId)?.mismatchOf(impulse)
+      : undefined;
     replica.valueReceived(value, mismatch ? impulse.copy(mismatch) : impulse);
     // Reactants get each sender's value of such a type.
     if (!neuron.hasKeys && replica.view.all(key).every(({ details }) => !details.isDurable))
@@ -315,22 +318,22 @@ export class KeptValues implements ControlHandler {
    */
   #holdOwn(replica: Replica, { sequence, fields }: ReceivedValue): boolean {
     const { name: topic } = replica.neuron;
-    const verdict = replica.checkOf(schemaIdIn(fields))?.wait({ label: undefined });
-    if (verdict === undefined) return false;
     const { heldOwn } = replica;
-    const sequences = heldOwn.get(verdict) ?? new Set<number>();
-    if (!heldOwn.has(verdict)) {
-      void verdict.then(() => {
-        heldOwn.delete(verdict);
-        if (this.#replicas.get(topic) !== replica) return;
-        // From the cache, because a value may have been replaced, marked or withdrawn meanwhile.
-        for (const value of [...(this.#cache.topics.get(topic)?.values ?? [])]) {
-          if (sequences.has(value.sequence))
-            this.valueReceived(topic, this.#host.origin.text, value);
-        }
-      });
-    }
-    heldOwn.set(verdict, sequences.add(sequence));
+    const check = replica.checkOf(schemaIdIn(fields));
+    if (check === undefined) return false;
+    if (heldOwn.get(check)?.sequences.add(sequence)) return true;
+    const wait = check.wait(replica.neuron, { label: undefined }, true);
+    if (wait === undefined) return false;
+    const sequences = new Set([sequence]);
+    const ended = wait.then(() => {
+      heldOwn.delete(check);
+      if (this.#replicas.get(topic) !== replica) return;
+      // From the cache, because a value may have been replaced, marked or withdrawn meanwhile.
+      for (const value of [...(this.#cache.topics.get(topic)?.values ?? [])]) {
+        if (sequences.has(value.sequence)) this.valueReceived(topic, this.#host.origin.text, value);
+      }
+    });
+    heldOwn.set(check, { sequences, ended });
     return true;
   }
 
@@ -375,7 +378,7 @@ export class KeptValues implements ControlHandler {
     replica.isSynced = true;
     // Once the state is ready, all messages must arrive, even from senders that keep nothing.
     await replica.inEffect;
-    if (replica.heldOwn.size > 0) await Promise.all(replica.heldOwn.keys());
+    for (const { ended } of replica.heldOwn.values()) await ended;
     await this.#readServers(replica);
     replica.becameReady(output);
   }
@@ -431,7 +434,7 @@ export class KeptValues implements ControlHandler {
     history: ValueHistory | undefined,
   ): ArrivalDetails {
     const { name: topic, isDurable } = replica.neuron;
-    const otherSchema = replica.checkOf(impulse.schemaId);
+    const check = history?.isOmitted ? undefined : replica.checkOf(impulse.schemaId);
     const {
       ageMs = waitedMsOf(impulse),
       markedAgoMs,
@@ -459,8 +462,7 @@ export class KeptValues implements ControlHandler {
       isReplaced,
       isOmitted: history?.isOmitted,
       schemaId: impulse.schemaId,
-      otherSchema,
-      schemaDoubt: otherSchema && schemaDoubtOf(otherSchema),
+      otherSchema: check && ValueSchema.of(check, impulse),
     };
   }
 
@@ -490,10 +492,11 @@ export class KeptValues implements ControlHandler {
   }
 }
 
-/** How long a message has been in a stream before this program began to read. */
-function waitedMsOf({ isReplayed, isBacklog, delivery }: Impulse): number {
+/** How long a message has been in a stream before this program began to read, or has waited for its schema. */
+function waitedMsOf({ isReplayed, isBacklog, delivery, heldAtMs }: Impulse): number {
   const storedAt = isReplayed || isBacklog ? delivery?.storedAt : undefined;
-  return storedAt === undefined ? 0 : Math.max(0, Date.now() - storedAt.getTime());
+  if (storedAt !== undefined) return Math.max(0, Date.now() - storedAt.getTime());
+  return heldAtMs === undefined ? 0 : systemClock.nowMs() - heldAtMs;
 }
 
 /** Undefined if the key is unknown. JSON that only its schema refuses may still show it. */

@@ -9,6 +9,7 @@ import type { Replay } from "../../core/local-sender.ts";
 import { fieldsOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
+import { waitsIn } from "../../core/schema-state.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -380,8 +381,8 @@ export class LastValueCache {
         const limitMs = staleAfterMs ?? details?.staleAfterMs;
         // A replayed value may be of any age.
         const check = this.#host.findSynapse(neuron.name)?.checkOf(neuron, details?.schemaId);
-        if (check?.isSettled === false) return undefined;
-        const stale = check?.mismatch
+        if (check !== undefined && waitsIn(check.state, true)) return undefined;
+        const stale = check?.mismatchOf(Impulse.ofBytes(neuron, kept.payload))
           ? ({ reason: "mismatch", sinceMs: Date.now() } as const)
           : stalenessOf(kept, limitMs && details?.isStored ? 0 : limitMs, details?.isReplaced);
         let entry = known.get(kept);

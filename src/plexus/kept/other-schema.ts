@@ -3,14 +3,19 @@ import { ignoredOptionIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { PlexusHost } from "../host.ts";
 
-/** Reports that `later` gets the values that `first` decodes, if their schemas differ. */
+/** Reports that `later` gets the values that `first` decodes, if their schemas differ or only `later` is strict. */
 export function reportOtherSchema(host: PlexusHost, first: Neuron, later: Neuron): void {
+  const report = (option: string, difference: string): void => {
+    const why =
+      `an open subscription to these kept values ${difference}, and decodes them for all; ` +
+      "use one neuron for the topic, or another plexus";
+    const incident = ignoredOptionIncident(option, why);
+    host.report({ topic: later.name, ganglion: host.plexus.name, ...incident });
+  };
+  if (later.mismatch === "strict" && first.mismatch !== "strict")
+    report("mismatch", "is not strict");
   // A tool has no schema of its own.
   if (later.codec === first.codec || later.usesSentKeys) return;
   if (later.codec.schema?.text === first.codec.schema?.text) return;
-  const why =
-    "an open subscription to these kept values has another schema, and decodes them for all; " +
-    "use one neuron for the topic, or another plexus";
-  const incident = ignoredOptionIncident("codec of this neuron", why);
-  host.report({ topic: later.name, ganglion: host.plexus.name, ...incident });
+  report("codec of this neuron", "has another schema");
 }

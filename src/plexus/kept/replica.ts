@@ -7,7 +7,7 @@ import type { Obstacle } from "../../codec/schema.ts";
 import { Impulse } from "../../core/impulse.ts";
 import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import { SchemaCheck } from "../../core/schema-check.ts";
+import { refusesMismatch, type SchemaCheck } from "../../core/schema-check.ts";
 import { isOtherSchema } from "../../core/schema-identity.ts";
 import type { SourceEntry, StateReadiness, StateSource } from "../../core/state.ts";
 import { Registration } from "../../core/subscription.ts";
@@ -20,7 +20,7 @@ import { earliestOf } from "../../protocol/kept/key-decision.ts";
 import { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import { sendersMax } from "../../protocol/kept/topic-subscriber.ts";
 import { versionOf } from "../../protocol/kept/version.ts";
-import type { SchemaDoubt, ValueDetails, ViewedValue } from "../../protocol/kept/viewed-value.ts";
+import type { ValueDetails, ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { isSame } from "../../util/collections/is-same.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -32,6 +32,7 @@ import { repeats } from "./out-of-order-filter.ts";
 import { ServerValues, type ServerValuesOwner } from "./server-values.ts";
 import type { PendingValue } from "./snapshot-replay.ts";
 import { durableIdOf } from "./store.ts";
+import { ValueSchema } from "./value-schema.ts";
 
 /** The most values that a replica holds, of all senders together. */
 const replicaValuesMax = 100_000;
@@ -75,17 +76,8 @@ export function idOfValue({ sender, sequence, details }: ViewedValue<unknown>): 
   return details.durableId ?? durableIdOf(sender, sequence);
 }
 
-export function schemaDoubtOf({
-  verdict,
-  mismatch,
-  expected,
-}: SchemaCheck): SchemaDoubt | undefined {
-  if (mismatch !== undefined) return "mismatch";
-  return verdict === undefined && expected !== undefined ? "delayed" : undefined;
-}
-
 function mismatchOf({ otherSchema }: ValueDetails): Obstacle | undefined {
-  return otherSchema instanceof SchemaCheck ? otherSchema.mismatch : undefined;
+  return otherSchema instanceof ValueSchema ? otherSchema.mismatch : undefined;
 }
 
 export class Replica {
@@ -105,8 +97,8 @@ export class Replica {
   hasOtherKeys = false;
   /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
-  /** The sequence numbers of this plexus's own values, by the verdict that they wait for. */
-  readonly heldOwn: Map<Promise<void>, Set<number>> = new Map();
+  /** The sequence numbers of this plexus's own values, by the check that they wait for. */
+  readonly heldOwn: Map<SchemaCheck, { sequences: Set<number>; ended: Promise<void> }> = new Map();
   #readiness: StateReadiness | undefined;
   readonly #observers = new Observers((cause) => this.recorder.reactantFailed(cause));
   #resolveReady: (readiness: StateReadiness) => void = () => {};
@@ -171,22 +163,20 @@ export class Replica {
   checkOf(id: string | undefined): SchemaCheck | undefined {
     if (!isOtherSchema(this.neuron, id)) return undefined;
     const check = this.recorder.checkOf(this.neuron, id);
-    if (check === undefined || check.verdict !== undefined || this.#awaited.has(check))
-      return check;
+    if (check === undefined || check.state === "judged" || this.#awaited.has(check)) return check;
     const correct = (): void => {
-      if (check.verdict !== undefined) this.#awaited.delete(check);
-      // Without the decoder of a late verdict, the values may have been misread.
-      this.view.setSchemaDoubt(check, check.verdict?.decode ? "mismatch" : schemaDoubtOf(check));
+      if (check.state === "judged") this.#awaited.delete(check);
+      this.view.updateSchemaDoubts();
     };
     this.#awaited.set(check, correct);
-    check.lateListeners.add(correct);
+    check.listeners.add(correct);
     evictOldest(this.#awaited, awaitedMax, (oldest) => this.#stopAwaiting(oldest));
     return check;
   }
 
   #stopAwaiting(check: SchemaCheck): void {
     const listener = this.#awaited.get(check);
-    if (listener !== undefined) check.lateListeners.delete(listener);
+    if (listener !== undefined) check.listeners.delete(listener);
     this.#awaited.delete(check);
   }
 
@@ -195,7 +185,7 @@ export class Replica {
     const check = this.checkOf(impulse.schemaId);
     if (check === undefined) return impulse.valueBy(this.neuron);
     // A check that was evicted since the value has waited for it starts again.
-    void check.wait(impulse);
+    void check.wait(this.neuron, impulse, true);
     return check.read(this.neuron, impulse);
   }
 
@@ -260,7 +250,7 @@ export class Replica {
   #admits({ expiry, withheld }: User, entry: ViewedValue<unknown>): boolean {
     const { key, stale, doubts } = entry;
     // Handlers get a value with another meaning, as they get its message.
-    const isMarked = this.neuron.mismatch !== "refuse" && mismatchOf(entry.details) !== undefined;
+    const isMarked = !refusesMismatch(this.neuron) && mismatchOf(entry.details) !== undefined;
     const isStale = isMarked ? earliestOf({ ...doubts, mismatch: undefined }) : stale;
     const isCurrent = !this.neuron.hasKeys || entry === expiry.current(key);
     const isAdmitted = !isStale && isCurrent && !this.stored.byKey.has(key);

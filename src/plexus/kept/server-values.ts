@@ -15,7 +15,6 @@ import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
 import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
-import { HeldActions } from "../../util/waiting/held-actions.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
   readonly impulse: Impulse;
@@ -48,6 +47,12 @@ interface AwaitedValue {
   readonly isNewer: boolean;
 }
 
+interface HeldChange {
+  readonly check: SchemaCheck;
+  readonly ended: Promise<void>;
+  apply: () => void;
+}
+
 export class ServerValues {
   readonly byKey: Map<string, ServerValue> = new Map();
   /** The keys for which senders have older durable values. */
@@ -62,8 +67,8 @@ export class ServerValues {
   readonly #replayed = new Map<string, Impulse>();
   /** By key, so the watches limit their number. */
   readonly #awaited = new Map<string, AwaitedValue>();
-  /** The changes that wait for the comparison of a schema. */
-  readonly #held = new HeldActions();
+  /** By key, the last change, if it waits for the comparison of a schema. */
+  readonly #held = new Map<string, HeldChange>();
   #isClosed = false;
 
   constructor(owner: ServerValuesOwner) {
@@ -76,7 +81,7 @@ export class ServerValues {
     const watches = Promise.all(stores.map((store) => this.#watch(store).ready));
     await Promise.all(carriers.flatMap((each) => (each.store ? [] : this.#fetchLast(each))));
     const areRead = (await watches).every(Boolean);
-    await this.#held.idle;
+    for (const { ended } of [...this.#held.values()]) await ended;
     this.#areServersRead = areRead;
     for (const impulse of this.#replayed.values()) this.takeReplayed(impulse);
     this.#replayed.clear();
@@ -107,11 +112,11 @@ export class ServerValues {
     const watch = store.watch(this.#owner.neuron.name, {
       stored: (key, impulse, storedAt) => {
         const isNewer = isUpToDate;
-        this.#inTurn(impulse, () => this.#stored(key, impulse, storedAt, isNewer));
+        this.#change(key, impulse, () => this.#stored(key, impulse, storedAt, isNewer));
       },
       deleted: (key, isWithdrawal) => {
         const supersedes = isUpToDate && isWithdrawal;
-        this.#inTurn(undefined, () => {
+        this.#change(key, undefined, () => {
           this.#awaited.delete(key);
           if (supersedes) this.#owner.view.conflicts?.supersede(key);
           if (this.#delete(key)) this.#owner.removed(key);
@@ -128,15 +133,30 @@ export class ServerValues {
     const impulse = await carrier.stored?.(this.#owner.neuron.name);
     if (impulse === undefined || this.#hasHadValue) return;
     const storedAt = impulse.delivery?.storedAt ?? new Date();
-    this.#inTurn(impulse, () => this.#stored("", impulse, storedAt, false));
+    this.#change("", impulse, () => this.#stored("", impulse, storedAt, false));
   }
 
-  /** Applies a change at once, unless its value or an earlier one waits for the verdict on a schema. */
-  #inTurn(impulse: Impulse | undefined, apply: () => void): void {
-    const verdict =
-      impulse && this.#owner.checkOf(impulse.schemaId)?.waitToHandle(this.#owner.neuron, impulse);
-    if (verdict === undefined && this.#held.idle === undefined) apply();
-    else void this.#held.add(verdict, 0, apply);
+  /** Applies a change when its schema has been compared, unless its key changes again before that. */
+  #change(key: string, impulse: Impulse | undefined, apply: () => void): void {
+    const check = this.#owner.checkOf(impulse?.schemaId);
+    const earlier = this.#held.get(key);
+    if (earlier !== undefined && earlier.check === check) {
+      earlier.apply = apply;
+      return;
+    }
+    this.#held.delete(key);
+    const wait = impulse && check?.wait(this.#owner.neuron, impulse);
+    if (check === undefined || wait === undefined) {
+      apply();
+      return;
+    }
+    const ended = wait.then(() => {
+      if (this.#held.get(key) !== held) return;
+      this.#held.delete(key);
+      held.apply();
+    });
+    const held: HeldChange = { check, ended, apply };
+    this.#held.set(key, held);
   }
 
   #stored(
@@ -172,7 +192,7 @@ export class ServerValues {
       this.#owner.unusable(key, impulse);
       return;
     }
-    const mismatch = this.#owner.checkOf(impulse.schemaId)?.mismatch;
+    const mismatch = this.#owner.checkOf(impulse.schemaId)?.mismatchOf(impulse);
     const reason = mismatch === undefined ? "restored" : "mismatch";
     const stale = { reason, sinceMs: storedAt.getTime() } as const;
     const entry = { key, ...decoded, sender: id?.sender, isStale: true, stale };

@@ -7,6 +7,7 @@ import type { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { DeliveryRecorder, Receptor } from "../../core/receptor.ts";
 import { type AsyncContext, captureContext } from "../../io/async-context.ts";
+import { nextImmediate } from "../../io/immediate.ts";
 import { repeats, senderKeyOf } from "./out-of-order-filter.ts";
 
 export interface PendingValue {
@@ -48,7 +49,9 @@ export class SnapshotReplay {
     this.#isRunning = true;
     const entries = this.#waiting.entries();
     while (this.#waiting.size > 0) {
-      await this.#receptor.idle();
+      // Messages whose schema has just arrived go first. Those that still lack it hold up nothing.
+      if (this.#receptor.held?.isEmpty === false) await nextImmediate();
+      await this.#receptor.callsEnded();
       const { value: next } = entries.next();
       if (this.#receptor.isClosed || next === undefined) return;
       const [slot, waiting] = next;

@@ -4,6 +4,7 @@ import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { EndpointStats, Request, ServiceEndpoint } from "../../core/native-requests.ts";
 import type { Answerer, Question } from "../../core/question.ts";
+import type { SchemaCheck } from "../../core/schema-check.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
@@ -47,6 +48,10 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly #owner: EndpointOwner;
   readonly #counters: RequestCounters;
   readonly #isRequester: ServiceParts["isRequester"];
+  /** For the calls with another schema. The synapse may evict a check while its call waits. */
+  readonly #checks = new WeakMap<Call<Impulse>, SchemaCheck>();
+  /** The waits for schemas whose end wakes the queue. */
+  readonly #waits = new WeakSet<Promise<void>>();
   /** True from when a call may be able to start until the queue has been checked. */
   #isDue = false;
   #polledMs = Number.NEGATIVE_INFINITY;
@@ -72,12 +77,26 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.queue = new CallQueue(limits, {
       changed: () => this.#schedule(),
       waiting: (call, change) => {
-        if (change > 0) call.context = captureContext();
+        if (change > 0) this.#admit(call);
         counters.waiting += change;
         this.synapse.queueDepth += change;
       },
       ended: (outcome) => void (counters.handled[outcome] += 1),
     });
+  }
+
+  /** A request waits for its schema in the queue, so that the limits and its timeout apply. */
+  #admit(call: Call<Impulse>): void {
+    call.context = captureContext();
+    const { asked } = this.question;
+    const check = this.isProxy ? undefined : this.synapse.checkOf(asked, call.message.schemaId);
+    if (check === undefined) return;
+    this.#checks.set(call, check);
+    call.isHeld = () => check.wait(asked, call.message) !== undefined;
+    const wait = check.wait(asked, call.message);
+    if (wait === undefined || this.#waits.has(wait)) return;
+    this.#waits.add(wait);
+    void wait.then(() => this.queue.unblocked());
   }
 
   /** Handlers start only after all frames of a socket read, which may include a cancellation. */
@@ -102,7 +121,8 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
 
   protected start(call: Call<Impulse>, nowMs: number): void {
     const run = new HandlerRun(this, call, nowMs);
-    call.context?.runInAsyncScope(() => run.start());
+    const check = call.isHeld && this.#checks.get(call);
+    call.context?.runInAsyncScope(() => run.start(check));
   }
 
   async #poll(): Promise<void> {

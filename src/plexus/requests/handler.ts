@@ -12,7 +12,6 @@ import type { AbortReason, Call, CallQueue } from "../../protocol/requests/call-
 import { SessionCall } from "../../protocol/requests/session-call.ts";
 import { AnswerError, CodecError } from "../../util/errors.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
-import { makeLatch } from "../../util/waiting/latch.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -60,36 +59,19 @@ export class HandlerRun {
     this.#startedMs = nowMs;
   }
 
-  start(): void {
-    const { question, synapse } = this.#parts;
-    const { message } = this.#call;
-    const check = synapse.checkOf(question.asked, message.schemaId);
-    const verdict = check?.waitToHandle(question.asked, message);
-    if (verdict === undefined) return this.#run(message, check);
-    const copy = message.copy();
-    // An aborted call frees its slot at once, because the wait may last seconds.
-    const aborted = makeLatch();
-    this.#call.onChange = () => {
-      if (this.#call.abortReason !== undefined) aborted.open();
-    };
-    void Promise.race([verdict, aborted.opened]).then(() => {
-      if (this.#abortReasonAfterWait() === undefined) this.#run(copy, check);
-      else this.#finish(undefined);
-    });
-  }
-
   /** Reads the clock, because the queue notices an expired call only at its next tick. */
   #abortReasonAfterWait(): AbortReason | undefined {
     this.#parts.queue.refuseIfExpired(this.#call, systemClock.nowMs());
     return this.#call.abortReason;
   }
 
-  #run(message: Impulse, check: SchemaCheck | undefined): void {
+  /** @param check Set if the request has another schema. */
+  start(check: SchemaCheck | undefined): void {
+    const { message } = this.#call;
     const { question, synapse } = this.#parts;
     let value: unknown;
     try {
-      check?.refuseMismatch();
-      value = check ? check.read(question.asked, message) : message.valueBy(question.asked);
+      value = check ? check.read(question.asked, message, true) : message.valueBy(question.asked);
     } catch (cause) {
       synapse.unreadableOnce(question.asked, message, cause);
       const text = because("the request cannot be read here", cause);

@@ -102,19 +102,19 @@ export class PendingRequest {
 
   /**
    * Decodes a reply, and passes it on. If its schema has yet to be compared, that happens later, and
-   * the ends of the legs wait for it.
+   * the end of its leg waits for it.
    * @returns False if it cannot be read. The leg has failed then.
    */
   reply(leg: Leg, message: Impulse, consumed?: () => void): boolean {
     const check = this.#owner.replySynapse.checkOf(this.question.answered, message.schemaId);
-    const verdict = check?.waitToHandle(this.question.answered, message);
-    if (verdict === undefined && this.#held?.idle === undefined) {
+    const verdict = check?.wait(this.question.answered, message);
+    if (verdict === undefined && !this.#held?.has(leg)) {
       return this.#read(leg, message, check, consumed);
     }
     // Flow control limits the parts of a stream, which count as consumed only afterwards.
     const copy = message.copy();
     this.#held ??= new HeldActions();
-    void this.#held.add(verdict, 0, () => {
+    void this.#held.add(leg, verdict, 0, () => {
       if (!this.isOver && this.#legs.includes(leg)) this.#read(leg, copy, check, consumed);
     });
     return true;
@@ -129,8 +129,7 @@ export class PendingRequest {
     const { asked, answered } = this.question;
     let value: unknown;
     try {
-      check?.refuseMismatch();
-      value = check ? check.read(answered, message) : message.valueBy(answered);
+      value = check ? check.read(answered, message, true) : message.valueBy(answered);
     } catch (cause) {
       this.#owner.replySynapse.unreadableOnce(answered, message, cause);
       leg.cancel();
@@ -145,8 +144,8 @@ export class PendingRequest {
 
   /** @returns False if no reply is held, so that the caller acts at once. */
   #afterHeld(leg: Leg, action: () => void): boolean {
-    if (this.#held?.idle === undefined) return false;
-    void this.#held.add(undefined, 0, () => (this.#legs.includes(leg) ? action() : undefined));
+    if (!this.#held?.has(leg)) return false;
+    void this.#held.add(leg, undefined, 0, () => (this.#legs.includes(leg) ? action() : undefined));
     return true;
   }
 

@@ -13,6 +13,8 @@ import { systemClock } from "../../io/clock.ts";
 import { callRoles, encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
 import type { NativeServices } from "../../protocol/requests/next-step.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
+import { HeldActions } from "../../util/waiting/held-actions.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { RequestCounters } from "./counters.ts";
@@ -56,6 +58,8 @@ export class TypeRequester implements RequestOwner {
   #areNotesReady = false;
   /** How many requests wait for a responder. Later ones must not overtake them. */
   #searchCount = 0;
+  /** The published replies that wait for their schemas. */
+  #held: HeldActions | undefined;
 
   constructor(question: Question, parts: RequesterParts) {
     this.#question = question;
@@ -362,12 +366,26 @@ export class TypeRequester implements RequestOwner {
       if (failed.has(answered.codec)) continue;
       const verdict = this.replySynapse
         .checkOf(answered, impulse.schemaId)
-        ?.waitToHandle(answered, impulse);
-      if (verdict !== undefined) {
-        const copy = impulse.copy();
-        void verdict.then(() => this.#offer(leg, copy));
-      } else if (!this.#offer(leg, impulse)) failed.add(answered.codec);
+        ?.wait(answered, impulse);
+      if (verdict !== undefined || this.#held?.has(impulse.schemaId))
+        this.#hold(leg, impulse, verdict);
+      else if (!this.#offer(leg, impulse)) failed.add(answered.codec);
     }
+  }
+
+  #hold(leg: MatchLeg, impulse: Impulse, verdict: Wait): void {
+    this.#held ??= new HeldActions();
+    if (this.#held.isFull) {
+      this.replySynapse.dropped("queue-full");
+      return;
+    }
+    const copy = impulse.copy();
+    void this.#held.add(
+      copy.schemaId,
+      verdict,
+      copy.heldByteCount,
+      () => void this.#offer(leg, copy),
+    );
   }
 
   /** @returns False if the message cannot be read. */
@@ -376,8 +394,7 @@ export class TypeRequester implements RequestOwner {
     const check = this.replySynapse.checkOf(answered, impulse.schemaId);
     let value: unknown;
     try {
-      check?.refuseMismatch();
-      value = check ? check.read(answered, impulse) : impulse.valueBy(answered);
+      value = check ? check.read(answered, impulse, true) : impulse.valueBy(answered);
     } catch (cause) {
       this.replySynapse.unreadableOnce(answered, impulse, cause);
       return false;

@@ -1,9 +1,10 @@
-/** Settles the checks of typed subscribers: finds the writer's schema, and compares it with the reader's. */
+/** Drives the checks of typed subscribers: finds the writer's schema, and compares it with the reader's. */
 
 import type { SchemaText } from "../../codec/schema.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { FirstMessage, SchemaCheck, SchemaJudge } from "../../core/schema-check.ts";
 import { identityOf } from "../../core/schema-identity.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { SchemaTable } from "./schema-table.ts";
 
 export class Judge implements SchemaJudge {
@@ -13,45 +14,33 @@ export class Judge implements SchemaJudge {
     this.#table = table;
   }
 
-  async judge(check: SchemaCheck, { label, sentNeuron }: FirstMessage): Promise<void> {
+  async judge(check: SchemaCheck, { label, sentNeuron }: FirstMessage): Promise<() => void> {
     const table = this.#table;
     const { topic, id } = check;
     const sender = label && textOfOrigin(label);
-    const nameOfSender = (): string =>
-      sender === undefined ? "a sender" : `the sender ${table.nodeOf(sender)?.name ?? sender}`;
-    // Loaded only now, because most programs never meet another schema.
-    const loading = import("../../codec/schema-verdict.ts").catch(() => undefined);
-    let comparing: Promise<void> | undefined;
-    const compare = (schema: SchemaText): void => {
-      const writer = nameOfSender();
-      comparing = loading.then((code) =>
-        check.settle(code?.judgeSchema(check.codec, schema), writer),
-      );
-    };
-    const find = (): Promise<void> | undefined => {
-      const wait = table.find(topic, id, compare, sender);
-      const schema = table.get(id);
-      if (schema !== undefined && comparing === undefined) compare(schema);
-      return wait;
+    const writer = (): string => {
+      const name = table.senderNameOf(id, sender) ?? sender;
+      return name === undefined ? "a sender" : `the sender ${name}`;
     };
     if (sentNeuron !== undefined) table.add(id, identityOf(sentNeuron.codec).schema);
-    await find();
-    await comparing;
-    check.isCutShort = comparing === undefined && table.isClosing;
-    check.expected = table.expected(topic, id)?.then(async () => {
-      await comparing;
-      check.expected = undefined;
-      if (check.verdict !== undefined) return;
-      check.isCutShort = table.isClosing;
-      if (!check.isCutShort) for (const listener of check.lateListeners) listener();
-    });
-    const endWait = async (): Promise<void> => {
-      await comparing;
-      check.replies = undefined;
+    // The request goes out before the code loads, because the sender may be about to exit.
+    void table.find(topic, id, undefined, sender);
+    // Loaded only now, because most programs never meet another schema.
+    const { judgeSchema } = await import("../../codec/schema-verdict.ts");
+    const compare = (schema: SchemaText): void =>
+      check.handle("verdict", writer(), judgeSchema(check.codec, schema));
+    const search = (): Wait => {
+      const schema = table.get(id);
+      if (schema !== undefined) compare(schema);
+      return table.find(topic, id, compare, sender);
     };
-    if (check.expected !== undefined)
-      check.replies = Promise.race([check.expected, table.replies]).then(endWait, endWait);
-    check.settle(undefined, nameOfSender());
-    check.retry = () => void find();
+    const wait = search();
+    if (wait !== undefined || table.expected(topic, id) !== undefined) check.handle("missing");
+    await wait;
+    const expected = table.expected(topic, id);
+    if (expected !== undefined) check.handle("timeout", writer());
+    await expected;
+    check.handle(table.isClosing ? "close" : "given-up", writer());
+    return () => void search();
   }
 }

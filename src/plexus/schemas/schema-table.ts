@@ -36,12 +36,21 @@ const searchesMax = 1_024;
 /** The limits of the table, in schemas and in characters. The oldest schema goes first. */
 const countMax = 16_384;
 const lengthTotalMax = 16 * 2 ** 20;
+/** A sender chooses its name. */
+const nameLengthMax = 256;
+
+interface Entry {
+  readonly schema: SchemaText;
+  senderName: string | undefined;
+}
 
 /** A schema that is missing. */
 interface Lack {
   readonly topic: string;
   readonly id: string;
-  /** A promise during the one wait. */
+  /** The sender of the message that has started the last search. */
+  sender?: string | undefined;
+  /** A promise for `schemaWaitMs`. */
   wait: Wait;
   readonly endWait: () => void;
   /** A promise until the first search has ended, or the sender has said that it withholds its schemas. */
@@ -58,7 +67,9 @@ export class SchemaTable implements ControlHandler {
   readonly #host: PlexusHost;
   readonly #router: ControlRouter;
   readonly #kept: KeptValues;
-  readonly #schemas = new Map<string, SchemaText>();
+  readonly #schemas = new Map<string, Entry>();
+  /** The ids whose senders have said that no schema will come. */
+  readonly #withheld = new Set<string>();
   #lengthTotal = 0;
   /** By topic and id. */
   readonly #lacks = new Map<string, Lack>();
@@ -76,34 +87,46 @@ export class SchemaTable implements ControlHandler {
     return this.#host.isClosing();
   }
 
-  /** During a search: resolves when the known peers have replied to it, or have timed out. */
-  get replies(): Promise<unknown> | undefined {
-    return this.#descriptions?.ready;
-  }
-
   /** The same object for as long as the table has the schema. */
   get(id: string): SchemaText | undefined {
-    return this.#schemas.get(id);
+    return this.#schemas.get(id)?.schema;
+  }
+
+  /** The name of this sender if it is known, or else that of the last one that has sent the schema. */
+  senderNameOf(id: string, sender: string | undefined): string | undefined {
+    return this.#nodeOf(sender)?.name ?? this.#schemas.get(id)?.senderName;
   }
 
   /**
    * Takes a schema from any source.
    * @returns Undefined if it is malformed or too large, or does not have this id.
    */
-  add(id: string, given: unknown): SchemaText | undefined {
+  add(id: string, given: unknown, senderName?: string): SchemaText | undefined {
     const known = this.#schemas.get(id);
-    if (known !== undefined) return known;
+    const name = senderName?.slice(0, nameLengthMax) ?? known?.senderName;
+    if (known !== undefined) {
+      known.senderName = name;
+      return known.schema;
+    }
     const schema = verifiedSchema(id, given);
     if (schema === undefined) return undefined;
-    this.#schemas.set(id, schema);
+    this.#schemas.set(id, { schema, senderName: name });
     this.#lengthTotal += lengthOfSchema(schema);
     for (const [oldId, old] of this.#schemas) {
       if (this.#schemas.size <= countMax && this.#lengthTotal <= lengthTotalMax) break;
       this.#schemas.delete(oldId);
-      this.#lengthTotal -= lengthOfSchema(old);
+      this.#lengthTotal -= lengthOfSchema(old.schema);
     }
     for (const lack of [...this.#lacks.values()]) if (lack.id === id) this.#found(lack, schema);
     return schema;
+  }
+
+  /** A sender has said that no schema will come. No reader waits for it, but another program may have it. */
+  withheld(id: string): void {
+    if (this.#withheld.has(id)) return;
+    this.#withheld.add(id);
+    evictOldest(this.#withheld, countMax);
+    for (const lack of this.#lacks.values()) if (lack.id === id) giveUp(lack);
   }
 
   /**
@@ -120,6 +143,7 @@ export class SchemaTable implements ControlHandler {
     const isDue = lack.timer === undefined && systemClock.nowMs() >= lack.nextSearchMs;
     if (isDue && this.#searches.size < searchesMax) this.#search(lack, sender);
     if (lack.timer === undefined) lack.stopExpecting();
+    if (this.#withheld.has(id)) giveUp(lack);
     return lack.wait;
   }
 
@@ -139,7 +163,7 @@ export class SchemaTable implements ControlHandler {
   }
 
   /** The description of a plexus, while the descriptions are being followed. */
-  nodeOf(sender: string): NodeDescription | undefined {
+  #nodeOf(sender: string | undefined): NodeDescription | undefined {
     const { value } = this.#descriptions?.all(keyOf.node).find((it) => it.sender === sender) ?? {};
     return value?.kind === "node" ? value : undefined;
   }
@@ -189,9 +213,10 @@ export class SchemaTable implements ControlHandler {
 
   #search(lack: Lack, sender: string | undefined): void {
     this.#searches.add(lack);
+    lack.sender = sender;
     const searchFor = (leftMs: number): void => {
       lack.timer = background.startTimer(searchStepMs, () => {
-        if (sender && this.nodeOf(sender)?.withholdsSchemas) lack.stopExpecting();
+        if (this.#nodeOf(sender)?.withholdsSchemas) lack.stopExpecting();
         if (leftMs > searchStepMs) return searchFor(leftMs - searchStepMs);
         lack.nextSearchMs = systemClock.nowMs() + lack.pauseMs;
         lack.pauseMs = Math.min(2 * lack.pauseMs, pauseMsMax);
@@ -218,12 +243,12 @@ export class SchemaTable implements ControlHandler {
   }
 
   #readDescriptions(key: string): void {
-    for (const { topic, id } of [...this.#searches]) {
+    for (const { topic, id, sender } of [...this.#searches]) {
       if (key !== keyOf.schema(topic)) continue;
       for (const { value } of this.#descriptions?.all(key) ?? []) {
         if (value.kind !== "schema") continue;
         const schema = [value, ...(value.versions ?? [])].find((each) => each.id === id);
-        if (schema !== undefined && this.add(id, schema) !== undefined) break;
+        if (schema !== undefined && this.add(id, schema, this.#nodeOf(sender)?.name)) break;
       }
     }
   }
@@ -248,10 +273,14 @@ export class SchemaTable implements ControlHandler {
   close(): void {
     for (const lack of this.#lacks.values()) {
       lack.timer?.cancel();
-      lack.endWait();
-      lack.stopExpecting();
+      giveUp(lack);
     }
     this.#lacks.clear();
     this.#searches.clear();
   }
+}
+
+function giveUp(lack: Lack): void {
+  lack.endWait();
+  lack.stopExpecting();
 }

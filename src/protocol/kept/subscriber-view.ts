@@ -12,7 +12,6 @@ import {
   type Arrival,
   addDoubts,
   type HeldValue,
-  type SchemaDoubt,
   type SenderStaleReason,
   setStaleness,
   stalenessOf,
@@ -119,7 +118,8 @@ export class SubscriberView<T> {
 
   #valueOf(arrival: Arrival<T>, sequence: number): HeldValue<T> {
     const value = this.#maker.make(arrival, sequence);
-    const { markedAgoMs, isReplaced, schemaDoubt } = arrival.details ?? {};
+    const { markedAgoMs, isReplaced, otherSchema } = arrival.details ?? {};
+    const schemaDoubt = otherSchema?.doubt;
     if (arrival.isStale) {
       const known = this.#table.senders.get(arrival.sender)?.stale;
       addDoubts(value, { sender: known ?? stalenessOf("silent", this.wallClockMs()) });
@@ -156,13 +156,14 @@ export class SubscriberView<T> {
     return true;
   }
 
-  /** Applies a late result of the comparison to the values that have this `otherSchema`. */
-  setSchemaDoubt(otherSchema: object, doubt: SchemaDoubt | undefined): void {
-    const mismatch = doubt && stalenessOf(doubt, this.wallClockMs());
+  /** Applies the late results of comparisons to the values that have an `otherSchema`. */
+  updateSchemaDoubts(): void {
     for (const sender of this.#table.senders.keys()) {
       for (const value of this.#table.valuesOf(sender)) {
-        if (value.details.otherSchema !== otherSchema) continue;
-        addDoubts(value, { mismatch });
+        value.details.otherSchema?.update();
+        const doubt = value.details.otherSchema?.doubt;
+        if (doubt === value.doubts.mismatch?.reason) continue;
+        addDoubts(value, { mismatch: doubt && stalenessOf(doubt, this.wallClockMs()) });
         if (this.#decide(value)) this.#changed(value.key);
       }
     }

@@ -8,6 +8,13 @@ export type SenderStaleReason = "closed" | "connection-lost" | "silent" | "delay
 /** A value's schema gives it another meaning, or has yet to arrive. */
 export type SchemaDoubt = "mismatch" | "delayed";
 
+/** What the comparison of the schemas says about one value. */
+export interface OtherSchema {
+  readonly doubt: SchemaDoubt | undefined;
+  /** Brings `doubt` up to date. */
+  update(): void;
+}
+
 /** Why a value is stale, and since when, in milliseconds since 1970. */
 export interface ViewedStaleness {
   readonly reason:
@@ -41,8 +48,8 @@ export interface ValueDetails {
   /** True if its payload has not arrived. */
   readonly isOmitted?: boolean | undefined;
   readonly schemaId?: string | undefined;
-  /** Set if it has another schema than the subscriber. It stands for the comparison of the two. */
-  readonly otherSchema?: object | undefined;
+  /** Set if it has another schema than the subscriber, and that is a mismatch or was not available. */
+  readonly otherSchema?: OtherSchema | undefined;
 }
 
 /** What may be known about a value when it arrives. */
@@ -56,7 +63,6 @@ export interface ArrivalDetails extends ValueDetails {
   readonly markedAgoMs?: number | undefined;
   /** True if its sender has marked it because of a newer value. */
   readonly isReplaced?: boolean | undefined;
-  readonly schemaDoubt?: SchemaDoubt | undefined;
 }
 
 /** A value that has arrived. */

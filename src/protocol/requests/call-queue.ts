@@ -35,6 +35,8 @@ export abstract class Call<M> {
   onChange: (() => void) | undefined = undefined;
   /** For the owner: the async context in which the request arrived. */
   context: { runInAsyncScope(act: () => void): void } | undefined = undefined;
+  /** Set by the owner. While it returns true, the call takes no slot, and later calls pass it. */
+  isHeld: (() => boolean) | undefined = undefined;
   // The remaining fields belong to the queue, which is a linked list.
   state: "new" | "waiting" | "running" | "ended" = "new";
   startNumber = -1;
@@ -73,11 +75,11 @@ export abstract class Call<M> {
 }
 
 /** What a queue needs from its owner. */
-export interface CallQueueOwner {
+export interface CallQueueOwner<M> {
   /** A call may be able to start. Call `next` once the received frames have been processed. */
   changed(): void;
   /** A call has entered or left the queue. */
-  waiting(call: Call<unknown>, change: 1 | -1): void;
+  waiting(call: Call<M>, change: 1 | -1): void;
   ended(outcome: CallOutcome): void;
 }
 
@@ -85,7 +87,7 @@ export interface CallQueueOwner {
 const unreadMsMax = 25;
 
 export class CallQueue<M> {
-  readonly #owner: CallQueueOwner;
+  readonly #owner: CallQueueOwner<M>;
   readonly #limits: CallLimits;
   #first: Call<M> | undefined;
   #last: Call<M> | undefined;
@@ -96,7 +98,7 @@ export class CallQueue<M> {
   #abortedCount = 0;
   #isDraining = false;
 
-  constructor(limits: CallLimits, owner: CallQueueOwner) {
+  constructor(limits: CallLimits, owner: CallQueueOwner<M>) {
     this.#limits = limits;
     this.#owner = owner;
   }
@@ -141,7 +143,7 @@ export class CallQueue<M> {
       const candidate: Call<M> = call;
       call = call.next;
       if (nowMs >= candidate.startByMs) this.#refuse(candidate, "expired");
-      else if (candidate.isBlocked) continue;
+      else if (candidate.isBlocked || candidate.isHeld?.()) continue;
       else if (nowMs - Math.max(candidate.readUntilMs, polledMs) > unreadMsMax) {
         this.#trim(waitingMax + concurrency - this.#running.size, nowMs);
         return "poll";
@@ -179,7 +181,7 @@ export class CallQueue<M> {
     if (this.#isDraining) this.#owner.changed();
   }
 
-  /** Called when a call may no longer be blocked. */
+  /** Called when a call may no longer be blocked or held. */
   unblocked(): void {
     if (this.#first !== undefined) this.#owner.changed();
   }

@@ -159,11 +159,14 @@ describe("a schema that is late", () => {
     return { panel, link, got, state, statuses, waitEnded };
   }
 
-  test("is awaited for more than a second if a peer has yet to reply", async () => {
-    const { link, got, waitEnded } = await stalledAfter(temperatureIn("°F"), temperatureIn("°C"));
+  test("is awaited for more than a second by a strict neuron, which gets a harmless value", async () => {
+    const Celsius = temperatureIn("°C", { mismatch: "strict" });
+    const { link, got, state, waitEnded } = await stalledAfter(withNote(), Celsius);
     await waitEnded();
+    expect([got, state.size]).toEqual([[], 0]);
     link.resume();
-    await expect.poll(() => got, patience).toEqual(["68!"]);
+    await untilStatus(state, "A", "fresh");
+    await expect.poll(() => got, patience).toEqual([68]);
   });
 
   test.each([
@@ -185,7 +188,6 @@ describe("a schema that is late", () => {
     const { panel, link, got, state, statuses } = await stalledAfter(temperatureIn("°F"), Celsius);
     await untilStatus(state, "A", "delayed");
     const replayed = handled(panel, Celsius, { kept: true });
-    await panel.internals.control.services.schemas.replies;
     link.resume();
     await untilStatus(state, "A", "mismatch");
     await expect.poll(() => panel.stats().dropped.undecodable, patience).toBeGreaterThan(0);

@@ -125,12 +125,13 @@ function schemaFinding(
   return undefined;
 }
 
-/** The likeliest reason for a refused message. A neuron may refuse every mismatch. */
+/** The likeliest reason for a refused message. A neuron may refuse every mismatch, and every doubt. */
 function refusalAmong(obstacles: readonly Obstacle[]): Obstacle | undefined {
   const verdict = verdictOf(obstacles);
   if (verdict.kind === "mismatch") return verdict.obstacle;
   const refusals = obstacles.filter(({ change }) => change === undefined);
-  return refusals.find(({ isDoubt }) => !isDoubt) ?? refusals[0];
+  const doubt = verdict.kind === "doubtful" ? verdict.obstacle : undefined;
+  return refusals.find(({ isDoubt }) => !isDoubt) ?? refusals[0] ?? doubt;
 }
 
 /** Gives the verdict of a typed subscriber on values that arrive without any error. */
