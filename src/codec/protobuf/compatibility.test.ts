@@ -28,16 +28,18 @@ test.each([
     "int32 count = 1",
     "int64 count = 1",
     "the type is int64 for the writer and int32 for the reader",
+    true,
   ],
   [
     "string tag = 1",
     "repeated string tag = 1",
     "the writer sends several, the reader takes the last",
+    true,
   ],
-  ["map<string, int32> tag = 1", "string tag = 1", "only one of the two is a map"],
-])("%s does not read %s", (reader, writer, reason) => {
+  ["map<string, int32> tag = 1", "string tag = 1", "only one of the two is a map", undefined],
+])("%s does not read %s", (reader, writer, reason, dependsOnValue) => {
   expect(reading(reader).obstaclesFrom(reading(writer))).toEqual([
-    { path: expect.stringMatching(/^\/(count|tag)$/), reason, change: "type" },
+    { path: expect.stringMatching(/^\/(count|tag)$/), reason, change: "type", dependsOnValue },
   ]);
 });
 
@@ -111,7 +113,7 @@ test("an open enum takes new members, a closed one does not", () => {
   expect(reading(field, colours).obstaclesFrom(reading(field, more))).toEqual([]);
   const closed = reading(field, colours, "proto2");
   expect(closed.obstaclesFrom(reading(field, more, "proto2"))).toEqual([
-    { path: "/colour", reason: "the reader's enum has no 1" },
+    { path: "/colour", reason: "the reader's enum has no 1", change: "default" },
   ]);
 });
 
@@ -123,6 +125,7 @@ test("fields that come to share a oneof displace each other", () => {
     {
       path: "/shape",
       reason: "the writer may send several of its fields, of which the reader keeps one",
+      dependsOnValue: true,
       change: "field",
     },
   ]);

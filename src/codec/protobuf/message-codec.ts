@@ -11,6 +11,7 @@ import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
 import { validationError } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";
+import { PayloadTap } from "../payload-tap.ts";
 import { schemaOfMessage } from "./definition-schema.ts";
 import { messageDescriptor } from "./descriptor-from-proto.ts";
 import { protobuf } from "./library.ts";
@@ -52,6 +53,18 @@ export function messageCodec<const Type extends DescMessage>(
     throw wrongArgument("the type given to protobufCodec", type, "the schema of a message");
   }
   const layout = layoutOf(type);
+  const tap = new PayloadTap((bytes) => {
+    try {
+      checkWireTypes(layout, bytes, depthMax);
+      // A copy, because fields of bytes are views into the buffer that is read.
+      return fromBinary(type, Uint8Array.from(bytes), {
+        readUnknownFields: keepUnknown,
+        recursionLimit: depthMax,
+      });
+    } catch (cause) {
+      throw validationError({ subject: "payload", pointer: "", reason: reasonOf(cause), cause });
+    }
+  });
   return {
     name: "protobuf",
 
@@ -65,21 +78,10 @@ export function messageCodec<const Type extends DescMessage>(
       }
     },
 
-    decode(bytes) {
-      try {
-        checkWireTypes(layout, bytes, depthMax);
-        // A copy, because fields of bytes are views into the buffer that is read.
-        return fromBinary(type, Uint8Array.from(bytes), {
-          readUnknownFields: keepUnknown,
-          recursionLimit: depthMax,
-        });
-      } catch (cause) {
-        throw validationError({ subject: "payload", pointer: "", reason: reasonOf(cause), cause });
-      }
-    },
+    decode: tap.decode,
 
     get schema() {
-      return schemaOfMessage(type);
+      return schemaOfMessage(type, tap);
     },
   };
 }

@@ -22,7 +22,7 @@ export interface Field {
   readonly isDelimited: boolean;
 }
 
-interface EnumType {
+export interface EnumType {
   /** By name, in the order of the definition. */
   readonly numbers: ReadonlyMap<string, number>;
   /** Whether unknown numbers are lost on arrival. */

@@ -6,14 +6,9 @@
  */
 import type { DescField, DescMessage } from "@bufbuild/protobuf";
 import { protobuf } from "./library.ts";
+import { delimited, fixed32, fixed64, groupEnd, groupStart, varint } from "./wire-fields.ts";
 
 const wireTypeNames = ["VARINT", "I64", "LEN", "SGROUP", "EGROUP", "I32"];
-const varint = 0;
-const fixed64 = 1;
-const delimited = 2;
-const groupStart = 3;
-const groupEnd = 4;
-const fixed32 = 5;
 
 interface FieldLayout {
   readonly name: string;
