@@ -26,7 +26,8 @@ import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { validationError } from "./data/validation-error.ts";
 import { ValuePath } from "./data/value-path.ts";
 import { parseBounded } from "./json-schema/untrusted.ts";
-import type { Obstacle, Schema } from "./schema.ts";
+import { PayloadTap } from "./payload-tap.ts";
+import type { Obstacle, ObstacleFinder, Schema } from "./schema.ts";
 
 export type { AvroSchema };
 
@@ -90,6 +91,23 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
   /** The version of the sender whose message is being decoded, if it differs. */
   let announced: Version | undefined;
   const exported = withUnits(type.schema({ exportAttrs: true }), schema);
+  const tap = new PayloadTap((bytes) => {
+    const isOfPayload = ({ heads }: Version): boolean =>
+      heads.some((each) => beginsWith(bytes, each));
+    const version = announced && isOfPayload(announced) ? announced : versions.find(isOfPayload);
+    if (version === undefined) throw unknownWriter(bytes);
+    const place = new ValuePath(depthMax);
+    try {
+      const source = new AvroReader(bytes, place);
+      source.at = headBytes;
+      const value = version.read(source);
+      source.end();
+      // "as": the schema determines the value, and the caller its TypeScript type.
+      return value as T;
+    } catch (cause) {
+      throw place.error("payload", cause);
+    }
+  });
 
   return {
     name: "avro",
@@ -106,28 +124,16 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
       }
     },
 
-    decode(bytes) {
-      const isOfPayload = ({ heads }: Version): boolean =>
-        heads.some((each) => beginsWith(bytes, each));
-      const version = announced && isOfPayload(announced) ? announced : versions.find(isOfPayload);
-      if (version === undefined) throw unknownWriter(bytes);
-      const place = new ValuePath(depthMax);
-      try {
-        const source = new AvroReader(bytes, place);
-        source.at = headBytes;
-        const value = version.read(source);
-        source.end();
-        // "as": the schema determines the value, and the caller its TypeScript type.
-        return value as T;
-      } catch (cause) {
-        throw place.error("payload", cause);
-      }
-    },
+    decode: tap.decode,
 
     schema: {
       notation: "avro",
       text: JSON.stringify(exported, undefined, 2),
       obstaclesFrom: (writer) => obstaclesOf(avsc, type, exported, writer),
+      obstacleFinderFor(writer, outer) {
+        const find = obstacleFinderOf(avsc, exported, writer, depthMax);
+        return (payload) => tap.unwrap(outer, payload).flatMap(find);
+      },
       decoderFor(writer, decode) {
         const version = announcedVersion(avsc, type, writer, int64);
         return (bytes) => {
@@ -193,12 +199,34 @@ function obstaclesOf(avsc: Avsc, type: AvroType, exported: unknown, writer: Sche
     const { gaps } = resolveTypes(type, typeOf(avsc, withoutDefaults(writer)), "bigint", stepsMax);
     return [
       ...gaps.map((reason) => ({ path: "", reason })),
-      ...changesOfMeaning(exported, parseBounded(writer.text)),
+      ...changesOfMeaning(exported, parseBounded(writer.text)).obstacles,
     ];
   } catch (cause) {
     const reason = reasonOf(cause);
     return [cause instanceof Unreadable ? { path: "", reason } : incomparable(reason)];
   }
+}
+
+/** @throws {Error} if the schemas cannot be compared. */
+function obstacleFinderOf(
+  avsc: Avsc,
+  exported: unknown,
+  writer: Schema,
+  depthMax: number,
+): ObstacleFinder {
+  const type = typeOf(avsc, withoutDefaults(writer));
+  const { rules, outsideRecords } = changesOfMeaning(exported, parseBounded(writer.text));
+  const { read } = resolveTypes(type, type, "bigint", stepsMax);
+  return (bytes) => [
+    ...outsideRecords,
+    ...rules.obstaclesIn(bytes, (observe) => {
+      const source = new AvroReader(bytes, new ValuePath(depthMax));
+      source.at = headBytes;
+      source.observe = observe;
+      read(source);
+      source.end();
+    }),
+  ];
 }
 
 /** @throws {Error} if the writer's schema is invalid, or at a limit. */

@@ -1,7 +1,9 @@
 /** Reads Avro's primitive values from a payload. Source: Avro 1.12, "Binary Encoding". */
+
 import { Buffer, isUtf8 } from "node:buffer";
 import { CodecError } from "../../util/errors.ts";
 import type { ValuePath } from "../data/value-path.ts";
+import type { RecordObserver } from "../record-rules.ts";
 import { readFloat32, readFloat64 } from "./floats.ts";
 
 /**
@@ -14,6 +16,8 @@ const fieldsPerElementMax = 100;
 const shortTextMax = 12;
 
 export class AvroReader {
+  /** Gets each record, with the name that the writer has for it, without a namespace. */
+  observe: RecordObserver<string | undefined> | undefined;
   /** The current position in the value. */
   readonly place: ValuePath;
   readonly #bytes: Uint8Array;

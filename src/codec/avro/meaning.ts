@@ -1,8 +1,11 @@
-/** Finds changed units, changed defaults and renamed fields between two Avro schemas. */
+/** Finds changed units and renamed fields between two Avro schemas. */
 import { isObject } from "../../util/checks/is-object.ts";
 import { below, changeOf, type Outline, renames } from "../changes.ts";
+import { pointerOf } from "../data/validation-error.ts";
+import { hasContent, RecordRules } from "../record-rules.ts";
 import type { Obstacle } from "../schema.ts";
 import { unitChange, unitsInFields } from "../units.ts";
+import { shortNameOf } from "./schema-resolution.ts";
 
 /** A type or a field, of a schema that avsc has accepted. */
 interface Node {
@@ -28,7 +31,17 @@ export function withUnits(exported: unknown, given: unknown): unknown {
   return Object.keys(node).length > 1 ? node : exported;
 }
 
-export function changesOfMeaning(reader: unknown, writer: unknown): readonly Obstacle[] {
+export interface ChangesOfMeaning {
+  readonly obstacles: readonly Obstacle[];
+  /** Those of the obstacles that harm every payload. */
+  readonly outsideRecords: readonly Obstacle[];
+  /** Finds the others in a payload, by the short names of the writer's records. */
+  readonly rules: RecordRules<string | undefined>;
+}
+
+/** Another default is no change, because a writer sends every field that it has. */
+export function changesOfMeaning(reader: unknown, writer: unknown): ChangesOfMeaning {
+  const rules = new RecordRules<string | undefined>();
   const taken = recordsIn(reader, []);
   const inRecords = recordsIn(writer, []).flatMap(({ record, path }) => {
     const sent = record.fields ?? [];
@@ -41,19 +54,21 @@ export function changesOfMeaning(reader: unknown, writer: unknown): readonly Obs
     const inFields = fields.flatMap((field) => {
       const source = sourceOf(field);
       if (source === undefined) return [];
-      return below(
-        [source.name],
-        [
-          ...unitChanges(field, source),
-          ...changeOf("default", field["default"], source["default"]),
-        ],
-      );
+      return below([source.name], unitChanges(field, source));
     });
     const named = fields.map((each) => ({ ...each, name: (sourceOf(each) ?? each).name }));
     const outlines = [outlineOf(named), outlineOf(sent)] as const;
-    return below(path, [...inFields, ...renames(...outlines), ...unitsInFields(...outlines)]);
+    return [...inFields, ...renames(...outlines), ...unitsInFields(...outlines)].map((change) => {
+      const [, name = ""] = change.path.split("/");
+      const obstacle = { ...change, path: pointerOf(path) + change.path };
+      rules.add(shortNameOf(record.name), (value) =>
+        name in value && !hasContent(value[name]) ? undefined : obstacle,
+      );
+      return obstacle;
+    });
   });
-  return [...unitChanges(reader, writer), ...inRecords];
+  const outsideRecords = unitChanges(reader, writer);
+  return { obstacles: [...outsideRecords, ...inRecords], outsideRecords, rules };
 }
 
 /** Whether the reader's record or field reads the writer's, by its name or by an alias. */

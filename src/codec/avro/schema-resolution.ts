@@ -6,6 +6,7 @@
  */
 import { UsageError } from "../../util/errors.ts";
 import { tooLarge } from "../changes.ts";
+import type { RecordValue } from "../record-rules.ts";
 import { readUtf8 } from "../utf8.ts";
 import { AvroReader } from "./avro-reader.ts";
 import { type AvroField, type AvroType, defaultBytesOf, isWrapped, kindOf } from "./library.ts";
@@ -156,6 +157,7 @@ class Resolver {
     const steps: Step[] = [];
     const defaults: Default[] = [];
     const read = recordReader(
+      shortNameOf(writer.name),
       reader.fields.map(({ name }) => name),
       steps,
       defaults,
@@ -241,6 +243,7 @@ interface Default {
 }
 
 function recordReader(
+  recordName: string | undefined,
   names: readonly string[],
   steps: readonly Step[],
   defaults: readonly Default[],
@@ -266,7 +269,9 @@ function recordReader(
       values[index] = read(new AvroReader(bytes, source.place));
     }
     source.place.ascend();
-    return make(values);
+    const record = make(values);
+    source.observe?.(recordName, record, steps.length);
+    return record;
   };
 }
 
@@ -275,7 +280,7 @@ function recordReader(
  * avsc, because adding fields one by one takes several times as long. Avro names contain only
  * letters and digits.
  */
-function objectFactory(names: readonly string[]): (values: readonly unknown[]) => object {
+function objectFactory(names: readonly string[]): (values: readonly unknown[]) => RecordValue {
   const fields = names.map((name, index) => `${JSON.stringify(name)}: values[${index}]`);
   // oxlint-disable-next-line typescript/no-implied-eval
   return new Function("values", `return { ${fields.join(", ")} };`) as ReturnType<
@@ -351,7 +356,7 @@ function haveSameName(reader: AvroType, writer: AvroType): boolean {
   return names.some((name) => shortNameOf(name) === shortNameOf(writer.name));
 }
 
-function shortNameOf(name: string | undefined): string | undefined {
+export function shortNameOf(name: string | undefined): string | undefined {
   return name?.slice(name.lastIndexOf(".") + 1);
 }
 

@@ -2,8 +2,10 @@
 import { checkOptions } from "../../util/checks/options.ts";
 import type { Codec } from "../codec.ts";
 import { depthMaxOf } from "../data/depth.ts";
+import { nameEnums } from "./enums.ts";
 import { inferLayout } from "./infer-layout.ts";
 import { depthMaxDefault, layoutCodec, layoutIn } from "./layout-codec.ts";
+import { depthMaxLimit } from "./value-reader.ts";
 import type { GeneratedClass, GeneratedStruct } from "./value-types.ts";
 
 /** Options of `capnpCodec`. */
@@ -13,17 +15,21 @@ export interface CapnpOptions {
    * reference implementation; at most 500.
    */
   readonly depthMax?: number | undefined;
+  /**
+   * The generated constants of each enum field, by its path: `{ mode: Mode, "steps.unit": Unit }`.
+   * A generated class does not name its enums, so without this a renumbered value goes unnoticed.
+   */
+  readonly enums?: Readonly<Record<string, Readonly<Record<string, number>>>> | undefined;
 }
-
-const depthMaxLimit = 500;
 
 /** Call `setCapnpLoader` first. */
 export function makeCapnpCodec(
   type: GeneratedClass<GeneratedStruct> | string,
   options: CapnpOptions,
 ): Codec<unknown> {
-  checkOptions("capnpCodec", options, { depthMax: "a number" });
+  checkOptions("capnpCodec", options, { depthMax: "a number", enums: "an object" });
   const depthMax = depthMaxOf({ depthMax: options.depthMax ?? depthMaxDefault }, depthMaxLimit);
   const layout = typeof type === "string" ? layoutIn(type) : inferLayout(type);
+  nameEnums(layout, options.enums ?? {});
   return layoutCodec(layout, depthMax);
 }

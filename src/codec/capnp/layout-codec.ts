@@ -6,6 +6,7 @@ import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec } from "../codec.ts";
 import { validationError } from "../data/validation-error.ts";
 import { ValuePath } from "../data/value-path.ts";
+import { PayloadTap } from "../payload-tap.ts";
 import type { StructLayout } from "./layout.ts";
 import { readLayout } from "./layout-reader.ts";
 import { CapnpSchema } from "./schema.ts";
@@ -18,9 +19,19 @@ export function layoutCodec(
   layout: StructLayout,
   depthMax: number = depthMaxDefault,
 ): Codec<unknown> {
+  const tap = new PayloadTap((bytes) => {
+    const place = new ValuePath(depthMax);
+    try {
+      return new ValueReader(bytes, place).root(layout);
+    } catch (cause) {
+      // Any other error is a bug in plexo.
+      if (!(cause instanceof PlexoError)) throw cause;
+      throw looksPacked(bytes) ? packedError(cause) : place.error("payload", cause);
+    }
+  });
   return {
     name: "capnp",
-    schema: new CapnpSchema(layout),
+    schema: new CapnpSchema(layout, tap),
 
     encode(value) {
       const place = new ValuePath(depthMax);
@@ -32,16 +43,7 @@ export function layoutCodec(
       }
     },
 
-    decode(bytes) {
-      const place = new ValuePath(depthMax);
-      try {
-        return new ValueReader(bytes, place).root(layout);
-      } catch (cause) {
-        // Any other error is a bug in plexo.
-        if (!(cause instanceof PlexoError)) throw cause;
-        throw looksPacked(bytes) ? packedError(cause) : place.error("payload", cause);
-      }
-    },
+    decode: tap.decode,
   };
 }
 

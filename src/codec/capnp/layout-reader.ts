@@ -1,5 +1,6 @@
 /** Parses the text of a `CapnpSchema` back into a struct layout. */
 import type { CapnpStructSize } from "../../protocol/capnp/writer.ts";
+import { enumFieldAt } from "./enums.ts";
 import type { NumberPosition } from "./find-offset.ts";
 import type { ElementType, Field, FieldType, PointerType, StructLayout } from "./layout.ts";
 import { type NumberKind, numberKinds, withDefault } from "./number.ts";
@@ -55,9 +56,20 @@ export function readLayoutToCompare(text: string): StructLayout {
   }
   const scopes: Scope[] = [];
   for (const line of lines) if (line !== "") readLine(line, scopes, structs);
+  readEnums(structs);
   const [first] = structs.values();
   if (first === undefined) throw new Error("it has no struct");
   return first;
+}
+
+/** A struct with a name such as `Order.mode` lists the values of that enum field. */
+function readEnums(structs: ReadonlyMap<string, Draft>): void {
+  for (const { name, fields } of structs.values()) {
+    const [ownerName = "", ...path] = name.split(".", nestingMax);
+    const owner = structs.get(ownerName);
+    const field = owner && enumFieldAt(owner, path);
+    if (field !== undefined) field.enumerants = fields.map((each) => each.name);
+  }
 }
 
 function draft(name: string, size: CapnpStructSize): Draft {

@@ -16,6 +16,8 @@ export type Field = {
   readonly name: string;
   /** The discriminant value, if the field is a union member. */
   readonly member: number | undefined;
+  /** For an enum or a list of one: the names of its values in their order, if they are known. */
+  enumerants?: readonly string[];
 } & FieldType;
 
 export type FieldType =

@@ -13,6 +13,8 @@ export interface Leaf {
    * discriminant.
    */
   readonly selected: ReadonlyMap<number, number>;
+  /** True for the discriminant of a union, which is no member of a value. */
+  readonly isDiscriminant?: true;
 }
 
 export function leavesOf(
@@ -34,7 +36,7 @@ export function leavesOf(
   if (union === undefined) return leaves;
   // The discriminant is also on the wire, and is read in every message.
   const which = { name: "which", member: undefined, kind: "number", ...union } as const;
-  return [{ path: [...path, which.name], field: which, selected }, ...leaves];
+  return [{ path: [...path, which.name], field: which, selected, isDiscriminant: true }, ...leaves];
 }
 
 /** Whether both fields can exist in one message and overlap. */

@@ -3,12 +3,17 @@
 import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { incomparable } from "../changes.ts";
-import type { Obstacle, Schema } from "../schema.ts";
+import { ValuePath } from "../data/value-path.ts";
+import type { PayloadTap } from "../payload-tap.ts";
+import type { Decoder, Obstacle, ObstacleFinder, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
 import { defaultOf } from "./field-default.ts";
 import type { ElementType, Field, FieldType, StructLayout } from "./layout.ts";
 import { readLayoutToCompare } from "./layout-reader.ts";
+import { leavesOf } from "./leaf-fields.ts";
+import { numberKinds } from "./number.ts";
 import { nameOfType } from "./type-name.ts";
+import { depthMaxLimit, ValueReader } from "./value-reader.ts";
 
 /**
  * A generated class does not have the ordinals of its fields, so each is listed with its position in
@@ -17,13 +22,17 @@ import { nameOfType } from "./type-name.ts";
 export class CapnpSchema implements Schema {
   readonly notation = "capnp";
   readonly root: StructLayout;
+  readonly #tap: PayloadTap | undefined;
 
-  constructor(root: StructLayout) {
+  /** @param tap Undefined for a schema without a codec. */
+  constructor(root: StructLayout, tap?: PayloadTap) {
+    this.#tap = tap;
     this.root = root;
   }
 
   get text(): string {
-    return [...structsIn(this.root)].map(textOfStruct).join("\n\n");
+    const structs = [...structsIn(this.root)];
+    return [...structs, ...structs.flatMap(enumsAsStructs)].map(textOfStruct).join("\n\n");
   }
 
   obstaclesFrom(writer: Schema): readonly Obstacle[] {
@@ -34,6 +43,19 @@ export class CapnpSchema implements Schema {
     } catch (cause) {
       return [incomparable(reasonOf(cause))];
     }
+  }
+
+  obstacleFinderFor(writer: Schema, outer: Decoder): ObstacleFinder {
+    const root = readLayoutToCompare(writer.text);
+    const comparison = new Comparison();
+    comparison.structs(this.root, root);
+    const { rules } = comparison;
+    return (payload) =>
+      (this.#tap?.unwrap(outer, payload) ?? [payload]).flatMap((bytes) =>
+        rules.obstaclesIn(bytes, (observe) => {
+          new ValueReader(bytes, new ValuePath(depthMaxLimit), observe).root(root);
+        }),
+      );
   }
 }
 
@@ -60,6 +82,20 @@ function structsOf(field: FieldType): readonly StructLayout[] {
   let type: ElementType | undefined = field.kind === "pointer" ? field.to : undefined;
   while (type?.kind === "list") type = type.of;
   return type?.kind === "struct" ? [type.layout] : [];
+}
+
+/**
+ * Describes each enum field as a union of `Void`, which has the same encoding. plexo 0.5 and earlier
+ * cannot parse `enum`, but ignore a struct that no field refers to.
+ */
+function enumsAsStructs(layout: StructLayout): readonly StructLayout[] {
+  return leavesOf(layout).flatMap(({ path, field: { enumerants } }): StructLayout[] => {
+    if (enumerants === undefined) return [];
+    const name = [layout.name, ...path].join(".");
+    const union = { number: numberKinds.uint16, start: 0 };
+    const fields = enumerants.map((each, member): Field => ({ name: each, member, kind: "void" }));
+    return [{ name, size: { dataWordCount: 1, pointerCount: 0 }, union, fields }];
+  });
 }
 
 function textOfStruct(layout: StructLayout): string {

@@ -3,9 +3,12 @@
 import { type ByteRange, type CapnpStruct, readCapnpRoot } from "../../protocol/capnp/reader.ts";
 import { CodecError } from "../../util/errors.ts";
 import type { ValuePath } from "../data/value-path.ts";
+import type { RecordObserver } from "../record-rules.ts";
 import { stringCodec } from "../string.ts";
 import type { NumberPosition } from "./find-offset.ts";
 import type { ElementType, Field, PointerType, StructLayout } from "./layout.ts";
+
+export const depthMaxLimit = 500;
 
 /** The limit for elements without content, which take no bytes. */
 const emptyElementsMax = 1_024;
@@ -19,13 +22,15 @@ export class ValueReader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
   readonly #place: ValuePath;
+  readonly #observe: RecordObserver<StructLayout> | undefined;
   /**
    * The traversal limit. Writers never point to the same object twice, so reading more words than
    * the message has means a pointer cycle or an amplification attack.
    */
   #wordsLeft: number;
 
-  constructor(bytes: Uint8Array, place: ValuePath) {
+  constructor(bytes: Uint8Array, place: ValuePath, observe?: RecordObserver<StructLayout>) {
+    this.#observe = observe;
     this.#bytes = bytes;
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
     this.#place = place;
@@ -62,6 +67,7 @@ export class ValueReader {
       if (content !== undefined) value[field.name] = content;
       this.#place.leave();
     }
+    this.#observe?.(layout, value, fields.length);
     if (isKnown) return value;
     throw new CodecError(`its union holds member ${selected}, which this schema does not have`);
   }
@@ -85,7 +91,9 @@ export class ValueReader {
         }
         // A union always has one member, so a struct that was not written has its defaults.
         return to.kind === "struct" && field.member !== undefined
-          ? this.#place.deeper(() => new ValueReader(emptyStruct, this.#place).root(to.layout))
+          ? this.#place.deeper(() =>
+              new ValueReader(emptyStruct, this.#place, this.#observe).root(to.layout),
+            )
           : emptyOf(to);
       }
     }
