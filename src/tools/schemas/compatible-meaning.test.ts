@@ -125,7 +125,7 @@ const double = (name, more?) => ({ name, type: "double", default: 20, ...more })
 test.each([
   ["a rename", double("a"), double("b"), ["field /*/a"]],
   ["a rename with an alias", double("a"), double("b", { aliases: ["a"] }), []],
-  ["another default", double("a"), double("a", { default: 8 }), ["default /*/a"]],
+  ["another default of a field that is sent", double("a"), double("a", { default: 8 }), []],
   ["another unit", double("a", { unit: "°C" }), double("a", { unit: "°F" }), ["unit /*/a"]],
   ["a first unit", double("a"), double("a", { unit: "°F" }), []],
   ["another logical type", time("timestamp-millis"), time("timestamp-micros"), ["unit /*/a"]],

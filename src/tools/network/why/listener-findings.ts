@@ -145,7 +145,11 @@ function meaningFindings(
     if (verdict.kind === "compatible") return [];
     const { obstacle } = verdict;
     const [from, to] = [snapshot.name(sender), snapshot.name(node)];
-    const isCertain = verdict.kind === "mismatch";
+    // Only the subscriber knows whether a value that does not fit has arrived.
+    const hasReported = snapshot.troubles.some(
+      (each) => each.node === node && each.what === "schema-mismatch",
+    );
+    const isCertain = verdict.kind === "mismatch" && (!obstacle.dependsOnValue || hasReported);
     return {
       cause: "schema",
       state: isCertain ? "wrong" : "note",
