@@ -69,6 +69,7 @@ export function withCallMark(impulse: Impulse, call: Uint8Array): Impulse {
     sentAtMs,
     call,
     schemaId,
+    schemaRecord: impulse.schemaRecord,
   });
 }
 

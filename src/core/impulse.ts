@@ -32,9 +32,11 @@ interface SenderMetadata {
   readonly version?: number | undefined;
   /** @internal Names the schema with which the payload was encoded. */
   readonly schemaId?: string | undefined;
+  /** @internal See `Impulse.schemaRecord`. */
+  readonly schemaRecord?: string | undefined;
   /** @internal See `MessageFields`. */
   readonly unknownFields?: Uint8Array | undefined;
-  /** @internal All of the above as wire fields, if they have been encoded already. */
+  /** @internal All of the above but the schema record as wire fields, if they have been encoded already. */
   readonly fields?: Uint8Array | undefined;
   /** @internal What its reader has found; see `Impulse.mismatch`. */
   readonly mismatch?: Obstacle | undefined;
@@ -196,6 +198,19 @@ export class Impulse<T = unknown> {
     const neuron = this.sentNeuron;
     // A proxy sends bytes with a neuron that has no schema, and marks them with the id that they came with.
     return (neuron === undefined ? undefined : schemaIdOf(neuron)) ?? this.marks?.schemaId;
+  }
+
+  /**
+   * @internal The schema itself in printable ASCII, if this is its sender's first message with it.
+   * Transports send it if it fits, and stores do not keep it.
+   */
+  get schemaRecord(): string | undefined {
+    return this.marks?.schemaRecord;
+  }
+
+  /** @internal */
+  addSchemaRecord(schemaRecord: string): void {
+    this.marks = { ...this.marks, schemaRecord };
   }
 
   /**
@@ -477,6 +492,10 @@ class ImpulseWithMetadata<T> extends Impulse<T> {
 
   override get schemaId(): string | undefined {
     return this.#metadata.schemaId;
+  }
+
+  override get schemaRecord(): string | undefined {
+    return this.#metadata.schemaRecord ?? super.schemaRecord;
   }
 
   override get mismatch(): Obstacle | undefined {

@@ -3,7 +3,7 @@
  * fields.
  */
 
-import { encodeFields, type MessageFields } from "../protocol/compact/fields.ts";
+import { encodeFields, type MessageFields, withSchemaField } from "../protocol/compact/fields.ts";
 import { IdOnlyFields, idFieldsOf } from "../protocol/schema-id.ts";
 import type { ArrivalMetadata, Impulse } from "./impulse.ts";
 import { traceContextOf } from "./trace-context.ts";
@@ -22,6 +22,20 @@ export function fieldsOf(impulse: Impulse): Uint8Array | undefined {
   );
 }
 
+/**
+ * Adds the schema that a message carries to its encoded fields.
+ * @param roomBytes The most that the fields may then take. Readers fetch a schema that does not fit.
+ */
+export function withSchemaOf(
+  { schemaRecord }: Impulse,
+  fields: Uint8Array | undefined,
+  roomBytes: number,
+): Uint8Array | undefined {
+  if (schemaRecord === undefined || fields === undefined) return fields;
+  const all = withSchemaField(fields, schemaRecord);
+  return all.length <= roomBytes ? all : fields;
+}
+
 export function metadataOf(fields: MessageFields): ArrivalMetadata {
   if (fields instanceof IdOnlyFields) return fields;
   const { traceparent, tracestate, sentAtMs, call, key, staleAfterMs, version } = fields;
@@ -34,6 +48,7 @@ export function metadataOf(fields: MessageFields): ArrivalMetadata {
     staleAfterMs,
     version,
     schemaId: fields.schemaId,
+    schemaRecord: fields.schemaRecord,
     unknownFields: fields.unknownFields,
   };
 }

@@ -6,6 +6,8 @@ import { isObject } from "../util/checks/is-object.ts";
 import { descriptorSetLengthMax, idOfSchema, schemaTextLengthMax } from "./schema-identity.ts";
 
 const nameLengthMax = 1_024;
+/** JSON takes at most six bytes for a character. */
+const recordBytesMax = 6 * (schemaTextLengthMax + 3 * nameLengthMax) + descriptorSetLengthMax + 100;
 
 export function encodeSchemaRecord({
   notation,
@@ -19,11 +21,18 @@ export function encodeSchemaRecord({
 /** Undefined unless the bytes are the record of the schema with this id. */
 export function decodeSchemaRecord(id: string, bytes: Uint8Array): SchemaText | undefined {
   try {
-    // JSON takes at most six bytes for a character.
-    const recordBytesMax =
-      6 * (schemaTextLengthMax + 2 * nameLengthMax) + descriptorSetLengthMax + 100;
     if (bytes.length > recordBytesMax) return undefined;
     return verifiedSchema(id, JSON.parse(decodeUtf8(bytes)));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The unverified members of the record in a message; undefined if it is too long or no JSON object. */
+export function parseSchemaRecord(record: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const given: unknown = record.length > recordBytesMax ? undefined : JSON.parse(record);
+    return isObject(given) ? given : undefined;
   } catch {
     return undefined;
   }

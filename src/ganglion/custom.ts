@@ -8,7 +8,7 @@
 import type { ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { arrivedLabel } from "../core/impulse-id.ts";
 import { closeWithin } from "../core/linger.ts";
-import { fieldsOf, metadataOf } from "../core/metadata-fields.ts";
+import { fieldsOf, metadataOf, withSchemaOf } from "../core/metadata-fields.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { type Patience, type QueueOptions, queueOptionTable } from "../core/queue.ts";
 import type { Talk } from "../core/talk.ts";
@@ -231,18 +231,12 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
         return isWritable();
       },
       carry: (synapse, impulse) => {
-        const { bytes, label } = impulse;
-        // "as": each envelope is written into a new `ArrayBuffer`.
-        const message = synapse.envelopes.encode(
-          bytes,
-          label,
-          fieldsOf(impulse),
-        ) as Uint8Array<ArrayBuffer>;
         this.#isBusy = true;
         try {
-          const context = this.#contexts.get(impulse);
-          const send = (): unknown => this.#medium.send(message);
-          const sent = context === undefined ? send() : context.runInAsyncScope(send);
+          const hasSchema = impulse.schemaRecord !== undefined;
+          const sent = hasSchema
+            ? this.#sendWithSchema(synapse, impulse)
+            : this.#send(synapse, impulse, fieldsOf(impulse));
           if (isThenable(sent)) {
             void this.#awaitSend(sent, synapse);
             return;
@@ -253,6 +247,31 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
         this.#sendNext();
       },
     };
+  }
+
+  #send({ envelopes }: EnvelopeSynapse, impulse: Impulse, fields: Uint8Array | undefined): unknown {
+    // "as": each envelope is written into a new `ArrayBuffer`.
+    const message = envelopes.encode(
+      impulse.bytes,
+      impulse.label,
+      fields,
+    ) as Uint8Array<ArrayBuffer>;
+    const context = this.#contexts.get(impulse);
+    const send = (): unknown => this.#medium.send(message);
+    return context === undefined ? send() : context.runInAsyncScope(send);
+  }
+
+  /** The medium's size limit is unknown, so a message that it refuses goes again without the schema. */
+  #sendWithSchema(synapse: EnvelopeSynapse, impulse: Impulse): unknown {
+    const fields = fieldsOf(impulse);
+    const sendWithout = (): unknown =>
+      this.#isShut ? undefined : this.#send(synapse, impulse, fields);
+    try {
+      const sent = this.#send(synapse, impulse, withSchemaOf(impulse, fields, Infinity));
+      return isThenable(sent) ? sent.then(undefined, sendWithout) : sent;
+    } catch {
+      return sendWithout();
+    }
   }
 
   async #awaitSend(sent: PromiseLike<unknown>, synapse: EnvelopeSynapse): Promise<void> {

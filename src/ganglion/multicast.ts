@@ -188,6 +188,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       if (this.isClosing && this.isDrained) return;
       void this.#controlCarrier.join();
       await this.#controlPlane.open(node);
+      // pyplexo cannot read an encrypted network.
+      if (!hasKey) this.#dataPlane.forms.expectLegacyNodes();
     } catch (cause) {
       await this.#controlCarrier.close(0);
       await this.#sockets.close();

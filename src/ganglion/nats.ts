@@ -27,7 +27,7 @@ import { because } from "../util/text/failure-reason.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import type { DirectOwner, DirectRequests } from "./brokered/direct/direct-requests.ts";
-import { type Arrival, withoutKeptMarks } from "./brokered/marks.ts";
+import { type Arrival, withoutKeptMarks, withSchemaMark } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
@@ -420,7 +420,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const roomBytes =
       this.#link.messageBytesMax - length - this.#dataPlane.headerByteCount(synapse);
     // Omit optional headers that do not fit, so that the message can still be sent.
-    let marks = this.#traces.marksOf(impulse);
+    let marks = withSchemaMark(impulse, this.#traces.marksOf(impulse), roomBytes);
     let hasRoom = marksByteCount(marks) <= roomBytes;
     if (!hasRoom && marks !== undefined) {
       marks = withoutKeptMarks(marks);

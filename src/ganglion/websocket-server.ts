@@ -13,6 +13,7 @@ import type { Patience } from "../core/queue.ts";
 import type { Talk } from "../core/talk.ts";
 import { isPattern, isTopic, type TopicPattern } from "../core/topic.ts";
 import { allHosts, formatAddress, type TcpAddress } from "../io/address.ts";
+import { systemClock } from "../io/clock.ts";
 import { WebSocketListener } from "../io/websocket-listener.ts";
 import { decodeFields } from "../protocol/compact/fields.ts";
 import { isCopy, isOfCall, roleOnly } from "../protocol/requests/call-mark.ts";
@@ -277,6 +278,9 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
       this.droppedElsewhere("malformed", undefined, cause);
       return undefined;
     }
+    const schemaLength = metadata?.schemaRecord?.length;
+    if (schemaLength !== undefined && !from.schemaBudget.take(systemClock.nowMs(), schemaLength))
+      metadata = { ...metadata, schemaRecord: undefined };
     if (metadata?.call !== undefined) metadata = { ...metadata, call: roleOnly(metadata.call) };
     const synapse = this.synapseForArrival(topic);
     if (typeof synapse === "string") return this.arrived(topic, payload, label, metadata);

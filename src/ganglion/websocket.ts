@@ -211,6 +211,7 @@ export class WebSocketGanglion extends TransportGanglion {
       serve: [...this.#served],
       isHidden: isTabHidden(),
       isExtended: true,
+      readsSchemas: true,
       ...this.#identity,
     };
   }
@@ -231,6 +232,7 @@ export class WebSocketGanglion extends TransportGanglion {
     link.peerId = welcome.server;
     link.nodeId = welcome.isNode ? welcome.server : undefined;
     link.messageBytesMax = welcome.messageBytesMax;
+    link.sendsSchemas = welcome.readsSchemas === true;
     link.sendsParts = welcome.isExtended === true;
     const notices = this.#earlyNotices?.map((notice) => JSON.stringify(notice));
     this.#earlyNotices = undefined;

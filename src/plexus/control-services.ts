@@ -2,6 +2,7 @@
  * Connects the control router to the features that any peer may use at any time: kept values, the
  * network description, the schemas of others and the forwarding of call frames. They are loaded on demand, as one chunk.
  */
+
 import type { Ganglion } from "../core/ganglion.ts";
 import { networkTopic } from "../protocol/kept/network-topic.ts";
 import { isCallFrame } from "../protocol/requests/call-kinds.ts";
@@ -15,7 +16,9 @@ import { KeptValues } from "./kept/kept-values.ts";
 import type { LastValueCache } from "./kept/last-value-cache.ts";
 import { AnnounceScheduler } from "./network/announce-scheduler.ts";
 import { type NodeSources, nodeInfoOf } from "./network/node-info.ts";
+import type { PlexusSynapse } from "./plexus-synapse.ts";
 import { Judge } from "./schemas/judge.ts";
+import { receiveSchema } from "./schemas/received-schemas.ts";
 import { SchemaTable } from "./schemas/schema-table.ts";
 
 export { sendCloseNotices } from "./control/close-notice.ts";
@@ -59,6 +62,10 @@ export class ControlServices {
   /** Whether another plexus subscribes to the description of this one. */
   get isObserved(): boolean {
     return this.router.hasSubscribers(networkTopic);
+  }
+
+  receiveSchema(synapse: PlexusSynapse, id: string, record: string): void {
+    receiveSchema(this.schemas, synapse, id, record);
   }
 
   /** Passes a call frame to the call router, and any other message to the control router. */

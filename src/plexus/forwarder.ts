@@ -1,7 +1,9 @@
 /** Passes the messages of a plexus to its ganglia, and to its parent. */
+
 import type { Ganglion, Junction } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import type { Patience } from "../core/queue.ts";
+import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
@@ -9,6 +11,7 @@ import type { PlexusHost } from "./host.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import type { PlexusSynapse } from "./plexus-synapse.ts";
 import type { Routes } from "./routes.ts";
+import { addSchemaIfFirst } from "./schemas/schemas-ahead.ts";
 
 export class Forwarder {
   readonly #host: PlexusHost;
@@ -27,6 +30,11 @@ export class Forwarder {
     patience: Patience | undefined,
     loopCheck: LoopCheck | undefined,
   ): Wait | "nobody" {
+    const isOurs = impulse.source === undefined;
+    const junction = this.#host.junction();
+    if (impulse.schemaRecord !== undefined) this.#host.receiveSchema(synapse, impulse);
+    else if (isOurs && (junction !== undefined || synapse.routes.leavesProcess))
+      addSchemaIfFirst(this.#host, synapse, impulse, from);
     let wait: Wait;
     let taken = false;
     for (const attached of this.select(synapse.routes, synapse.topic, from)) {
@@ -43,16 +51,18 @@ export class Forwarder {
           if (impulse.source !== undefined) synapse.othersCount += 1;
         }
       }
-      const isOurs = impulse.source === undefined;
       const each = isOurs
         ? attached.transmit(impulse, patience, synapse)
         : attached.forward(impulse, this.#host.patience, synapse);
-      if (each !== undefined) wait = joinWaits(wait, each);
+      if (each !== undefined) {
+        wait = joinWaits(wait, each);
+        // A refused message has not taken the schema anywhere.
+        if (each instanceof TrackedRejection) synapse.schemasAhead = undefined;
+      }
       // Claim only now: a nested plexus without a receiver counts the message as dropped only if it
       // is unclaimed.
       if (external) impulse.claim();
     }
-    const junction = this.#host.junction();
     if (junction !== undefined && junction !== from) {
       taken = true;
       wait = joinWaits(wait, junction.arrive(impulse, this.#host.plexus, patience));

@@ -13,8 +13,6 @@ export interface PlexusHost extends CallHost {
   /** The `name` option, if the program gave one. */
   readonly givenName: string | undefined;
   readonly aroundHandler: HandlerHook | undefined;
-  /** The name that subscribers see with its kept values; undefined if the plexus is hidden. */
-  readonly senderName: string | undefined;
   /** Of the outermost plexus: the kept values that must not leave the process, as `SENDER TOPIC`. */
   readonly privateValues: Set<string>;
   /** The outermost plexus around this one, or this one. Only it knows all transports. */

@@ -43,8 +43,12 @@ export class PlexusSynapse extends Synapse {
   sentSchemaIds: Set<string | undefined> | undefined;
   /** By id, the schemas of the messages and stored values that it serves. */
   servedSchemas: Map<string, SchemaText> | undefined;
-  /** Increases when one of the two changes. */
+  /** By id, the other schemas that have last come with messages. */
+  receivedSchemas: Map<string, SchemaText> | undefined;
+  /** Increases when one of the three changes. */
   schemaRevision = 0;
+  /** The ids whose first message has been sent on the present routes. */
+  schemasAhead: Set<string> | undefined;
   /** In a bridge: when a request for a plexo responder last arrived. */
   calledMs: number | undefined = undefined;
   #hasReportedRequest = false;
@@ -59,6 +63,11 @@ export class PlexusSynapse extends Synapse {
   ) {
     super(topic, neuron, owner);
     this.#arrivals = arrivals;
+  }
+
+  setRoutes(routes: Routes): void {
+    if (routes.networks.length > this.routes.networks.length) this.schemasAhead = undefined;
+    this.routes = routes;
   }
 
   override startAt(sequence: number): void {

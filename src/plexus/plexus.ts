@@ -114,7 +114,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const keptLimits = completeKeptOptions(options.kept);
     const visibility = checkChoice("visibility", options.visibility ?? "full", visibilities);
     this.#watches = options.watches && checkChoice("watches", options.watches, watchModes);
-    this.#host = this.#createHost(options, visibility === "hidden");
+    this.#host = this.#createHost(options, visibility);
     this.#introspection = new Introspection(this.#host, visibility, this.#introspected());
     const { sources, troubles } = this.#introspection;
     this.#control = new ControlLoader(
@@ -522,7 +522,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   #connect(synapse: PlexusSynapse): void {
     this.#ganglia.bridgeTopic(synapse.topic);
-    synapse.routes = this.#ganglia.routesOf(synapse.topic);
+    synapse.setRoutes(this.#ganglia.routesOf(synapse.topic));
     synapse.isLocal = this.#ganglia.all.length === 0 && this.junction === undefined;
   }
 
@@ -684,14 +684,16 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   // What the features get from the plexus.
 
-  #createHost({ name: givenName, aroundHandler }: PlexusOptions, isHidden: boolean): PlexusHost {
+  #createHost({ name: givenName, aroundHandler }: PlexusOptions, visibility: string): PlexusHost {
     const patience = { timeoutMs: this.sendTimeoutMs };
     return {
       plexus: this,
       origin: this.impulseOrigin,
       givenName,
       aroundHandler,
-      senderName: isHidden ? undefined : givenName || programName(),
+      senderName: visibility === "hidden" ? undefined : givenName || programName(),
+      announcesSchemas: visibility === "full",
+      receiveSchema: (synapse, impulse) => this.#control.receiveSchema(synapse, impulse),
       patience,
       privateValues: new Set(),
       ganglia: () => this.allJoints,
@@ -709,10 +711,8 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       },
       calledMsOf: (topic) => this.entryOf(topic)?.calledMs,
       addReceptor: (neuron, receptor, signal) => this.addReceptor(neuron, receptor, signal),
-      stampCall: (impulse, marks) => {
-        if (this.#stamper === undefined) impulse.mark(marks);
-        else this.#stamper.stamp(impulse, marks.call);
-      },
+      stampCall: (impulse, marks) =>
+        this.#stamper ? this.#stamper.stamp(impulse, marks.call) : impulse.mark(marks),
       keep: (synapse, impulse, replay) => void this.keepImpulse(synapse, impulse, replay),
       transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
@@ -760,8 +760,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   /** @internal */
   schemaToStore(impulse: Impulse): SchemaText | Promise<SchemaText | undefined> | undefined {
     const isOwn = impulse.label === undefined || this.impulseOrigin.isOriginOf(impulse.label);
-    const isWithheld = this.#introspection.sources?.announcesSchemas !== true;
-    if (isOwn && isWithheld && impulse.source === undefined) return undefined;
+    if (isOwn && !this.#host.announcesSchemas && impulse.source === undefined) return undefined;
     if (isOwn && impulse.sentNeuron) return identityOf(impulse.sentNeuron.codec).schema;
     return this.#control.load().then(({ schemas }) => schemas.obtain(impulse));
   }

@@ -23,12 +23,13 @@ import {
   signedHead,
 } from "../../protocol/requests/call-mark.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
+import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 import type { Outbox } from "../wire/outbox.ts";
 import type { BrokeredControl, ControlMedium } from "./control-carrier.ts";
 import { type DirectOwner, DirectRequests } from "./direct/direct-requests.ts";
-import { type Marks, withoutKeptMarks } from "./marks.ts";
+import { type Marks, marksBytesMax, withoutKeptMarks, withSchemaMark } from "./marks.ts";
 import type { OutgoingTraces } from "./outgoing-traces.ts";
 
 export interface BrokeredCallsParts<S extends WireSynapse> {
@@ -102,6 +103,9 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     const bytesMax = this.#parts.link.messageBytesMax - overheadOf(frame);
     const { server, limit } = this.#parts.link.names;
     checkFrameLength(frame, bytesMax, `${limit} of ${server}`);
+    // In hexadecimal, this leaves half of the headers to the trace and to further responders.
+    if (frame.head[0] === callKinds.request && frame.head.length > marksBytesMax / 4)
+      throw new UsageError(`the metadata of a request of ${frame.topic} is too long for ${server}`);
   }
 
   send(frame: OutgoingFrame): Wait {
@@ -193,12 +197,13 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     if (this.#pending === undefined) return;
     const { impulse, marks, targets, directTargets, byteCount } = this.#pending;
     this.#pending = undefined;
-    const { host, outbox } = this.#parts;
+    const { host, link, outbox } = this.#parts;
+    const roomBytes = link.messageBytesMax - impulse.bytes.length;
     const call = encodeCallMark(callRoles.request, targets);
     const publish = this.prepare(
       host.synapseOf(impulse),
       impulse,
-      withoutKeptMarks({ ...marks, call }),
+      withSchemaMark(impulse, withoutKeptMarks({ ...marks, call }), roomBytes),
       byteCount,
     );
     const wait = outbox.after(() => {

@@ -1,5 +1,5 @@
 /** Writes and reads a message's metadata as text fields: NATS headers, or MQTT user properties. */
-import type { ArrivalMetadata } from "../../core/impulse.ts";
+import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import { traceContextOf } from "../../core/trace-context.ts";
 import { idFromText, idHeaderName, schemaHeaderName } from "../../protocol/nats-headers.ts";
@@ -9,7 +9,7 @@ import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 /** Optional headers. A message with nothing but a schema id has an `IdOnlyFields`. */
 export type Marks = Pick<
   ArrivalMetadata,
-  "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version" | "schemaId"
+  "trace" | "sentAtMs" | "call" | "key" | "staleAfterMs" | "version" | "schemaId" | "schemaRecord"
 > & {
   /** See `clientHeaderName`. */
   readonly client?: string | undefined;
@@ -21,6 +21,27 @@ export const clientHeaderName = "Plexo-Client";
 /** Omits the headers of a kept value, which are the first to go if a message is too long. */
 export function withoutKeptMarks({ trace, sentAtMs, call, schemaId }: Marks): Marks {
   return { trace, sentAtMs, call, schemaId };
+}
+
+const schemaRecordHeaderName = "Plexo-Schema-Record";
+/** Both an MQTT string and the headers in a NATS stream end at 65,535 bytes. */
+export const marksBytesMax = 60_000;
+/** Room for the headers' names, the ids and the address for a reply. */
+const otherHeadersBytes = 1_024;
+
+/**
+ * Adds the schema that a message carries. Readers fetch a schema that does not fit.
+ * @param roomBytes What the broker's limit leaves beside the payload.
+ */
+export function withSchemaMark<Given extends Marks | undefined>(
+  { schemaRecord }: Impulse,
+  marks: Given,
+  roomBytes: number,
+): Given | Marks {
+  if (schemaRecord === undefined || marks === undefined) return marks;
+  const all = { ...marks, schemaRecord };
+  const byteCount = headersOf(all).reduce((sum, [, value]) => sum + value.length, 0);
+  return byteCount <= Math.min(marksBytesMax, roomBytes - otherHeadersBytes) ? all : marks;
 }
 
 /** Carries the call mark of a request or a reply, in hexadecimal. */
@@ -39,6 +60,7 @@ export function headersOf(marks: Marks): [string, string][] {
   if (staleAfterMs !== undefined) headers.push([staleAfterHeaderName, `${staleAfterMs}`]);
   if (version !== undefined) headers.push([versionHeaderName, `${version}`]);
   if (schemaId !== undefined) headers.push([schemaHeaderName, schemaId]);
+  if (marks.schemaRecord !== undefined) headers.push([schemaRecordHeaderName, marks.schemaRecord]);
   if (client !== undefined) headers.push([clientHeaderName, client]);
   return headers;
 }
@@ -86,14 +108,17 @@ export function readArrival(
   const schemaText = own(schemaHeaderName);
   const onlyId = isSchemaId(schemaText) ? idFieldsOf(schemaText) : undefined;
   const schemaId = onlyId?.schemaId;
+  const record = onlyId && own(schemaRecordHeaderName);
+  const schemaRecord = record !== undefined && /^[ -~]+$/.test(record) ? record : undefined;
   const isPlain =
-    (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version) === undefined && !isRequest;
+    (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version ?? schemaRecord) === undefined &&
+    !isRequest;
   return {
     bytes,
     label: text === "" ? undefined : arrivedLabel(idFromText(text)),
     notes: isPlain
       ? onlyId
-      : { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, isRequest },
+      : { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, schemaRecord, isRequest },
   };
 }
 

@@ -3,7 +3,12 @@
 import type { Impulse } from "../../core/impulse.ts";
 import { TransportError, UsageError } from "../../util/errors.ts";
 import type { GroupMember } from "../brokered/group-member.ts";
-import { clientHeaderName, type Marks, withoutKeptMarks } from "../brokered/marks.ts";
+import {
+  clientHeaderName,
+  type Marks,
+  withoutKeptMarks,
+  withSchemaMark,
+} from "../brokered/marks.ts";
 import type { OutgoingTraces } from "../brokered/outgoing-traces.ts";
 import type { Carrier } from "../wire/outbox.ts";
 import type { MqttConnection } from "./connection.ts";
@@ -68,9 +73,13 @@ export class MqttSender implements Carrier<MqttSynapse> {
   }
 
   carry(synapse: MqttSynapse, impulse: Impulse): void {
-    if (synapse.wire.isCommand && this.#connections.get(impulse) !== this.#parts.link.connection)
+    const { link, traces } = this.#parts;
+    if (synapse.wire.isCommand && this.#connections.get(impulse) !== link.connection) {
       dropCommand(synapse);
-    else this.publish(synapse, impulse, this.#parts.traces.marksOf(impulse));
+      return;
+    }
+    const roomBytes = link.packetBytesMax - synapse.wire.overheadBytes - impulse.bytes.length;
+    this.publish(synapse, impulse, withSchemaMark(impulse, traces.marksOf(impulse), roomBytes));
   }
 
   /** Call it only while `isWritable`. */

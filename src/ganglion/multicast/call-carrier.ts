@@ -57,7 +57,7 @@ export class MulticastCallCarrier implements CallCarrier {
     const role = impulse.call?.[0] ?? callRoles.request;
     const isReply = role === callRoles.reply;
     const hasOthers = control.hasSubscriber(synapse.topic, peers);
-    // See `MulticastDataPlane.framesOf`.
+    // See `MessageForms.encode`.
     if (control.hasLegacyPeers && !isReply && !hasOthers) return;
     // Before the type has an address, its subscribers may be unknown.
     if (!hasOthers && !control.hasLegacyPeers && synapse.hasOutgoing) return;

@@ -3,18 +3,16 @@
  * incoming ones to the reorder buffers.
  */
 
-import { Impulse } from "../../core/impulse.ts";
 import { type CompleteQueueOptions, completeQueueOptions } from "../../core/queue.ts";
 import type { AddressSpace } from "../../protocol/consensus/address-space.ts";
 import { impulseIdByteCount } from "../../protocol/impulse-id-frame.ts";
-import { callRoles, isPlainRequest } from "../../protocol/requests/call-mark.ts";
 import { checkCount } from "../../util/checks/ranges.ts";
 import { ClosedError, PeerError, type TransportError, UsageError } from "../../util/errors.ts";
 import { canBindToGroup, type EpgmChannel } from "../epgm/channel.ts";
 import type { EpgmGap, EpgmListener, SourceId } from "../epgm/listener.ts";
 import type { ControlPlane } from "./control-plane.ts";
-import { compactMessageOf, framesOf } from "./frames.ts";
 import type { IncidentReporter } from "./incident-reporter.ts";
+import { MessageForms } from "./message-forms.ts";
 import type { NodeSockets } from "./node-sockets.ts";
 import type { MulticastOptions } from "./options.ts";
 import { type Deliver, ReorderBuffers } from "./reorder-buffers.ts";
@@ -37,6 +35,7 @@ export class MulticastDataPlane implements SynapseDataPlane {
   readonly queue: CompleteQueueOptions;
   readonly queueBytesMax: number;
   readonly messageBytesMax: number;
+  readonly forms: MessageForms;
   readonly #parts: DataPlaneParts;
   readonly #buffers: ReorderBuffers;
   #isForeign = false;
@@ -48,6 +47,7 @@ export class MulticastDataPlane implements SynapseDataPlane {
     this.queue = completeQueueOptions(queue);
     this.queueBytesMax = checkCount("queueBytesMax", queueBytesMax ?? queueBytesMaxDefault);
     this.messageBytesMax = checkCount("messageBytesMax", messageBytesMax ?? messageBytesMaxDefault);
+    this.forms = new MessageForms(parts.control, this.messageBytesMax);
     this.#parts = parts;
     this.#buffers = new ReorderBuffers(this.queueBytesMax, parts.deliver);
   }
@@ -103,35 +103,6 @@ export class MulticastDataPlane implements SynapseDataPlane {
     return channel;
   }
 
-  framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined {
-    const { topic, topicBytes } = synapse;
-    const { control } = this.#parts;
-    const { hasLegacyPeers } = control;
-    // Only the compact form has the call mark, without which every responder executes a request.
-    const needsMark = !isPlainRequest(impulse.call, false);
-    // A subscriber that is not yet in view would keep a value without its version and schema id.
-    const needsFields = needsMark || impulse.version !== undefined;
-    const isCompact = control.isCompact || (needsFields && control.isAlone && !hasLegacyPeers);
-    const message = isCompact ? compactMessageOf(topicBytes, impulse) : undefined;
-    // If its trace context makes the message too long, it is sent without one.
-    if (message !== undefined && message.length <= this.messageBytesMax) return [message];
-    if (message !== undefined && needsMark) {
-      const { bytes, label, call } = impulse;
-      const bare = compactMessageOf(
-        topicBytes,
-        Impulse.ofBytes(topic, bytes, undefined, label, { call }),
-      );
-      if (bare.length <= this.messageBytesMax) return [bare];
-      synapse.dropped("unsendable", 1, noRoomForMarkError(topic));
-      return undefined;
-    }
-    if (hasLegacyPeers && impulse.call?.[0] === callRoles.request) {
-      synapse.dropped("unsendable", 1, withoutMarkError(topic));
-      return undefined;
-    }
-    return framesOf(topicBytes, impulse, !hasLegacyPeers);
-  }
-
   joinFailed(cause: TransportError): void {
     this.#parts.reporter.failed(cause);
   }
@@ -169,23 +140,8 @@ export class MulticastDataPlane implements SynapseDataPlane {
   }
 
   #lost(synapse: MulticastSynapse, gap: EpgmGap): void {
+    this.#buffers.noteGap(synapse, gap.source);
     const isOfAnotherType = this.#buffers.sendsAnotherType(synapse, gap.source);
     if (!isOfAnotherType) this.#parts.reporter.lost(synapse, gap);
   }
-}
-
-function noRoomForMarkError(topic: string): UsageError {
-  return new UsageError(
-    `a request of ${topic} was not sent to its subscribers, because it is too long with its header; ` +
-      "raise messageBytesMax at all nodes",
-    { details: { topic } },
-  );
-}
-
-function withoutMarkError(topic: string): UsageError {
-  return new UsageError(
-    `subscribers get no copy of a request of ${topic} while pyplexo is on this network: ` +
-      "messages then have no id, and every responder would execute the copy",
-    { details: { topic } },
-  );
 }

@@ -25,7 +25,7 @@ function makeSynapse(incidents: Incident[] = []): MulticastSynapse {
     queue: completeQueueOptions(),
     queueBytesMax: 2 ** 20,
     join: () => Promise.reject(new Error("nothing is joined")),
-    framesOf: () => [],
+    forms: { encode: () => [] },
     joinFailed: () => {},
     setReceiving: () => {},
     graceMs: () => 0,

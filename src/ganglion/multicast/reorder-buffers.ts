@@ -1,27 +1,17 @@
 /** Decodes incoming messages into one reorder buffer per type, with one timer for all buffers. */
 
 import type { ArrivalMetadata } from "../../core/impulse.ts";
-import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
-import { metadataOf } from "../../core/metadata-fields.ts";
+import type { Label } from "../../core/impulse-id.ts";
 import { Alarm } from "../../io/alarm.ts";
 import { systemClock } from "../../io/clock.ts";
 import { StallAwareClock } from "../../io/stall-aware-clock.ts";
-import { CompactReader } from "../../protocol/compact/reader.ts";
-import { noImpulseId, readImpulseId } from "../../protocol/impulse-id-frame.ts";
-import { Span } from "../../protocol/span.ts";
-import { PeerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { canBindToGroup } from "../epgm/channel.ts";
 import type { SourceId } from "../epgm/listener.ts";
 import { ReorderBuffer } from "./reorder-buffer.ts";
 import { isSameBytes } from "./same-bytes.ts";
+import { type Message, SourceReader } from "./source-reader.ts";
 import type { MulticastSynapse } from "./synapse.ts";
-
-interface Message {
-  readonly payload: Uint8Array;
-  readonly label: Label | undefined;
-  readonly notes?: ArrivalMetadata | undefined;
-}
 
 /** Delivers the next message in order. */
 export type Deliver = (
@@ -35,6 +25,7 @@ export class ReorderBuffers {
   readonly #queueBytesMax: number;
   readonly #deliver: Deliver;
   readonly #bySynapse = new Map<MulticastSynapse, ReorderBuffer<Message>>();
+  readonly #readers = new Map<MulticastSynapse, Map<SourceId, SourceReader>>();
   readonly #clock = new StallAwareClock(systemClock);
   readonly #alarm = new Alarm(this.#clock, () => this.#wake());
 
@@ -51,7 +42,9 @@ export class ReorderBuffers {
    * @throws {PeerError} if the frames are not a message.
    */
   receive(synapse: MulticastSynapse, frames: readonly Uint8Array[], source: SourceId): void {
-    const { topic, ...message } = frames.length === 1 ? readCompact(frames) : readFrames(frames);
+    const read = this.#readerOf(synapse, source).read(frames);
+    if (read === undefined) return;
+    const { topic, ...message } = read;
     const buffer = this.#bufferOf(synapse);
     if (!isSameBytes(topic, synapse.topicBytes)) {
       // Two types may temporarily share a group.
@@ -70,6 +63,11 @@ export class ReorderBuffers {
     const buffer = this.#bufferOf(synapse);
     buffer.markOtherType(source);
     return buffer.sendsAnotherType(source);
+  }
+
+  /** Records that something from a source is lost. */
+  noteGap(synapse: MulticastSynapse, source: SourceId): void {
+    this.#readers.get(synapse)?.delete(source);
   }
 
   /** Records that everything from a source has arrived. */
@@ -94,6 +92,16 @@ export class ReorderBuffers {
       const left = buffer.close();
       if (left > 0) synapse.dropped("closed", left);
     }
+  }
+
+  #readerOf(synapse: MulticastSynapse, source: SourceId): SourceReader {
+    const known = this.#readers.get(synapse)?.get(source);
+    if (known !== undefined) return known;
+    const open = new Set(synapse.openSources());
+    const others = [...(this.#readers.get(synapse) ?? [])].filter(([each]) => open.has(each));
+    const reader = new SourceReader();
+    this.#readers.set(synapse, new Map(others).set(source, reader));
+    return reader;
   }
 
   #bufferOf(synapse: MulticastSynapse): ReorderBuffer<Message> {
@@ -127,36 +135,4 @@ export class ReorderBuffers {
     for (const buffer of this.#bySynapse.values()) buffer.wake(this.#clock.nowMs());
     this.#alarm.set(this.#deadlineMs());
   }
-}
-
-interface NamedMessage extends Message {
-  readonly topic: Uint8Array;
-}
-
-/** @throws {PeerError} if the frames are not topic, payload and perhaps an id. */
-function readFrames(frames: readonly Uint8Array[]): NamedMessage {
-  const [topic, payload, id] = frames;
-  if (topic === undefined || payload === undefined || frames.length > 3) {
-    throw new PeerError(`a message of ${frames.length} frames instead of 1 to 3`, {
-      details: { frameCount: frames.length },
-    });
-  }
-  return { topic, payload, label: id && labelOf(id) };
-}
-
-/** Reads the compact form. @throws {PeerError} if it is malformed. */
-function readCompact([frame = new Uint8Array()]: readonly Uint8Array[]): NamedMessage {
-  // Use a new reader for each message: on multicast, a topic number is valid for one message.
-  const message = new CompactReader();
-  message.read(Span.of(frame));
-  const { topic, payload, fields } = message;
-  const label = message.labelled ? arrivedLabel(message) : undefined;
-  return { topic: topic.bytes, payload, label, notes: fields && metadataOf(fields) };
-}
-
-/** Reads the id and adds one hop. @throws {PeerError} */
-function labelOf(frame: Uint8Array): Label {
-  const id = noImpulseId();
-  readImpulseId(Span.of(frame), id);
-  return arrivedLabel(id);
 }

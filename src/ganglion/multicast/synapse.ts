@@ -16,6 +16,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import type { EpgmChannel } from "../epgm/channel.ts";
 import type { SourceId } from "../epgm/listener.ts";
 import { WireSynapse } from "../transport.ts";
+import type { Frames } from "./frames.ts";
 
 /** Time before another attempt to join a group. */
 const retryMs = 1_000;
@@ -32,8 +33,10 @@ export interface SynapseDataPlane {
   readonly queueBytesMax: number;
   /** Joins the group at this address offset, to send or, if `receive` is true, to receive. */
   join(synapse: MulticastSynapse, address: number, receive: boolean): Promise<EpgmChannel>;
-  /** The frames of a message; undefined if it was dropped. */
-  framesOf(synapse: MulticastSynapse, impulse: Impulse): Uint8Array[] | undefined;
+  readonly forms: {
+    /** What to send for a message, in order; nothing if it was dropped. */
+    encode(synapse: MulticastSynapse, impulse: Impulse): Frames[];
+  };
   /** A group could not be joined. The synapse will try again. */
   joinFailed(cause: TransportError): void;
   /** Called after each change. `isReceiving` is true if all groups to receive from are joined. */
@@ -300,11 +303,11 @@ export class MulticastSynapse extends WireSynapse {
     return true;
   }
 
-  /** Call it only while there is room, so that nothing waits in a channel. */
+  /** Call it only while there is room, so that at most the second part of a message waits in a channel. */
   #send(impulse: Impulse): void {
-    const frames = this.#dataPlane.framesOf(this, impulse);
-    if (frames === undefined) return;
-    for (const channel of this.#outgoing.values()) void channel.offer(frames);
+    for (const frames of this.#dataPlane.forms.encode(this, impulse)) {
+      for (const channel of this.#outgoing.values()) void channel.offer(frames);
+    }
   }
 }
 

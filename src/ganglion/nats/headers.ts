@@ -67,6 +67,7 @@ export class HeaderWriter {
     const marks = headers.marks && withoutKeptMarks(headers.marks);
     const call = marks?.call;
     for (const fewer of [
+      { marks: headers.marks && { ...headers.marks, schemaRecord: undefined } },
       { marks },
       { marks, topicHash: undefined },
       { marks: call && { call }, topicHash: undefined },

@@ -49,7 +49,10 @@ export class PairLink extends WireLink implements Carrier<PairSynapse> {
       return;
     }
     synapse.compact ??= this.#owner.numberTopic(synapse, impulse);
-    this.countSent(this.#sender.send(this.output, synapse.compact, impulse), 1);
+    this.countSent(
+      this.#sender.send(this.output, synapse.compact, impulse, this.messageBytesMax),
+      1,
+    );
   }
 
   #carryEnvelope({ envelopes }: PairSynapse, impulse: Impulse): void {

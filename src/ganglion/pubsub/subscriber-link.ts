@@ -44,7 +44,7 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
       return;
     }
     const topic = this.#owner.numbered(synapse, impulse);
-    this.countSent(this.#sender.send(this.output, topic, impulse), 1);
+    this.countSent(this.#sender.send(this.output, topic, impulse, this.messageBytesMax), 1);
   }
 
   #carryFrames({ topicBytes: topic }: PubSubSynapse, impulse: Impulse): void {
@@ -85,10 +85,11 @@ export class SubscriberLink extends WireLink implements Carrier<PubSubSynapse> {
 
   /**
    * The first message of a topic on a connection includes the topic's name, so it cannot be shared.
+   * Nor can one with a schema, which may not fit every subscriber.
    */
   #carryNumbered(topic: CompactTopic, impulse: Impulse, shared: SharedMessage): void {
-    if (!this.#sender.knows(topic)) {
-      this.countSent(this.#sender.send(this.output, topic, impulse), 1);
+    if (!this.#sender.knows(topic) || impulse.schemaRecord !== undefined) {
+      this.countSent(this.#sender.send(this.output, topic, impulse, this.messageBytesMax), 1);
       return;
     }
     const message = shared.numberedBytesOf(topic, impulse);

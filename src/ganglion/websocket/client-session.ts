@@ -76,6 +76,8 @@ export class ClientSession<User> implements WebSocketClient<User> {
   readonly epoch: string = new Origin().text;
   readonly grant: Grant<User>;
   readonly ids: ClientIds | undefined;
+  /** Limits the bytes of the schemas in its messages, which queues do not count. */
+  readonly schemaBudget: TokenBucket = new TokenBucket(64 * 1024, 1024 * 1024);
   readonly link: SessionLink;
   readonly control: ClientCarrier;
   readonly subscriptions: Set<TopicPattern> = new Set();
@@ -181,6 +183,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
     const { link, grant } = this;
     const { messageBytesMax, pingMs } = this.#owner.settings;
     link.remote = remote;
+    link.sendsSchemas = hello.readsSchemas === true;
     link.sendsParts = hello.isExtended === true;
     this.control.heartbeats.reset(link.sendsParts);
     this.#mayHaveLeft = this.#isLeaving = false;
@@ -201,6 +204,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
       messageBytesMax,
       pingMs,
       isExtended: true,
+      readsSchemas: true,
       send: grant.send.list,
       receive: grant.receive.list,
     };

@@ -2,7 +2,7 @@
 
 import type { Impulse } from "../../core/impulse.ts";
 import { failureIncident } from "../../core/incident.ts";
-import { fieldsOf } from "../../core/metadata-fields.ts";
+import { fieldsOf, withSchemaOf } from "../../core/metadata-fields.ts";
 import type { QueueOptions } from "../../core/queue.ts";
 import { countBy } from "../../core/stats.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -64,6 +64,7 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
   readonly isPaused = false;
   socket: FrameSocket | undefined;
   sendsParts = false;
+  sendsSchemas = false;
   #nextAckMs = 0;
   readonly #owner: LinkOwner;
   readonly #acked = new CountWaiters();
@@ -230,7 +231,10 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
     else if ((fields?.length ?? 0) > headBytesMax) {
       synapse.dropped("unsendable", 1, new PeerError("its metadata is too long"));
     } else {
-      this.session.send({ topic, label: impulse.label, fields, payload: impulse.bytes, synapse });
+      const { label, bytes: payload } = impulse;
+      const roomBytes = this.sendsSchemas ? this.controlBytesMax - payload.length : 0;
+      const sentFields = withSchemaOf(impulse, fields, roomBytes);
+      this.session.send({ topic, label, fields: sentFields, payload, synapse });
       if (fields !== allFields) reportOmittedBaggage(synapse);
     }
   }

@@ -1,7 +1,7 @@
 /** Sends messages in the compact form on one connection. */
 
 import type { Impulse } from "../../core/impulse.ts";
-import { fieldsOf } from "../../core/metadata-fields.ts";
+import { fieldsOf, withSchemaOf } from "../../core/metadata-fields.ts";
 import { byReferenceBytesMin, type SendBuffer } from "../../io/send-buffer.ts";
 import { AnnouncedTopics } from "../../protocol/compact/announced-topics.ts";
 import type { CompactTopic } from "../../protocol/compact/topic.ts";
@@ -16,12 +16,12 @@ export class CompactSender {
   }
 
   /** Sends one message. @returns Its length including the frame header. */
-  send(output: SendBuffer, topic: CompactTopic, impulse: Impulse): number {
+  send(output: SendBuffer, topic: CompactTopic, impulse: Impulse, messageBytesMax: number): number {
     const { bytes: payload, label } = impulse;
     // Read once: each read of a byte array's length takes 2 ns (Node 20).
     const payloadByteCount = payload.length;
     const isNamed = !this.knows(topic);
-    const fields = fieldsOf(impulse);
+    const fields = withSchemaOf(impulse, fieldsOf(impulse), messageBytesMax - payloadByteCount);
     const fieldsByteCount = fields === undefined ? 0 : fields.length;
     const headByteCount = topic.headByteCount(label, isNamed) + fieldsByteCount;
     const bodyByteCount = headByteCount + payloadByteCount;

@@ -1,5 +1,7 @@
 /** What the call router needs from its plexus. */
+
 import type { Ganglion, Junction } from "../../core/ganglion.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import type { Origin } from "../../core/impulse-id.ts";
 import type { Incident } from "../../core/incident.ts";
 import type { Patience } from "../../core/queue.ts";
@@ -9,6 +11,12 @@ import type { PlexusSynapse } from "../plexus-synapse.ts";
 export interface CallHost {
   readonly plexus: Ganglion;
   readonly origin: Origin;
+  /** The name that subscribers see with its kept values; undefined if the plexus is hidden. */
+  readonly senderName: string | undefined;
+  /** False if its visibility withholds its schemas. */
+  readonly announcesSchemas: boolean;
+  /** Takes the `schemaRecord` of a message, before a reader gets the message. */
+  receiveSchema(synapse: PlexusSynapse, impulse: Impulse): void;
   ganglia(): readonly AttachedGanglion[];
   /** The link to the parent plexus, if there is one. */
   junction(): Junction | undefined;

@@ -127,6 +127,7 @@ export class CallRouter {
     }
     let wait: Wait;
     if ((frame.kind === "request" || frame.kind === "reply") && frame.message !== undefined) {
+      if (synapse !== undefined) this.#host.receiveSchema(synapse, frame.message);
       wait = back.carrier.received(frame.message)?.catch(() => {});
       if (synapse?.isNew(frame.message, this.#host.origin) === true) {
         synapse.noteCall(frame.message);
@@ -247,7 +248,7 @@ export class CallRouter {
     if (hops === undefined) this.#hops.set(channel, (hops = new Map<string, NextHop>()));
     let hop = hops.get(peer);
     if (hop === undefined) {
-      hop = new NextHop(channel, peer, this.#writer, () => this.endpoint?.unblocked());
+      hop = new NextHop(this.#host, channel, peer, this.#writer, () => this.endpoint?.unblocked());
       evictOldest(hops.set(peer, hop), hopsPerChannelMax);
     }
     return hop;

@@ -5,14 +5,16 @@
 import { type CallCarrier, checkFrameLength, type OutgoingFrame } from "../../core/call-carrier.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import type { Talk } from "../../core/talk.ts";
-import { encodeFields } from "../../protocol/compact/fields.ts";
-import type { CallFrame } from "../../protocol/requests/call-frame.ts";
+import { encodeFields, withSchemaField } from "../../protocol/compact/fields.ts";
+import type { CallAddress, CallFrame } from "../../protocol/requests/call-frame.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import type { FrameWriter, MessageHead } from "../../protocol/requests/frame-writer.ts";
 import { idFieldsOf } from "../../protocol/schema-id.ts";
 import { joinBytes } from "../../protocol/zmtp/join-bytes.ts";
 import { TransportError, UsageError } from "../../util/errors.ts";
 import type { ControlChannel } from "../control/channel.ts";
+import { schemaRecordOf } from "../schemas/schemas-ahead.ts";
+import type { CallHost } from "./call-host.ts";
 
 /** Where the frames of a session go: to a peer, or back into this plexus. */
 export interface Hop {
@@ -30,12 +32,18 @@ const queueBytesMax = 64 * 1024 * 1024;
 /** The estimated memory overhead of a queued frame. */
 const frameByteCount = 256;
 
+/** All responders there receive all frames of an `askAll`, so only one of those has the schema. */
+const withSchemaOnSharedMedium = new WeakSet<Impulse>();
+
 export class NextHop implements Hop {
   readonly channel: ControlChannel;
   /** The name of the peer, as a list for `CallCarrier.publish`. */
   readonly peers: readonly [string];
   readonly carrier: CallCarrier;
+  readonly #host: CallHost;
   readonly #writer: FrameWriter;
+  /** The schema that the peer of each session has last been sent. */
+  readonly #sentSchemaIds = new WeakMap<CallAddress, string | undefined>();
   /** Two queues, so that replies do not wait for requests. */
   readonly #requests: FrameQueue;
   readonly #replies: FrameQueue;
@@ -43,7 +51,14 @@ export class NextHop implements Hop {
   #allowedTopic: string | undefined;
 
   /** @param unblocked Called when all queued replies have been passed to the transport. */
-  constructor(channel: ControlChannel, peer: string, writer: FrameWriter, unblocked: () => void) {
+  constructor(
+    host: CallHost,
+    channel: ControlChannel,
+    peer: string,
+    writer: FrameWriter,
+    unblocked: () => void,
+  ) {
+    this.#host = host;
     this.channel = channel;
     this.peers = [peer];
     this.carrier = channel.control.calls ?? carrierOver(channel.control);
@@ -88,8 +103,40 @@ export class NextHop implements Hop {
     // Own replies are bounded by `concurrency`, because no handler starts while replies are queued.
     const isOwnReply = hops === undefined && (kind === "reply" || kind === "fail");
     if (queue.isFull && !isOwnReply) return fullError(address.topic);
-    queue.send(outgoing);
+    const isOwn = hops === undefined;
+    const record = isOwn ? impulse && this.#recordIfFirst(address, impulse) : impulse?.schemaRecord;
+    queue.send(record === undefined ? outgoing : this.#withSchema(outgoing, frame, record, hops));
     return undefined;
+  }
+
+  #recordIfFirst(address: CallAddress, impulse: Impulse): string | undefined {
+    const { schemaId } = impulse;
+    if (this.#sentSchemaIds.get(address) === schemaId) return undefined;
+    if (this.channel.isShared) {
+      if (withSchemaOnSharedMedium.has(impulse)) return undefined;
+      withSchemaOnSharedMedium.add(impulse);
+    }
+    this.#sentSchemaIds.set(address, schemaId);
+    return schemaRecordOf(this.#host, impulse);
+  }
+
+  #withSchema(
+    outgoing: OutgoingFrame,
+    frame: CallFrame<Impulse>,
+    record: string,
+    hops = 0,
+  ): OutgoingFrame {
+    const message = outgoing.impulse && headOf(outgoing.impulse);
+    if (message?.fields === undefined) return outgoing;
+    const fields = withSchemaField(message.fields, record);
+    const longer = { ...outgoing, head: this.#writer.write(frame, hops, { ...message, fields }) };
+    try {
+      this.carrier.check(longer);
+      return longer;
+    } catch {
+      // The peer fetches a schema that does not fit.
+      return outgoing;
+    }
   }
 }
 

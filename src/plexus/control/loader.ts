@@ -4,7 +4,9 @@
  */
 
 import type { Ganglion } from "../../core/ganglion.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { dropIncident, failureIncident } from "../../core/incident.ts";
+import { isOtherSchema } from "../../core/schema-identity.ts";
 import type { Talk } from "../../core/talk.ts";
 import { background, nextRealTask, systemClock } from "../../io/clock.ts";
 import { ClosedError } from "../../util/errors.ts";
@@ -40,6 +42,7 @@ interface LoadedModule {
 interface LoadedServices {
   readonly router: ControlRouter;
   readonly isObserved: boolean;
+  receiveSchema(synapse: PlexusSynapse, id: string, record: string): void;
   receive(
     message: Uint8Array,
     from: Ganglion | undefined,
@@ -128,27 +131,44 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     topic?: string,
   ): Wait {
     if (this.services !== undefined) return this.services.receive(message, from, peer, topic);
+    // A copy, because the transport may reuse its buffer.
+    const copy = message.slice();
+    this.#holdUntilLoaded(
+      copy.length,
+      (services) => void services.receive(copy, from, peer, topic),
+    );
+    return undefined;
+  }
+
+  /** See `CallHost`. The code is loaded for it only if a neuron here may have another schema. */
+  receiveSchema(synapse: PlexusSynapse, { schemaId: id, schemaRecord: record }: Impulse): void {
+    if (id === undefined || record === undefined) return;
+    const receive = (services: Services): void => services.receiveSchema(synapse, id, record);
+    const { neuron, otherCodecs } = synapse;
+    if (this.services !== undefined) receive(this.services);
+    else if (this.#loading !== undefined || otherCodecs || (neuron && isOtherSchema(neuron, id)))
+      this.#holdUntilLoaded(record.length, receive);
+  }
+
+  #holdUntilLoaded(byteCount: number, action: (services: Services) => void): void {
     if (this.#early.size >= earlyCountMax || this.#earlyBytes >= earlyBytesMax) {
       const cause = new Error("too many requests and control messages arrived during startup");
       const incident = dropIncident("queue-full", 1, cause);
       this.#host.report({ ganglion: this.#host.plexus.name, ...incident });
-      return undefined;
+      return;
     }
-    // A copy, because the transport may reuse its buffer.
-    const copy = message.slice();
     const remove = (): boolean => {
       const wasWaiting = this.#early.delete(deliver);
-      if (wasWaiting) this.#earlyBytes -= copy.length;
+      if (wasWaiting) this.#earlyBytes -= byteCount;
       return wasWaiting;
     };
     const deliver = (services: Services): void => {
-      if (remove()) void services.receive(copy, from, peer, topic);
+      if (remove()) action(services);
     };
     this.#early.add(deliver);
-    this.#earlyBytes += copy.length;
-    if (this.#host.isClosing()) return undefined;
+    this.#earlyBytes += byteCount;
+    if (this.#host.isClosing()) return;
     void this.whenLoaded(deliver).then(() => this.#host.isClosing() || remove());
-    return undefined;
   }
 
   /** Lets a sender that closes describe itself to observers whose subscriptions are still in flight. */

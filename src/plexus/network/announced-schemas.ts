@@ -7,7 +7,12 @@ import type { AnnouncedSchemas, IdentifiedSchema } from "./description.ts";
 
 export type SchemaSource = Pick<
   PlexusSynapse,
-  "neuron" | "otherCodecs" | "sentSchemaIds" | "servedSchemas" | "schemaRevision"
+  | "neuron"
+  | "otherCodecs"
+  | "sentSchemaIds"
+  | "servedSchemas"
+  | "receivedSchemas"
+  | "schemaRevision"
 >;
 
 /** Stands where no one schema describes all messages of a sender. */
@@ -25,6 +30,10 @@ export function announcedSchemasOf(source: SchemaSource): AnnouncedSchemas | und
   const main = mainOf(source, served);
   const versions = served.filter(({ id }) => id !== main?.id).slice(-versionsMax);
   const schemas = versions.length === 0 ? main : { ...(main ?? noSchema), versions };
+  if (schemas !== undefined && source.receivedSchemas !== undefined) {
+    const received = Array.from(source.receivedSchemas, ([id, schema]) => ({ id, ...schema }));
+    return { ...schemas, received };
+  }
   return schemas && sendsOnlyRaw(source) ? { ...schemas, isRaw: true } : schemas;
 }
 

@@ -206,7 +206,7 @@ export class Announcer {
     const failure =
       schemas && !isSecret && question?.failure && identityOf(question.failure).schema;
     const errors = failure && { failure, answerTopic: question?.answered.name };
-    const all = [schemas, failure, ...(schemas?.versions ?? [])];
+    const all = [schemas, failure, ...(schemas?.versions ?? []), ...(schemas?.received ?? [])];
     const length = all.reduce((sum, each) => sum + (each ? lengthOfSchema(each) : 0), 0);
     if (schemas !== undefined && this.#schemaBudget.reserve(topic, length)) {
       this.#keep({ kind: "schema", topic, ...schemas, ...errors });

@@ -193,6 +193,8 @@ export interface AnnouncedSchemas extends SchemaText {
   readonly id?: string | undefined;
   /** The other schemas of its messages and stored values, oldest first. */
   readonly versions?: readonly IdentifiedSchema[] | undefined;
+  /** The schemas of other senders that have last come with messages. */
+  readonly received?: readonly IdentifiedSchema[] | undefined;
   /** True for a tool that sends bytes under the schemas of other programs, and reads by none of them. */
   readonly isRaw?: boolean | undefined;
 }
@@ -269,6 +271,7 @@ const schemaChecks: Checks<SchemaDescription> = {
   ...schemaTextChecks,
   id: optional(isText),
   versions: optional(isListOf(hasShape<IdentifiedSchema>({ ...schemaTextChecks, id: isText }))),
+  received: optional(isListOf(hasShape<IdentifiedSchema>({ ...schemaTextChecks, id: isText }))),
   isRaw: optional(isFlag),
   kind: isText,
   topic: isText,

@@ -2,7 +2,7 @@
 import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { idFieldsAt, idFieldsOf, onlyIdIn, schemaIdByteCount } from "../schema-id.ts";
-import { encodeUtf8 } from "../utf8.ts";
+import { decodeUtf8, encodeUtf8 } from "../utf8.ts";
 import { asciiBytes, asciiText } from "../zmtp/ascii.ts";
 import { joinBytes } from "../zmtp/join-bytes.ts";
 import { varintByteCount, writeVarint } from "./varint.ts";
@@ -31,11 +31,15 @@ export interface MessageFields {
   readonly isReplaced?: boolean | undefined;
   /** Names the schema with which the payload was encoded; see `schema-id.ts`. */
   readonly schemaId?: string | undefined;
+  /** The schema itself, in a sender's first message. Only `withSchemaField` writes it. */
+  readonly schemaRecord?: string | undefined;
   /** The fields of later releases, still encoded, so that a bridge passes them on. */
   readonly unknownFields?: Uint8Array | undefined;
 }
 
 export const fieldKeys = {
+  /** Bridges of plexo 0.5 would forward a key above 12, also to a peer that has no room for it. */
+  schemaRecord: 0,
   traceparent: 1,
   tracestate: 2,
   sentAt: 3,
@@ -63,7 +67,7 @@ const traceLengthMin = 55;
 /** Encodes the fields with a length prefix, as they appear in a message. */
 export function encodeFields(given: MessageFields): Uint8Array {
   const { traceparent, tracestate, key, durableId, schemaId, unknownFields = noBytes } = given;
-  // In the order of `fieldKeys`, which begin at 1. Each kept message has fields, so they are written
+  // In the order of `fieldKeys`, from 1 on. Each kept message has fields, so they are written
   // into one array.
   const values = [
     traceparent ? traceBytesOf(traceparent) : undefined,
@@ -96,6 +100,18 @@ export function encodeFields(given: MessageFields): Uint8Array {
   }
   for (let index = 1; index < idField.length; index++) bytes[at++] = idField[index] ?? 0;
   if (unknownFields.length > 0) bytes.set(unknownFields, at);
+  return bytes;
+}
+
+/** Appends a schema to encoded fields. */
+export function withSchemaField(fields: Uint8Array, record: string): Uint8Array {
+  const others = new ByteReader(fields).block();
+  const byteCount = others.length + 1 + varintByteCount(record.length) + record.length;
+  const bytes = new Uint8Array(varintByteCount(byteCount) + byteCount);
+  const at = writeVarint(bytes, 0, byteCount);
+  bytes.set(others, at);
+  const lengthAt = writeVarint(bytes, at + others.length, fieldKeys.schemaRecord);
+  bytes.set(encodeUtf8(record), writeVarint(bytes, lengthAt, record.length));
   return bytes;
 }
 
@@ -149,6 +165,10 @@ export function readFields(
       fields.traceparent = traceparentOf(reader.bytes(length));
     } else if (key === fieldKeys.schemaId && length === schemaIdByteCount) {
       fields.schemaId = idFieldsAt(bytes, reader.skip(length)).schemaId;
+    } else if (key === fieldKeys.schemaRecord) {
+      const record = reader.bytes(length);
+      // A bridge writes it into a header.
+      if (record.every(isPrintable)) fields.schemaRecord = decodeUtf8(record);
     } else if (key > fieldKeys.baggage && unknownCount++ < unknownFieldsMax) {
       fields.unknownFields = joinBytes(fields.unknownFields ?? noBytes, bytes.subarray(start, end));
     }
@@ -156,6 +176,10 @@ export function readFields(
     reader.skip(end - reader.position);
   }
   return fields;
+}
+
+function isPrintable(byte: number): boolean {
+  return byte >= 0x20 && byte < 0x7f;
 }
 
 /** The schema id in encoded fields; undefined if they have none, or are malformed. */

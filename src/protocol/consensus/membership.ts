@@ -23,7 +23,7 @@ const tombstoneMs = 60_000;
 const intervalBoundsMs = { min: 10, max: 3_600_000 } as const;
 
 /** pyplexo does not announce its interval. This is its default. */
-const legacyIntervalMs = 30_000;
+export const legacyIntervalMs = 30_000;
 
 export interface Node {
   readonly instanceId: bigint;

@@ -47,6 +47,8 @@ export interface Hello extends ClientNotice {
   readonly epoch?: string | undefined;
   /** True if the client reads frames in parts, and needs no heartbeats that only repeat themselves. */
   readonly isExtended?: boolean;
+  /** True if the client reads a schema in the fields of a message, beyond their usual limit. */
+  readonly readsSchemas?: boolean;
   readonly receivedCount: number;
 }
 
@@ -73,6 +75,8 @@ export interface Welcome extends ServerNotice {
   readonly pingMs: number;
   /** True if the server reads frames in parts. */
   readonly isExtended?: boolean;
+  /** As in the hello. */
+  readonly readsSchemas?: boolean;
   /** The patterns that the client may send and receive. */
   readonly send: readonly string[];
   readonly receive: readonly string[];
@@ -98,6 +102,7 @@ export const helloShape: Shape<Omit<Hello, keyof ClientNotice>> = {
   token: "text?",
   epoch: "text?",
   isExtended: "flag?",
+  readsSchemas: "flag?",
   receivedCount: "count",
 };
 
@@ -117,6 +122,7 @@ export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
   messageBytesMax: "count",
   pingMs: "count",
   isExtended: "flag?",
+  readsSchemas: "flag?",
   send: "texts",
   receive: "texts",
 };

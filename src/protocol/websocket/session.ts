@@ -6,9 +6,11 @@
  * belongs to one connection: the protocols for state and requests recover from losses themselves,
  * and must not see a late copy.
  */
+
 import { PeerError } from "../../util/errors.ts";
 import { ByteReader } from "../byte-reader.ts";
 import { ByteWriter } from "../byte-writer.ts";
+import { decodeFields, encodeFields } from "../compact/fields.ts";
 import type { Label } from "../message-id.ts";
 import { callKinds, isOrderedFrame } from "../requests/call-kinds.ts";
 
@@ -354,7 +356,7 @@ export class Session<M extends SessionMessage> {
     const fields = hasFields ? reader.block() : undefined;
     const payload = reader.block();
     if (topic === undefined) throw new PeerError("a message of a topic that was not announced");
-    if (payload.length > this.#messageBytesMax || (fields?.length ?? 0) > headBytesMax) {
+    if (payload.length > this.#messageBytesMax || (fields !== undefined && areTooLong(fields))) {
       throw new PeerError(`a message of more than ${this.#messageBytesMax} bytes`);
     }
     const { originHigh, originLow, hops } = connection.readOrigin;
@@ -450,4 +452,10 @@ function textWithin(reader: ByteReader, lengthMax: number): string {
   const text = reader.text();
   if (text.length > lengthMax) throw new PeerError("a topic that is too long");
   return text;
+}
+
+/** A schema is limited only by the frame. @throws {PeerError} if long fields are malformed. */
+function areTooLong(fields: Uint8Array): boolean {
+  if (fields.length <= headBytesMax) return false;
+  return encodeFields(decodeFields(fields)).length > headBytesMax;
 }

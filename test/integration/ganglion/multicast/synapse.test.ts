@@ -46,9 +46,9 @@ class Home implements MulticastSynapseOwner, SynapseDataPlane {
     return this.#node.join(groupOf(address), { room: () => synapse.pump() });
   }
 
-  framesOf({ topicBytes }: MulticastSynapse, { bytes }: Impulse): Uint8Array[] {
-    return [topicBytes, bytes];
-  }
+  readonly forms = {
+    encode: ({ topicBytes }: MulticastSynapse, { bytes }: Impulse) => [[topicBytes, bytes]],
+  };
 
   joinFailed(cause: TransportError): void {
     this.failures.push(cause);
