@@ -2,7 +2,6 @@
 
 import { isOtherSchema } from "../../core/schema-identity.ts";
 import { parseSchemaRecord } from "../../core/schema-record.ts";
-import { senderNameLengthMax } from "../../protocol/kept/control-codec.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { SchemaTable } from "./schema-table.ts";
@@ -19,8 +18,7 @@ export function receiveSchema(
 ): void {
   const given = parseSchemaRecord(record);
   const { sender } = given ?? {};
-  const name = typeof sender === "string" ? sender.slice(0, senderNameLengthMax) : undefined;
-  const schema = table.add(id, given, name);
+  const schema = table.add(id, given, typeof sender === "string" ? sender : undefined);
   const { neuron } = synapse;
   if (schema === undefined || neuron === undefined || !isOtherSchema(neuron, id)) return;
   // Only one member of a group gets the first message. The others fetch the schema from that member.

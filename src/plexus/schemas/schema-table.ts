@@ -247,7 +247,8 @@ export class SchemaTable implements ControlHandler {
       if (key !== keyOf.schema(topic)) continue;
       for (const { value } of this.#descriptions?.all(key) ?? []) {
         if (value.kind !== "schema") continue;
-        const schema = [value, ...(value.versions ?? [])].find((each) => each.id === id);
+        const { versions = [], received = [] } = value;
+        const schema = [value, ...versions, ...received].find((each) => each.id === id);
         if (schema !== undefined && this.add(id, schema, this.#nodeOf(sender)?.name)) break;
       }
     }
