@@ -45,8 +45,8 @@ test.each([
   ["g/L", "kg/m³", "compatible"],
   ["°P", "°Plato", "compatible"],
   ["g/l", "g/m3", "mismatch"],
-  ["l/s", "ml/ms", "doubtful"],
-  ["rpm", "1/min", "doubtful"],
+  ["l/s", "ml/ms", "compatible"],
+  ["rpm", "1/min", "compatible"],
   ["°C", "Grad", "doubtful"],
   [5, "°C", "doubtful"],
 ])("the units %s and %s are %s", (one, other, kind) => {
