@@ -59,6 +59,26 @@ export function renames(reader: Outline, writer: Outline): Obstacle[] {
   return moved.length > 0 ? moved : replacements(taken, sent);
 }
 
+/** The findings of `renames` affect only a value that has an ignored field, and lacks a wanted one. */
+export function fieldsInDoubt(
+  reader: Outline,
+  writer: Outline,
+): Record<"ignored" | "wanted", readonly Path[]> {
+  const [taken, sent] = [nestedFieldsOf(reader), nestedFieldsOf(writer)];
+  const ignored = [...sent].flatMap(([pointer, { path }]) => {
+    if (taken.has(pointer)) return [];
+    // A field with a default has a value whenever its parent is present.
+    const defaulted = path.findIndex(
+      (_, index) => sent.get(pointerOf(path.slice(0, index + 1)))?.default !== undefined,
+    );
+    return [defaulted < 0 ? path : path.slice(0, defaulted)];
+  });
+  const wanted = [...taken].flatMap(([pointer, field]) =>
+    sent.has(pointer) && field.default === undefined ? [] : [field.path],
+  );
+  return { ignored, wanted };
+}
+
 type Named = readonly [name: string, field: OutlineField];
 
 /** The fields have the same type, or one is a list of the other, as with `hop` and `hops`. */

@@ -3,7 +3,7 @@
 import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
 import { isSameData } from "./deep-equal.ts";
-import { comparableFormOf, hints } from "./hints.ts";
+import { comparableFormOf, hasHint } from "./hints.ts";
 import { limitObstacles } from "./limits.ts";
 import {
   elementAt,
@@ -234,7 +234,7 @@ export class Comparison {
     }
     for (const [pattern, part] of sent.flatMap((each) => [...each.patterned])) {
       obstacles.push(...this.#compare(patterned.get(pattern) ?? rest, part, any));
-      if ([...patterned.keys()].some((each) => each !== pattern)) {
+      if ([...patterned.keys()].some((key) => !sent.some((each) => each.patterned.has(key)))) {
         const reason = "names by different patterns cannot be compared";
         obstacles.push({ path: pointerOf(any), reason, isDoubt: true });
       }
@@ -313,10 +313,16 @@ function doubts(
   root: Part,
 ): readonly string[] {
   return Object.entries(reader).flatMap(([keyword, value]) => {
-    if (keyword === "$comment" && String(value).includes(hints.stricter)) {
-      return ["the reader checks more than its schema says"];
+    if (keyword === "$comment" && hasHint(reader, "stricter")) {
+      // Code cannot be compared, so a check that both versions have counts as unchanged.
+      const isShared = parts.some(
+        (part) => hasHint(part, "stricter") && part["instanceOf"] === reader["instanceOf"],
+      );
+      return isShared ? [] : ["the reader checks more than its schema says"];
     }
     if (!opaque.test(keyword)) return [];
+    // Every name is a string.
+    if (keyword === "propertyNames" && isSameData(value, { type: "string" })) return [];
     if (parts.some((part) => isSameData(part[keyword], value))) {
       if (!keyword.startsWith("unevaluated")) return [];
       // It applies to the members that the schema does not name, so these must be the same.

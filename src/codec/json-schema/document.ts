@@ -2,8 +2,9 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from "@standard-schema/spec";
 import type { Obstacle, Schema } from "../schema.ts";
 import { Comparison } from "./compatibility.ts";
+import { omitComputedDefaults } from "./computed-defaults.ts";
 import type { BinaryValues } from "./conversion.ts";
-import { addHint } from "./hints.ts";
+import { addHint, type Draft } from "./hints.ts";
 import type { Part } from "./subschema.ts";
 import { libraries } from "./vendor-options.ts";
 
@@ -53,13 +54,15 @@ export function documentOf(
     const conversion = { binary, toWire, hasFlags: false, isRefined: false };
     const libraryOptions = libraries.get(vendor ?? "")?.(schema, conversion);
     const target = "draft-2020-12";
-    const definition = {
-      ...jsonSchema.input({ target, ...(libraryOptions && { libraryOptions }) }),
-    };
+    const convert = (): Draft =>
+      jsonSchema.input({ target, ...(libraryOptions && { libraryOptions }) });
+    const definition = { ...convert() };
     const hasPatterns = /"pattern(Properties)?":/.test(JSON.stringify(definition));
     if (libraryOptions && hasPatterns && !conversion.hasFlags) addHint(definition, "noFlags");
+    if (isLenient) addHint(definition, "lenient");
+    omitComputedDefaults(definition, convert);
     if (conversion.isRefined && !isLenient) addHint(definition, "refined");
-    return isLenient ? lenientDocument(definition) : jsonSchemaDocument(definition);
+    return jsonSchemaDocument(definition);
   } catch {
     // The specification requires it to throw if there is no JSON Schema.
     return undefined;

@@ -19,6 +19,8 @@ export const hints = {
   refined: "The program also checks values with its own code.",
   /** The codec has `int64: "bigint"`. */
   bigints: "Every 64-bit integer is a bigint.",
+  /** In place of a `default` that differs each time, such as a random id. */
+  computed: "The program computes a default.",
 } as const;
 
 export type Hint = keyof typeof hints;
@@ -30,6 +32,14 @@ export function addHint(schema: Draft, hint: Hint): void {
   const { $comment } = schema;
   if (typeof $comment !== "string") schema["$comment"] = hints[hint];
   else if (!$comment.includes(hints[hint])) schema["$comment"] = `${$comment} ${hints[hint]}`;
+}
+
+export function hasHint({ $comment }: Readonly<Draft>, hint: Hint): boolean {
+  return typeof $comment === "string" && $comment.includes(hints[hint]);
+}
+
+export function hasDefault(schema: Readonly<Draft>): boolean {
+  return "default" in schema || hasHint(schema, "computed");
 }
 
 /** The schema without the hint `refined`, which plexo 0.4 lacks, and which makes no new version. */

@@ -2,6 +2,7 @@
 import {
   below,
   changeOf,
+  fieldsInDoubt,
   incomparable,
   type Outline,
   type OutlineField,
@@ -10,11 +11,13 @@ import {
 import { pointerOf } from "../data/validation-error.ts";
 import type { Obstacle } from "../schema.ts";
 import { unitChange, unitsInFields } from "../units.ts";
+import { computed, type Difference, noDifference, type Pairing } from "./affected-values.ts";
 import { Comparison, isLikely, requiredIn, tagsIn, tooIntricate, unique } from "./compatibility.ts";
 import { isSameData } from "./deep-equal.ts";
-import { hints, isSameVersion } from "./hints.ts";
+import { Discriminators, isPrimitive } from "./discriminators.ts";
+import { hasDefault, hasHint, isSameVersion } from "./hints.ts";
 import { elementsOf } from "./members.ts";
-import { type Keywords, type Part, partsByName, UnsupportedSchema } from "./subschema.ts";
+import { type Keywords, memberOf, type Part, partsByName, UnsupportedSchema } from "./subschema.ts";
 import { parseUntrusted } from "./untrusted.ts";
 import { isAmong, TooComplex, type Variant, valuesIn, variantsOf } from "./variants.ts";
 
@@ -23,19 +26,27 @@ const changesMax = 100;
 const depthMax = 200;
 /** How many levels of an array are searched for its unit. */
 const dimensionsMax = 3;
-/** A timestamp or a UUID: the result of a function such as `Date.now`, which differs in each run. */
-const generated = /^(?:\d{4}-\d\d-\d\dT|[\da-f]{8}-[\da-f]{4}-|\d{13}$)/;
+/** The steps that the comparison of one value counts as. */
+const comparisonCost = 20;
 
 /** Takes a bounded time, and runs no pattern of the writer. */
 export function changesOfMeaning(readerText: string, writerText: string): readonly Obstacle[] {
   if (isSameVersion(readerText, writerText)) return [];
   try {
-    return new MeaningComparison(readerText, writerText).changes();
+    return new MeaningComparison(readerText, writerText).difference().changes;
   } catch (error) {
     if (error instanceof TooComplex) return [incomparable(tooIntricate.reason)];
     throw error;
   }
 }
+
+/** As `changesOfMeaning`, with the values that each change affects. @throws {TooComplex} */
+export function differenceOf(readerText: string, writerText: string): Difference {
+  return new MeaningComparison(readerText, writerText).difference();
+}
+
+/** How one variant of the reader reads one of the writer. `changes` are for the worst value. */
+type Reading = Omit<Pairing, "mayHold"> & { readonly changes: readonly Obstacle[] };
 
 class MeaningComparison {
   readonly #reader: Part;
@@ -45,7 +56,8 @@ class MeaningComparison {
   /** True if the reader validates nothing, or converts the whole value first. */
   readonly #isUnchecked: boolean;
   /** Empty while a pair is being compared, because a recursive type returns to it. */
-  readonly #results = new Map<string, readonly Obstacle[]>();
+  readonly #results = new Map<string, Difference>();
+  readonly #discriminators = new WeakMap<Variant, Discriminators>();
 
   constructor(readerText: string, writerText: string) {
     const { root, namePatterns } = parseUntrusted(writerText);
@@ -56,19 +68,21 @@ class MeaningComparison {
     this.#isUnchecked = typeof this.#reader === "object" && isLenient(this.#reader);
   }
 
-  changes(): readonly Obstacle[] {
+  difference(): Difference {
     return this.#compare(this.#reader, this.#writer, 0);
   }
 
-  #compare(reader: Part, writer: Part, depth: number): readonly Obstacle[] {
-    if (reader === true || writer === true) return [];
+  #compare(reader: Part, writer: Part, depth: number): Difference {
+    if (reader === true || writer === true) return noDifference;
     if (depth > depthMax) throw new TooComplex();
     const [readerText, writerText] = [JSON.stringify(reader), JSON.stringify(writer)];
-    if (readerText === writerText && !readerText.includes('"$ref"')) return [];
+    if (readerText === writerText && !readerText.includes('"$ref"')) return noDifference;
     const pair = readerText + writerText;
     const known = this.#results.get(pair);
     if (known !== undefined) return known;
-    this.#results.set(pair, []);
+    const pairings: Pairing[] = [];
+    const difference: Difference = { changes: [], pairings };
+    this.#results.set(pair, difference);
     const [taken, sent] = [
       knownVariants(reader, this.#reader),
       knownVariants(writer, this.#writer),
@@ -78,31 +92,48 @@ class MeaningComparison {
       const branches = this.#branchesFor(variant, taken).filter(
         (one) => !this.#refuses(one, variant) || !sent.some((other) => hasFieldsOf(one, other)),
       );
-      const each = branches.map((one) => this.#changesIn(one, variant, depth + 1));
+      const each = branches.map((one) => this.#read(one, variant, depth + 1));
       // Validators take the first branch that fits, unless the writer distinguishes them too.
       const isUnion = sent.some((other) => other !== variant && other.type === variant.type);
-      return [
-        ...(isUnion && each.some(({ length }) => length === 0) ? [] : (each[0] ?? [])),
-        ...this.#unrefused(reader, taken, variant, sent),
-      ];
+      const unchanged = isUnion ? each.find((one) => one.changes.length === 0) : undefined;
+      const readings = unchanged ? [unchanged] : each;
+      const unrefused = this.#unrefused(reader, taken, variant, sent);
+      const discriminators = this.#discriminatorsOf(variant, this.#writer);
+      const mayHold = (value: unknown): boolean => discriminators.mayHold(value);
+      const isNeeded = unrefused.length > 0 || readings.length === 0;
+      const others = isNeeded ? [this.#readUnrefused(reader, unrefused, variant)] : [];
+      for (const one of [...readings, ...others]) {
+        pairings.push({ ...one, mayHold, cost: one.cost + discriminators.count });
+      }
+      return [...(readings[0]?.changes ?? []), ...unrefused];
     });
     // Certain changes come first, so that the limit drops none of them in favour of a doubt.
-    const result = unique(changes)
+    difference.changes = unique(changes)
       .toSorted((one, other) => Number(one.isDoubt ?? false) - Number(other.isDoubt ?? false))
       .slice(0, changesMax);
-    this.#results.set(pair, result);
-    return result;
+    return difference;
+  }
+
+  #discriminatorsOf(variant: Variant, root: Part): Discriminators {
+    const discriminators = this.#discriminators.get(variant) ?? new Discriminators(variant, root);
+    this.#discriminators.set(variant, discriminators);
+    return discriminators;
   }
 
   /** The reader's variants that may receive the writer's. */
   #branchesFor(variant: Variant, taken: readonly Variant[]): readonly Variant[] {
     const tags = new Map(variant.parts.flatMap(tagsIn));
     const sent = variant.constant ? [variant.constant.value] : undefined;
-    const likely = taken.filter(
+    const alike = taken.filter(
       ({ type, constant, parts }) =>
         kindOf(type) === kindOf(variant.type) &&
         (!constant || !sent || isAmong(sent, constant.value)) &&
         parts.every(({ properties }) => isLikely({ properties }, variant, tags)),
+    );
+    const ofWriter = this.#discriminatorsOf(variant, this.#writer);
+    const likely = alike.filter(
+      (branch) =>
+        this.#isUnchecked || !this.#discriminatorsOf(branch, this.#reader).excludes(ofWriter),
     );
     if (likely.length < 2 || likely.every(({ constant }) => constant)) return likely.slice(0, 1);
     const accepting = likely.filter(({ parts }) => this.#accepts({ allOf: parts }, variant));
@@ -117,7 +148,7 @@ class MeaningComparison {
   #refuses(reader: Variant, writer: Variant): boolean {
     const isChecked = (name: string): boolean =>
       !knownVariants(membersOf(reader).get(name) ?? true, this.#reader).some(({ parts }) =>
-        parts.some((part) => isLenient(part) || "default" in part),
+        parts.some((part) => isLenient(part) || hasDefault(part)),
       );
     return !this.#isUnchecked && unsentOf(reader, writer).some(isChecked);
   }
@@ -127,28 +158,69 @@ class MeaningComparison {
     return this.#comparison.accepts(reader, variant);
   }
 
-  #changesIn(reader: Variant, writer: Variant, depth: number): readonly Obstacle[] {
-    const [taken, sent] = [membersOf(reader), membersOf(writer)];
-    const defaults = [annotationOf(reader, "default"), annotationOf(writer, "default")];
-    const isGenerated = defaults.every((each) =>
-      generated.test(JSON.stringify(each ?? null).replace('"', "")),
+  #read(reader: Variant, writer: Variant, depth: number): Reading {
+    const taken = membersOf(reader);
+    const members = new Map<string, Difference>();
+    for (const [name, part] of membersOf(writer)) {
+      members.set(name, this.#compare(taken.get(name) ?? taken.get("*") ?? true, part, depth));
+    }
+    const ofUnit = unitChange(unitOf(reader, this.#reader), unitOf(writer, this.#writer));
+    const ofDefault = changeOf(
+      "default",
+      annotationOf(reader, "default"),
+      annotationOf(writer, "default"),
     );
-    return [
-      ...unitChange(unitOf(reader, this.#reader), unitOf(writer, this.#writer)),
-      ...(isGenerated ? [] : changeOf("default", defaults[0], defaults[1])),
-      ...[...sent].flatMap(([name, part]) =>
-        below([name], this.#compare(taken.get(name) ?? taken.get("*") ?? true, part, depth)),
-      ),
-      ...(writer.type === "object" ? this.#changesOfFields(reader, writer) : []),
+    // The fallback of a lenient schema also replaces values that are present.
+    const ofFallback = [...reader.parts, ...writer.parts].some(isLenient) ? ofDefault : [];
+    const ofFields = writer.type === "object" ? this.#readFields(reader, writer) : undefined;
+    const inMembers = [...members].flatMap(([name, { changes }]) => below([name], changes));
+    return {
+      changes: [...ofUnit, ...ofDefault, ...inMembers, ...(ofFields?.changes ?? [])],
+      changesFor: (value) => [
+        ...(value === null ? [] : ofUnit),
+        ...ofFallback,
+        ...(ofFields?.changesFor(value) ?? []),
+      ],
+      members,
+      ...fallbackOf(writer, ofDefault),
+      cost: ofFields?.cost ?? 0,
+    };
+  }
+
+  #readFields(reader: Variant, writer: Variant): Omit<Reading, "members"> {
+    const outlines = [outlineOf(reader, this.#reader), outlineOf(writer, this.#writer)] as const;
+    const guesses = renames(...outlines);
+    const others = [
+      ...unitsInFields(...outlines),
       ...(this.#isUnchecked ? unsentOf(reader, writer) : []).map((name) =>
         doubt(pointerOf([name]), "the writer lacks it, and the reader does not check that"),
       ),
     ];
+    const changes = [...guesses, ...others];
+    if (guesses.length === 0) return { changes, changesFor: () => changes, cost: 0 };
+    const { ignored, wanted } = fieldsInDoubt(...outlines);
+    const changesFor = (value: unknown): readonly Obstacle[] => {
+      const at = (path: readonly string[]): unknown => path.reduce(memberOf, value);
+      const hasIgnored = ignored.some((path) => at(path) !== undefined);
+      return hasIgnored && wanted.map(at).includes(undefined) ? changes : others;
+    };
+    return { changes, changesFor, cost: ignored.length + wanted.length };
   }
 
-  #changesOfFields(reader: Variant, writer: Variant): readonly Obstacle[] {
-    const outlines = [outlineOf(reader, this.#reader), outlineOf(writer, this.#writer)] as const;
-    return [...renames(...outlines), ...unitsInFields(...outlines)];
+  /** A lenient reader leaves a value as it is if its schema allows that value. */
+  #readUnrefused(reader: Part, changes: readonly Obstacle[], writer: Variant): Reading {
+    const isAllowed = (value: unknown): boolean =>
+      isPrimitive(value) &&
+      variantsOf({ const: value }, true).every((only) =>
+        new Comparison(this.#reader, true).accepts(reader, only),
+      );
+    return {
+      changes,
+      changesFor: (value) => (changes.length === 0 || isAllowed(value) ? [] : changes),
+      members: new Map(),
+      ...fallbackOf(writer, []),
+      cost: changes.length * comparisonCost,
+    };
   }
 
   /** A lenient reader passes on or replaces the values that its schema forbids. */
@@ -159,7 +231,7 @@ class MeaningComparison {
     sent: readonly Variant[],
   ): readonly Obstacle[] {
     const isReplacing = taken.some(({ parts }) =>
-      parts.some((part) => isLenient(part) && (reader !== this.#reader || "default" in part)),
+      parts.some((part) => isLenient(part) && (reader !== this.#reader || hasDefault(part))),
     );
     if (!isReplacing && !this.#isUnchecked) return [];
     const alike = taken.filter(({ type }) => kindOf(type) === kindOf(variant.type));
@@ -176,8 +248,21 @@ class MeaningComparison {
   }
 }
 
-export function isLenient({ $comment }: Keywords): boolean {
-  return typeof $comment === "string" && $comment.includes(hints.lenient);
+export function isLenient(part: Keywords): boolean {
+  return hasHint(part, "lenient");
+}
+
+function defaultOf(variant: Variant): unknown {
+  const part = variant.parts.findLast(hasDefault);
+  return part && ("default" in part ? part["default"] : computed);
+}
+
+/** Copies the default, because reading an untrusted schema is limited. */
+function fallbackOf(writer: Variant, changes: readonly Obstacle[]): Pick<Pairing, "fallback"> {
+  const meant = defaultOf(writer);
+  if (meant === undefined) return {};
+  const value: unknown = meant === computed ? meant : JSON.parse(JSON.stringify(meant));
+  return { fallback: { value, changes } };
 }
 
 function doubt(path: string, reason: string): Obstacle {
@@ -289,7 +374,7 @@ function outlineOf(object: Variant, root: Part): Outline {
     const [first] = variants;
     const only = variants.length === 1 ? first : undefined;
     const element = only?.type === "array" ? membersOf(only).get("*") : undefined;
-    const fallback = first && annotationOf(first, "default");
+    const fallback = first && defaultOf(first);
     outline.set(name, {
       type: typeOf(variants),
       elementType: element === undefined ? undefined : typeOf(variantsIn(element)),

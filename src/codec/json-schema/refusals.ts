@@ -2,7 +2,7 @@
 import { isObject } from "../../util/checks/is-object.ts";
 import type { Obstacle, Schema } from "../schema.ts";
 import { jsonSchemaDocument } from "./document.ts";
-import { isSameVersion } from "./hints.ts";
+import { hasDefault, isSameVersion } from "./hints.ts";
 import { isLenient } from "./meaning.ts";
 import { type Keywords, partsIn, without } from "./subschema.ts";
 
@@ -16,7 +16,7 @@ export function refusalsOf(reader: Schema, writer: Schema): readonly Obstacle[] 
   const relaxed = parseWith(reader.text, (part) => {
     if (typeof part["pattern"] === "string") patterns.add(part["pattern"]);
     // An enum with a fallback reads new values too.
-    if (!isLenient(part) || !("default" in part)) return part;
+    if (!isLenient(part) || !hasDefault(part)) return part;
     hasFallbacks = true;
     const anyOf = partsIn(part, "anyOf")?.map((each) =>
       isObject(each) ? withoutEnum(each) : each,

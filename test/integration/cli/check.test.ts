@@ -475,3 +475,14 @@ test("the hint about refinements makes no new version", async () => {
   const refined = reading({ room: z.string().refine((room) => room !== "") });
   expect(await check([refined], "--frozen")).toMatchObject({ exitCode: 0 });
 });
+
+test("a computed default passes, also if the lock file has one of its results", async () => {
+  const computed = reading({ id: z.string().default(() => crypto.randomUUID()) });
+  const constant = reading({ id: z.string().default("x7Kq") });
+  await record([computed]);
+  expect(await check([computed], "--frozen")).toMatchObject({ exitCode: 0 });
+  expect(await check([constant], "--frozen")).toMatchObject({ exitCode: 1 });
+  await rm(lock);
+  await record([constant]);
+  expect(await check([computed], "--frozen")).toMatchObject({ exitCode: 0 });
+});

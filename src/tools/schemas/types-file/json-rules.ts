@@ -4,7 +4,7 @@
  * result.
  */
 
-import { type Hint, hints } from "../../../codec/json-schema/hints.ts";
+import { type Hint, hasDefault, hints } from "../../../codec/json-schema/hints.ts";
 import { isObject } from "../../../util/checks/is-object.ts";
 import { jsonOf } from "./depth-limit.ts";
 import { type JsonObject, References, type Scope } from "./json-reference.ts";
@@ -146,7 +146,7 @@ class Reader {
       conditions: conditionsOf(part, read),
       unevaluatedProperties: rest === undefined ? undefined : read(rest),
       description: typeof description === "string" ? description : undefined,
-      hasDefault: "default" in given,
+      hasDefault: hasDefault(given),
       hints: hintsIn($comment),
     };
     this.#read.set(given, rules);

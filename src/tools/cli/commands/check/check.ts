@@ -117,7 +117,7 @@ export async function check(
       }
       const isAccepted =
         accept.includes(each.topic) &&
-        unchecked.some((one) => one.topic === each.topic && isSame(one, each));
+        unchecked.some((one) => one.topic === each.topic && isSame(each, one));
       return isAccepted && !each.isUnchecked ? { ...each, isUnchecked: true } : each;
     });
     if (decided.some((each) => !lock.includes(each))) await writeLock(path, decided);

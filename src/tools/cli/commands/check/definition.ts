@@ -1,7 +1,8 @@
 /** Describes the types that modules export as plain data, in the form of the lock file. */
 import { isDeepStrictEqual } from "node:util";
 import { type Neuron, type Question, UsageError } from "plexo";
-import { comparableFormOf } from "../../../../codec/json-schema/hints.ts";
+import { markComputed, partsWithDefault } from "../../../../codec/json-schema/computed-defaults.ts";
+import { comparableFormOf, hasHint } from "../../../../codec/json-schema/hints.ts";
 import { fieldsReadBy } from "../../../../util/fields-read.ts";
 import { isNeuron, typesIn } from "../../input/types-module.ts";
 
@@ -67,8 +68,13 @@ export function storedFormOf(owner: {
 }
 
 /** Ignores the order of members, and those that only the lock file has. */
-export function isSame(one: Definition, other: Definition): boolean {
+export function isSame(older: Definition, newer: Definition): boolean {
   const dataOf = ({ keep, schema, reply, failure }: Definition): unknown =>
     JSON.parse(JSON.stringify({ keep, schema, reply, failure }));
-  return isDeepStrictEqual(dataOf(one), dataOf(other));
+  const [recorded, current] = [dataOf(older), dataOf(newer)];
+  // Up to 0.5, plexo recorded one result of a computed default.
+  for (const [part, now] of partsWithDefault(recorded, current)) {
+    if (hasHint(now, "computed")) markComputed(part);
+  }
+  return isDeepStrictEqual(recorded, current);
 }
