@@ -3,6 +3,7 @@ import { reasonOf } from "../util/text/failure-reason.ts";
 import { incomparable, tooLarge } from "./changes.ts";
 import type { Codec } from "./codec.ts";
 import { misreadingsOf } from "./compare-schemas.ts";
+import { dataObstacleFinder } from "./json-schema/obstacle-finder.ts";
 import type {
   Obstacle,
   ObstacleFinder,
@@ -44,7 +45,7 @@ function obstacleFinderOf(
   writer: Schema,
 ): ObstacleFinder | undefined {
   try {
-    return schema.obstacleFinderFor?.(writer, reader);
+    return schema.obstacleFinderFor?.(writer, reader) ?? dataObstacleFinder(schema, writer, reader);
   } catch {
     return undefined;
   }

@@ -31,6 +31,8 @@ export interface Schema {
    * wrapper around it. @throws {Error} if the schemas cannot be compared.
    */
   obstacleFinderFor?(writer: Schema, outer: Decoder): ObstacleFinder;
+  /** @internal For `json-schema`: the values in a payload of `outer`, before validation. @throws {Error} */
+  readonly dataIn?: (outer: Decoder, payload: Uint8Array) => readonly unknown[];
 }
 
 /** Lists the changes of meaning that harm one payload. @throws {Error} if it cannot tell. */

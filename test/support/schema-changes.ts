@@ -8,6 +8,7 @@ import { jsonCodec } from "plexo/json";
 import { msgpackCodec } from "plexo/msgpack";
 import { messageSchema, protobufCodec } from "plexo/protobuf";
 import * as z from "zod";
+import { harmlessJsonChanges } from "./harmless-json-changes.ts";
 
 /** Every version has the field `tank`, which is the key, and is "A" in each value. */
 export interface Version {
@@ -138,7 +139,7 @@ const changes: readonly Change[] = [
     json({ sugar: inUnit("°P") }, { sugar: 12 }), json({ sugar: inUnit("SG") }, { sugar: 1.048 }),
     doubtful("/sugar")],
   ["JSON: another default",
-    json({ target: number.default(12) }, { target: 1 }), json({ target: number.default(4) }, { target: 1 }),
+    json({ target: number.default(12) }, {}), json({ target: number.default(4) }, {}),
     doubtful("/target")],
   ["JSON: a renamed optional field",
     json({ low: number.optional() }, { low: 1 }), json({ least: number.optional() }, { least: 1 }),
@@ -204,6 +205,8 @@ const changes: readonly Change[] = [
   ["JSON: a union also reads the old shape",
     version(() => jsonCodec(inFahrenheit), { fahrenheit: 50 }), version(() => jsonCodec(upgrading), { celsius: 10 }),
     right({ celsius: 10 }), refused],
+  ...harmlessJsonChanges.map(([name, older, newer, field]): Change =>
+    [`JSON: ${name}`, json({ field: older }, { field }), json({ field: newer }, { field }), right({ field })]),
   ["compressed JSON: another unit",
     gzip(json({ mass: inUnit("g") }, { mass: 500 })), gzip(json({ mass: inUnit("kg") }, { mass: 0.5 })),
     mismatch("/mass")],

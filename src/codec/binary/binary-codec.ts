@@ -3,6 +3,7 @@
 import { checkChoice } from "../../util/checks/choice.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec } from "../codec.ts";
+import { dataDecoder } from "../data/data-decoder.ts";
 import { depthMaxOf } from "../data/depth.ts";
 import { PlainDataCheck } from "../data/plain-data-check.ts";
 import { validationError } from "../data/validation-error.ts";
@@ -41,6 +42,7 @@ export function makeBinaryCodec(
   const format = new BinaryFormat(library, int64);
   const search = new PlainDataCheck(format, depthMax);
   const reader = library.makeReader(depthMax, int64);
+  const { decode, withData } = dataDecoder((bytes) => reader.read(bytes), fromWire);
   return {
     name: library.name,
 
@@ -55,12 +57,10 @@ export function makeBinaryCodec(
       return format.hasWideInteger ? patchLargeIntegers(bytes, library.byteLayout) : bytes;
     },
 
-    decode(bytes) {
-      return fromWire(reader.read(bytes));
-    },
+    decode,
 
     get schema() {
-      return schema?.({ int64 });
+      return withData(schema?.({ int64 }));
     },
   };
 }

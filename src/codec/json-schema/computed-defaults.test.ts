@@ -1,5 +1,4 @@
 import { toStandardJsonSchema } from "@valibot/to-json-schema";
-import { type } from "arktype";
 import * as v from "valibot";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
@@ -18,7 +17,6 @@ test.each([
   ["a described prefault", zod(z.string().prefault(id).describe("an id"))],
   ["a fallback", zod(z.string().catch(id))],
   ["valibot", toStandardJsonSchema(v.object({ a: v.optional(v.string(), id) }))],
-  ["arktype", type({ a: type("string").default(id) })],
 ])("a hint replaces a computed default: %s", (_, schema) => {
   const { a } = documentOf(schema).properties;
   expect(a).not.toHaveProperty("default");

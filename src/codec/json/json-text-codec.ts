@@ -1,6 +1,7 @@
 /** The common part of all codecs named `json`, however they validate. */
 import type { OptionTable } from "../../util/checks/options.ts";
 import type { Codec } from "../codec.ts";
+import { dataDecoder } from "../data/data-decoder.ts";
 import { type DepthOptions, depthMaxOf } from "../data/depth.ts";
 import type { CodecSteps, ValidateOptions } from "../data/validation-steps.ts";
 import { readJson } from "./reader.ts";
@@ -25,16 +26,15 @@ export function makeJsonCodec<T>(steps: CodecSteps<T>, options: JsonOptions): Co
   const depthMax = depthMaxOf(options);
   const { toWire, checkWire, fromWire, schema } = steps;
   const writer = new JsonWriter(depthMax);
+  const { decode, withData } = dataDecoder((bytes) => readJson(bytes, depthMax), fromWire);
   return {
     name: "json",
     encode(value) {
       return writer.write(toWire(value), checkWire);
     },
-    decode(bytes) {
-      return fromWire(readJson(bytes, depthMax));
-    },
+    decode,
     get schema() {
-      return schema?.();
+      return withData(schema?.());
     },
   };
 }
