@@ -14,7 +14,7 @@ import { networkTopic } from "../../../src/protocol/kept/network-topic.ts";
 import { freePort } from "../../support/free-port.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { quietPlexus } from "../../support/wired.ts";
-import { startBroker } from "../mqtt/broker.ts";
+import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
 
 const patience = { timeout: 15_000 };
@@ -33,7 +33,7 @@ const urls = {
   "ws to a client": (port) => urls["ws to a server"](port).reverse(),
   multicast: (port) => twice(`multicast://239.255.0.0/16:${port}?interface=127.0.0.1`),
   NATS: async () => twice(`nats://${(await startServer()).address}`),
-  MQTT: async () => twice((await startBroker()).url),
+  MQTT: async () => twice((await startMosquitto()).url),
 };
 
 /** The reader and the sender. */
@@ -71,9 +71,7 @@ describe.each(Object.keys(urls))("over %s", (transport) => {
     for (const value of [68, 69]) await sender.transmit(Long, { value });
     await expect.poll(() => changes, patience).toEqual(["unit", "unit"]);
     expect([records, searchCount()]).toEqual([[true, false], 0]);
-    expect(incidents.seen.find(({ kind }) => kind === "schema-mismatch").message).toContain(
-      "sondé",
-    );
+    expect(incidents.of("schema-mismatch")[0].message).toContain("sondé");
   });
 
   test("a request and its reply bring their schemas", async () => {
