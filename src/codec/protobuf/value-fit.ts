@@ -9,6 +9,7 @@ import {
   fieldsIn,
   fixed32,
   fixed64,
+  hasOnlyShortVarints,
   integersIn,
   varint,
   type WireValue,
@@ -46,7 +47,10 @@ export function fitTestOf(
   const family = families.find(({ kinds }) => kinds.includes(reader) && kinds.includes(writer));
   if (family === undefined) return undefined;
   const [taken, sent] = [castTo(reader), castTo(writer)];
+  const takesShortVarints = family.wireType === varint && reader !== "bool";
   return (values) => {
+    // The usual case needs no bigints, which are several times slower than decoding.
+    if (takesShortVarints && values.every(hasOnlyShortVarints)) return true;
     for (const integer of integersIn(values, family.wireType)) {
       if (taken(integer) !== sent(integer)) return false;
     }

@@ -49,6 +49,15 @@ export function* integersIn(values: readonly WireValue[], wireType: number): Gen
   }
 }
 
+/** Whether each varint has at most four bytes, so that it is from 0 to 2^28 - 1. */
+export function hasOnlyShortVarints({ bytes, start, end }: WireValue): boolean {
+  let continuedCount = 0;
+  for (let at = start; at < end && continuedCount < 4; at += 1) {
+    continuedCount = (bytes[at] ?? 0) < 0x80 ? 0 : continuedCount + 1;
+  }
+  return continuedCount === 0;
+}
+
 function integerOf({ wireType, bytes, start, end }: WireValue): bigint {
   const [bitCount, mask] = wireType === varint ? [7n, 0x7f] : [8n, 0xff];
   let integer = 0n;
