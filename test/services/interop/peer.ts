@@ -21,6 +21,7 @@ export interface Peer {
     | "released-0.2"
     | "released-0.3"
     | "released-0.4"
+    | "released-0.5"
     | "original"
     | "pyzmq"
     | "rust";

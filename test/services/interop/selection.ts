@@ -12,11 +12,16 @@ export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropC
     .filter(({ setting }) => [setting.sender.name, setting.responder.name].includes("ours"))
     .map((each) => ({ each, missing: combinationsOf(each) }));
   const selected = new Set<InteropCase>();
-  // The cases of 0.4 are picked last, so that they displace no case of another peer.
-  const preferred = candidates.filter(({ each: { setting } }) =>
-    [setting.sender, setting.responder].every(({ name }) => name !== "released-0.4"),
-  );
-  for (const pool of [preferred, candidates]) {
+  // The cases of the newest releases are picked last, so that they displace no case of another peer.
+  const without = (...names: readonly string[]): typeof candidates =>
+    candidates.filter(({ each: { setting } }) =>
+      [setting.sender, setting.responder].every(({ name }) => !names.includes(name)),
+    );
+  for (const pool of [
+    without("released-0.4", "released-0.5"),
+    without("released-0.5"),
+    candidates,
+  ]) {
     while (pool.some(({ missing }) => missing.length > 0)) {
       const best = pool.reduce((one, other) =>
         other.missing.length > one.missing.length ? other : one,

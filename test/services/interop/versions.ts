@@ -6,9 +6,9 @@ import { NatsServer } from "../../support/nats-server.ts";
 import type { MosquittoProgram } from "../../support/set-up/mosquitto.ts";
 import type { NatsServerProgram } from "../../support/set-up/nats-server.ts";
 import type { Playable } from "./playable.ts";
-import { programOfReleased } from "./set-up/released.ts";
+import { programOfReleased, type Release } from "./set-up/released.ts";
 
-export type Version = "ours" | "released" | "released-0.2" | "released-0.3" | "released-0.4";
+export type Version = "ours" | Release;
 type Transport = "pair" | "pubsub" | "multicast" | "nats" | "mqtt" | "websocket";
 
 /** A server is undefined if it could not be set up. */
@@ -40,7 +40,7 @@ export function onEachTransport(
 ): readonly Playable[] {
   const transports: Transport[] = ["pair", "pubsub", "multicast"];
   if (servers.nats !== undefined) transports.push("nats");
-  if (release === "released-0.3" || release === "released-0.4") {
+  if (release !== "released" && release !== "released-0.2") {
     transports.push("websocket");
     if (servers.mosquitto !== undefined) transports.push("mqtt");
   }

@@ -14,6 +14,7 @@ const releases = {
   "0.2": new ReleasedPackage("e1bdc62a"),
   "0.3": new ReleasedPackage("4bf95755"),
   "0.4": new ReleasedPackage("ef526646"),
+  "0.5": new ReleasedPackage("b96e2754"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -202,6 +203,8 @@ test.each([
 describe.each([
   ["0.4", "current"],
   ["current", "0.4"],
+  ["0.5", "current"],
+  ["current", "0.5"],
 ] as const)("the dead letters of two services of %s", (workerVersion, subscriberVersion) => {
   test.each([
     ["the job's publisher", {}],
@@ -236,8 +239,10 @@ describe.each([
   ["current", "0.3"],
   ["current", "0.4"],
   ["0.2", "current"],
+  ["current", "0.5"],
   ["0.3", "current"],
   ["0.4", "current"],
+  ["0.5", "current"],
 ] as const)("a requester of %s and a responder of %s", (requesterVersion, responderVersion) => {
   const match = (reply, request) => reply.id === request.id;
 

@@ -138,7 +138,7 @@ test("with a stream, where no native request can stand in, the first ask of a fu
   expect(await requester.ask(job(1), 0, patient)).toBe(1);
 });
 
-describe.each(["e1bdc62a", "4bf95755", "ef526646"])("beside release %s", (commit) => {
+describe.each(["e1bdc62a", "4bf95755", "ef526646", "b96e2754"])("beside release %s", (commit) => {
   const release = new ReleasedPackage(commit);
   afterAll(() => release.remove());
 

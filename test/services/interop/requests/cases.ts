@@ -62,6 +62,8 @@ export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Pla
     ...(isQuick ? [] : bridges("released-0.3")),
     ...casts("released-0.4"),
     ...(isQuick ? [] : bridges("released-0.4")),
+    ...casts("released-0.5"),
+    ...(isQuick ? [] : bridges("released-0.5")),
   ];
 }
 

@@ -10,9 +10,10 @@ const releases = {
   "released-0.2": { commit: "e1bdc62a", description: "release 0.2.0 of this package" },
   "released-0.3": { commit: "4bf95755", description: "release 0.3.0 of this package" },
   "released-0.4": { commit: "ef526646", description: "release 0.4.0 of this package" },
+  "released-0.5": { commit: "b96e2754", description: "release 0.5.0 of this package" },
 } as const;
 
-type Release = keyof typeof releases;
+export type Release = keyof typeof releases;
 
 /**
  * Unpacks it into a folder of this process, because the programs may have changed, and another run may be
