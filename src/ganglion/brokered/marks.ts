@@ -2,7 +2,13 @@
 import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import { traceContextOf } from "../../core/trace-context.ts";
-import { idFromText, idHeaderName, schemaHeaderName } from "../../protocol/nats-headers.ts";
+import {
+  idFromText,
+  idHeaderName,
+  schemaHeaderName,
+  topicHashHeaderName,
+} from "../../protocol/nats-headers.ts";
+import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { idFieldsOf, isSchemaId } from "../../protocol/schema-id.ts";
 import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
@@ -120,6 +126,31 @@ export function readArrival(
       ? onlyId
       : { trace, sentAtMs, call, key, staleAfterMs, version, schemaId, schemaRecord, isRequest },
   };
+}
+
+/** Returns the first value of a header; "" or undefined if there is none. */
+type HeaderOf = (name: string) => string | undefined;
+
+/** Each request has at least one of these headers, and the native reply of a plexus has none. */
+const requestHeaderNames = [idHeaderName, topicHashHeaderName, callHeaderName];
+
+/**
+ * The schema id of a native reply. Undefined if the responder has copied the request's headers, as
+ * `Msg.respond()` of nats-py 2.16 does, because the id is then that of the request.
+ */
+export function schemaIdOfReply(headerOf: HeaderOf): string | undefined {
+  const id = headerOf(schemaHeaderName);
+  return isSchemaId(id) && !requestHeaderNames.some(headerOf) ? id : undefined;
+}
+
+/**
+ * Whether these are the headers of a request to a `subject`, which has no topic, and so no id or topic
+ * hash. A message that has such headers and expects no reply has copied them.
+ */
+export function isOfSubjectRequest(headerOf: HeaderOf): boolean {
+  return (
+    !headerOf(idHeaderName) && callFrom(headerOf(callHeaderName) ?? "")?.[0] === callRoles.open
+  );
 }
 
 const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));

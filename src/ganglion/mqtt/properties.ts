@@ -2,7 +2,13 @@
 import type { Label } from "../../core/impulse-id.ts";
 import { utf8Length } from "../../io/node-buffer.ts";
 import { idHeaderName, idTextOf, topicHashHeaderName } from "../../protocol/nats-headers.ts";
-import { type Arrival, headersOf, type Marks, readArrival } from "../brokered/marks.ts";
+import {
+  type Arrival,
+  headersOf,
+  isOfSubjectRequest,
+  type Marks,
+  readArrival,
+} from "../brokered/marks.ts";
 
 export type UserProperties = Record<string, string | string[]>;
 
@@ -73,7 +79,9 @@ export function isRequest({ topic, properties }: MqttMessage): boolean {
 
 /** Whether a client copied plexo's properties from a message of another topic. */
 export function isCopied(message: MqttMessage, hashText: string): boolean {
-  return (propertyIn(message, topicHashHeaderName) ?? hashText) !== hashText;
+  const text = propertyIn(message, topicHashHeaderName);
+  if (text !== undefined) return text !== hashText;
+  return !isRequest(message) && isOfSubjectRequest((name) => propertyIn(message, name));
 }
 
 /** The payload as a plain `Uint8Array`, whose `slice` copies, unlike that of a `Buffer`. */

@@ -13,11 +13,10 @@ import type {
 } from "../../core/native-requests.ts";
 import { schemaHeaderName, topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
-import { isSchemaId } from "../../protocol/schema-id.ts";
 import { encodeUtf8 } from "../../protocol/utf8.ts";
 import { PeerError, UsageError } from "../../util/errors.ts";
 import type { Membership } from "../brokered/direct/direct-requests.ts";
-import { callHeaderName, headersOf, type Marks } from "../brokered/marks.ts";
+import { callHeaderName, headersOf, type Marks, schemaIdOfReply } from "../brokered/marks.ts";
 import type { MqttLink } from "./link.ts";
 import {
   arrivalOf,
@@ -235,8 +234,8 @@ export class MqttRequests implements Requests {
       propertyIn(message, each),
     );
     if (text === undefined && status === undefined) {
-      const id = propertyIn(message, schemaHeaderName);
-      handler?.replied(bytesOf(message), isSchemaId(id) ? id : undefined);
+      const schemaId = schemaIdOfReply((each) => propertyIn(message, each));
+      handler?.replied(bytesOf(message), schemaId);
       return;
     }
     handler?.failed({

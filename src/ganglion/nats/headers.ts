@@ -18,6 +18,7 @@ import { IdOnlyFields } from "../../protocol/schema-id.ts";
 import {
   type Arrival,
   headersOf,
+  isOfSubjectRequest,
   type Marks,
   readArrival,
   withoutKeptMarks,
@@ -217,7 +218,7 @@ export function isCopied(headers: MsgHdrs | undefined, topicHash: number): boole
  * @throws {PeerError} if its id is invalid.
  */
 export function arrivalOf(
-  { data: bytes, id, headers }: ReceivedMessage,
+  { data: bytes, id, headers, reply }: ReceivedMessage,
   topicHash: number,
   isRequest = false,
 ): Arrival {
@@ -229,7 +230,11 @@ export function arrivalOf(
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
   const valuesOf = (name: string): string[] => headers.values(name, anyCase);
-  const arrival = readArrival(bytes, valuesOf, isCopied(headers, topicHash), isRequest);
+  // A stream does not store the reply subject, so there `reply` is undefined, and a request keeps its mark.
+  const hasCopiedHeaders =
+    isCopied(headers, topicHash) ||
+    (reply === "" && isOfSubjectRequest((name) => headerIn(headers, name)));
+  const arrival = readArrival(bytes, valuesOf, hasCopiedHeaders, isRequest);
   // A dead letter of plexo 0.4 or earlier has the id of its original, and would pass for a duplicate.
   return headers.has(attemptsHeaderName) ? { ...arrival, label: undefined } : arrival;
 }

@@ -2,16 +2,14 @@
 
 import { type Label, Origin } from "../../core/impulse-id.ts";
 import type { ReplyHandler } from "../../core/native-requests.ts";
-import { schemaHeaderName } from "../../protocol/nats-headers.ts";
 import {
   errorCodeHeaderName,
   errorHeaderName,
   isPubAck,
   refusalHeaderName,
 } from "../../protocol/nats-services.ts";
-import { isSchemaId } from "../../protocol/schema-id.ts";
 import { UsageError } from "../../util/errors.ts";
-import { type Marks } from "../brokered/marks.ts";
+import { type Marks, schemaIdOfReply } from "../brokered/marks.ts";
 import { HeaderWriter, headerIn, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import { inboxPrefixDefault } from "./subjects.ts";
@@ -127,7 +125,7 @@ function deliver({ data, headers }: ReceivedMessage, handler: ReplyHandler): voi
       refusal: refusal === "busy" || refusal === "handed-back" ? refusal : undefined,
     });
   } else if (!isPubAck(data)) {
-    const id = headerIn(headers, schemaHeaderName);
-    handler.replied(data, isSchemaId(id) ? id : undefined);
+    const schemaId = schemaIdOfReply((name) => headerIn(headers, name));
+    handler.replied(data, schemaId);
   }
 }

@@ -1,4 +1,7 @@
-"""An MQTT 5 requester or responder without plexo: requests_peer.py ask|answer PORT TOPIC."""
+"""An MQTT 5 requester or responder without plexo: requests_peer.py ask|answer|copy PORT TOPIC.
+
+With copy, the reply and an event on dev/brewery/Audit/json have the user properties of the request.
+"""
 import json
 import sys
 
@@ -32,6 +35,9 @@ def answer(_client, _data, message):
     properties = Properties(PacketTypes.PUBLISH)
     properties.CorrelationData = message.properties.CorrelationData
     reply = json.dumps(2 * json.loads(message.payload))
+    if role == "copy":
+        properties.UserProperty = message.properties.UserProperty
+        client.publish("dev/brewery/Audit/json", reply, properties=properties)
     client.publish(message.properties.ResponseTopic, reply, properties=properties)
 
 
