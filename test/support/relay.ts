@@ -6,6 +6,8 @@ import type { StreamAddress } from "../../src/io/address.ts";
 export class Relay {
   /** The address to which new connections are forwarded; undefined to refuse them. */
   target: StreamAddress | undefined;
+  /** The delay of each direction of new connections. Those cannot be stalled or slowed down. */
+  delayMs = 0;
   readonly address: StreamAddress;
   readonly #server: Server;
   /** Each socket, with the one to which it is forwarded. */
@@ -95,17 +97,30 @@ export class Relay {
     }
     const far = connect({ ...this.target, allowHalfOpen: true, noDelay: true });
     near.setNoDelay(true);
-    near.pipe(far).pipe(near);
+    const { delayMs } = this;
     for (const [socket, other] of [
       [near, far],
       [far, near],
     ] as const) {
       this.#sockets.set(socket, other);
       socket.on("error", () => {});
-      socket.on("close", () => {
-        this.#sockets.delete(socket);
-        if (socket.errored !== null) other.destroy();
-      });
+      socket.on("close", () => this.#sockets.delete(socket));
+      if (delayMs === 0) forward(socket, other);
+      else forwardLate(socket, other, delayMs);
     }
   }
+}
+
+function forward(from: Socket, to: Socket): void {
+  from.pipe(to);
+  from.on("close", () => {
+    if (from.errored !== null) to.destroy();
+  });
+}
+
+/** Timers of equal length fire in order. */
+function forwardLate(from: Socket, to: Socket, delayMs: number): void {
+  from.on("data", (chunk) => setTimeout(() => to.write(chunk), delayMs));
+  from.on("end", () => setTimeout(() => to.end(), delayMs));
+  from.on("error", () => setTimeout(() => to.destroySoon(), delayMs));
 }

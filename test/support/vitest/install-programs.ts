@@ -4,6 +4,7 @@
  */
 import { rm } from "node:fs/promises";
 import type { TestProject } from "vitest/node";
+import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
 import { type BrowserName, setUpBrowser } from "../set-up/browsers.ts";
 import { setUpCapnpTool } from "../set-up/capnp-tool.ts";
 import { setUpLibreOffice } from "../set-up/libreoffice.ts";
@@ -11,6 +12,7 @@ import { setUpMcap } from "../set-up/mcap.ts";
 import { setUpMicroPython } from "../set-up/micropython.ts";
 import { MissingPeer } from "../set-up/missing-peer.ts";
 import { setUpMosquitto } from "../set-up/mosquitto.ts";
+import { setUpNatsPy } from "../set-up/nats-py.ts";
 import { setUpNatsServer } from "../set-up/nats-server.ts";
 import { setUpOpenApi } from "../set-up/openapi.ts";
 import { setUpPackedProject } from "../set-up/packed-project.ts";
@@ -35,6 +37,8 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "mcap/": setUpMcap,
   "mqtt/requests.": setUpPaho,
   "mqtt/routes.": setUpMicroPython,
+  "nats/copied-request-headers.": () => Promise.all([setUpNatsPy(), setUpPaho()]),
+  "quickstart/changed-type.": setUpNamespaces,
   "tools/capnp.": setUpCapnpTool,
   "tools/completion.": installShells,
   "tools/generate-capnp.": setUpCapnpTool,
@@ -65,12 +69,12 @@ export default async function installPrograms(project: TestProject): Promise<() 
 
 /** Programs that a whole folder needs. If one is missing, the run ends. */
 async function installServices(project: TestProject, isSelected: IsSelected): Promise<void> {
-  if (isSelected("nats", "workers/", "package/service.")) {
+  if (isSelected("nats", "quickstart/", "workers/", "package/service.")) {
     const { file, version } = await setUpNatsServer();
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
   }
-  if (isSelected("mqtt", "browsers/scene.", "package/service.")) {
+  if (isSelected("mqtt", "quickstart/", "browsers/scene.", "package/service.")) {
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }
