@@ -1,0 +1,285 @@
+/** What each kind of reader does with a missing schema, a doubt, and a change that harms only some values. */
+import { describe, expect, test } from "vitest";
+import { z } from "zod";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Question } from "../../../src/core/question.ts";
+import { identityOf } from "../../../src/core/schema-identity.ts";
+import { ValueTable } from "../../../src/store/value-table.ts";
+import { memoryStore } from "../../support/memory-store.ts";
+import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
+
+const brewery = new Namespace("dev.brewery");
+const patience = { timeout: 15_000 };
+const strict = { mismatch: "strict" };
+const notKept = { keep: false };
+const Done = new Neuron("Done", brewery, jsonCodec(z.number()));
+const reading = (value, tank = "A") => ({ tank, value });
+
+function gravityIn(unit, options = {}, more = {}) {
+  const schema = z.object({ tank: z.string(), value: z.number().meta({ unit }), ...more });
+  return new Neuron("Gravity", brewery, jsonCodec(schema), { keep: "tank", ...options });
+}
+
+const plato = (options = {}) => gravityIn("°P", options);
+const harmless = (options = {}) => gravityIn("°P", options, { note: z.string().optional() });
+const doubtful = (options = {}) => gravityIn("spindle marks", options);
+
+function handled(plexus, neuron, options = {}) {
+  const got = [];
+  const note = ({ value }, { mismatch }) => void got.push(mismatch ? `${value}!` : value);
+  plexus.react(neuron, note, options);
+  return got;
+}
+
+/** A reader with two peers. No schema of `hidden` comes, and as with plexo 0.5, nothing says so. */
+async function programs() {
+  const [reader, open] = [quietPlexus(), quietPlexus()];
+  const hidden = quietPlexus({ visibility: "hidden" });
+  const { schemas } = await reader.internals.control.load();
+  const withheld = schemas.withheld.bind(schemas);
+  schemas.withheld = () => {};
+  const incidents = [];
+  reader.on("incident", (incident) => incidents.push(incident));
+  const messagesOf = (kind) => incidents.flatMap((it) => (it.kind === kind ? it.message : []));
+  await Promise.all([wire(hidden, reader), wire(open, reader)]);
+  return {
+    reader,
+    open,
+    hidden,
+    messagesOf,
+    untilLate: () => expect.poll(() => messagesOf("schema-unchecked"), patience).toHaveLength(1),
+    supply: ({ codec }, name?) => schemas.add(identityOf(codec).id, identityOf(codec).schema, name),
+    withhold: ({ codec }) => withheld(identityOf(codec).id),
+  };
+}
+
+async function send(sender, neuron, ...values) {
+  await sender.ready(neuron);
+  for (const value of values) await sender.transmit(neuron, value);
+}
+
+// A strict reader gets the held values below only if the others have passed before the search ends.
+describe("a missing schema holds only its own", () => {
+  test.each(["tank", false])("messages, which beat no newer value (keep: %s)", async (keep) => {
+    const { reader, open, hidden, untilLate, supply } = await programs();
+    const Gravity = plato(strict);
+    const [got, state] = [handled(reader, Gravity), reader.state(Gravity)];
+    const current = handled(reader, Gravity, { kept: true });
+    await state.ready;
+    await send(hidden, harmless({ keep }), reading(1), reading(2));
+    await untilLate();
+    await send(open, plato({ keep }), reading(3));
+    await expect.poll(() => [got, state.get("A")], patience).toEqual([[3], reading(3)]);
+    supply(harmless());
+    await expect.poll(() => [got, state.all("A").length], patience).toEqual([[3, 1, 2], 2]);
+    expect(state.get("A")).toEqual(reading(3));
+    await expect.poll(() => current.at(-1), patience).toBe(3);
+  });
+
+  test("snapshot, which beats no newer value", async () => {
+    const { reader, open, hidden, untilLate, supply } = await programs();
+    await hidden.transmit(harmless(), reading(1));
+    const state = reader.state(plato(strict));
+    await untilLate();
+    await send(open, plato(), reading(2));
+    const newcomer = quietPlexus();
+    await newcomer.transmit(plato(), reading(3, "B"));
+    await wire(newcomer, reader);
+    await Promise.all([untilStatus(state, "A", "fresh"), untilStatus(state, "B", "fresh")]);
+    const seen = new Set();
+    state.on("change", () => seen.add(state.get("A").value));
+    supply(harmless());
+    await expect.poll(() => state.all("A"), patience).toHaveLength(2);
+    expect([...seen.add(state.get("A").value)]).toEqual([2]);
+  });
+
+  test("requests, which take no slot", async () => {
+    const { reader, open, hidden, untilLate, supply } = await programs();
+    const question = new Question(plato({ ...strict, ...notKept }), Done);
+    reader.answer(question, ({ value }) => value, { concurrency: 1 });
+    const held = hidden.ask(new Question(harmless(notKept), Done), reading(1), {
+      timeoutMs: 20_000,
+    });
+    await untilLate();
+    expect(await open.ask(question, reading(2))).toBe(2);
+    supply(harmless());
+    expect(await held).toBe(1);
+  });
+
+  test("replies", async () => {
+    const { reader, open, hidden, untilLate, supply } = await programs();
+    const question = new Question(Done, plato({ ...strict, ...notKept }));
+    hidden.answer(new Question(Done, harmless(notKept)), () => reading(1));
+    open.answer(question, async () => {
+      await untilLate();
+      return reading(2);
+    });
+    await reader.ready(question, { receivers: 2 });
+    const replies = [];
+    for await (const { value } of reader.askAll(question, 0, { timeoutMs: 20_000 })) {
+      replies.push(value);
+      supply(harmless());
+    }
+    expect(replies).toEqual([reading(2), reading(1)]);
+  });
+});
+
+test("a default responder runs a request whose schema does not come, within its timeout", async () => {
+  const { reader, hidden } = await programs();
+  reader.answer(new Question(plato(notKept), Done), ({ value }) => value);
+  expect(await hidden.ask(new Question(harmless(notKept), Done), reading(1))).toBe(1);
+});
+
+test("a message whose schema is in the table keeps its place, and the incident names its sender", async () => {
+  const { reader, hidden, supply, messagesOf } = await programs();
+  const got = handled(reader, plato(notKept));
+  const versions = [doubtful(notKept), plato(notKept)];
+  supply(versions[0], "probe");
+  await hidden.ready(versions[0]);
+  await Promise.all([0, 1, 2, 3].map((each) => hidden.transmit(versions[each % 2], reading(each))));
+  await expect.poll(() => got, patience).toEqual([0, 1, 2, 3]);
+  expect(messagesOf("schema-unchecked")).toEqual([expect.stringMatching(/^the sender probe /)]);
+});
+
+describe('mismatch: "strict"', () => {
+  test('refuses a doubt that "refuse" delivers, and the old value turns stale', async () => {
+    const { reader, open, messagesOf } = await programs();
+    const [got, state] = [handled(reader, plato(strict)), reader.state(plato(strict))];
+    const lenient = handled(reader, plato({ mismatch: "refuse" }));
+    await state.ready;
+    await send(open, plato(), reading(12));
+    await send(open, doubtful(), reading(48));
+    await untilStatus(state, "A", "unreadable");
+    await expect.poll(() => lenient, patience).toEqual([12, 48]);
+    expect([got, state.get("A")]).toEqual([[12], reading(12)]);
+    expect(messagesOf("dropped")[0]).toMatch(/"strict" refuses a doubt: at \/value/);
+  });
+
+  test("refuses a doubtful request and a doubtful reply", async () => {
+    const { reader, open } = await programs();
+    const [Strict, Doubtful] = [plato({ ...strict, ...notKept }), doubtful(notKept)];
+    const answering = reader.answer(new Question(Strict, Done), () => 1);
+    await expect(open.ask(new Question(Doubtful, Done), reading(48))).rejects.toThrow(/a doubt/);
+    answering.unsubscribe();
+    open.answer(new Question(Done, Doubtful), () => reading(48));
+    await expect(reader.ask(new Question(Done, Strict), 0)).rejects.toThrow(/a doubt/);
+  });
+
+  test("refuses a doubtful stored value, and leaves it in the store", async () => {
+    const table = new ValueTable();
+    const writer = quietPlexus({ store: memoryStore(table) });
+    await writer.transmit(doubtful({ durable: true }), reading(48));
+    await writer.close();
+    const reader = quietPlexus({ store: memoryStore(table) });
+    const state = reader.state(plato({ ...strict, durable: true }));
+    await state.ready;
+    expect(state.size).toBe(0);
+    expect(table.get(plato().name, "A")).toBeDefined();
+  });
+
+  test("refuses a schema that never comes, and takes later messages once it has come", async () => {
+    const { reader, hidden, supply, messagesOf } = await programs();
+    const Gravity = plato(strict);
+    const [got, state] = [handled(reader, Gravity), reader.state(Gravity)];
+    await state.ready;
+    await send(hidden, plato(), reading(1));
+    await send(hidden, harmless(), reading(2));
+    await expect
+      .poll(() => messagesOf("dropped")[0], { timeout: 25_000 })
+      .toMatch(/is not available/);
+    expect(state.entry("A")).toMatchObject({ value: reading(1), isStale: true });
+    supply(harmless());
+    await send(hidden, harmless(), reading(3));
+    await untilStatus(state, "A", "fresh");
+    expect([got, state.get("A")]).toEqual([[1, 3], reading(3)]);
+  }, 40_000);
+
+  test.each(["before", "after"])(
+    "stops waiting if the sender declines %s its request",
+    async (when) => {
+      const { reader, hidden, withhold, untilLate } = await programs();
+      reader.answer(new Question(plato({ ...strict, ...notKept }), Done), () => 1);
+      if (when === "before") withhold(harmless());
+      const question = new Question(harmless(notKept), Done);
+      const outcome = hidden
+        .ask(question, reading(1), { timeoutMs: 9_000 })
+        .catch((error) => error);
+      await untilLate();
+      if (when === "after") withhold(harmless());
+      expect(await outcome).toMatchObject({ status: 400 });
+    },
+  );
+
+  test("takes a valid message without an id", async () => {
+    const { reader, open } = await programs();
+    const got = handled(reader, plato(strict));
+    await send(open, new Neuron("Gravity", brewery, jsonCodec()), reading("high"), reading(12));
+    await expect.poll(() => got, patience).toEqual([12]);
+  });
+
+  test("is reported as ignored by a state that shares the values of a lenient one", async () => {
+    const { reader, messagesOf } = await programs();
+    await Promise.all([reader.state(plato()).ready, reader.state(plato(strict)).ready]);
+    expect(messagesOf("option-ignored")).toEqual([expect.stringMatching(/is not strict/)]);
+  });
+});
+
+describe("a change that harms only some values", () => {
+  const fahrenheit = (options = {}) => gravityIn("°F", options);
+  const [right, wrong] = [reading(-40, "A"), reading(68, "B")];
+  const reasonsOf = (state) => ["A", "B"].map((key) => state.entry(key)?.stale?.reason);
+
+  /** Its codec knows that both scales agree at -40. */
+  function celsius(options = {}) {
+    const { codec } = gravityIn("°C");
+    const obstacle = { path: "/value", reason: "the scales differ", change: "unit" };
+    const find = (payload) => (codec.decode(payload).value === -40 ? [] : [obstacle]);
+    Object.assign(codec.schema, { obstacleFinderFor: () => find });
+    return new Neuron("Gravity", brewery, codec, { keep: "tank", ...options });
+  }
+
+  test.each(["open", "reader"])("is reported with the first harmed value from %s", async (from) => {
+    const all = await programs();
+    const { reader, messagesOf } = all;
+    const Celsius = celsius();
+    const [got, state] = [handled(reader, Celsius), reader.state(Celsius)];
+    await state.ready;
+    await send(all[from], fahrenheit(), right);
+    await untilStatus(state, "A", "fresh");
+    expect(messagesOf("schema-mismatch")).toEqual([]);
+    await send(all[from], fahrenheit(), wrong, wrong, right);
+    await expect.poll(() => got, patience).toEqual([-40, "68!", "68!", -40]);
+    expect(reasonsOf(state)).toEqual([undefined, "mismatch"]);
+    expect(messagesOf("schema-mismatch")).toHaveLength(1);
+  });
+
+  test("makes only those stale when the verdict is late", async () => {
+    const { reader, hidden, supply } = await programs();
+    for (const each of [right, wrong]) await hidden.transmit(fahrenheit(), each);
+    const state = reader.state(celsius());
+    await untilStatus(state, "B", "delayed");
+    supply(fahrenheit());
+    expect([state.size, reasonsOf(state)]).toEqual([2, [undefined, "mismatch"]]);
+  });
+
+  test("makes only those stale in a store", async () => {
+    const table = new ValueTable();
+    const writer = quietPlexus({ store: memoryStore(table) });
+    for (const each of [right, wrong]) await writer.transmit(fahrenheit({ durable: true }), each);
+    await writer.close();
+    const state = quietPlexus({ store: memoryStore(table) }).state(celsius({ durable: true }));
+    expect([state.size, reasonsOf(state)]).toEqual([2, [undefined, "mismatch"]]);
+    await state.ready;
+    expect([state.size, reasonsOf(state)]).toEqual([2, [undefined, "mismatch"]]);
+  });
+
+  test("fails only those requests", async () => {
+    const { reader, open } = await programs();
+    reader.answer(new Question(celsius({ ...strict, ...notKept }), Done), ({ value }) => value);
+    const question = new Question(fahrenheit(notKept), Done);
+    expect(await open.ask(question, right)).toBe(-40);
+    await expect(open.ask(question, wrong)).rejects.toMatchObject({ status: 400 });
+  });
+});
