@@ -116,7 +116,7 @@ describe("a missing schema holds only its own", () => {
       await untilLate();
       return reading(2);
     });
-    await reader.ready(question, { receivers: 2 });
+    await reader.ready(Done, { receivers: 2 });
     const replies = [];
     for await (const { value } of reader.askAll(question, 0, { timeoutMs: 20_000 })) {
       replies.push(value);
@@ -227,18 +227,12 @@ describe('mismatch: "strict"', () => {
 });
 
 describe("a change that harms only some values", () => {
-  const fahrenheit = (options = {}) => gravityIn("°F", options);
-  const [right, wrong] = [reading(-40, "A"), reading(68, "B")];
+  const withHeatIn = (unit, options) =>
+    gravityIn("°P", options, { heat: z.number().meta({ unit }).optional() });
+  const celsius = (options = {}) => withHeatIn("°C", options);
+  const fahrenheit = (options = {}) => withHeatIn("°F", options);
+  const [right, wrong] = [reading(1, "A"), { ...reading(2, "B"), heat: 68 }];
   const reasonsOf = (state) => ["A", "B"].map((key) => state.entry(key)?.stale?.reason);
-
-  /** Its codec knows that both scales agree at -40. */
-  function celsius(options = {}) {
-    const { codec } = gravityIn("°C");
-    const obstacle = { path: "/value", reason: "the scales differ", change: "unit" };
-    const find = (payload) => (codec.decode(payload).value === -40 ? [] : [obstacle]);
-    Object.assign(codec.schema, { obstacleFinderFor: () => find });
-    return new Neuron("Gravity", brewery, codec, { keep: "tank", ...options });
-  }
 
   test.each(["open", "reader"])("is reported with the first harmed value from %s", async (from) => {
     const all = await programs();
@@ -250,7 +244,7 @@ describe("a change that harms only some values", () => {
     await untilStatus(state, "A", "fresh");
     expect(messagesOf("schema-mismatch")).toEqual([]);
     await send(all[from], fahrenheit(), wrong, wrong, right);
-    await expect.poll(() => got, patience).toEqual([-40, "68!", "68!", -40]);
+    await expect.poll(() => got, patience).toEqual([1, "2!", "2!", 1]);
     expect(reasonsOf(state)).toEqual([undefined, "mismatch"]);
     expect(messagesOf("schema-mismatch")).toHaveLength(1);
   });
@@ -279,7 +273,7 @@ describe("a change that harms only some values", () => {
     const { reader, open } = await programs();
     reader.answer(new Question(celsius({ ...strict, ...notKept }), Done), ({ value }) => value);
     const question = new Question(fahrenheit(notKept), Done);
-    expect(await open.ask(question, right)).toBe(-40);
+    expect(await open.ask(question, right)).toBe(1);
     await expect(open.ask(question, wrong)).rejects.toMatchObject({ status: 400 });
   });
 });

@@ -120,3 +120,29 @@ test("a handler beside a new state runs once for a message with a harmless other
   await panel.close();
   expect([attempts, incidents.of("dropped")]).toEqual([[1], []]);
 });
+
+test("a stream keeps its order while a schema is missing", async () => {
+  const server = await startServer({ jetstream: true });
+  const probe = await program(server, { visibility: "hidden" });
+  await probe.transmit(temperatureIn("C"), 1, { confirm: true });
+  await probe.transmit(temperatureIn("°C"), 2, { confirm: true });
+  await probe.close();
+  const { got } = await readAll(server);
+  await expect.poll(() => got.map(([value]) => value), patience).toEqual([1, 2]);
+});
+
+test("a strict reader refuses a doubtful value of the stream and of the bucket", async () => {
+  const server = await startServer({ jetstream: true });
+  const kept = { keep: true, durable: true };
+  const controller = await program(server);
+  await controller.transmit(temperatureIn("°C", kept), 20);
+  await controller.transmit(temperatureIn("marks", kept), 50);
+  await controller.close();
+  const Celsius = temperatureIn("°C", { ...kept, mismatch: "strict" });
+  const state = (await program(server)).state(Celsius);
+  await state.ready;
+  expect(state.size).toBe(0);
+  const [worker, got] = [await program(server, {}, { from: "all" }), []];
+  worker.react(Celsius, (value) => void got.push(value));
+  await expect.poll(() => [got, worker.stats().dropped.undecodable], patience).toEqual([[20], 1]);
+});
