@@ -145,6 +145,8 @@ describe("a schema that is late", () => {
   /** Sends a value, and stalls the link before the subscriber can request the schema. */
   async function stalledAfter(sent, read) {
     const { sender, panel, kinds } = programs();
+    // Like a subscriber that joins later, it misses the schema in the first message.
+    (await panel.internals.control.load()).receiveSchema = () => {};
     const link = await wire(sender, panel);
     const stalled = new Promise((resolve) => panel.reactRaw(read, () => resolve(link.stall())));
     const [got, state, statuses] = [handled(panel, read), panel.state(read), []];
