@@ -68,8 +68,6 @@ export class SchemaTable implements ControlHandler {
   readonly #router: ControlRouter;
   readonly #kept: KeptValues;
   readonly #schemas = new Map<string, Entry>();
-  /** The ids whose senders have said that no schema will come. */
-  readonly #withheld = new Set<string>();
   #lengthTotal = 0;
   /** By topic and id. */
   readonly #lacks = new Map<string, Lack>();
@@ -121,14 +119,6 @@ export class SchemaTable implements ControlHandler {
     return schema;
   }
 
-  /** A sender has said that no schema will come. No reader waits for it, but another program may have it. */
-  withheld(id: string): void {
-    if (this.#withheld.has(id)) return;
-    this.#withheld.add(id);
-    evictOldest(this.#withheld, countMax);
-    for (const lack of this.#lacks.values()) if (lack.id === id) giveUp(lack);
-  }
-
   /**
    * Looks for a schema, unless the table has it. Call it for each message whose schema is missing.
    * @param found Called if the schema is missing now, and arrives later. Pass the same function each time.
@@ -143,7 +133,6 @@ export class SchemaTable implements ControlHandler {
     const isDue = lack.timer === undefined && systemClock.nowMs() >= lack.nextSearchMs;
     if (isDue && this.#searches.size < searchesMax) this.#search(lack, sender);
     if (lack.timer === undefined) lack.stopExpecting();
-    if (this.#withheld.has(id)) giveUp(lack);
     return lack.wait;
   }
 
@@ -274,14 +263,10 @@ export class SchemaTable implements ControlHandler {
   close(): void {
     for (const lack of this.#lacks.values()) {
       lack.timer?.cancel();
-      giveUp(lack);
+      lack.endWait();
+      lack.stopExpecting();
     }
     this.#lacks.clear();
     this.#searches.clear();
   }
-}
-
-function giveUp(lack: Lack): void {
-  lack.endWait();
-  lack.stopExpecting();
 }
