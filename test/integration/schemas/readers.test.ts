@@ -33,13 +33,11 @@ function handled(plexus, neuron, options = {}) {
   return got;
 }
 
-/** A reader with two peers. No schema of `hidden` comes, and as with plexo 0.5, nothing says so. */
+/** A reader with two peers. No schema of `hidden` comes, and nothing says so. */
 async function programs() {
   const [reader, open] = [quietPlexus(), quietPlexus()];
   const hidden = quietPlexus({ visibility: "hidden" });
   const { schemas } = await reader.internals.control.load();
-  const withheld = schemas.withheld.bind(schemas);
-  schemas.withheld = () => {};
   const incidents = [];
   reader.on("incident", (incident) => incidents.push(incident));
   const messagesOf = (kind) => incidents.flatMap((it) => (it.kind === kind ? it.message : []));
@@ -51,7 +49,6 @@ async function programs() {
     messagesOf,
     untilLate: () => expect.poll(() => messagesOf("schema-unchecked"), patience).toHaveLength(1),
     supply: ({ codec }, name?) => schemas.add(identityOf(codec).id, identityOf(codec).schema, name),
-    withhold: ({ codec }) => withheld(identityOf(codec).id),
   };
 }
 
@@ -196,21 +193,14 @@ describe('mismatch: "strict"', () => {
     expect([got, state.get("A")]).toEqual([[1, 3], reading(3)]);
   }, 40_000);
 
-  test.each(["before", "after"])(
-    "stops waiting if the sender declines %s its request",
-    async (when) => {
-      const { reader, hidden, withhold, untilLate } = await programs();
-      reader.answer(new Question(plato({ ...strict, ...notKept }), Done), () => 1);
-      if (when === "before") withhold(harmless());
-      const question = new Question(harmless(notKept), Done);
-      const outcome = hidden
-        .ask(question, reading(1), { timeoutMs: 9_000 })
-        .catch((error) => error);
-      await untilLate();
-      if (when === "after") withhold(harmless());
-      expect(await outcome).toMatchObject({ status: 400 });
-    },
-  );
+  test("stops waiting if the sender says that it withholds its schemas", async () => {
+    const [reader, sender] = [quietPlexus(), quietPlexus({ visibility: "no-schemas" })];
+    await wire(sender, reader);
+    reader.answer(new Question(plato({ ...strict, ...notKept }), Done), () => 1);
+    const question = new Question(harmless(notKept), Done);
+    const reply = sender.ask(question, reading(1), { timeoutMs: 9_000 });
+    await expect(reply).rejects.toMatchObject({ status: 400 });
+  });
 
   test("takes a valid message without an id", async () => {
     const { reader, open } = await programs();
