@@ -51,7 +51,7 @@ export interface Obstacle {
   readonly reason: string;
   /** True if the schemas alone cannot decide whether this is an incompatibility. */
   readonly isDoubt?: boolean;
-  /** True for a change that harms only values that do not fit, as with `int64` read as `int32`. */
+  /** @internal True for a change that harms only values that do not fit, as with `int64` read as `int32`. */
   readonly dependsOnValue?: boolean;
   /**
    * Set for a change of meaning, which causes no error: the reader gets a wrong value. `field` is a
