@@ -40,6 +40,10 @@ export interface MessageEvent extends Timed {
   readonly olderThan?: string | undefined;
   /** When a NATS stream stored the message. */
   readonly storedAtMs?: number | undefined;
+  /** @internal How long before `timeMs` the message was sent, by the observer's clock, if that is known. */
+  readonly ageMs?: number | undefined;
+  /** @internal True if a log has fetched it from its sender's history. It changes no state. */
+  readonly isFetched?: true | undefined;
   /** The id of the schema that has encoded the payload, if the message names one. */
   readonly schemaId?: string | undefined;
   /**
@@ -125,6 +129,12 @@ export interface LossEvent extends Timed {
   readonly count: number;
   /** A `DropReason`, or `gap` for numbers that are missing among a sender's ids. */
   readonly reason: string;
+  /** @internal Of messages that their sender's history no longer has: that sender. */
+  readonly sender?: string | undefined;
+  /** @internal Their first and last sequence number. */
+  readonly sequences?: readonly [first: number, last: number] | undefined;
+  /** @internal The period in which they were sent, on the scale of `timeMs`. */
+  readonly periodMs?: readonly [from: number, to: number] | undefined;
   /** True if the queue before `onEvent` was full. No incident reports that. Recordings do not store it. */
   readonly isOfMonitor?: true | undefined;
 }
