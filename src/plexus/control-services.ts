@@ -30,12 +30,14 @@ export class ControlServices {
   readonly schemas: SchemaTable;
   readonly judge: Judge;
   readonly announcer: AnnounceScheduler | undefined;
+  readonly #host: PlexusHost;
 
   /**
    * @param cache The kept values that this plexus has sent.
    * @param sources The data for its network description; undefined if the plexus is hidden.
    */
   constructor(host: PlexusHost, cache: LastValueCache, sources: NodeSources | undefined) {
+    this.#host = host;
     const router = new ControlRouter(host);
     this.router = router;
     this.announcer = sources && new AnnounceScheduler(nodeInfoOf(sources, cache.topics), router);
@@ -64,8 +66,9 @@ export class ControlServices {
     return this.router.hasSubscribers(networkTopic);
   }
 
-  receiveSchema(synapse: PlexusSynapse, id: string, record: string): void {
-    receiveSchema(this.schemas, synapse, id, record);
+  receiveSchema(synapse: PlexusSynapse, id: string, record: string, source?: Ganglion): void {
+    const attached = this.#host.ganglia().find(({ ganglion }) => ganglion === source);
+    receiveSchema(this.schemas, synapse, id, record, attached?.control?.isShared !== false);
   }
 
   /** Passes a call frame to the call router, and any other message to the control router. */

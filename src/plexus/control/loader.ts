@@ -42,7 +42,7 @@ interface LoadedModule {
 interface LoadedServices {
   readonly router: ControlRouter;
   readonly isObserved: boolean;
-  receiveSchema(synapse: PlexusSynapse, id: string, record: string): void;
+  receiveSchema(synapse: PlexusSynapse, id: string, record: string, source?: Ganglion): void;
   receive(
     message: Uint8Array,
     from: Ganglion | undefined,
@@ -141,9 +141,13 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   }
 
   /** See `CallHost`. The code is loaded for it only if a neuron here may have another schema. */
-  receiveSchema(synapse: PlexusSynapse, { schemaId: id, schemaRecord: record }: Impulse): void {
+  receiveSchema(
+    synapse: PlexusSynapse,
+    { schemaId: id, schemaRecord: record, source }: Impulse,
+  ): void {
     if (id === undefined || record === undefined) return;
-    const receive = (services: Services): void => services.receiveSchema(synapse, id, record);
+    const receive = (services: Services): void =>
+      services.receiveSchema(synapse, id, record, source);
     const { neuron, otherCodecs } = synapse;
     if (this.services !== undefined) receive(this.services);
     else if (this.#loading !== undefined || otherCodecs || (neuron && isOtherSchema(neuron, id)))

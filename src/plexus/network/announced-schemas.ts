@@ -30,7 +30,8 @@ export function announcedSchemasOf(source: SchemaSource): AnnouncedSchemas | und
   const main = mainOf(source, served);
   const versions = served.filter(({ id }) => id !== main?.id).slice(-versionsMax);
   const schemas = versions.length === 0 ? main : { ...(main ?? noSchema), versions };
-  if (schemas !== undefined && source.receivedSchemas !== undefined) {
+  // They could make the description too long for a reader that needs a schema of this sender.
+  if (schemas !== undefined && served.length === 0 && source.receivedSchemas !== undefined) {
     const received = Array.from(source.receivedSchemas, ([id, schema]) => ({ id, ...schema }));
     return { ...schemas, received };
   }

@@ -147,6 +147,23 @@ test("all members of a group find the schema of a sender that has exited", async
   await expect.poll(() => changes, patience).toEqual(Array(40).fill("unit"));
 });
 
+test("a long schema from one client does not hide the server's schema from another", async () => {
+  const [near, far] = urls["ws to a server"](await freePort());
+  const [server, client] = await programs([`${near}&messageBytesMax=65536`, far]);
+  const got = [];
+  await server.react(Fahrenheit, ({ value }) => void got.push(value)).ready;
+  await server.transmit(Fahrenheit, { value: 1 });
+  for (const neuron of [Long, typeOf({ unit: "°F", description: "wide ".repeat(10_000) })]) {
+    await client.ready(neuron);
+    await client.transmit(neuron, { value: 2 });
+  }
+  await expect.poll(() => got, patience).toEqual([1, 2, 2]);
+  const changes = await changesAt(quietPlexus({ ganglia: [await openGanglion(far)] }));
+  await server.transmit(Fahrenheit, { value: 68 });
+  await expect.poll(() => changes, patience).toHaveLength(1);
+  expect(changes).toEqual(["unit"]);
+});
+
 test.each([JSON.stringify(identityOf(Celsius.codec).schema), "[", "null"])(
   "a record that does not have the message's id is ignored: %#",
   async (record) => {
