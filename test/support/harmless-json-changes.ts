@@ -16,12 +16,22 @@ function newVariant(name: string, oldKind: z.ZodType, newKind: z.ZodType): Harml
   return [`a new variant ${name}`, heat, z.union([pressure, heat]), { kind: "wort", value: 20 }];
 }
 
+/** The newer version also has values that the older one refuses. */
 // biome-ignore format: a table
-export const harmlessJsonChanges: readonly HarmlessChange[] = [
+export const wideningJsonChanges: readonly HarmlessChange[] = [
   newVariant("beside an enum", z.enum(["wort", "glycol"]), z.literal("gas")),
   newVariant("with an enum", z.literal("wort"), z.enum(["gas", "air"])),
   newVariant("beside a union of literals", z.union([z.literal("wort"), z.literal("ice")]), z.literal("gas")),
   newVariant("beside a named enum", z.enum(["wort", "ice"]).meta({ id: "Medium" }), z.literal("gas")),
+  ["an integer becomes a number", z.int(), number, 7],
+  ["a literal becomes an enum", z.literal("a"), z.enum(["b", "a"]), "a"],
+  ["an enum becomes a text", z.enum(["a", "b"]), text, "a"],
+  ["a tuple becomes an array", z.tuple([inUnit("l"), inUnit("l")]), z.array(inUnit("L")), [1, 2]],
+];
+
+// biome-ignore format: a table
+export const harmlessJsonChanges: readonly HarmlessChange[] = [
+  ...wideningJsonChanges,
   ["a new field beside a custom check", custom, custom.extend({ note: text.optional() }), { data: {} }],
   ["a new field beside computed defaults", job, job.extend({ note: text.optional() }), { id: "a", at: 1 }],
   ["a described computed fallback", text.catch(randomId), text.catch(randomId).describe("id"), "a"],
@@ -29,11 +39,7 @@ export const harmlessJsonChanges: readonly HarmlessChange[] = [
   ["an object becomes strict", band, band.strict(), { low: 1 }],
   ["an object gets a name", band, band.meta({ id: "HarmlessBand" }), { low: 1 }],
   ["an object becomes an intersection", band.extend({ note: text }), band.and(z.object({ note: text })), { low: 1, note: "a" }],
-  ["an integer becomes a number", z.int(), number, 7],
-  ["a literal becomes an enum", z.literal("a"), z.enum(["b", "a"]), "a"],
-  ["an enum becomes a text", z.enum(["a", "b"]), text, "a"],
   ["a reordered union", z.union([band, text]), z.union([text, band]), { low: 1 }],
-  ["a tuple becomes an array", z.tuple([inUnit("l"), inUnit("l")]), z.array(inUnit("L")), [1, 2]],
   ["a new refinement", number, number.refine((value) => value > 0), 1],
   ["a number is coerced", number, z.coerce.number(), 1],
   ["K/min becomes °C/min", inUnit("K/min"), inUnit("°C/min"), 1],

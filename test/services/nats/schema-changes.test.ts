@@ -1,4 +1,5 @@
 /** Old and new programs meet in every way, for each ordinary change of a type. */
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,6 +22,7 @@ import { fileStore } from "plexo/store";
 import { afterAll, beforeAll, describe, expect, inject, test, vi } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
+import { wideningJsonChanges } from "../../support/harmless-json-changes.ts";
 import { NatsServer } from "../../support/nats-server.ts";
 import { type Meeting, meetings, type Version } from "../../support/schema-changes.ts";
 
@@ -304,7 +306,11 @@ describe("plexo check", () => {
     const { outcome, direction } = meeting;
     const topic = topicOf({ ...meeting, direction: "backward" });
     const lines = printed[direction].trimEnd().split("\n");
-    expect(lines.at(-1)?.split(" ").includes(topic)).toBe(outcome.kind !== "right");
+    // The command judges the worst value, not the one of this meeting.
+    const isWider = wideningJsonChanges.some(
+      ([name]) => meeting.title === `JSON: ${name}, old reads new`,
+    );
+    expect(lines.at(-1)?.split(" ").includes(topic)).toBe(isWider || outcome.kind !== "right");
     if (outcome.kind === "right" || outcome.kind === "refused") return;
     const evidence = lines
       .filter((_line, at) => lines[at - 1]?.includes(`${topic} at `))
