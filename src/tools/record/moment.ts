@@ -123,7 +123,7 @@ export class Moment {
 
   #addMessage(event: MessageEvent): void {
     const { key, sender, payload, role } = event;
-    if (role === "request" || role === "reply") return;
+    if (role === "request" || role === "reply" || event.isFetched) return;
     const isKept = key !== undefined || role === "snapshot";
     const topic = this.#obtain(event.topic);
     if (topic === undefined) {

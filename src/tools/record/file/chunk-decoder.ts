@@ -8,6 +8,7 @@ import { eventOfJson, number, object, text } from "./event-json.ts";
 import {
   detailFlags,
   eventsChannelId,
+  lateFlags,
   messageHeaderBytes,
   opcodes,
   prefixBytes,
@@ -127,10 +128,13 @@ class MessageDecoder {
       next += 8;
     }
     let reference: SchemaReference | undefined = channel;
-    if (flags & detailFlags.address && next + 8 <= detailsAt + getUint64(view, detailsAt - 8)) {
+    const detailsEnd = detailsAt === 0 ? 0 : detailsAt + getUint64(view, detailsAt - 8);
+    if (flags & detailFlags.address && next + 8 <= detailsEnd) {
       const schemaId = this.#texts[view.getUint32(next, true)];
       reference = { schemaId, schema: this.#texts[view.getUint32(next + 4, true)] };
+      next += 8;
     }
+    const late = next < detailsEnd ? view.getUint8(next) : 0;
     if (!(timeMs >= this.#lastMs && timeMs <= timeMsMax)) throw new RangeError("a time is wrong");
     this.#lastMs = timeMs;
     // Faster than subarray().
@@ -147,6 +151,8 @@ class MessageDecoder {
       event = { kind: "message", timeMs, topic, payload, sender, sequence, key, sentAtMs, role };
       Object.assign(event, reference && this.#definitions.resolve(reference));
       if (storedAtMs !== undefined) Object.assign(event, { storedAtMs });
+      if (late & lateFlags.age) Object.assign(event, { ageMs: view.getFloat64(next + 1, true) });
+      if (late & lateFlags.fetched) Object.assign(event, { isFetched: true });
     }
     if (event === undefined) return;
     if (this.#clockStepMs !== undefined) event = { ...event, clockStepMs: this.#clockStepMs };

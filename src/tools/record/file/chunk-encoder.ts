@@ -7,6 +7,7 @@ import type { MessageEvent } from "../../monitor/events.ts";
 import { bytesOfJson, getTime, setTime, setUint64, timeMsMax, viewOf } from "./bytes.ts";
 import {
   detailFlags,
+  lateFlags,
   messageHeaderBytes,
   opcodes,
   overflowChannelId,
@@ -77,7 +78,7 @@ export class ChunkEncoder {
       if (sentAtMs >= 0 && sentAtMs <= timeMsMax) publishMs = sentAtMs;
       flags |= publishMs === timeMs ? detailFlags.numbers : this.#flagUnlessExact(publishMs);
     }
-    if (flags !== 0) this.#addDetails(flags, event);
+    if (flags !== 0 || lateFlagsOf(event) !== 0) this.#addDetails(flags, event);
     this.#addMessageRecord(channelId, shortSequence, timeMs, publishMs, event.payload);
   }
 
@@ -131,10 +132,13 @@ export class ChunkEncoder {
       flags & detailFlags.address
         ? [this.#indexOf(event.schemaId), this.#indexOf(event.schema && idOfSchema(event.schema))]
         : [];
+    const late = lateFlagsOf(event);
     const lastBytes =
       (olderThan === undefined ? 0 : 4) +
       (flags & detailFlags.storedAt ? 8 : 0) +
-      4 * reference.length;
+      4 * reference.length +
+      (late === 0 ? 0 : 1) +
+      (late & lateFlags.age ? 8 : 0);
     let at = this.#begin(opcodes.details, 1 + 4 * indexes.length + numbersBytes + lastBytes);
     const view = this.#view;
     this.#bytes[at++] = flags;
@@ -160,6 +164,8 @@ export class ChunkEncoder {
       view.setUint32(at, index, true);
       at += 4;
     }
+    if (late !== 0) this.#bytes[at++] = late;
+    if (event.ageMs !== undefined) view.setFloat64(at, event.ageMs, true);
   }
 
   #indexOf(text: string | undefined): number {
@@ -213,4 +219,8 @@ export class ChunkEncoder {
     this.#bytes.set(records);
     this.#view = viewOf(this.#bytes);
   }
+}
+
+function lateFlagsOf({ ageMs, isFetched }: Partial<MessageEvent>): number {
+  return (ageMs === undefined ? 0 : lateFlags.age) | (isFetched ? lateFlags.fetched : 0);
 }

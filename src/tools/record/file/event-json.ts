@@ -66,8 +66,17 @@ export function eventOfJson(
       const event = { kind, timeMs, topic: text(topic), sender, ...descriptionOfJson(json) };
       return json["hasSeveralSchemas"] === true ? { ...event, hasSeveralSchemas: true } : event;
     }
-    case "loss":
-      return { kind, timeMs, topic, count: number(json["count"]), reason: text(json["reason"]) };
+    case "loss": {
+      const [count, reason] = [number(json["count"]), text(json["reason"])];
+      const sequences = optional(range, json["sequences"]);
+      const periodMs = optional(range, json["periodMs"]);
+      const hole = {
+        ...(sender !== undefined && { sender }),
+        ...(sequences && { sequences }),
+        ...(periodMs && { periodMs }),
+      };
+      return { kind, timeMs, topic, count, reason, ...hole };
+    }
     default:
       return undefined;
   }
@@ -101,6 +110,11 @@ export function list(value: unknown): readonly unknown[] {
 
 export function object(value: unknown): Json {
   return typeof value === "object" && value !== null ? (value as Json) : wrongType();
+}
+
+function range(value: unknown): [number, number] {
+  const [first, last] = list(value);
+  return [number(first), number(last)];
 }
 
 function optional<T>(check: (value: unknown) => T, value: unknown): T | undefined {

@@ -12,7 +12,7 @@ export const formatVersion = 1;
  * Raise it with every addition to the format, so that an
  * earlier version does not drop what it cannot read.
  */
-export const packingVersion = 3;
+export const packingVersion = 4;
 export type Packing = "unpacked" | "packed";
 
 export const opcodes = {
@@ -67,6 +67,9 @@ export const detailFlags = {
   olderThan: 0x40,
   storedAt: 0x80,
 } as const;
+
+/** A second byte of flags, after all fields of the first. It is absent if it would be 0. */
+export const lateFlags = { age: 0x01, fetched: 0x02 } as const;
 
 export const names = {
   metadata: "plexo",

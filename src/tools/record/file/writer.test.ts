@@ -61,6 +61,8 @@ test("every field of a message is read back exactly", { tags: "long" }, async ()
       role: fc.constantFrom("message", "snapshot", "request", "reply"),
       olderThan: text,
       storedAtMs: time,
+      ageMs: time,
+      isFetched: fc.constant(true),
     },
     {
       noNullPrototype: true,
