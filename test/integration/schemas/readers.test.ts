@@ -47,7 +47,9 @@ async function programs() {
     open,
     hidden,
     messagesOf,
-    untilLate: () => expect.poll(() => messagesOf("schema-unchecked"), patience).toHaveLength(1),
+    untilLate: async () => {
+      await expect.poll(() => messagesOf("schema-unchecked"), patience).toHaveLength(1);
+    },
     supply: ({ codec }, name?) => schemas.add(identityOf(codec).id, identityOf(codec).schema, name),
   };
 }

@@ -125,7 +125,9 @@ test("the schema goes with the next message if the first is refused", async () =
   const [reader, sender] = await programs(await urls.NATS());
   const records = await recordsAt(reader);
   await sender.ready(Long);
-  await expect(sender.transmit(Long, { value: 1, note: "x".repeat(2 ** 21) })).rejects.toThrow();
+  await expect(sender.transmit(Long, { value: 1, note: "x".repeat(2 ** 21) })).rejects.toThrow(
+    "too long",
+  );
   await sender.transmit(Long, { value: 68 });
   await expect.poll(() => records, patience).toEqual([true]);
 });
@@ -169,7 +171,7 @@ test.each([JSON.stringify(identityOf(Celsius.codec).schema), "[", "null"])(
   async (record) => {
     const [reader, sender] = await programs(urls.pair(await freePort()));
     const changes = await changesAt(reader);
-    const { addSchemaRecord } = Impulse.prototype;
+    const addSchemaRecord = Reflect.get(Impulse.prototype, "addSchemaRecord");
     const spy = vi.spyOn(Impulse.prototype, "addSchemaRecord").mockImplementation(function () {
       addSchemaRecord.call(this, record.replace("°", "\\u00b0"));
     });
