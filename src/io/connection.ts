@@ -80,6 +80,9 @@ export class Connection {
    */
   #isEndUnread = false;
   #isWritePending = false;
+  /** True if the pending write waits for room in the kernel, which only a live peer makes. */
+  #isBlocked = false;
+  #blockCheck: NodeJS.Immediate | undefined;
   #drainCount = 0;
   #unsentBytes = 0;
   #addedByteCount = 0;
@@ -312,8 +315,24 @@ export class Connection {
     if (this.#isGone) return false;
     if (socket.writableLength === 0) return true;
     this.#isWritePending = true;
-    this.#session.sendBlocked();
+    if ("encrypted" in socket) this.#checkBlockedLater();
+    else this.#blocked();
     return false;
+  }
+
+  /**
+   * TLS completes every write asynchronously, also on a dead link. If the kernel has room, that
+   * happens before the immediates of this event-loop tick, or of the next one.
+   */
+  #checkBlockedLater(): void {
+    this.#blockCheck = setImmediate(() => {
+      this.#blockCheck = setImmediate(() => this.#blocked());
+    });
+  }
+
+  #blocked(): void {
+    this.#isBlocked = true;
+    this.#session.sendBlocked();
   }
 
   /**
@@ -323,8 +342,11 @@ export class Connection {
   #written(): void {
     if (!this.#isWritePending || this.#socket.writableLength > 0 || this.#isGone) return;
     this.#isWritePending = false;
-    this.#drainCount += 1;
-    this.#guard(() => this.#session.sendProgressed(this.#clock.nowMs()));
+    if (this.#isBlocked) {
+      this.#isBlocked = false;
+      this.#drainCount += 1;
+      this.#guard(() => this.#session.sendProgressed(this.#clock.nowMs()));
+    } else clearImmediate(this.#blockCheck);
     this.#output.written();
   }
 
