@@ -38,6 +38,7 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "mqtt/requests.": setUpPaho,
   "mqtt/routes.": setUpMicroPython,
   "nats/copied-request-headers.": () => Promise.all([setUpNatsPy(), setUpPaho()]),
+  "outages/": setUpNamespaces,
   "quickstart/changed-type.": setUpNamespaces,
   "tools/capnp.": setUpCapnpTool,
   "tools/completion.": installShells,
@@ -69,12 +70,12 @@ export default async function installPrograms(project: TestProject): Promise<() 
 
 /** Programs that a whole folder needs. If one is missing, the run ends. */
 async function installServices(project: TestProject, isSelected: IsSelected): Promise<void> {
-  if (isSelected("nats", "quickstart/", "workers/", "package/service.")) {
+  if (isSelected("nats", "outages/", "quickstart/", "workers/", "package/service.")) {
     const { file, version } = await setUpNatsServer();
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
   }
-  if (isSelected("mqtt", "quickstart/", "browsers/scene.", "package/service.")) {
+  if (isSelected("mqtt", "outages/", "quickstart/", "browsers/scene.", "package/service.")) {
     const { file, version } = await setUpMosquitto();
     console.log(`mosquitto ${version}: ${file}`);
   }

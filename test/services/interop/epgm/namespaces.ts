@@ -9,8 +9,16 @@ import { removeLeftovers } from "./lan.ts";
 
 const packages = ["iproute2", "nftables"];
 
+let checked: Promise<void> | undefined;
+
 /** @throws {MissingPeer} (rejects) if something is missing. The message says how to get it. */
-export async function setUpNamespaces(): Promise<void> {
+export function setUpNamespaces(): Promise<void> {
+  // Concurrent checks would create and remove the same namespaces.
+  checked ??= checkRequirements();
+  return checked;
+}
+
+async function checkRequirements(): Promise<void> {
   if (process.platform !== "linux" || process.getuid?.() !== 0) {
     throw new MissingPeer("network namespaces are made on Linux, by root");
   }

@@ -1,0 +1,108 @@
+/** Compares what `plexo export` makes of the log with what the sensors have sent. */
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { run } from "../../support/set-up/process.ts";
+import type { Counts } from "./installation.ts";
+
+/** The cells by heading. */
+type Row = Record<string, string>;
+/** The rows by type. */
+type Tables = Record<string, Row[]>;
+
+const types = ["Kept", "Plain"];
+const minuteMs = 60_000;
+const timeErrorMsMax = 1_000;
+
+export async function exportLog(folder: string, ...options: string[]): Promise<Tables> {
+  const output = mkdtempSync(join(folder, "export-"));
+  const files = [join(folder, "log.mcap"), "-o", join(output, "out.csv")];
+  const format = ["--time-zone", "UTC", "--separator", "\t"];
+  await run(process.execPath, ["dist/cli/main.js", "export", ...files, ...format, ...options]);
+  const tables = types.map((type) => [
+    type,
+    readRows(join(output, `out.dev.brewery.${type}.json.csv`)),
+  ]);
+  rmSync(output, { recursive: true });
+  return Object.fromEntries(tables);
+}
+
+function readRows(path: string): Row[] {
+  const lines = readFileSync(path, "utf8").trim().split(/\r?\n/);
+  const [headings, ...rows] = lines.map((line) => line.replaceAll('"', "").split("\t"));
+  return rows.map((cells) =>
+    Object.fromEntries(headings.map((heading, index) => [heading, cells[index] ?? ""])),
+  );
+}
+
+function timeOf(row: Row): number {
+  return Date.parse(`${row["time (UTC)"].replace(" ", "T")}Z`);
+}
+
+/** Lists the numbers of each type and sensor that `isWrong` selects by their rows. */
+function findNumbers(tables: Tables, counts: Counts, isWrong: (rows: Row[]) => boolean): string[] {
+  return types.flatMap((type) =>
+    Object.keys(counts).flatMap((room) => {
+      const rowsByNumber = Array.from({ length: counts[room][type] }, (): Row[] => []);
+      for (const row of tables[type])
+        if (row.room === room) rowsByNumber[Number(row.number)]?.push(row);
+      const numbers = rowsByNumber.flatMap((rows, number) => (isWrong(rows) ? [number] : []));
+      return numbers.length === 0 ? [] : [`${type} of ${room}: ${formatRanges(numbers)}`];
+    }),
+  );
+}
+
+function formatRanges(numbers: readonly number[]): string {
+  const firsts = numbers.filter((number, index) => numbers[index - 1] !== number - 1);
+  const lasts = numbers.filter((number, index) => numbers[index + 1] !== number + 1);
+  return firsts.map((first, index) => `${first}-${lasts[index]}`).join(", ");
+}
+
+export function missingReadings(tables: Tables, counts: Counts): string[] {
+  return findNumbers(tables, counts, (rows) => rows.length === 0);
+}
+
+export function repeatedReadings(tables: Tables, counts: Counts): string[] {
+  return findNumbers(tables, counts, (rows) => rows.length > 1);
+}
+
+export function mistimedReadings(tables: Tables, counts: Counts): string[] {
+  const isOnTime = (row: Row) => Math.abs(timeOf(row) - Number(row.trueMs)) <= timeErrorMsMax;
+  return findNumbers(tables, counts, (rows) => !rows.every(isOnTime));
+}
+
+export function reportedLosses(tables: Tables): string[] {
+  const notes = types.flatMap((type) => tables[type].map(({ note }) => note));
+  return notes.filter((note) => /\blost\b/.test(note));
+}
+
+/** A reading at the edge of a minute may fall on either side, so its exported time decides. */
+export function wrongMeans(readings: Tables, means: Tables): string[] {
+  return types.flatMap((type) => {
+    const [expected, actual] = [groupByMinute(readings[type]), groupByMinute(means[type])];
+    return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((minute) => {
+      const values = (expected.get(minute) ?? []).map(({ celsius }) => Number(celsius));
+      const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
+      const rows = actual.get(minute) ?? [];
+      const isRight =
+        rows.length === 1 &&
+        Number(rows[0].messages) === values.length &&
+        Math.abs(Number(rows[0].celsius) - mean) < 1e-6;
+      const found = rows.map(({ celsius, messages }) => `${celsius} of ${messages}`).join(" and ");
+      return isRight
+        ? []
+        : [`${type} of ${minute}: ${found || "no row"}, not ${mean} of ${values.length}`];
+    });
+  });
+}
+
+function groupByMinute(rows: readonly Row[]): Map<string, Row[]> {
+  const groups = new Map<string, Row[]>();
+  for (const row of rows.filter(({ celsius }) => celsius !== "")) {
+    const start = new Date(Math.floor(timeOf(row) / minuteMs) * minuteMs);
+    const name = `${row.room} at ${start.toISOString()}`;
+    if (!groups.has(name)) groups.set(name, []);
+    groups.get(name).push(row);
+  }
+  return groups;
+}
