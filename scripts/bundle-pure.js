@@ -5,7 +5,8 @@ const pure = "/*@__PURE__*/";
 
 /**
  * Marks top-level constants as free of side effects, as package.json does for whole files. A bundler cannot
- * know that of `new` and of spread, and would keep the option tables of all transports in every page.
+ * know that of `new`, of spread and of a static block, and would keep the option tables of all transports and
+ * all error classes in every page. So a static block may change only its own class.
  * @param {string} code An ES module without comments, and so without such annotations.
  */
 export function markPure(code) {
@@ -18,9 +19,13 @@ export function markPure(code) {
     const spreads =
       value.type === "ObjectExpression" &&
       value.properties.some(({ type }) => type === "SpreadElement");
-    if (!spreads && value.type !== "NewExpression") continue;
+    const needsCall =
+      spreads ||
+      (value.type === "ClassExpression" &&
+        value.body.body.some(({ type }) => type === "StaticBlock"));
+    if (!needsCall && value.type !== "NewExpression") continue;
     const text = code.slice(value.start, value.end);
-    marked += `${code.slice(from, value.start)}${pure}${spreads ? `(()=>(${text}))()` : text}`;
+    marked += `${code.slice(from, value.start)}${pure}${needsCall ? `(()=>(${text}))()` : text}`;
     from = value.end;
   }
   return marked + code.slice(from);

@@ -4,12 +4,17 @@
  * to find, read and compile each file separately: with twenty files, that import took twice as long.
  */
 import { rolldown } from "rolldown";
+import { inlineNumbers } from "./bundle-constants.js";
 import { markPure } from "./bundle-pure.js";
 import { commandName, entryPoints, sourceOf } from "./entry-points.js";
 
 /** Modules that nothing imports: the `browser` field of package.json puts them in the place of others. */
-const browserReplacements = ["schemas/browser-codecs", "on-demand/browser"];
-/** It stays a file of its own with its own export names, so that it can be replaced. */
+const browserReplacements = [
+  "schemas/browser-codecs",
+  "on-demand/browser",
+  "ganglion/browser-client",
+];
+/** It stays a file of its own with its own export names, so that it can be replaced. It also provides `hasNodeTransports`. */
 const replaced = "on-demand/node";
 
 /**
@@ -26,9 +31,13 @@ const vocabulary = [
   "util/collections/same-list",
   "util/encoding-context",
 ];
+/**
+ * @param {string} path
+ * @param {string} name A path in src, without the extension.
+ */
+const isSourceOf = (path, name) => path.replaceAll("\\", "/").endsWith(`/src/${name}.ts`);
 /** @param {string} path */
-const isVocabulary = (path) =>
-  vocabulary.some((name) => path.replaceAll("\\", "/").endsWith(`/src/${name}.ts`));
+const isVocabulary = (path) => vocabulary.some((name) => isSourceOf(path, name));
 
 /**
  * Writes the bundle.
@@ -49,16 +58,22 @@ export async function bundle(folder) {
     // must not match the paths of plexo's own modules, which begin with a drive on Windows.
     external: /^[^./\\](?!:[\\/])/,
     transform: { target: "node20" },
+    // For imported constants; `inlineNumbers` handles the others.
+    optimization: { inlineConst: { mode: "all", pass: 3 } },
     // Parsing the code twice is a large part of this build, which rolldown would warn about.
     checks: { bundlerTimings: false },
     plugins: [
       {
         name: "replaceable module",
         resolveId: {
-          filter: { id: /^\.\.?\/on-demand\/node\.ts$/ },
-          handler: () => ({ id: replaced, external: true }),
+          filter: { id: /\/(?:on-demand\/node|util\/node-transports)\.ts$/ },
+          handler: (_, importer) =>
+            importer === undefined || isSourceOf(importer, sourceOf(replaced))
+              ? null
+              : { id: replaced, external: true },
         },
       },
+      { name: "inline numbers", renderChunk: inlineNumbers },
       {
         name: "pure constants",
         generateBundle: (_, files) => {

@@ -37,18 +37,22 @@ export interface MeshOptions extends Omit<PubSubOptions, Omitted | "bind" | "pee
   readonly stallMs?: number | undefined;
 }
 
-const {
-  curve: _curve,
-  socketMode: _socketMode,
-  retryMinMs: _retryMinMs,
-  retryMaxMs: _retryMaxMs,
-  subscribersMax: _subscribersMax,
-  ...limits
-} = pubSubLimitTable;
+/** A function, because a bundler would keep a destructuring at the top level in every page. */
+function sharedLimits() {
+  const {
+    curve: _curve,
+    socketMode: _socketMode,
+    retryMinMs: _retryMinMs,
+    retryMaxMs: _retryMaxMs,
+    subscribersMax: _subscribersMax,
+    ...limits
+  } = pubSubLimitTable;
+  return limits;
+}
 
 /** All options that are not part of the address. */
 export const meshLimitTable: OptionTable<Omit<MeshOptions, "name" | "peers">> = {
-  ...limits,
+  ...sharedLimits(),
   interface: "a string",
   port: "a number",
   groupKey: "a Uint8Array",

@@ -36,6 +36,7 @@ import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { CacheChange, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import type { TopicSubscriber } from "../../protocol/kept/topic-subscriber.ts";
 import { PeerError } from "../../util/errors.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { HeldActions } from "../../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
@@ -233,7 +234,7 @@ export class ControlRouter implements ClosingRouter {
   channelOf(ganglion: Ganglion | undefined, peer: string | undefined): ControlChannel | undefined {
     if (this.#isClosed) return undefined;
     const channel = this.#channels.find((each) => each.ganglion === ganglion);
-    if (channel?.control.clients === undefined) return channel;
+    if (!hasNodeTransports || channel?.control.clients === undefined) return channel;
     const client = channel.control.clients.get(peer ?? "");
     return client && this.#clientChannelOf(ganglion, client);
   }
@@ -295,19 +296,24 @@ export class ControlRouter implements ClosingRouter {
   peersChanged(): void {
     const channels = this.#channels.flatMap((channel): ControlChannel[] => {
       const { ganglion, control } = channel;
-      if (control.clients === undefined) return [channel];
+      if (!hasNodeTransports || control.clients === undefined) return [channel];
       return Array.from(control.clients.values(), (each) => this.#clientChannelOf(ganglion, each));
     });
-    const absent = this.#channels
-      .filter(({ control }) => control.clients !== undefined && control.hasUnreachable)
-      .map(({ ganglion, control }) => new AbsentClientsChannel(ganglion, control));
+    const absent = hasNodeTransports ? this.#absentClients() : [];
     this.#perGanglion.channels = [...channels, ...absent];
     this.#perConnection.channels = this.#neighbours.split(channels);
     for (const driver of [this.#perGanglion, this.#perConnection]) {
       driver.act((protocol, nowMs) => protocol.peersChanged(nowMs));
     }
-    for (const channel of channels) if (channel instanceof ClientChannel) this.#invite(channel);
+    for (const channel of channels)
+      if (hasNodeTransports && channel instanceof ClientChannel) this.#invite(channel);
     for (const handler of this.#handlers) handler.peersChanged?.();
+  }
+
+  #absentClients(): ControlChannel[] {
+    return this.#channels
+      .filter(({ control }) => control.clients !== undefined && control.hasUnreachable)
+      .map(({ ganglion, control }) => new AbsentClientsChannel(ganglion, control));
   }
 
   /** Sends a client the subscriptions to the topics that it has begun to keep. */
@@ -378,11 +384,11 @@ export class ControlRouter implements ClosingRouter {
     // Only brokers carry these, and other transports' guards do not know them.
     if ((message.kind === "beats" || message.kind === "query") && !channel.isDirected) return;
     if (message.kind === "bridged") {
-      if (!channel.isDirected) return;
+      if (!hasNodeTransports || !channel.isDirected) return;
       this.#perGanglion.act((protocol, nowMs) => protocol.bridgeJoined({ channel, peer }, nowMs));
       return;
     }
-    if (message.kind === "beats") {
+    if (hasNodeTransports && message.kind === "beats") {
       // Every user may publish on plexo's own topics.
       if (isReserved(message.topic)) return;
       const entries = message.entries.filter(({ topic }) => !isReserved(topic) && isAllowed(topic));
@@ -429,14 +435,15 @@ export class ControlRouter implements ClosingRouter {
       case "say": {
         const { message } = output;
         const route = output.route as ChannelRoute;
-        if (message.kind === "beats") {
+        if (hasNodeTransports && message.kind === "beats") {
           const { control } = route.channel;
           const passes = ({ topic }: { readonly topic: string }): boolean =>
             control.refuses?.(topic) !== true && !this.#isPrivate(this.#id, topic, route);
           sendBatch(route, batchWith(message, message.entries.filter(passes)));
           break;
         }
-        if (message.kind === "follow" && !isReserved(message.topic)) this.#watchPeers(route);
+        if (hasNodeTransports && message.kind === "follow" && !isReserved(message.topic))
+          this.#watchPeers(route);
         const isOfValues = ["here", "beat", "told"].includes(message.kind);
         if (!isOfValues || !this.#isPrivate(message.from, message.topic, route))
           void sendControl(route, message);
@@ -474,6 +481,7 @@ export class ControlRouter implements ClosingRouter {
 
   /** Whether the route leaves the process, and the sender's values of the topic must not. */
   #isPrivate(sender: PlexusId, topic: string, { channel: { ganglion } }: ChannelRoute): boolean {
+    if (!hasNodeTransports) return false;
     const { privateValues } = this.#host.outermost();
     if (privateValues.size === 0 || !privateValues.has(`${sender} ${topic}`)) return false;
     return (
@@ -588,7 +596,7 @@ interface ChannelRoute {
 let lastBeat: { readonly message: KeptMessage; readonly bytes: Uint8Array } | undefined;
 
 function encodeOnce(message: KeptMessage): Uint8Array {
-  if (message.kind !== "beat") return encodeKeptMessage(message);
+  if (!hasNodeTransports || message.kind !== "beat") return encodeKeptMessage(message);
   if (lastBeat?.message !== message) lastBeat = { message, bytes: encodeKeptMessage(message) };
   return lastBeat.bytes;
 }

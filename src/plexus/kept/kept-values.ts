@@ -29,6 +29,7 @@ import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subsc
 import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
 import type { ArrivalDetails } from "../../protocol/kept/viewed-value.ts";
 import { ClosedError } from "../../util/errors.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { isReserved } from "../control/reserved-topics.ts";
@@ -214,7 +215,12 @@ export class KeptValues implements ControlHandler {
     const { name: topic } = replica.neuron;
     const { label } = impulse;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
-    if (this.#isHistory(topic, impulse, id) && replica.stored.takeReplayed(impulse)) return;
+    if (
+      hasNodeTransports &&
+      this.#isHistory(topic, impulse, id) &&
+      replica.stored.takeReplayed(impulse)
+    )
+      return;
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs, impulse.version);
       if (!isNew) return;

@@ -23,6 +23,7 @@ import {
 } from "../../protocol/kept/topic-cache.ts";
 import { loggedAtMsOf, unknownVersion } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
@@ -111,7 +112,8 @@ export class LastValueCache {
    * @throws {CodecError} if it cannot be encoded.
    * @throws {UsageError} if it has no key, the cache is full, or a durable value has no store.
    */
-  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
+  keep(synapse: PlexusSynapse, impulse: Impulse, fromDevice?: Replay): Wait {
+    const replay = hasNodeTransports ? fromDevice : undefined;
     const { topic, sequence, kept: first } = synapse;
     if (first === undefined) return undefined;
     const neuron = this.#neuronFor(first, impulse);
@@ -143,7 +145,7 @@ export class LastValueCache {
           schemaId: impulse.schemaId,
         })
       : (fieldsOf(impulse) ?? noFields);
-    const sent = replay ? undefined : this.#sentOf(topic);
+    const sent = hasNodeTransports && !replay ? this.#sentOf(topic) : undefined;
     // A copy, because the bytes may be a part of a larger buffer. The `slice` of a Buffer is a view.
     const message = { payload: new Uint8Array(impulse.bytes), fields, sentIndex: sent?.nextIndex };
     const value = this.#add(synapse, key, message, version + 1, ageMs, false);
@@ -191,6 +193,7 @@ export class LastValueCache {
 
   /** Drops the value that a broker has denied. A durable value stays stored, and turns stale. */
   denied(topic: string): void {
+    if (!hasNodeTransports) return;
     const [synapse, topicCache] = [this.#host.findSynapse(topic), this.#topics.get(topic)];
     if (synapse === undefined || topicCache === undefined) return;
     // The value may be valid on another transport, or the message may have been a forwarded one.

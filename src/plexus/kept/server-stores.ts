@@ -1,5 +1,6 @@
 /** Finds the transports and the servers of a kept topic, also through nested plexuses. */
 import type { ServerStore } from "../../core/server-store.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 
@@ -18,6 +19,7 @@ export function gangliaOf(host: PlexusHost, topic: string): AttachedGanglion[] {
 }
 
 export function serverStoresOf(host: PlexusHost, topic: string): ServerStore[] {
+  if (!hasNodeTransports) return [];
   // This runs for each kept message, and `flatMap` is slow.
   return gangliaOf(host, topic)
     .map(({ control }) => control?.store)

@@ -19,3 +19,6 @@ export const importRequests = async (): Promise<typeof all.requests> =>
 export function prefetch(): void {
   importAll().catch(() => {});
 }
+
+/** See `util/node-transports.ts`. */
+export const hasNodeTransports: boolean = false;

@@ -9,3 +9,6 @@ export const importRequests = (): Promise<typeof requests> =>
 
 /** Files are always there. */
 export function prefetch(): void {}
+
+/** In the built package, all modules import it from here. */
+export { hasNodeTransports } from "../../util/node-transports.ts";

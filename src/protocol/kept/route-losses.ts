@@ -2,6 +2,8 @@
  * Detects that the connection towards a sender has closed, here or at a bridge, and passes the
  * notice on to the subscribers behind this plexus.
  */
+
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Route } from "./channel.ts";
 import { keptHopsMax, type PlexusId, type RouteLost } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
@@ -32,6 +34,7 @@ export class RouteLosses {
 
   /** Returns a notice for each sender that was reached through a peer whose connection has broken. */
   detectBehind({ channel, peer }: Route, nowMs: number): RouteLost[] {
+    if (!hasNodeTransports) return [];
     const notices: RouteLost[] = [];
     for (const [from, remote] of this.#peerTable) {
       const route = remote.routeToSender;
