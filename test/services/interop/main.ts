@@ -4,7 +4,7 @@
  *
  * Arguments select cases. Each one must be part of a case's name or of its column in the table:
  * `rust surplus`. `--quick` selects the cases for CI: it leaves out those between two foreign peers,
- * repeated variations, and the cases in network namespaces with their tools. With `--set-up` the peers are
+ * repeated variations, and most cases in network namespaces. With `--set-up` the peers are
  * only set up.
  */
 import { availableParallelism } from "node:os";
@@ -22,6 +22,7 @@ import { casesOf, nameOf } from "./interop-case.ts";
 import { keptCasesOf } from "./kept/cases.ts";
 import { keptVersionCasesOf } from "./kept/versions.ts";
 import { multicastCasesOf } from "./multicast/cases.ts";
+import { newPublisherCasesOf } from "./multicast/new-publisher.ts";
 import { ours } from "./ours.ts";
 import type { Peer } from "./peer.ts";
 import { placeCases } from "./places/cases.ts";
@@ -45,6 +46,7 @@ const setUps = {
   "released-0.2": () => setUpReleased("released-0.2"),
   "released-0.3": () => setUpReleased("released-0.3"),
   "released-0.4": () => setUpReleased("released-0.4"),
+  "released-0.5": () => setUpReleased("released-0.5"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,
@@ -71,7 +73,7 @@ const servers = {
   nats: await unlessMissing("nats", setUpNatsServer),
   mosquitto: await unlessMissing("mosquitto", setUpMosquitto),
 };
-const epgmTools = isQuick ? undefined : await unlessMissing("epgm", setUpEpgmTools);
+const epgmTools = await unlessMissing("epgm", setUpEpgmTools);
 const originalWithEpgm =
   epgmTools && (await unlessMissing("multicast", () => setUpOriginalWithEpgm(epgmTools.python)));
 for (const { name, description } of peers) console.log(`${name.padEnd(12)}  ${description}`);
@@ -99,10 +101,15 @@ const exampleCases = [
   ...requestCasesOf(servers, isQuick),
 ].filter(({ name }) => isWanted(name));
 const epgmCases = (
-  epgmTools === undefined ? [] : [...epgmCasesOf(epgmTools), ...placeCases]
+  epgmTools === undefined || isQuick ? [] : [...epgmCasesOf(epgmTools), ...placeCases]
 ).filter(({ name }) => isWanted(name));
 const multicastCases = (
-  epgmTools === undefined ? [] : multicastCasesOf(originalWithEpgm?.python)
+  epgmTools === undefined
+    ? []
+    : [
+        ...newPublisherCasesOf(originalWithEpgm?.python),
+        ...(isQuick ? [] : multicastCasesOf(originalWithEpgm?.python)),
+      ]
 ).filter(({ name }) => isWanted(name));
 console.log(
   `\n${cases.length} cases, ${allScenes.length} scenes, ${exampleCases.length} cases of examples, ` +

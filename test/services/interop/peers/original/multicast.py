@@ -11,7 +11,7 @@ import sys
 import time
 from typing import Any
 
-from plexo.ganglion.plexo_multicast import GanglionPlexoMulticast
+from plexo.ganglion.plexo_multicast import GanglionPlexoMulticast, approval_neuron
 
 from exchange import next_command
 from forms import stranger
@@ -71,6 +71,9 @@ class Node:
 
 async def main() -> None:
     node = Node(json.loads(sys.argv[1]))
+    # startup() adapts this type last. A request for an address before that fails.
+    while approval_neuron not in node.ganglion._transmitters:
+        await asyncio.sleep(PEERS_EVERY_SECONDS)
     say("listening")
     while (command := await next_command()) is not None:
         if "adapt" in command:
