@@ -42,15 +42,10 @@ async function startBridge(
   await expect.poll(probe, { interval: 100 }).toContain(0);
 }
 
-const cases = Object.keys(links).flatMap((transport) =>
-  routes.flatMap((route) => [
-    [transport, route, "with"],
-    ...(deliversWithoutReady(transport, route) ? [[transport, route, "without"]] : []),
-  ]),
-);
+const cases = Object.keys(links).flatMap((transport) => routes.map((route) => [transport, route]));
 
 describe.concurrent("a changed unit is refused, and a new optional field is not", () => {
-  test.for(cases)("%s, %s, %s ready", async ([transport, route, ready], context) => {
+  test.for(cases)("%s, %s", async ([transport, route], context) => {
     const { expect } = context;
     const first = await links[transport](context, route === "with 100 ms of delay" ? 100 : 0);
     const last = route === "through a bridge" ? await links[transport](context, 0) : first;
@@ -60,16 +55,25 @@ describe.concurrent("a changed unit is refused, and a new optional field is not"
       const urls = [first.subscriber.url, last.publisher.url];
       await startBridge(context, urls, first.publisher, subscriber);
     }
+    const outcome = () => [subscriber.degreesOf("A"), subscriber.schemaIncidents];
     // Only the schema itself names the unit, so this is not the refusal of a missing schema.
-    const mismatch = expect.stringMatching(/^schema-mismatch: .*°F/);
+    const mismatchOf = (unit) => expect.stringMatching(`^schema-mismatch: .*"${unit}"`);
+    const mismatches = [mismatchOf("°F")];
 
-    await publish(first.publisher, "fahrenheit", 68, ready === "with");
+    await publish(first.publisher, "fahrenheit", 68);
     await subscriber.judged(1);
-    expect([subscriber.degreesOf("A"), subscriber.schemaIncidents]).toEqual([[], [mismatch]]);
+    expect(outcome()).toEqual([[], mismatches]);
 
-    await publish(first.publisher, "extended", 11.4, ready === "with");
-    await subscriber.judged(2);
+    if (deliversWithoutReady(transport, route)) {
+      await publish(first.publisher, "kelvin", 293, { awaitsReady: false });
+      mismatches.push(mismatchOf("K"));
+      await subscriber.judged(2);
+      expect(outcome()).toEqual([[], mismatches]);
+    }
+
+    await publish(first.publisher, "extended", 11.4);
+    await subscriber.judged(mismatches.length + 1);
     await subscriber.finish();
-    expect([subscriber.degreesOf("A"), subscriber.schemaIncidents]).toEqual([[11.4], [mismatch]]);
+    expect(outcome()).toEqual([[11.4], mismatches]);
   });
 });

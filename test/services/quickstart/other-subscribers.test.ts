@@ -72,29 +72,42 @@ afterAll(() => {
 const since = { "ws to the server": "0.3", "ws to a client": "0.3", mqtt: "0.3", mesh: "0.4" };
 // ipc has the protocol of a pair.
 const transports = Object.keys(links).filter((transport) => transport !== "ipc");
-const cases = transports.flatMap((transport) =>
-  Object.keys(releases)
-    .filter((version) => version >= (since[transport] ?? "0.1"))
-    .map((version) => [version, transport]),
-);
+/** On these, a message reaches every subscriber, whichever of them has ended the publisher's `ready`. */
+const broadcasting = ["multicast", "nats", "nats stream", "mqtt"];
+const cases = transports.flatMap((transport) => {
+  const versions = Object.keys(releases).filter((each) => each >= (since[transport] ?? "0.1"));
+  const groups = broadcasting.includes(transport) ? [versions] : versions.map((each) => [each]);
+  return groups.map((group) => [group, transport]);
+});
+
+async function subscribe(context, version, url) {
+  const { Namespace, Neuron, openGanglion, Plexus } = await releases[version].load("index");
+  const { jsonCodec } = await releases[version].load("codec/json");
+  const codec = jsonCodec(readings.celsius);
+  const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), codec);
+  const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+  context.onTestFinished(() => plexus.close());
+  const [received, incidents] = [[], []];
+  plexus.on("incident", ({ kind, message }) => {
+    // The publisher starts late, and exits.
+    if (kind !== "connection-failed" && kind !== "connection-lost") incidents.push(message);
+  });
+  await plexus.react(Temperature, (value) => void received.push(value)).ready;
+  return { version, plexus, received, incidents };
+}
 
 describe.concurrent("a released subscriber gets one message, and no incident", () => {
-  test.for(cases)("%s over %s", async ([version, transport], context) => {
+  test.for(cases)("%j over %s", async ([versions, transport], context) => {
     const { publisher, subscriber } = await links[transport](context, 0);
-    const { Namespace, Neuron, openGanglion, Plexus } = await releases[version].load("index");
-    const { jsonCodec } = await releases[version].load("codec/json");
-    const codec = jsonCodec(readings.celsius);
-    const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), codec);
-    await using plexus = new Plexus({ ganglia: [await openGanglion(subscriber.url)] });
-    const [received, incidents] = [[], []];
-    plexus.on("incident", ({ kind, message }) => {
-      // The publisher starts late, and exits.
-      if (kind !== "connection-failed" && kind !== "connection-lost") incidents.push(message);
-    });
-    await plexus.react(Temperature, (value) => void received.push(value)).ready;
+    const subscribers = [];
+    for (const version of versions) {
+      subscribers.push(await subscribe(context, version, subscriber.url));
+    }
     await publish(publisher, "celsius", reading.degrees);
-    await context.expect.poll(() => received).toContainEqual(reading);
-    await plexus.close();
-    context.expect({ received, incidents }).toEqual({ received: [reading], incidents: [] });
+    for (const { version, plexus, received, incidents } of subscribers) {
+      await context.expect.poll(() => received, { message: version }).toContainEqual(reading);
+      await plexus.close();
+      context.expect([received, incidents], version).toEqual([[reading], []]);
+    }
   });
 });

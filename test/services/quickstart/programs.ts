@@ -16,7 +16,7 @@ export async function publish(
   endpoint: Endpoint,
   version: Version,
   degrees: number,
-  awaitsReady = true,
+  { awaitsReady = true } = {},
 ): Promise<void> {
   const [file, ...args] = commandOf("publisher", endpoint);
   args.push(version, `${degrees}`, ...(awaitsReady ? ["ready"] : []));

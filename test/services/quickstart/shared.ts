@@ -1,4 +1,4 @@
-/** The quickstart's type in three versions. */
+/** The quickstart's type in four versions. */
 import { Namespace, Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
@@ -8,6 +8,7 @@ const celsius = z.object({ tank: z.string(), degrees: z.number().meta({ unit: "Â
 export const readings = {
   celsius,
   fahrenheit: celsius.extend({ degrees: z.number().meta({ unit: "Â°F" }) }),
+  kelvin: celsius.extend({ degrees: z.number().meta({ unit: "K" }) }),
   extended: celsius.extend({ note: z.string().optional() }),
 };
 
