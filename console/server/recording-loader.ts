@@ -124,7 +124,7 @@ export class RecordingLoader {
   }
 
   /** The breaks that overlap a span. From the seam on, the console has its own history. */
-  breaksIn({ fromMs, toMs }: Span): readonly Span[] {
+  breaksIn({ fromMs, toMs }: Span): Recording["info"]["breaks"] {
     const endMs = Math.min(toMs, this.#seam?.timeMs ?? Infinity);
     return this.#recording.info.breaks.filter((each) => each.toMs > fromMs && each.fromMs < endMs);
   }
@@ -139,7 +139,7 @@ export class RecordingLoader {
     const isStart = fromMs <= firstMs && periods.every((each) => each.firstMs >= fromMs);
     const seam = this.#seam;
     const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
-    const options = { fromMs: isStart ? undefined : fromMs, toMs, topics };
+    const options = { fromMs: isStart ? undefined : fromMs, toMs, topics, bySendTime: true };
     for await (const batch of recording.batches(options)) {
       yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
     }

@@ -11,7 +11,7 @@ import { graph } from "./graph.ts";
 import { type PresentQueries, presentQueries, type QueriesOptions } from "./index.ts";
 import { messages } from "./messages.ts";
 import { type Piece, piecesOf } from "./pieces.ts";
-import { plotSteps, spanOf } from "./plot.ts";
+import { holesIn, plotSteps, spanOf } from "./plot.ts";
 import { rowOf } from "./rows.ts";
 import { timeline } from "./timeline.ts";
 import { values } from "./values.ts";
@@ -222,8 +222,12 @@ export class EraQueries {
     const steps = plotSteps(contexts, query, span);
     for (const pauses = new Pauses(); ; ) {
       const step = steps.next();
-      if (step.done === true)
-        return { ...step.value, ...(log && { unrecorded: log.breaksIn(span) }) };
+      if (step.done === true) {
+        const unrecorded = log
+          ?.breaksIn(span)
+          .flatMap((each) => (each.hasLateReadings ? holesIn(each, step.value) : each));
+        return { ...step.value, ...(unrecorded && { unrecorded }) };
+      }
       if (pauses.isDue) await pauses.pause();
     }
   }

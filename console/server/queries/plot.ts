@@ -1,6 +1,7 @@
 /** The lines of one field over a span of time. */
 import type { Plot, PlotLine, PlotQuery } from "../../api.ts";
 import type { Source } from "../history/source.ts";
+import type { Span } from "../recording-loader.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf } from "./devices.ts";
 import { describeField, statesOf } from "./fields.ts";
@@ -69,6 +70,26 @@ export function* plotSteps(
   const isThinned = shown.flat().some(({ series }) => series.thinnedUntilMs >= fromMs);
   const flags = { isThinned, isKept: pieces.some(({ type }) => type.isKept) };
   return { fromMs, toMs, field, lines, splitFields, lineCount: all.length, pointCount, ...flags };
+}
+
+/** What late readings have left of a break: the spans in which no line of the plot has values. */
+export function holesIn(span: Span, { lines, toMs: endMs }: Plot): Span[] {
+  let holes: Span[] = [span];
+  for (const { times, values } of lines) {
+    const gaps = times.flatMap((fromMs, at) =>
+      values[at] === null ? { fromMs, toMs: times[at + 1] ?? Infinity } : [],
+    );
+    gaps.unshift({ fromMs: -Infinity, toMs: times[0] ?? Infinity });
+    const lastMs = times.at(-1) ?? Infinity;
+    if (values.at(-1) !== null && lastMs <= span.fromMs) continue;
+    holes = holes.flatMap((hole) =>
+      gaps.flatMap((gap) => {
+        const [fromMs, toMs] = [Math.max(hole.fromMs, gap.fromMs), Math.min(hole.toMs, gap.toMs)];
+        return fromMs < Math.min(toMs, endMs) ? { fromMs, toMs } : [];
+      }),
+    );
+  }
+  return holes;
 }
 
 interface Points {

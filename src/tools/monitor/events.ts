@@ -53,6 +53,8 @@ export interface MessageEvent extends Timed {
    */
   readonly schema?: SchemaText | undefined;
   // Recordings do not store the remaining members.
+  /** @internal In send order: true if its sender's next message came late, so that no outage ends this value. */
+  readonly isContinued?: true | undefined;
   /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
   /** True for a snapshot value that comes from a server or broker, as `StateEntry.isStored`. */

@@ -8,3 +8,5 @@ export type {
   TypeEvent,
 } from "./events.ts";
 export { Monitor, type MonitorOptions, type MonitorSendOptions } from "./monitor.ts";
+/** @internal */
+export { isLate, readingTimeOf } from "./reading-time.ts";

@@ -1,7 +1,23 @@
 /** The time that plots, exports and replays give to a message. */
 import type { MessageEvent } from "./events.ts";
 
-/** When the message was sent, as far as the observer knows; otherwise when it was observed. */
-export function readingTimeOf({ timeMs, ageMs, storedAtMs }: MessageEvent): number {
-  return storedAtMs ?? timeMs - (ageMs ?? 0);
+type Times = Pick<MessageEvent, "timeMs" | "ageMs" | "storedAtMs" | "isFetched" | "role">;
+
+/** Every message from a stream is a little older than its arrival. */
+const lateMsMin = 1_000;
+/** A greater age comes from a clock that was never set. */
+const ageMsMax = 10 * 365 * 86_400_000;
+
+/** @internal When the message was sent, as far as the observer knows; at the latest when it was observed. */
+export function readingTimeOf({ timeMs, ageMs = 0, storedAtMs, role }: Times): number {
+  const sentMs = storedAtMs ?? timeMs - ageMs;
+  const isCredible = sentMs < timeMs && sentMs >= Math.max(0, timeMs - ageMsMax);
+  // A snapshot says which value holds now.
+  return isCredible && role !== "snapshot" ? sentMs : timeMs;
+}
+
+/** @internal Whether the message took longer than the usual latency. */
+export function isLate(message: Times): boolean {
+  const ageMs = message.timeMs - readingTimeOf(message);
+  return message.isFetched ?? (message.storedAtMs === undefined ? ageMs > 0 : ageMs >= lateMsMin);
 }

@@ -48,7 +48,7 @@ export class RecordedSchemas {
 
   /** Yields one batch for each that it reads. The payloads must stay valid. */
   async *complete<Event extends MonitorEvent | Mark>(
-    batches: AsyncIterable<readonly Event[]>,
+    batches: AsyncIterable<readonly Event[]> | Iterable<readonly Event[]>,
   ): AsyncGenerator<readonly Event[]> {
     const held: Held<Event>[] = [];
     let byteCount = 0;

@@ -18,7 +18,7 @@ export class IntervalRow {
   lostCount = 0;
   /** The last change of freshness. */
   status: string | undefined;
-  /** The sender of the value in effect, unless that is kept. */
+  /** The sender of the value in effect, unless that is kept, or outlasts an outage. */
   sender: string | undefined;
   #messageCount = 0;
   /** A snapshot may be hours old, so the mean takes it only if the interval has no message. */

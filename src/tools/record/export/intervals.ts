@@ -91,7 +91,7 @@ export class Intervals {
     else if (sequence !== series.counted || sender !== series.id) row.add(cells);
     if (isNews || sender !== series.id) series.counted = isNews ? sequence : undefined;
     if (role !== "snapshot") source.sequence = event.sequence;
-    row.sender = isKept ? undefined : (sender ?? "");
+    row.sender = isKept || event.isContinued ? undefined : (sender ?? "");
     if (this.#weighs) {
       if (isKept && group !== series.group) series.rows.get(series.group)?.hold(undefined, timeMs);
       row.hold(cells, timeMs);

@@ -73,7 +73,7 @@ async function* batchesOf(
   if (source.batches !== undefined) {
     const breaks: Tick[] = [];
     const onBreak = (timeMs: number): void => void breaks.push({ kind: "break", timeMs });
-    for await (const batch of source.batches({ fromMs, toMs, topics, onBreak }))
+    for await (const batch of source.batches({ fromMs, toMs, topics, onBreak, bySendTime: true }))
       yield breaks.length > 0 ? [...breaks.splice(0), ...batch] : batch;
     yield breaks;
     return;

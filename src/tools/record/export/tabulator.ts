@@ -6,6 +6,7 @@ import { obtain } from "../../../util/collections/obtain.ts";
 import { UsageError } from "../../../util/errors.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { LossEvent, MessageEvent, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
+import { readingTimeOf } from "../../monitor/reading-time.ts";
 import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../schemas/payload-format.ts";
 import type { RecordedPeriod } from "../file/types.ts";
@@ -155,7 +156,8 @@ export class Tabulator {
     if (this.#intervals === undefined) {
       const role = event.role === "message" ? null : event.role;
       const note = failure === undefined ? role : `not decoded: ${failure}`;
-      const { key, sender, storedAtMs: timeMs = event.timeMs } = event;
+      // A row has the time of a stream even if the recorder's clock is behind.
+      const { key, sender, storedAtMs: timeMs = readingTimeOf(event) } = event;
       this.#addRow(table, { timeMs, key, sender }, note, cells);
       if (event.olderThan !== undefined) this.#addOrder(table, { ...event, timeMs });
     } else {

@@ -1,6 +1,7 @@
 /** A break between two files, such as a restart of the recorder, in which nothing was recorded. */
 import type { MonitorEvent, ProgramEvent, StatusEvent } from "../../monitor/events.ts";
 import { isGone, keptIdOf, Moment, withdrawalOf } from "../moment.ts";
+import type { Stretch } from "./late-index.ts";
 import type { Part } from "./part.ts";
 import { pauseMsMax } from "./periods.ts";
 import type { RecordingInfo } from "./types.ts";
@@ -71,7 +72,7 @@ export class Change {
   /** The value or program of this event still exists after the break. */
   continueWith(event: MonitorEvent): void {
     if (event.kind === "program") this.#ended.delete(event.id);
-    else if (event.kind === "message" || event.kind === "status")
+    else if ((event.kind === "message" && !event.isFetched) || event.kind === "status")
       this.#ended.delete(keptIdOf(event));
   }
 }
@@ -92,14 +93,17 @@ export function asClosed(program: ProgramEvent): ProgramEvent {
 }
 
 /** A machine without a clock battery boots in the past, and gets the time a little later. */
-function correctedStartOf({ all }: Part): number {
+export function correctedStartOf({ all }: Part): number {
   const [first, second] = all.periods;
   if (first === undefined || second === undefined) return all.startMs;
   const runMs = first.lastMs - first.firstMs;
   return runMs > correctionMsMax ? all.startMs : second.firstMs - runMs;
 }
 
-export function breaksOf(parts: readonly Part[]): RecordingInfo["breaks"] {
+export function breaksOf(
+  parts: readonly Part[],
+  late: readonly Stretch[],
+): RecordingInfo["breaks"] {
   const filled = parts.filter(({ all }) => !all.isEmpty);
   return filled.flatMap((part, at) => {
     const before = filled[at - 1];
@@ -111,7 +115,8 @@ export function breaksOf(parts: readonly Part[]): RecordingInfo["breaks"] {
     if (toMs <= fromMs || toMs - fromMs > pauseMsMax) return [];
     // A rotation repeats nothing either if there is nothing to repeat.
     if (!before.wasCut && before.all.info.programs.every(isGone)) return [];
-    return [{ fromMs, toMs }];
+    const hasLateReadings = late.some((each) => each.fromMs < toMs && each.toMs > fromMs);
+    return [{ fromMs, toMs, ...(hasLateReadings && { hasLateReadings }) }];
   });
 }
 
@@ -123,5 +128,10 @@ export function warningOfBreaks(spans: RecordingInfo["breaks"]): string[] {
   if (longest === undefined) return [];
   const [from, to] = [new Date(longest.fromMs).toJSON(), new Date(longest.toMs).toJSON()];
   const others = spans.length > 1 ? `, the longest of ${spans.length} such periods` : "";
+  if (longest.hasLateReadings) {
+    return [
+      `the recorder was off from ${from} to ${to}${others}; it has only what a sender or a stream held for it`,
+    ];
+  }
   return [`nothing was recorded from ${from} to ${to}${others}`];
 }

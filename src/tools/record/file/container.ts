@@ -7,7 +7,15 @@ import type { ChunkEncoder } from "./chunk-encoder.ts";
 import { ChunkIndexes } from "./chunk-indexes.ts";
 import { addToCrc, pack, type Zstd } from "./compression.ts";
 import type { Contents } from "./contents.ts";
-import { formatVersion, magic, names, opcodes, type Packing, packingVersion } from "./layout.ts";
+import {
+  formatVersion,
+  magic,
+  names,
+  opcodes,
+  type Packing,
+  packingVersion,
+  prefixBytes,
+} from "./layout.ts";
 import type { WriteQueue } from "./write-queue.ts";
 
 export class Container {
@@ -90,7 +98,11 @@ export class Container {
     this.#attachments.push({ ...shared, ...place, dataSize: BigInt(data.length) });
   }
 
-  async finish({ schemas, channels }: ChannelTable, span: Contents): Promise<void> {
+  async finish(
+    { schemas, channels }: ChannelTable,
+    span: Contents,
+    hasLate: boolean,
+  ): Promise<void> {
     this.#build((builder) => builder.writeDataEnd({ dataSectionCrc: this.#crc }));
     this.#crc = 0;
     const summaryStart = BigInt(this.#queue.position);
@@ -130,6 +142,8 @@ export class Container {
       for (const attachment of this.#attachments) builder.writeAttachmentIndex(attachment);
     });
     endGroup(opcodes.metadataIndex, (builder) => builder.writeMetadataIndex(this.#metadata));
+    if (hasLate) this.#push(new Uint8Array(prefixBytes).fill(opcodes.late, 0, 1));
+    endGroup(opcodes.late);
     const footer = { summaryStart, summaryOffsetStart: groupStart, summaryCrc: 0 };
     offsets.writeFooter(footer);
     // The CRC covers the footer up to its own field.

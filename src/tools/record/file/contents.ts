@@ -3,6 +3,7 @@ import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
 import { timeMsMax } from "./bytes.ts";
 import { descriptionOfJson, eventOfJson, list, number, object, text } from "./event-json.ts";
+import { LateIndex } from "./late-index.ts";
 import { pauseMsMax, stepOf } from "./periods.ts";
 import type { RecordedPeriod, RecordedTopic, RecordingInfo } from "./types.ts";
 
@@ -20,6 +21,8 @@ export type ContentsInfo = Omit<
 >;
 
 export class Contents {
+  /** Of one file, so `merge` leaves it out. */
+  late: LateIndex = new LateIndex();
   readonly #periods: { firstMs: number; lastMs: number }[] = [];
   /** The step that the first event reports, which separates it from the previous part. */
   #firstStepMs: number | undefined;
@@ -54,6 +57,7 @@ export class Contents {
       contents.#addTime(time(each["lastMs"]), false);
     }
     if (json["firstStepMs"] !== undefined) contents.#firstStepMs = number(json["firstStepMs"]);
+    if (json["late"] !== undefined) contents.late = LateIndex.fromJson(json["late"]);
     contents.#messageCount = number(json["messageCount"]);
     for (const each of list(json["topics"]).map(object)) {
       contents.#addTopic({
@@ -132,11 +136,15 @@ export class Contents {
   }
 
   toJSON(): unknown {
-    return this.isEmpty ? { isEmpty: true } : { ...this.info, firstStepMs: this.#firstStepMs };
+    const late = this.late.isEmpty ? undefined : this.late;
+    return this.isEmpty
+      ? { isEmpty: true }
+      : { ...this.info, firstStepMs: this.#firstStepMs, late };
   }
 
   add(event: MonitorEvent): void {
     this.#addEventTime(event);
+    this.late.add(event);
     if (event.kind === "message") {
       this.#messageCount += 1;
       const topic = this.#obtain(event.topic);

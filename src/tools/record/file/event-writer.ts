@@ -251,7 +251,7 @@ export class EventWriter implements RecordingFile {
       const span = new Contents();
       span.merge(this.#repeated);
       span.merge(this.#contents);
-      await this.#container.finish(this.#channels, span);
+      await this.#container.finish(this.#channels, span, this.#contents.late.hasLate);
     } catch (error) {
       this.#queue.fail(error);
     }

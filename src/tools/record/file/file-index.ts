@@ -159,13 +159,20 @@ async function timesAroundJumps(
 }
 
 /** The earliest and the latest time, from MCAP's statistics, unchecked. Undefined if there are none. */
-export async function readTimes(file: ReadableFile): Promise<RecordedPeriod | undefined> {
+export async function readTimes(
+  file: ReadableFile,
+): Promise<(RecordedPeriod & { readonly hasLate: boolean }) | undefined> {
   const tail = await file.read(Math.max(0, file.byteCount - 256), 256);
   if (!magic.every((byte, at) => byte === tail.at(at - magic.length))) return undefined;
   const record = await file.read(groupOf(opcodes.statistics, tail)[0], prefixBytes + 42);
   if (record[0] !== opcodes.statistics || record.length < prefixBytes + 42) return undefined;
   const view = viewOf(record);
-  return { firstMs: getTime(view, prefixBytes + 26), lastMs: getTime(view, prefixBytes + 34) };
+  const hasLate = groupOf(opcodes.late, tail)[0] > 0;
+  return {
+    firstMs: getTime(view, prefixBytes + 26),
+    lastMs: getTime(view, prefixBytes + 34),
+    hasLate,
+  };
 }
 
 /** Where the summary's records of one kind start and end, by the offsets that precede the footer. */

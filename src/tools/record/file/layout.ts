@@ -34,6 +34,8 @@ export const opcodes = {
   // MCAP leaves the opcodes from 0x80 to applications. Other readers skip them.
   text: 0x80,
   details: 0x81,
+  /** An empty record in the summary of a file that has late events. */
+  late: 0x82,
 } as const;
 
 export const magic: Uint8Array = Uint8Array.of(0x89, 0x4d, 0x43, 0x41, 0x50, 0x30, 0x0d, 0x0a);

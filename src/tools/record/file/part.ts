@@ -23,14 +23,14 @@ import { parsePartPath, partPath } from "./part-names.ts";
 import { overlaps, pauseMsMax, rangeOf } from "./periods.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
-import type { OpenRecordingOptions, RecordedFile } from "./types.ts";
+import type { OpenRecordingOptions, RecordedFile, RecordedPeriod } from "./types.ts";
 
 /** The index has times rounded to nanoseconds. */
 const roundingMs = 0.001;
 /** Holds the open part of a typical logger, which most reads want. */
 const keptBytes = 8 * 1024 * 1024;
 
-type Opening = "outlined" | "indexed" | "scanned" | "live";
+type Opening = "outlined" | "outlined-cut" | "indexed" | "scanned" | "live";
 
 export class Part {
   readonly file: RecordedFile;
@@ -45,6 +45,8 @@ export class Part {
   readonly wasCut: boolean;
   /** True if only its times are known. It cannot be read then. */
   readonly isOutline: boolean;
+  /** True for the outline of a cut file, which does not tell whether it has late events. */
+  readonly mayHideLate: boolean;
   /** True once a reader has found that the file is gone. */
   isDeleted = false;
   readonly #zstd: Zstd;
@@ -63,7 +65,8 @@ export class Part {
     this.all.merge(index.repeated);
     this.all.merge(index.own);
     this.wasCut = !isComplete || index.wasCut === true;
-    this.isOutline = how === "outlined";
+    this.mayHideLate = how === "outlined-cut";
+    this.isOutline = how === "outlined" || this.mayHideLate;
     this.repeatsState = this.isOutline || !index.repeated.isEmpty;
     this.#zstd = zstd;
     this.#scanned = how === "indexed" || this.isOutline ? undefined : index;
@@ -98,15 +101,16 @@ export class Part {
     }
   }
 
-  /** A tenth of the cost of `open`. Undefined if the file is unreadable, or its clock has jumped. */
+  /** A tenth of the cost of `open`. Undefined if the file is unreadable or has late events, or if its clock has jumped. */
   static outline(path: string, zstd: Zstd): Promise<Part | undefined> {
     return peekAt(path, async (file) => {
-      const times =
-        (await readTimes(file)) ?? (await new Scan(new RecordReader(file), zstd).times());
+      const listed = await readTimes(file);
+      if (listed?.hasLate) return undefined;
+      const times = listed ?? (await new Scan(new RecordReader(file), zstd).times());
       const lengthMs = times ? times.lastMs - times.firstMs : 0;
       if (times === undefined || lengthMs <= 0 || lengthMs > pauseMsMax) return undefined;
       const index = { ...emptyIndex(), own: Contents.ofTimes(times), isComplete: true };
-      return new Part(file, zstd, index, "outlined");
+      return new Part(file, zstd, index, listed ? "outlined" : "outlined-cut");
     }).catch(() => undefined);
   }
 
@@ -129,10 +133,7 @@ export class Part {
     toMs: number,
     toEnd = false,
   ): AsyncGenerator<DecodedChunk> {
-    const file = await LargeFile.open(this.file.path).catch(async (error: unknown) => {
-      // A running recorder deletes its oldest parts. Any other file must not vanish unnoticed.
-      if (!this.name || (await fileExists(this.file.path))) throw error;
-    });
+    const file = await this.#openUnlessDeleted();
     if (file === undefined) {
       this.isDeleted = true;
       yield { events: this.#deleted(fromMs ?? 0, toMs), repeated: new Set() };
@@ -170,6 +171,32 @@ export class Part {
     } finally {
       await file.close();
     }
+  }
+
+  /** Single chunks, without the state before them. A part that has been deleted gives none. */
+  async *chunksWhere(isWanted: (times: RecordedPeriod) => boolean): AsyncGenerator<DecodedChunk> {
+    const file = await this.#openUnlessDeleted();
+    if (file === undefined) return;
+    try {
+      const reader = new RecordReader(file);
+      const index = await this.#indexOf(file, reader);
+      for (const place of index.chunks) {
+        if (!isWanted(place)) continue;
+        yield place.decoded ??
+          (await readChunk(reader, this.#zstd, index, place)) ??
+          lostChunk(place);
+      }
+    } finally {
+      await file.close();
+    }
+  }
+
+  #openUnlessDeleted(): Promise<LargeFile | undefined> {
+    return LargeFile.open(this.file.path).catch(async (error: unknown) => {
+      // A running recorder deletes its oldest parts. Any other file must not vanish unnoticed.
+      if (!this.name || (await fileExists(this.file.path))) throw error;
+      return undefined;
+    });
   }
 
   /** The recorder may have completed or packed the part, which moves its chunks. */

@@ -8,16 +8,20 @@ import { ClosedError, StoreError, UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { isGone } from "../moment.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
+import { lateStretchesOf } from "../send-order/late-reader.ts";
+import { type Batches, SendOrder } from "../send-order/send-order.ts";
 import { asClosed, breaksOf, eventsBetween, warningOfBreaks } from "./break.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import { loadZstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
+import type { Stretch } from "./late-index.ts";
 import { Part } from "./part.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
 import { credibleSpanOf, overlaps, rangeOf, warningOfSteps } from "./periods.ts";
 import { flatten, Selection } from "./selection.ts";
 import type {
   OpenRecordingOptions,
+  RecordedPeriod,
   Recording,
   RecordingEventsOptions,
   RecordingInfo,
@@ -83,6 +87,9 @@ export async function openRecording(
     const span = options.span(new PartsRecording(parts, [], true).info);
     Selection.check(span);
     const wanted = new Set(partsFor(parts, span).map(({ at }) => at));
+    for (const [at, { mayHideLate, all }] of parts.entries()) {
+      if (mayHideLate && all.endMs >= (span.fromMs ?? 0)) wanted.add(at);
+    }
     if (!parts.some(({ isOutline }, at) => isOutline && wanted.has(at))) break;
     for (const [at, part] of parts.splice(0).entries()) {
       if (at % 64 === 63) await nextImmediate();
@@ -157,6 +164,17 @@ function partsFor(
   return next ? [...found, next] : found;
 }
 
+/** The first period begins with the earliest message that it has received, as from a stream's backlog. */
+function withBacklog(
+  [first, ...rest]: readonly RecordedPeriod[],
+  late: readonly Stretch[],
+): RecordedPeriod[] {
+  if (first === undefined) return [];
+  const own = late.filter(({ firstMs }) => firstMs >= first.firstMs && firstMs <= first.lastMs);
+  const firstMs = own.reduce((least, { fromMs }) => Math.min(least, fromMs), first.firstMs);
+  return [{ ...first, firstMs }, ...rest];
+}
+
 async function* eventsOf(
   chunks: AsyncIterable<DecodedChunk>,
   skipsRepeated: boolean,
@@ -183,10 +201,13 @@ class PartsRecording implements Recording {
     const { info } = contents;
     const last = parts.findLast(({ all }) => !all.isEmpty);
     const remaining = new Set(last?.all.info.programs.map(({ id }) => id));
-    const breaks = breaksOf(parts);
+    const late = lateStretchesOf(parts);
+    const breaks = breaksOf(parts, late);
+    const periods = withBacklog(info.periods, late);
     this.info = {
       ...info,
-      ...credibleSpanOf(info.periods),
+      periods,
+      ...credibleSpanOf(periods),
       programs: info.programs.map((each) =>
         isGone(each) || remaining.has(each.id) ? each : asClosed(each),
       ),
@@ -246,6 +267,17 @@ class PartsRecording implements Recording {
     const selection = new Selection(options, this.info.periods.length > 1);
     const wanted = partsFor(this.#parts, options);
     const schemas = new RecordedSchemas();
+    const span = { fromMs: fromMs ?? 0, toMs };
+    const order =
+      options.bySendTime && this.#parts.some(({ own }) => own.late.hasLate)
+        ? new SendOrder(this.#parts, this.info, span, (event) => selection.isWanted(event))
+        : undefined;
+    async function* selected(batches: Batches): AsyncGenerator<MonitorEvent[]> {
+      for await (const events of schemas.complete(batches)) {
+        const batch = selection.select(events);
+        if (batch.length > 0) yield batch;
+      }
+    }
     let before: Part | undefined;
     try {
       this.#checkOpen();
@@ -255,20 +287,18 @@ class PartsRecording implements Recording {
         const skipsRepeated = follows && before?.isDeleted === false;
         if (before !== undefined && !(skipsRepeated && part.repeatsState)) {
           options.onBreak?.(before.all.endMs);
-          const batch = selection.select(await eventsBetween(before, part));
-          if (batch.length > 0) yield batch;
+          const between = [await eventsBetween(before, part)];
+          yield* selected(order?.merge(between) ?? between);
         }
         before = part;
         const isLast = index === wanted.length - 1;
-        const span = { fromMs: fromMs ?? 0, toMs };
         if (isLast && index > 0 && !part.all.periods.some((each) => overlaps(each, span))) break;
         // The selection needs the state at the end of a part that it leaves early.
         const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
-        for await (const events of schemas.complete(eventsOf(chunks, skipsRepeated))) {
-          const batch = selection.select(events);
-          if (batch.length > 0) yield batch;
-        }
+        const recorded = eventsOf(chunks, skipsRepeated);
+        yield* selected(order?.merge(recorded, part) ?? recorded);
       }
+      if (order !== undefined) yield* selected(order.finish());
       const rest = selection.finish();
       if (rest.length > 0) yield rest;
     } finally {

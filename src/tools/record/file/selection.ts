@@ -41,7 +41,12 @@ export class Selection {
   /** @throws {UsageError} */
   static check(options: RecordingEventsOptions): void {
     const times = { fromMs: "a number", toMs: "a number" } as const;
-    checkOptions("events", options, { ...times, topics: "an array", onBreak: "a function" });
+    checkOptions("events", options, {
+      ...times,
+      topics: "an array",
+      onBreak: "a function",
+      bySendTime: "a boolean",
+    });
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY, topics } = options;
     if (!(fromMs <= toMs)) {
       throw new UsageError(`fromMs is ${fromMs} and toMs is ${toMs}; give two times in order`, {
@@ -72,7 +77,7 @@ export class Selection {
         this.#isInside = false;
         this.#left = this.#moment?.events(0);
       }
-      if (!this.#isWanted(event)) continue;
+      if (!this.isWanted(event)) continue;
       this.#moment?.add(event);
       if (isInside) this.#emit(event, selected);
       else if (event.kind === "loss" && event.reason === "damaged" && timeMs < this.#fromMs) {
@@ -125,7 +130,7 @@ export class Selection {
     selected.push(clockStepMs === undefined ? event : { ...event, clockStepMs });
   }
 
-  #isWanted(event: MonitorEvent): boolean {
+  isWanted(event: MonitorEvent): boolean {
     if (this.#patterns === undefined || event.kind === "program") return true;
     const { topic } = event;
     if (topic === undefined) return true;

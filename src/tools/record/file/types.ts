@@ -59,6 +59,8 @@ export interface RecordingEventsOptions {
   readonly topics?: readonly TopicPattern[] | undefined;
   /** Called where the reader passes a break, with the time of the last event before it. */
   readonly onBreak?: ((timeMs: number) => void) | undefined;
+  /** @internal Presents each late message as if it had arrived when it was sent. */
+  readonly bySendTime?: boolean | undefined;
 }
 
 /** One or more MCAP files, as they were when they were opened. */
@@ -80,7 +82,8 @@ export interface Recording extends AsyncDisposable {
 /** What a recording contains. */
 export interface RecordingInfo {
   /**
-   * The time of the first event; 0 if there is none. If the clock has stepped, `firstMs` and `lastMs`
+   * The time of the first event, or the send time of an earlier late message; 0 if there is none.
+   * If the clock has stepped, `firstMs` and `lastMs`
    * ignore periods before 2001 or in the future, unless there are no others.
    */
   readonly firstMs: number;
@@ -99,7 +102,12 @@ export interface RecordingInfo {
   readonly isComplete: boolean;
   readonly files: readonly RecordedFile[];
   /** The spans between two runs of the recorder, in which nothing was recorded. */
-  readonly breaks: readonly { readonly fromMs: number; readonly toMs: number }[];
+  readonly breaks: readonly {
+    readonly fromMs: number;
+    readonly toMs: number;
+    /** @internal True if messages that were sent in it have arrived later. */
+    readonly hasLateReadings?: true;
+  }[];
   /** Sentences about parts that are missing or not read; then one for any steps between `periods`, and one for any `breaks`. */
   readonly warnings: readonly string[];
   /** Sorted by topic. */

@@ -137,7 +137,8 @@ class Player {
     const timeline = new Timeline(startMs, periods);
     let hasMessages = false;
     let wasChange = false;
-    for await (const event of withTypesFirst(this.#recording.events({ fromMs, toMs, topics }))) {
+    const events = this.#recording.events({ fromMs, toMs, topics, bySendTime: true });
+    for await (const event of withTypesFirst(events)) {
       if (event.clockStepMs !== undefined) timeline.stepped(event.clockStepMs);
       if (event.kind === "message" || event.kind === "status") {
         // The changes of one moment reach the states together, and before the next message.

@@ -1,0 +1,162 @@
+// @module-tag long
+import { readFile, stat, truncate } from "node:fs/promises";
+import { expect, test } from "vitest";
+import {
+  eventsOf,
+  message,
+  reading,
+  startMs,
+  temporaryPath,
+  writeChunks,
+} from "../../../../test/support/recording-files.ts";
+import { Plexus } from "../../../plexus/plexus.ts";
+import { exportTables } from "../export/export-tables.ts";
+import { partPath } from "../file/part-names.ts";
+import { openRecording } from "../file/recording.ts";
+import { repairRecording } from "../file/repair.ts";
+import { play } from "../play/play.ts";
+
+const at = (second) => startMs + 1_000 * second;
+const range = (from, to) => Array.from({ length: to - from }, (_, index) => from + index);
+const about = { topic: reading, sender: "a", key: "A" };
+/** Reading `n` is sent at second `n`. */
+const live = (n, more = {}) =>
+  message(1_000 * n, { ...about, sequence: n, payload: Buffer.from(`{"n":${n}}`), ...more });
+const queued = (n, second, more = {}) =>
+  live(n, { timeMs: at(second), ageMs: 1_000 * (second - n), ...more });
+const fetched = (n, second, more = {}) => queued(n, second, { isFetched: true, ...more });
+const stored = (n, second) => live(n, { timeMs: at(second), storedAtMs: at(n) });
+const status = (second, name) => ({ kind: "status", timeMs: at(second), ...about, status: name });
+const running = (second) => ({
+  kind: "program",
+  timeMs: at(second),
+  id: "a",
+  name: "probe",
+  host: "pi",
+  status: "running",
+});
+const lives = (from, to) => range(from, to).map((n) => live(n));
+
+async function logOf(...parts) {
+  const path = await temporaryPath();
+  for (const [index, events] of parts.entries())
+    await writeChunks(partPath(path, index + 1), events);
+  return path;
+}
+
+/** A reading at its true time is its number. */
+function briefOf(event) {
+  const second = (event.timeMs - startMs) / 1_000;
+  if (event.kind === "program") return [];
+  if (event.kind !== "message") return `${event.status ?? event.kind} at ${second}`;
+  return event.sequence === second ? second : `${event.sequence} at ${second}`;
+}
+
+const shown = async (path, span = {}) =>
+  (await eventsOf(path, { ...span, bySendTime: true })).flatMap(briefOf);
+
+test.each([
+  ["fetched", fetched],
+  ["queued", queued],
+  ["stored", stored],
+])("%s readings fill an outage", async (_, late) => {
+  const path = await logOf([
+    ...lives(0, 3),
+    status(6.5, "silent"),
+    status(12.5, "expired"),
+    ...range(3, 20).map((n) => late(n, 19.5)),
+    live(19, { role: "snapshot", timeMs: at(19.6) }),
+    ...lives(20, 30),
+  ]);
+  expect(await shown(path)).toEqual(range(0, 30));
+  expect(await shown(path, { fromMs: at(7.5), toMs: at(10) })).toEqual(["7 at 7.5", 8, 9, 10]);
+});
+
+test("a hole that remains is stale, and has its loss, also after a repair", async () => {
+  const loss = { kind: "loss", timeMs: at(20), topic: reading, count: 14, reason: "gap" };
+  const hole = { sender: "a", sequences: [3, 16], periodMs: [at(2), at(17)] };
+  const late = range(17, 20).map((n) => fetched(n, 20));
+  const path = await logOf([
+    ...lives(0, 3),
+    status(6, "silent"),
+    live(20),
+    { ...loss, ...hole },
+    ...late,
+  ]);
+  const copy = await temporaryPath();
+  await repairRecording(partPath(path, 1), copy);
+  expect(await shown(copy)).toEqual([0, 1, 2, "loss at 2", "silent at 6", 17, 18, 19, 20]);
+});
+
+test("a queue that has dropped the rest of an outage leaves it stale", async () => {
+  const path = await logOf([live(0), status(4, "silent"), queued(1, 60), queued(2, 60), live(61)]);
+  expect(await shown(path)).toEqual([0, 1, 2, "silent at 7", 61]);
+});
+
+test("a fetched value does not end as the current one", async () => {
+  const inexact = await logOf([live(0), live(2), fetched(1, 3, { ageMs: 500 })]);
+  expect(await shown(inexact)).toEqual([0, "1 at 2", 2]);
+  expect(await eventsOf(inexact, { fromMs: at(4) })).toMatchObject([{ sequence: 2 }]);
+  const withdrawn = await logOf([live(0), status(5, "withdrawn"), fetched(1, 6)]);
+  expect(await shown(withdrawn)).toEqual([0, 1, "withdrawn at 5"]);
+  const unknownKey = await logOf([live(0), live(3), fetched(1, 4, { key: "B" })]);
+  expect(await shown(unknownKey)).toEqual([0, 1, 3, "withdrawn at 4"]);
+});
+
+test.each([
+  ["kept", "A", 0],
+  ["plain", undefined, 0],
+  ["kept", "A", 20],
+])(
+  "the means of a %s type (key %s) include a later part that lacks %i bytes",
+  async (_, key, cutBytes) => {
+    const late = range(15, 60).map((n) => fetched(n, 70 + n / 100));
+    const parts = [
+      [running(0), ...lives(0, 15)],
+      lives(60, 70),
+      [live(70), ...late],
+      lives(71, 80),
+    ];
+    const path = await logOf(...parts.map((events) => events.map((each) => ({ ...each, key }))));
+    await truncate(partPath(path, 3), (await stat(partPath(path, 3))).size - cutBytes);
+    const span = { fromMs: at(10), toMs: at(30) - 0.01 };
+    const recording = await openRecording(path, { span: () => span });
+    const options = { ...span, everyMs: 10_000, stats: ["weighted"] };
+    const { paths } = await exportTables(recording, { path: `${path}.csv`, ...options });
+    const rows = (await readFile(paths[0], "utf8")).trim().split("\n").slice(1);
+    const numbersOf = (row) =>
+      row
+        .split(",")
+        .map(Number)
+        .filter(Boolean)
+        .map((each) => +each.toFixed(3));
+    expect(rows.map(numbersOf)).toEqual([
+      [10, 14.5, 14.5, 1],
+      [10, 24.5, 24.5, 1],
+    ]);
+  },
+);
+
+test("a stream's backlog begins the recording and its replay", async () => {
+  const recording = await openRecording(await logOf([live(3), stored(1, 4), stored(2, 4)]));
+  expect(recording.info.firstMs).toBe(at(1));
+  const [plexus, played] = [new Plexus(), []];
+  await play(recording, plexus, { speed: Infinity, onEvent: (event) => void played.push(event) });
+  await plexus.close();
+  expect(played.flatMap(briefOf)).toEqual([1, 2, 3]);
+});
+
+test("readings that were fetched before the clock was set get their true times", async () => {
+  const behind = (event) => ({ ...event, timeMs: event.timeMs - 45_000 });
+  const boot = [live(60), ...range(10, 60).map((n) => fetched(n, 61))].map(behind);
+  const path = await logOf(lives(0, 10), [...boot, live(61, { clockStepMs: 45_000 })]);
+  expect(await shown(path)).toEqual([...range(0, 60), "60 at 15", 61]);
+});
+
+test("a day of readings is in order, even if its second half was fetched first", async () => {
+  const late = [...range(40_000, 86_400), ...range(1, 40_000)].map((n, index) =>
+    fetched(n, 86_400 + Math.floor(index / 1_000)),
+  );
+  const all = await shown(await logOf([live(0)], [live(86_400), ...late]));
+  expect([all.length, all.findIndex((each, index) => each !== index)]).toEqual([86_401, -1]);
+}, 120_000);

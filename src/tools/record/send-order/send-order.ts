@@ -1,0 +1,241 @@
+/** Presents a recording as if each late message had arrived when it was sent. */
+import { obtain } from "../../../util/collections/obtain.ts";
+import type { LossEvent, MessageEvent, MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
+import { earlierTimeOf } from "../file/late-index.ts";
+import type { Part } from "../file/part.ts";
+import type { Span } from "../file/periods.ts";
+import type { RecordedTopic, RecordingInfo } from "../file/types.ts";
+import { withoutStep } from "../moment.ts";
+import { bytesOf, type LateEvent, lateWindowsOf, type Wanted, windowBytes } from "./late-reader.ts";
+import { Source, sequenceOf } from "./source.ts";
+
+type Batch = readonly MonitorEvent[];
+export type Batches = AsyncIterable<Batch> | Iterable<Batch>;
+
+const batchCount = 4_096;
+const sourcesMax = 100_000;
+/** The error of an age. If times and sequence numbers disagree by more, a clock was wrong. */
+const errorMsMax = 5_000;
+
+export class SendOrder {
+  readonly #parts: readonly Part[];
+  readonly #span: Span;
+  readonly #isWanted: Wanted["isWanted"];
+  readonly #endMs: number;
+  readonly #topics: ReadonlyMap<string | undefined, RecordedTopic>;
+  /** The programs that have had no event yet. */
+  readonly #unnamed: Map<string | undefined, ProgramEvent>;
+  readonly #sources = new Map<string, Source>();
+  /** The sources that withhold a status for a limited time. None is due before `#dueMs`. */
+  readonly #unsettled = new Set<Source>();
+  #dueMs = Infinity;
+  #windows: AsyncGenerator<LateEvent[], undefined> | undefined;
+  #hasMore = true;
+  /** The loaded late events. The earliest is last. */
+  #queue: LateEvent[] = [];
+  #queuedBytes = 0;
+  /** Those of the queue that were shown before their turn. */
+  readonly #shown = new Set<LateEvent>();
+  readonly #output: MonitorEvent[] = [];
+  #nowMs = -Infinity;
+  /** For the next event, because the one that reported the step may have moved. */
+  #clockStepMs: number | undefined;
+
+  constructor(
+    parts: readonly Part[],
+    info: RecordingInfo,
+    span: Span,
+    isWanted: Wanted["isWanted"],
+  ) {
+    this.#parts = parts;
+    this.#span = span;
+    this.#isWanted = isWanted;
+    this.#endMs = info.lastMs;
+    this.#topics = new Map(info.topics.map((each) => [each.topic, each]));
+    this.#unnamed = new Map(info.programs.map((each) => [each.id, each]));
+  }
+
+  /**
+   * @param batches The next events in the order of recording.
+   * @param part The part that has them; undefined for the events of a break.
+   */
+  async *merge(batches: Batches, part?: Part): AsyncGenerator<Batch> {
+    // An earlier release has listed no late events, so they stay in place.
+    const isIndexed = part?.own.late.isEmpty === false;
+    for await (const events of batches) {
+      for (const event of events) {
+        // A clock that was ahead must not collect the late events of all later times.
+        const timeMs = event.timeMs > this.#endMs ? -Infinity : event.timeMs;
+        const isMoved = isIndexed && earlierTimeOf(event) !== undefined;
+        while (!this.#advanceTo(timeMs, isMoved)) yield await this.#pause(event.timeMs);
+        this.#clockStepMs = event.clockStepMs ?? this.#clockStepMs;
+        if (!isMoved) this.#add(withoutStep(event), part === undefined);
+        else if (event.kind === "message") this.#sourceOf(event).passLate(event);
+      }
+      yield this.#output.splice(0);
+    }
+  }
+
+  /** The late events between the last recorded one and the end of the span. */
+  async *finish(): AsyncGenerator<Batch> {
+    const { fromMs, toMs } = this.#span;
+    while (!this.#advanceTo(toMs, true)) yield await this.#pause(fromMs);
+    yield this.#output.splice(0);
+  }
+
+  /** It reads ahead, because the next late event of a source shows whether an outage was filled. */
+  get #needsWindow(): boolean {
+    return this.#hasMore && this.#queuedBytes < windowBytes / 2;
+  }
+
+  /** Shows what precedes a time. @returns False if it must be called again after `#pause`. */
+  #advanceTo(timeMs: number, isInclusive: boolean): boolean {
+    while (!this.#needsWindow && this.#output.length < batchCount) {
+      const next = this.#queue.at(-1);
+      const nextMs = Math.min(next?.sentMs ?? Infinity, this.#dueMs);
+      if (nextMs === Infinity || nextMs > timeMs || (nextMs === timeMs && !isInclusive))
+        return true;
+      if (next?.sentMs !== nextMs) {
+        this.#settle();
+        continue;
+      }
+      this.#queue.pop();
+      this.#queuedBytes -= bytesOf(next);
+      if (!this.#shown.has(next)) {
+        const source = this.#sourceOf(next.event);
+        this.#showPending(source, source.pending.lastIndexOf(next), nextMs);
+      }
+      this.#shown.delete(next);
+    }
+    return false;
+  }
+
+  /** Loads more late events if necessary, and returns the events so far. */
+  async #pause(timeMs: number): Promise<Batch> {
+    if (this.#needsWindow) {
+      const { fromMs, toMs } = this.#span;
+      const startMs = Math.min(timeMs, fromMs);
+      this.#windows ??= lateWindowsOf(this.#parts, { startMs, toMs, isWanted: this.#isWanted });
+      const { value } = await this.#windows.next();
+      if (value === undefined) this.#hasMore = false;
+      else this.#enqueue(value);
+    }
+    return this.#output.splice(0);
+  }
+
+  #enqueue(window: readonly LateEvent[]): void {
+    const sources = new Set<Source>();
+    for (const late of window) {
+      const source = this.#sourceOf(late.event);
+      if (!sources.has(source)) source.pending.reverse();
+      sources.add(source);
+      source.pending.push(late);
+      this.#queuedBytes += bytesOf(late);
+    }
+    for (const { pending } of sources) {
+      pending
+        .sort((one, other) => Number(sequenceOf(one)) - Number(sequenceOf(other)) || 0)
+        .reverse();
+    }
+    this.#queue = window.toReversed().concat(this.#queue);
+  }
+
+  #add(event: MonitorEvent, isOfBreak: boolean): void {
+    if (event.kind === "program") this.#unnamed.delete(event.id);
+    if (event.kind === "program" || event.kind === "loss" || !this.#isWanted(event)) {
+      this.#emit(event);
+      return;
+    }
+    const source = this.#sourceOf(event);
+    if (event.kind === "type") {
+      source.isDescribed = true;
+      this.#emit(event);
+    } else if (event.kind === "status") {
+      if (source.addStatus(event, isOfBreak)) this.#emit(source.afterReadings(event));
+    } else {
+      const isEarlier = (late: LateEvent): boolean =>
+        Number(sequenceOf(late)) <= Number(event.sequence);
+      this.#showPending(
+        source,
+        source.pending.findLastIndex((late) => !isEarlier(late)) + 1,
+        event.timeMs,
+      );
+      if (source.addMessage(event))
+        this.#emit(source.isContinued ? { ...event, isContinued: true } : event);
+    }
+    this.#watch(source);
+  }
+
+  /**
+   * Shows a source's pending events until `leftCount` remain. An age is an estimate, so sequence numbers
+   * decide the order: an old value must not follow a newer one.
+   */
+  #showPending(source: Source, leftCount: number, nowMs: number): void {
+    const { pending } = source;
+    const isClockWrong = (pending[leftCount]?.sentMs ?? 0) > nowMs + errorMsMax;
+    while (pending.length > leftCount) {
+      const late = pending.pop();
+      if (late === undefined) break;
+      const { event, sentMs } = late;
+      const timeMs = isClockWrong ? sentMs : Math.min(sentMs, nowMs);
+      this.#shown.add(late);
+      source.showLate(late, timeMs);
+      if (event.kind === "message") {
+        this.#introduce(source, event, timeMs);
+        const { ageMs: _ageMs, isFetched: _isFetched, clockStepMs: _clockStepMs, ...rest } = event;
+        this.#emit(Object.assign(rest, { timeMs }, source.isContinued && { isContinued: true }));
+      } else this.#emit({ ...withoutStep(event), timeMs });
+    }
+    this.#watch(source);
+  }
+
+  /** The recorder learns only later of a sender that has started during an outage. */
+  #introduce(source: Source, { topic, sender, schema }: MessageEvent, timeMs: number): void {
+    const program = this.#unnamed.get(sender);
+    this.#unnamed.delete(sender);
+    if (program !== undefined) this.#emit({ ...program, timeMs, status: "running" });
+    if (source.isDescribed) return;
+    source.isDescribed = true;
+    const { kept, answerTopic } = this.#topics.get(topic) ?? {};
+    if (kept) this.#emit({ kind: "type", timeMs, topic, sender, schema, kept, answerTopic });
+  }
+
+  #watch(source: Source): void {
+    if (source.dueMs === Infinity) return;
+    this.#unsettled.add(source);
+    // The recording ends with the recorded state.
+    this.#dueMs = Math.min(this.#dueMs, source.dueMs, this.#endMs);
+  }
+
+  #settle(): void {
+    const timeMs = Math.max(this.#dueMs, this.#nowMs);
+    const sources = [...this.#unsettled];
+    this.#unsettled.clear();
+    this.#dueMs = Infinity;
+    for (const source of sources) {
+      if (Math.min(source.dueMs, this.#endMs) > timeMs) this.#watch(source);
+      else for (const status of source.settle(timeMs)) this.#emit(status);
+    }
+  }
+
+  #emit(event: MonitorEvent): void {
+    const clockStepMs = this.#clockStepMs;
+    this.#clockStepMs = undefined;
+    this.#nowMs = event.timeMs;
+    this.#output.push(clockStepMs === undefined ? event : { ...event, clockStepMs });
+  }
+
+  #sourceOf({ topic, sender }: Pick<LossEvent, "topic" | "sender">): Source {
+    return obtain(this.#sources, `${topic} ${sender}`, () => {
+      if (this.#sources.size >= sourcesMax) this.#forgetIdle();
+      const source = new Source();
+      source.isKept = this.#topics.get(topic)?.kept !== undefined;
+      return source;
+    });
+  }
+
+  #forgetIdle(): void {
+    for (const [id, { pending }] of this.#sources)
+      if (pending.length === 0) this.#sources.delete(id);
+  }
+}
