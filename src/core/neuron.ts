@@ -47,6 +47,11 @@ export interface NeuronOptions<T> {
   /** A kept value becomes stale when its key has not been updated for this long. Default: never. */
   readonly staleAfterMs?: number | undefined;
   /**
+   * The sender holds its messages of this long in memory, up to 32 MiB, so that `plexo serve` and
+   * `plexo record` can fetch what they have missed. Default: no history.
+   */
+  readonly historyMs?: number | undefined;
+  /**
    * For tools that do not know the type: a state takes the key of each value from its sender (see
    * `Impulse.key`), and calls `keep` only for values that arrive without one.
    */
@@ -64,6 +69,7 @@ const neuronOptionTable: OptionTable<NeuronOptions<never>> = {
   keep: "a function",
   durable: "a boolean",
   staleAfterMs: "a number",
+  historyMs: "a number",
   usesSentKeys: "a boolean",
   mismatch: "a string",
 };
@@ -109,6 +115,8 @@ export class Neuron<T = unknown> {
   readonly isDurable: boolean;
   /** The age at which a kept value becomes stale; undefined if it never does. */
   readonly staleAfterMs: number | undefined;
+  /** @internal See `NeuronOptions`. */
+  readonly historyMs: number | undefined;
   /** @internal True if its `keep` is only a fallback, so that it cannot give a sender its keys. */
   readonly usesSentKeys: boolean;
   /** @internal See `NeuronOptions`. */
@@ -148,6 +156,7 @@ export class Neuron<T = unknown> {
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
     this.isDurable = durable;
     this.staleAfterMs = staleAfterMs;
+    this.historyMs = options.historyMs;
     this.usesSentKeys = usesSentKeys;
     this.mismatch = options.mismatch;
     this.isKept = keep !== undefined && keep !== false;
@@ -269,11 +278,12 @@ function checkNeuronOptions<T>(options: NeuronOptions<T>): void {
   const given = (options as typeof options | null)?.keep;
   const isOther = typeof given === "boolean" || (typeof given === "string" && given !== "");
   checkOptions("Neuron", isOther ? { ...options, keep: undefined } : options, neuronOptionTable);
-  const { keep, durable, staleAfterMs, usesSentKeys, mismatch } = options;
+  const { keep, durable, staleAfterMs, historyMs, usesSentKeys, mismatch } = options;
   if (mismatch !== undefined) checkChoice("mismatch", mismatch, ["strict", "refuse", "accept"]);
   if (staleAfterMs !== undefined) {
     checkRange("staleAfterMs", staleAfterMs, 1, Number.MAX_SAFE_INTEGER);
   }
+  if (historyMs !== undefined) checkRange("historyMs", historyMs, 1, Number.MAX_SAFE_INTEGER);
   const [option] =
     Object.entries({ durable, staleAfterMs, usesSentKeys }).find(([, is]) => is) ?? [];
   if (option === undefined || keep) return;

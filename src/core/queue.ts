@@ -46,6 +46,8 @@ export interface Patience {
   readonly signal?: AbortSignal | undefined;
   /** @internal See `TransmitOptions`. */
   readonly confirm?: boolean | undefined;
+  /** @internal True if a full queue drops the message instead of blocking its sender. */
+  readonly dropsIfFull?: boolean | undefined;
   /** @internal How long to wait for a stream. Default: forever. */
   readonly confirmTimeoutMs?: number | undefined;
   /** @internal See `TransmitOptions`. */
@@ -172,7 +174,9 @@ export class BoundedQueue<T> {
         this.#dropped(item, "queue-full", this.#dropCause);
         return Promise.reject(this.#fullError("its policy is to reject new messages"));
       case "block":
-        return this.#wait(item, patience);
+        if (patience?.dropsIfFull !== true) return this.#wait(item, patience);
+        this.#dropped(item, "queue-full", this.#dropCause);
+        return undefined;
     }
   }
 

@@ -11,6 +11,7 @@ import type { Wait } from "../util/waiting/wait.ts";
 import { CallReporter } from "./calls/call-reporter.ts";
 import { CallRouter } from "./calls/call-router.ts";
 import { ControlRouter } from "./control/router.ts";
+import type { HistoryRouter } from "./history/history-router.ts";
 import type { PlexusHost } from "./host.ts";
 import { KeptValues } from "./kept/kept-values.ts";
 import type { LastValueCache } from "./kept/last-value-cache.ts";
@@ -29,6 +30,8 @@ export class ControlServices {
   readonly calls: CallRouter;
   readonly schemas: SchemaTable;
   readonly judge: Judge;
+  /** Undefined in a page. */
+  readonly history: HistoryRouter | undefined;
   readonly announcer: AnnounceScheduler | undefined;
   readonly #host: PlexusHost;
 

@@ -32,6 +32,8 @@ export class Forwarder {
   ): Wait | "nobody" {
     const isOurs = impulse.source === undefined;
     const junction = this.#host.junction();
+    const { history } = synapse;
+    history?.hold(impulse);
     if (impulse.schemaRecord !== undefined) this.#host.receiveSchema(synapse, impulse);
     else if (isOurs && (junction !== undefined || synapse.routes.leavesProcess))
       addSchemaIfFirst(this.#host, synapse, impulse, from);
@@ -49,10 +51,11 @@ export class Forwarder {
         if (impulse.label === undefined) {
           impulse.label = this.#host.origin.label(synapse.sequence++);
           if (impulse.source !== undefined) synapse.othersCount += 1;
+          history?.hold(impulse);
         }
       }
       const each = isOurs
-        ? attached.transmit(impulse, patience, synapse)
+        ? attached.transmit(impulse, history?.patienceAt?.(attached, patience) ?? patience, synapse)
         : attached.forward(impulse, this.#host.patience, synapse);
       if (each !== undefined) {
         wait = joinWaits(wait, each);

@@ -4,12 +4,15 @@ import type { SchemaText } from "../codec/schema.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { unproxiedError } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
+import type { Patience } from "../core/queue.ts";
 import { identityOf } from "../core/schema-identity.ts";
 import type { Counts } from "../core/stats.ts";
 import { Synapse, type SynapseOwner } from "../core/synapse.ts";
 import { systemClock } from "../io/clock.ts";
+import type { HistoryBuffer } from "../protocol/history/buffer.ts";
 import { callRoles } from "../protocol/requests/call-mark.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
+import type { AttachedGanglion } from "./attached-ganglion.ts";
 import type { ArrivalSample } from "./loops/arrival-sample.ts";
 import { LoopBreaker } from "./loops/loop-breaker.ts";
 import type { Segment } from "./loops/segment.ts";
@@ -17,6 +20,17 @@ import { Routes } from "./routes.ts";
 
 interface Responding {
   readonly responder: { serves(topic: string): boolean };
+}
+
+/** The history of a topic with `historyMs`. In a page, it has none of the optional members. */
+export interface SenderHistory {
+  readonly buffer?: HistoryBuffer;
+  /** The `historyMs` in the type's description; undefined until a message is held. */
+  readonly announcedMs?: number | undefined;
+  /** Holds a message, unless another plexus has given it its id. @throws {CodecError} */
+  hold(impulse: Impulse): void;
+  /** How a message of this process waits for the queue of a ganglion. */
+  patienceAt?(attached: AttachedGanglion, patience: Patience | undefined): Patience | undefined;
 }
 
 /** How many schemas of one topic are remembered. */
@@ -33,6 +47,7 @@ export class PlexusSynapse extends Synapse {
    * kept.
    */
   kept: Neuron | undefined;
+  history: SenderHistory | undefined;
   /** True while it serves values from a store. */
   isRestored = false;
   /**

@@ -53,7 +53,7 @@ import type { LoopCheck } from "./loops/loop-check.ts";
 import { mayLoop } from "./loops/loop-guard.ts";
 import type { Segment } from "./loops/segment.ts";
 import { type IntrospectedPlexus, Introspection } from "./network/introspection.ts";
-import { importControl } from "./on-demand/node.ts";
+import { addHistory, importControl } from "./on-demand/node.ts";
 import { checkPlexusOptions, type PlexusOptions, visibilities, watchModes } from "./options.ts";
 import { PlexusSynapse } from "./plexus-synapse.ts";
 import { programName } from "./program-name.ts";
@@ -248,6 +248,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   }
 
   protected override neuronNamed(neuron: Neuron, synapse: PlexusSynapse): void {
+    if (neuron.historyMs !== undefined) addHistory(this.internals, synapse, neuron.historyMs);
     if (!neuron.isKept) return;
     this.#wrapConduct();
     this.#kept.register(neuron, synapse);
@@ -523,7 +524,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   #connect(synapse: PlexusSynapse): void {
     this.#ganglia.bridgeTopic(synapse.topic);
     synapse.setRoutes(this.#ganglia.routesOf(synapse.topic));
-    synapse.isLocal = this.#ganglia.all.length === 0 && this.junction === undefined;
+    synapse.isLocal = this.#ganglia.all.length === 0 && !this.junction && !synapse.history;
   }
 
   protected get allJoints(): readonly AttachedGanglion[] {

@@ -12,6 +12,7 @@ import type { Talk } from "../../core/talk.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { afterMicrotasks } from "../../io/after-microtasks.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
+import { isHistoryReply } from "../../protocol/history/direction.ts";
 import {
   decodeKeptMessage,
   encodeKeptMessage,
@@ -283,7 +284,7 @@ export class BrokeredControl implements Talk {
 
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
     if (!this.#link.isOpen) return undefined;
-    if (this.#refusedTopics.has(topic) && isFromSender(message)) return undefined;
+    if (this.#refusedTopics.has(topic) && isOfPublisher(message)) return undefined;
     const verdict = isSnapshot(message) ? this.#attended.get(topic)?.firstVerdict : undefined;
     if (verdict !== undefined) return verdict.then(() => this.say(topic, message, peer));
     return this.#publish(topic, this.#subjectFor(topic, message, peer), message, peer);
@@ -484,7 +485,7 @@ export class BrokeredControl implements Talk {
     const renews = this.#released.has(topic);
     const decoded = subject === topic && renews ? decodeKeptMessage(message) : undefined;
     if (decoded !== undefined) this.#releasedOf(topic).heard(decoded, from, systemClock.nowMs());
-    if (isFromSender(message)) return true;
+    if (isOfPublisher(message)) return true;
     // Other subscribers would all reply, and remember each other.
     return this.#attended.has(">") || this.#attended.get(topic)?.roles.has("sender") === true;
   }
@@ -517,7 +518,12 @@ export class BrokeredControl implements Talk {
   }
 }
 
+/** Whether a control message needs the permission to publish its topic. */
+function isOfPublisher(message: Uint8Array): boolean {
+  return isFromSender(message) || isHistoryReply(message);
+}
+
 /** A reply counts too, because the states of its type take its value. */
 function changesState(message: Uint8Array): boolean {
-  return isFromSender(message) || message[0] === callKinds.reply;
+  return isOfPublisher(message) || message[0] === callKinds.reply;
 }

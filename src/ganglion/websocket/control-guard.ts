@@ -7,6 +7,7 @@ import { isTopic } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import { ByteReader } from "../../protocol/byte-reader.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
+import { directionOf } from "../../protocol/history/direction.ts";
 import {
   bytesOfId,
   decodeKeptMessage,
@@ -103,9 +104,10 @@ export class ControlGuard {
     return encodeKeptMessage(this.#asItself(permitted));
   }
 
-  #maySend({ kind, topic }: KeptMessage): boolean {
-    if (kind === "letter") return this.#mayUseNotes;
-    return kind === "follow" || kind === "ask" ? this.#mayFollow(topic) : this.mayKeep(topic);
+  #maySend(message: KeptMessage): boolean {
+    if (isNote(message)) return this.#mayUseNotes;
+    const { topic } = message;
+    return isFromReader(message) ? this.#mayFollow(topic) : this.mayKeep(topic);
   }
 
   /** The subscriber waits for a reply. This one is the same whether or not the topic exists. */
@@ -234,9 +236,10 @@ export class ControlGuard {
     return encodeKeptMessage({ ...message, to });
   }
 
-  #mayReceive({ kind, topic }: KeptMessage): boolean {
-    if (kind === "letter") return this.#mayUseNotes;
-    return kind === "follow" || kind === "ask" ? this.mayKeep(topic) : this.#mayFollow(topic);
+  #mayReceive(message: KeptMessage): boolean {
+    if (isNote(message)) return this.#mayUseNotes;
+    const { topic } = message;
+    return isFromReader(message) ? this.mayKeep(topic) : this.#mayFollow(topic);
   }
 
   #outgoingSnapshot(snapshot: Snapshot): Snapshot {
@@ -264,13 +267,22 @@ export class ControlGuard {
   }
 }
 
+function isNote(message: KeptMessage): boolean {
+  return message.kind === "letter" && directionOf(message) === undefined;
+}
+
+function isFromReader(message: KeptMessage): boolean {
+  return message.kind === "follow" || message.kind === "ask" || directionOf(message) === "toSender";
+}
+
 /**
  * What a client declares about a type that it may only read must not affect others. Its schema moves to
  * a member that only diagnoses use, so that tools of earlier releases ignore it too.
  */
 function asReader(description: Readonly<Record<string, unknown>>): object {
   const { kind, topic, notation, text, typeName, descriptorSet } = description;
-  if (kind !== "schema") return { ...description, kept: undefined, answerTopic: undefined };
+  if (kind !== "schema")
+    return { ...description, kept: undefined, historyMs: undefined, answerTopic: undefined };
   const readerSchema = notation === "" ? undefined : { notation, text, typeName, descriptorSet };
   return { kind, topic, notation: "", text: "", readerSchema };
 }

@@ -23,6 +23,7 @@ import type {
   PlexusId,
   ReceivedValue,
   Snapshot,
+  Unicast,
 } from "../../protocol/kept/control-messages.ts";
 import { batchWith } from "../../protocol/kept/heartbeat-batch.ts";
 import type {
@@ -68,6 +69,8 @@ export interface ControlHandler {
   initialSyncEnded?(output: ReadyOutput): void;
   /** @throws {PeerError} if the content is malformed; the router reports that. */
   unicastReceived?(sender: PlexusId, content: Uint8Array): void;
+  /** A unicast of an ordinary topic has arrived, for any plexus. @throws as `unicastReceived`. */
+  typeUnicastReceived?(message: Unicast, route: ChannelRoute): void;
   /** Ganglia or their peers have come or gone. */
   peersChanged?(): void;
   /** The close notice is about to be sent. */
@@ -399,6 +402,11 @@ export class ControlRouter implements ClosingRouter {
       this.#decline(message, { channel, peer });
       return;
     }
+    if (message.kind === "letter" && !isReserved(message.topic)) {
+      for (const handler of this.#handlers)
+        this.#dropIfMalformed(() => handler.typeUnicastReceived?.(message, { channel, peer }));
+      return;
+    }
     if (message.kind === "follow")
       this.#handleSubscription(message.topic, message.isNew, channel, message);
     for (const handler of this.#handlers) handler.messageReceived?.(message);
@@ -587,7 +595,7 @@ const nullControl: Talk = {
 // Filters, encodes and sends control messages to other plexuses.
 
 /** A route of the protocol. In a plexus, all its channels are `ControlChannel`s. */
-interface ChannelRoute {
+export interface ChannelRoute {
   readonly channel: ControlChannel;
   readonly peer: string | undefined;
 }

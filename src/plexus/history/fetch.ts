@@ -1,6 +1,12 @@
 /** Fetches messages from the history of one sender. */
-import { NoAnswerError } from "../../util/errors.ts";
+import { checkTopic } from "../../core/topic.ts";
+import { systemClock } from "../../io/clock.ts";
+import { type Batch, decodeBatch, requestedBytesMax } from "../../protocol/history/batch.ts";
+import { checkRange } from "../../util/checks/ranges.ts";
+import { ClosedError, UsageError } from "../../util/errors.ts";
+import { unlessAborted } from "../../util/waiting/abort.ts";
 import type { Plexus } from "../plexus.ts";
+import { HistorySession } from "./history-session.ts";
 
 export interface HistoryRange {
   readonly topic: string;
@@ -35,14 +41,86 @@ export interface HistoryBatch {
   readonly messages: readonly FetchedMessage[];
 }
 
+const sequenceMax = Number.MAX_SAFE_INTEGER - 1;
+/** A live message may wait behind one batch, so batches grow only while they take less time than this. */
+const batchMsMax = 100;
+const requestedBytesMin = 16 * 1024;
+/** A slower first reply is requested again, because its delay would make the ages too low. */
+const roundTripMsMax = 500;
+const measurementsMax = 3;
+
 /**
- * Yields at least one batch. The plexus must subscribe to the descriptions, as a monitor does.
+ * Yields at least one batch. The plexus must subscribe to the descriptions, as a
+ * monitor does, or to the state of the type.
  * @throws {UsageError} (rejects) if the range is invalid.
  * @throws {NoAnswerError} (rejects) if the sender does not reply. A later attempt may succeed.
+ * @throws {PeerError} (rejects) if its reply is malformed. @throws {ClosedError} (rejects)
  */
 export async function* fetchHistory(
-  _plexus: Plexus,
-  { topic }: HistoryRange,
+  plexus: Plexus,
+  { topic, sender, from, to = sequenceMax, signal }: HistoryRange,
 ): AsyncGenerator<HistoryBatch, void, undefined> {
-  yield await Promise.reject(new NoAnswerError("unheard", `${topic} has no history`));
+  checkTopic(topic);
+  checkRange("from", from, 0, sequenceMax);
+  checkRange("to", to, from, sequenceMax);
+  const { host, control } = plexus.internals;
+  const { history } = await control.load();
+  if (history === undefined) throw new UsageError("a page cannot fetch a history");
+  host.checkOpen();
+  const session = new HistorySession(history, { from: host.origin.text, to: sender, topic });
+  try {
+    yield* batchesOf(session, from, to + 1, signal);
+  } finally {
+    session.close(new ClosedError("the fetch has ended"));
+  }
+}
+
+async function* batchesOf(
+  session: HistorySession,
+  from: number,
+  below: number,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<HistoryBatch, void, undefined> {
+  let request = { from, below, byteCount: requestedBytesMin };
+  // How far the local monotonic clock is ahead of the sender's, at most.
+  let offsetMs = Number.POSITIVE_INFINITY;
+  let isMeasured = false;
+  for (let count = 1; request.from < request.below; count++) {
+    signal?.throwIfAborted();
+    const { bytes, requestedMs, begunMs } = await unlessAborted(session.request(request), signal);
+    const byteCount = nextByteCount(request.byteCount, systemClock.nowMs() - requestedMs);
+    const batch = decodeBatch(bytes, request);
+    offsetMs = Math.min(offsetMs, begunMs - batch.nowMs);
+    isMeasured ||= begunMs - requestedMs <= roundTripMsMax || count === measurementsMax;
+    if (!isMeasured) continue;
+    yield withAges(batch, request.from, systemClock.nowMs() - offsetMs);
+    request = { from: batch.below, below: batch.rangeBelow, byteCount };
+  }
+}
+
+function nextByteCount(byteCount: number, tookMs: number): number {
+  const next = tookMs < batchMsMax ? byteCount * 2 : byteCount / 2;
+  return Math.max(requestedBytesMin, Math.min(next, requestedBytesMax));
+}
+
+function withAges(
+  { below, expiredBelow, messages }: Batch,
+  from: number,
+  senderNowMs: number,
+): HistoryBatch {
+  return {
+    from,
+    to: below - 1,
+    expired: expiredBelow > from ? [from, expiredBelow - 1] : undefined,
+    messages: messages.map(({ sequence, heldAtMs, sentAtMs, payload, key, schemaId }) => {
+      return {
+        sequence,
+        ageMs: Math.max(0, senderNowMs - heldAtMs),
+        sentAtMs,
+        payload,
+        key,
+        schemaId,
+      };
+    }),
+  };
 }

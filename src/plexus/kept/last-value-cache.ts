@@ -133,7 +133,11 @@ export class LastValueCache {
     const version = replay
       ? replayVersion(own, ageMs, replay.isUnknown)
       : Math.max(nextVersion(), own, known + 1);
-    addMetadata(impulse, neuron, { key, version, isDurable });
+    addMetadata(impulse, neuron, {
+      key,
+      version,
+      hasTime: isDurable || synapse.history !== undefined,
+    });
     const { key: sentKey, sentAtMs, staleAfterMs } = impulse;
     const fields = replay
       ? encodeFields({
@@ -417,14 +421,14 @@ function decodeCopy<T>(neuron: Neuron<T>, payload: Uint8Array, check?: SchemaChe
   return check ? check.read(neuron, impulse) : impulse.valueBy(neuron);
 }
 
-/** Adds the version, what subscribers without the neuron need to know, and the time of a durable value. */
+/** Adds the version, what subscribers without the neuron need to know, and the time if it is wanted. */
 function addMetadata(
   impulse: Impulse,
   { hasKeys, staleAfterMs, codec }: Neuron,
-  { key, version, isDurable }: { key: string; version: number; isDurable: boolean },
+  { key, version, hasTime }: { key: string; version: number; hasTime: boolean },
 ): void {
   const sendsKey = hasKeys && codec.isSecret !== true && key.length <= sentKeyLengthMax;
-  const { trace, call, schemaId, sentAtMs = isDurable ? Date.now() : undefined } = impulse;
+  const { trace, call, schemaId, sentAtMs = hasTime ? Date.now() : undefined } = impulse;
   const sentKey = sendsKey ? key : undefined;
   const { traceparent, tracestate, baggage } = trace ?? {};
   // The cache and each transport need them.

@@ -108,6 +108,8 @@ export interface TypeDescription {
   readonly activity?: ActivityDescription | undefined;
   /** False if the plexus knows the type as not kept. Absent in earlier versions. */
   readonly kept?: KeptDescription | false | undefined;
+  /** @internal Present once the plexus holds a history of its messages. */
+  readonly historyMs?: number | undefined;
   /** True while no observer wants counters. It then has no rates, times or `activity`. */
   readonly hasOldCounts?: boolean | undefined;
 }
@@ -329,6 +331,7 @@ const typeChecks: Checks<TypeDescription> = {
   arrivalsPerSecond: optional(isNumber),
   activity: optional(hasShape(activityChecks)),
   kept: optional((value) => value === false || isKeptDescription(value)),
+  historyMs: optional(isCount),
   hasOldCounts: optional(isFlag),
 };
 

@@ -130,6 +130,7 @@ export function nodeInfoOf(
           activityVersion: own?.version,
           arrivalsPerSecond: own?.receivedCount ? perSecondOf(own.arrived, nowMs) : undefined,
           kept: keptOf(synapse),
+          historyMs: synapse.history?.announcedMs,
           isReply: replies.has(topic),
         };
       }

@@ -31,6 +31,7 @@ export interface TypeSample {
   readonly activityVersion?: number | undefined;
   readonly arrivalsPerSecond?: number | undefined;
   readonly kept?: KeptDescription | false | undefined;
+  readonly historyMs?: number | undefined;
   /** True if a request handler of the plexus replies with this type. */
   readonly isReply?: boolean | undefined;
 }
@@ -55,6 +56,7 @@ const counted = [
   "awaitedCount",
   "answerTopic",
   "patternUse",
+  "historyMs",
   "activityVersion",
   "arrivalsPerSecond",
 ] as const;
@@ -66,6 +68,7 @@ const structural = [
   "awaitedCount",
   "answerTopic",
   "patternUse",
+  "historyMs",
 ] as const;
 
 const keptOptions = ["hasKeys", "keyField", "isDurable", "staleAfterMs"] as const;
@@ -151,6 +154,7 @@ export class TypeStats {
       arrivalsPerSecond: sample.arrivalsPerSecond,
       activity: sample.activity && describeActivity(sample.activity),
       kept: sample.kept,
+      historyMs: sample.historyMs,
     };
   }
 
@@ -182,6 +186,7 @@ export class TypeStats {
       ...(awaitedCount > 0 && { awaitedCount }),
       patternUse,
       kept,
+      historyMs: sample.historyMs,
       hasOldCounts: true,
     };
   }

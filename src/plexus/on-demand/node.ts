@@ -2,7 +2,10 @@
 import type * as control from "../control-services.ts";
 import type * as requests from "../requests/request-service.ts";
 
-export const importControl = (): Promise<typeof control> => import("../control-services.ts");
+export { addHistory } from "../history/topic-history.ts";
+
+export const importControl = (): Promise<typeof control> =>
+  import("../history/history-services.ts");
 
 export const importRequests = (): Promise<typeof requests> =>
   import("../requests/request-service.ts");

@@ -81,6 +81,10 @@ export function isBridgeNotice(bytes: Uint8Array): boolean {
   return bytes[0] === kinds.bridged;
 }
 
+export function isUnicast(bytes: Uint8Array): boolean {
+  return bytes[0] === kinds.letter;
+}
+
 export function isSnapshot(bytes: Uint8Array): boolean {
   return bytes[0] === kinds.told;
 }
