@@ -73,7 +73,7 @@ export function mistimedReadings(tables: Tables, counts: Counts): string[] {
 
 export function reportedLosses(tables: Tables): string[] {
   const notes = types.flatMap((type) => tables[type].map(({ note }) => note));
-  return notes.filter((note) => /\blost\b/.test(note));
+  return notes.filter((note) => /(?<!connection-)lost/.test(note));
 }
 
 /** A reading at the edge of a minute may fall on either side, so its exported time decides. */
