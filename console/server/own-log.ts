@@ -11,12 +11,16 @@ import { seamOf } from "./seam.ts";
 export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
   /** Why the log loses events now. */
   readonly problem: () => string | undefined;
+  /** How many late readings the log has got. `reopen` must include them. */
+  readonly lateCount?: (() => number) | undefined;
   /** How often the log takes over. Default: 6 hours. */
   readonly renewMs?: number | undefined;
 }
 
 const idleMs = 15 * 60_000;
 const retryMs = 60_000;
+/** The least time between two takeovers for late readings, since an open page then reads the log again. */
+const refillMs = 30_000;
 const checkMs = 2_000;
 /** A larger change between the two clocks is a step. */
 const stepMsMin = 2_000;
@@ -44,6 +48,9 @@ export class OwnLog {
   #usedMs = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
   #renewedMs = performance.now();
+  /** The late readings at the last check, and at the last takeover for them. */
+  #lateCount = 0;
+  #refilled = { lateCount: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: OwnLogOptions, live: Eras, clock: () => number, bytesMax: number) {
     const { renewMs = 6 * 3_600_000 } = options;
@@ -100,6 +107,22 @@ export class OwnLog {
     if (!this.#hasGap && (hasStepped || nowMs >= this.#renewedMs + renewMs))
       this.#renew(hasStepped);
     else if (nowMs > Math.min(this.#usedMs + idleMs, this.#retryAtMs)) void this.#unload();
+    else if (!this.#hasGap) this.#refill(nowMs);
+  }
+
+  /** Only the log has the readings that it has fetched, so it takes over once it has caught up. */
+  #refill(nowMs: number): void {
+    const lateCount = this.#options.lateCount?.() ?? 0;
+    const isCatchingUp = lateCount !== this.#lateCount;
+    this.#lateCount = lateCount;
+    if (isCatchingUp || lateCount === this.#refilled.lateCount) return;
+    if (nowMs < this.#refilled.atMs + refillMs) return;
+    this.#refilled = { lateCount, atMs: nowMs };
+    void this.#unload();
+    this.#seamMs = this.#clock();
+    this.#isSeamRecorded = true;
+    this.#live.renew(this.#seamMs);
+    this.#live.dropEarlier();
   }
 
   /**

@@ -21,6 +21,8 @@ export interface StoredMessage {
   readonly role: MessageEvent["role"];
   readonly sequence: number | undefined;
   readonly sentAtMs: number | undefined;
+  /** Present if it was late. */
+  readonly ageMs?: number | undefined;
   readonly placement: Placement | undefined;
   /** Only the beginning, if it is shorter than `byteCount`. */
   readonly payload: Uint8Array;
@@ -56,6 +58,7 @@ export class Chunk {
   #end = 0;
   /** By offset. Few messages have one. */
   #placements: Map<number, Placement> | undefined;
+  #ages: Map<number, number> | undefined;
 
   constructor(byteCount: number, firstMs: number) {
     // Filling it with zeros would be wasted: only written bytes are read.
@@ -103,6 +106,11 @@ export class Chunk {
     this.#placements.set(start, placement);
   }
 
+  setAge(start: number, ageMs: number): void {
+    this.#ages ??= new Map();
+    this.#ages.set(start, ageMs);
+  }
+
   /** Returns the offsets of the records up to `toMs`; with `sources`, only of theirs. */
   offsets(toMs: number, sources?: readonly Source[]): number[] {
     const offsets: number[] = [];
@@ -135,6 +143,7 @@ export class Chunk {
       role: roles[view.getUint8(start + at.role)] ?? "message",
       sequence: Number.isNaN(sequence) ? undefined : sequence,
       sentAtMs: Number.isNaN(sentAtMs) ? undefined : sentAtMs,
+      ageMs: this.#ages?.get(start),
       placement: this.#placements?.get(start),
       payload: this.#bytes.subarray(body, body + view.getUint32(start + at.stored, true)),
       byteCount: view.getUint32(start + at.bytes, true),

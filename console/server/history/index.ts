@@ -88,6 +88,8 @@ export class History {
 
   /** Stores an event, and copies its payload. Its time is raised if it would go back. */
   add(given: MonitorEvent): void {
+    // It is no news. The log presents it at the time at which it was sent.
+    if (given.kind === "message" && given.isFetched) return;
     const timeMs = Number.isFinite(given.timeMs)
       ? Math.max(given.timeMs, this.#lastMs)
       : (this.lastMs ?? 0);

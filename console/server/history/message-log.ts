@@ -1,6 +1,6 @@
 /** The recent messages of one type, still encoded. */
 
-import type { MessageEvent } from "plexo/monitor";
+import { isLate, type MessageEvent, readingTimeOf } from "plexo/monitor";
 import { Chunk, headerBytes, type Placement, type StoredMessage } from "./chunk.ts";
 import type { Share } from "./pool.ts";
 import type { Format } from "./schemas.ts";
@@ -13,6 +13,7 @@ const chunkBytesMax = 32 * 1024;
 const chunkOverheadBytes = 500;
 const slotBytes = 24;
 const placementBytes = 100;
+const ageBytes = 50;
 
 export class MessageLog {
   droppedCount = 0;
@@ -58,6 +59,10 @@ export class MessageLog {
       source.chunks.push(chunk);
     }
     source.lastOffset = chunk.add(event, serial, source.slot, format, payload);
+    if (isLate(event)) {
+      chunk.setAge(source.lastOffset, event.timeMs - readingTimeOf(event));
+      this.#charge(chunk, ageBytes);
+    }
     if (placement === undefined) return;
     chunk.place(source.lastOffset, placement);
     this.#charge(chunk, placementBytes);

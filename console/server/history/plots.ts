@@ -110,6 +110,14 @@ export class Plots {
     }
   }
 
+  /** Removes what follows a time. */
+  rewind(track: Track, timeMs: number): void {
+    for (const part of track.family) {
+      part.lastMs = Math.min(part.lastMs, timeMs);
+      for (const series of part.series) series?.rewind(timeMs);
+    }
+  }
+
   /** Thins the longest series. If all are short, drops the least recently updated tracks. */
   shrink(): void {
     const { share, thinning, topic } = this.#options;
@@ -162,8 +170,9 @@ export class Plots {
       for (const each of track.allSeries) each.add(track.lastMs + track.usualMs + 1, Number.NaN);
     }
     // The mean of the first pauses, and then a moving mean.
-    if (track.count > 0) track.usualMs += (pauseMs - track.usualMs) / Math.min(track.count, 16);
-    track.lastMs = timeMs;
+    if (track.count > 0 && pauseMs >= 0)
+      track.usualMs += (pauseMs - track.usualMs) / Math.min(track.count, 16);
+    track.lastMs = Math.max(track.lastMs, timeMs);
     track.count += 1;
     this.#isKept = isKept;
     this.#whole = value;

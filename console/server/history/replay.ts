@@ -149,6 +149,7 @@ function eventOf(topic: string, message: StoredMessage): MonitorEvent {
     key,
     sentAtMs,
     role,
+    ...(role !== "snapshot" && message.ageMs !== undefined && { ageMs: message.ageMs }),
     ...(format.schemaId !== undefined && { schemaId: format.schemaId }),
     ...(format.schema && { schema: format.schema.text }),
     ...order,

@@ -23,6 +23,8 @@ export class Sender {
   /** True once it has sent a value with a key. */
   hasKeys = false;
   description: Description | undefined;
+  /** The sequence numbers of its latest plotted messages, among which none is missing. */
+  readonly run: { first: number; last: number } = { first: Number.NaN, last: Number.NaN };
 
   constructor(id: string | undefined, firstMs: number, serial: number) {
     this.id = id;

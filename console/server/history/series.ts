@@ -40,6 +40,12 @@ class Block {
     this.length = index + 2;
   }
 
+  removeLast(): void {
+    this.length -= 2;
+    this.minIndex = this.maxIndex = this.#summarizedLength = 0;
+    this.hasGap = false;
+  }
+
   /** Most blocks are never plotted, so this is not done for each new point. */
   summarize(): void {
     for (let index = this.#summarizedLength; index < this.length; index += 2) {
@@ -112,6 +118,25 @@ export class Series {
     block.add(timeMs, value);
     this.#pointCount += 1;
     this.#lastMs = timeMs;
+  }
+
+  /** Removes the points after a time, and a gap that a stale value has begun at that time. */
+  rewind(timeMs: number): void {
+    if (this.#lastMs < timeMs) return;
+    this.#mergeLate();
+    this.lastMs = Math.min(this.lastMs, timeMs);
+    for (let block = this.#open; block !== undefined; block = this.#open) {
+      this.#lastMs = block.timeAt(block.length - 2);
+      const isStale = Number.isNaN(block.valueAt(block.length - 2)) && !this.isAbsent;
+      if (this.#lastMs < timeMs || (this.#lastMs === timeMs && !isStale)) return;
+      block.removeLast();
+      this.#pointCount -= 1;
+      if (block.length > 0) continue;
+      this.#blocks.pop();
+      this.#open = this.#blocks.at(-1);
+      this.#charge(-block.data.byteLength - blockOverheadBytes);
+    }
+    this.#lastMs = -Infinity;
   }
 
   /** Copies the points of a later series. */

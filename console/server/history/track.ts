@@ -33,6 +33,9 @@ export class Track {
   lastSequence: number | undefined;
   /** Present if its first message was a snapshot, which may repeat the end of another track. */
   snapshot: { readonly timeMs: number; readonly sequence: number | undefined } | undefined;
+  /** The time and number of its last message, snapshots aside. */
+  readingMs: number = -Infinity;
+  readingSequence: number = Number.NaN;
   isReleased = false;
   readonly #share: Share;
 

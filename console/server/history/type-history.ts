@@ -1,5 +1,11 @@
 /** Everything that is known about one topic. */
-import type { MessageEvent, StatusEvent, TypeEvent } from "plexo/monitor";
+import {
+  isLate,
+  type MessageEvent,
+  readingTimeOf,
+  type StatusEvent,
+  type TypeEvent,
+} from "plexo/monitor";
 import type { KeptDescription, SchemaText } from "plexo/network";
 import { idOfSchema, type PayloadFormat, payloadFormatOf } from "plexo/schemas";
 import type { Placement, StoredMessage } from "./chunk.ts";
@@ -16,6 +22,7 @@ import type { Sender } from "./sender.ts";
 import type { Source, StatusChange } from "./source.ts";
 import type { Store } from "./store.ts";
 import { partsOf } from "./topic-parts.ts";
+import type { Track } from "./track.ts";
 
 /** What the types of a history share. */
 export interface Resources {
@@ -268,9 +275,11 @@ export class TypeHistory {
   #plot(
     { schema, decoding }: Format,
     source: Source,
-    { timeMs, payload, role, sequence }: MessageEvent | StoredMessage,
+    message: MessageEvent | StoredMessage,
     byteCount: number,
   ): void {
+    const { payload, role, sequence } = message;
+    const timeMs = isLate(message) ? readingTimeOf(message) : message.timeMs;
     const decoder = decoding?.decoder;
     if (decoder === undefined) return this.plots.addGap(source.track, timeMs);
     let isHuge = byteCount > limits.decodedBytesMax;
@@ -297,7 +306,23 @@ export class TypeHistory {
       source.track = track;
     }
     track.lastSequence = sequence;
+    if (role !== "snapshot") this.#continueLine(track, message, timeMs);
     this.plots.add(track, timeMs, value, this.isKept);
+  }
+
+  /** A late reading replaces what was plotted while it was on its way: gaps, and repeated values. */
+  #continueLine(track: Track, message: MessageEvent | StoredMessage, timeMs: number): void {
+    if (timeMs < track.readingMs) return;
+    const { sequence = Number.NaN } = message;
+    const { run } = track.origin.sender;
+    if (sequence !== run.last + 1) run.first = sequence;
+    run.last = sequence;
+    if (isLate(message)) {
+      const isComplete = track.readingSequence >= run.first;
+      this.plots.rewind(track, isComplete ? track.readingMs : timeMs);
+    }
+    track.readingMs = timeMs;
+    track.readingSequence = sequence;
   }
 
   /** `plexo send` and non-plexo clients send no keys. Subscribers then read them from the values. */

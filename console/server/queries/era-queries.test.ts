@@ -330,3 +330,49 @@ test("a month loads its last day, then the plotted span, and then the rest", asy
   const days = starts.map((firstMs) => Math.round((firstMs - startMs) / (24 * hourMs)));
   expect(days).toEqual([29, 0, 28, 26, 22, 14]);
 });
+
+const silent = (timeMs) => ({ kind: "status", timeMs, ...about, key: "A", status: "silent" });
+const arriving = (timeMs, events) =>
+  events.map((each) => ({ ...each, timeMs, ageMs: timeMs - each.timeMs }));
+
+test.each([
+  [3, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]],
+  [7, [0, 1, 2, null, 7, 8, 9]],
+])("a live plot has the late readings from %i on at their send times", async (first, values) => {
+  const all = readings(startMs, 0, 10);
+  const late = arriving(startMs + 9500, all.slice(first));
+  const live = liveWith([described(startMs), ...all.slice(0, 3), silent(startMs + 6000), ...late]);
+  await live.current.settled();
+  const { lines } = await (await open(undefined, { live })).plot();
+  expect(lines).toMatchObject([{ values, times: values.map((n) => startMs + 1000 * (n ?? 6)) }]);
+});
+
+test.each([
+  [3, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9], []],
+  [7, [0, 1, 2, null, 7, 8, 9], [{ fromMs: startMs + 2000, toMs: startMs + 7000 }]],
+])(
+  "a break shows only what the readings from %i on leave of it",
+  async (first, values, unrecorded) => {
+    const [folder, all] = [newFolder(), readings(startMs, 0, 10)];
+    const program = {
+      kind: "program",
+      timeMs: startMs,
+      id: "a",
+      name: "probe",
+      host: "pi",
+      status: "running",
+    };
+    const late = arriving(startMs + 9500, all.slice(first, 9)).map((each) => ({
+      ...each,
+      isFetched: true,
+    }));
+    await write(join(folder, "log.part-000001.mcap"), [
+      program,
+      described(startMs),
+      ...all.slice(0, 3),
+    ]);
+    await write(join(folder, "log.part-000002.mcap"), [all[9], ...late]);
+    const { plot } = await open(join(folder, "log.mcap"));
+    expect(await plot()).toMatchObject({ lines: [{ values }], unrecorded });
+  },
+);
