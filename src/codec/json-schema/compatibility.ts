@@ -321,8 +321,9 @@ function doubts(
       return isShared ? [] : ["the reader checks more than its schema says"];
     }
     if (!opaque.test(keyword)) return [];
-    // Every name is a string.
-    if (keyword === "propertyNames" && isSameData(value, { type: "string" })) return [];
+    // Every name is a string, except in a Map.
+    const isOfNames = keyword === "propertyNames" && reader["instanceOf"] !== "Map";
+    if (isOfNames && isSameData(value, { type: "string" })) return [];
     if (parts.some((part) => isSameData(part[keyword], value))) {
       if (!keyword.startsWith("unevaluated")) return [];
       // It applies to the members that the schema does not name, so these must be the same.

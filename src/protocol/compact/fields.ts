@@ -31,7 +31,7 @@ export interface MessageFields {
   readonly isReplaced?: boolean | undefined;
   /** Names the schema with which the payload was encoded; see `schema-id.ts`. */
   readonly schemaId?: string | undefined;
-  /** The schema itself, in a sender's first message. Only `withSchemaField` writes it. */
+  /** The schema itself, in a sender's first message. */
   readonly schemaRecord?: string | undefined;
   /** The fields of later releases, still encoded, so that a bridge passes them on. */
   readonly unknownFields?: Uint8Array | undefined;
@@ -100,7 +100,7 @@ export function encodeFields(given: MessageFields): Uint8Array {
   }
   for (let index = 1; index < idField.length; index++) bytes[at++] = idField[index] ?? 0;
   if (unknownFields.length > 0) bytes.set(unknownFields, at);
-  return bytes;
+  return given.schemaRecord === undefined ? bytes : withSchemaField(bytes, given.schemaRecord);
 }
 
 /** Appends a schema to encoded fields. */

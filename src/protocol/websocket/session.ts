@@ -457,5 +457,5 @@ function textWithin(reader: ByteReader, lengthMax: number): string {
 /** A schema is limited only by the frame. @throws {PeerError} if long fields are malformed. */
 function areTooLong(fields: Uint8Array): boolean {
   if (fields.length <= headBytesMax) return false;
-  return encodeFields(decodeFields(fields)).length > headBytesMax;
+  return encodeFields({ ...decodeFields(fields), schemaRecord: undefined }).length > headBytesMax;
 }
