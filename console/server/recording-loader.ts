@@ -84,7 +84,9 @@ export class RecordingLoader {
     this.bytesMax = bytesMax;
     const { ofParts, ofSteps, ofBreaks } = warningsOf(recording.info);
     // A live page is about now, and leaves past restarts to the plot.
-    const warnings = seam || ofBreaks === undefined ? ofParts : [...ofParts, ofBreaks];
+    // Only a plot can tell whether late readings have filled a break.
+    const isLeftToPlots = seam || recording.info.breaks.every((each) => each.hasLateReadings);
+    const warnings = isLeftToPlots || ofBreaks === undefined ? ofParts : [...ofParts, ofBreaks];
     this.#problems = new Set(problemsOf({ ...recording.info, warnings }));
     this.#clockNote = seam || ofSteps === undefined ? undefined : `Note: ${ofSteps}.`;
     // A run in the future had a wrong clock, but the last run may have had one, too.

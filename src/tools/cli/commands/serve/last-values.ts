@@ -93,7 +93,7 @@ class LastValues {
     if (clockStepMs !== undefined) {
       for (const each of this.#found.values()) if (each.isOfRun) each.sentAtMs += clockStepMs;
     }
-    if (event.kind === "message") this.#addMessage(event);
+    if (event.kind === "message" && !event.isFetched) this.#addMessage(event);
     else if (event.kind === "program" && event.name === this.#name && event.host === hostname()) {
       this.#ids.add(event.id);
       this.#running.add(event.id);
