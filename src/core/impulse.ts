@@ -170,11 +170,6 @@ export class Impulse<T = unknown> {
     return this.marks?.sentAtMs;
   }
 
-  /** @internal Fields that were encoded before lack the time, and are discarded. */
-  addSentAt(sentAtMs: number): void {
-    this.marks = { ...this.marks, sentAtMs, fields: undefined };
-  }
-
   /** @internal The call mark of a request or a reply. */
   get call(): Uint8Array | undefined {
     return this.marks?.call;

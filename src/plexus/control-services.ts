@@ -8,7 +8,6 @@ import { networkTopic } from "../protocol/kept/network-topic.ts";
 import { isCallFrame } from "../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../protocol/requests/control-priority.ts";
 import type { Wait } from "../util/waiting/wait.ts";
-import { CallReporter } from "./calls/call-reporter.ts";
 import { CallRouter } from "./calls/call-router.ts";
 import { ControlRouter } from "./control/router.ts";
 import type { HistoryRouter } from "./history/history-router.ts";
@@ -31,7 +30,7 @@ export class ControlServices {
   readonly schemas: SchemaTable;
   readonly judge: Judge;
   /** Undefined in a page. */
-  readonly history: HistoryRouter | undefined;
+  declare readonly history: HistoryRouter | undefined;
   readonly announcer: AnnounceScheduler | undefined;
   readonly #host: PlexusHost;
 
@@ -57,7 +56,6 @@ export class ControlServices {
       versionOf: (topic, key) => this.kept.versionOf(topic, key),
     };
     for (const [topic, topicCache] of cache.topics) router.publish(topic, topicCache);
-    router.register(new CallReporter(host, router));
     this.calls = new CallRouter(host, {
       channelOf: (ganglion, peer) => router.channelOf(ganglion, peer),
       routeTo: (id) => router.routeTo(answersTopic, id),

@@ -55,7 +55,10 @@ class TopicHistory implements SenderHistory {
       this.buffer.expiredBelow = sequence + 1;
       return;
     }
-    if (!isForwarded && impulse.sentAtMs === undefined) impulse.addSentAt(sentAtMs);
+    if (!isForwarded && impulse.sentAtMs === undefined) {
+      const { trace, staleAfterMs, version, schemaRecord } = impulse;
+      impulse.mark({ trace, sentAtMs, key, staleAfterMs, version, schemaRecord });
+    }
     // Not an unclaimed message: a log may fetch it later.
     impulse.claim();
     const heldAtMs = Math.floor(systemClock.nowMs());

@@ -4,8 +4,7 @@ import type * as requests from "../requests/request-service.ts";
 
 export { addHistory } from "../history/topic-history.ts";
 
-export const importControl = (): Promise<typeof control> =>
-  import("../history/history-services.ts");
+export const importControl = (): Promise<typeof control> => import("./node-services.ts");
 
 export const importRequests = (): Promise<typeof requests> =>
   import("../requests/request-service.ts");

@@ -149,7 +149,7 @@ describe("without the optional packages", () => {
       "ganglion/websocket",
       "network/index",
     ];
-    const onDemand = ["shared/history-services", "shared/request-service"];
+    const onDemand = ["shared/node-services", "shared/request-service"];
     const files = new Set([...entries, ...onDemand].map((name) => resolve(dist, `${name}.js`)));
     for (const file of files) {
       const { staticImports } = parseSync(file, await readFile(file, "utf8")).module;

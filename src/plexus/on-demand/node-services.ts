@@ -1,6 +1,7 @@
-/** Adds histories to the control services. Pages load the services without them. */
+/** Adds the control services that pages do not download: histories, and what only brokers need. */
+import { CallReporter } from "../calls/call-reporter.ts";
 import { ControlServices as CommonServices } from "../control-services.ts";
-import { HistoryRouter } from "./history-router.ts";
+import { HistoryRouter } from "../history/history-router.ts";
 
 export { sendCloseNotices } from "../control-services.ts";
 
@@ -12,5 +13,6 @@ export class ControlServices extends CommonServices {
     const [host] = parts;
     this.history = new HistoryRouter(host, this.router);
     this.router.register(this.history);
+    this.router.register(new CallReporter(host, this.router));
   }
 }
