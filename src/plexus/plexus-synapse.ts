@@ -12,6 +12,7 @@ import { systemClock } from "../io/clock.ts";
 import type { HistoryBuffer } from "../protocol/history/buffer.ts";
 import { callRoles } from "../protocol/requests/call-mark.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
+import { hasNodeTransports } from "../util/node-transports.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 import type { ArrivalSample } from "./loops/arrival-sample.ts";
 import { LoopBreaker } from "./loops/loop-breaker.ts";
@@ -130,6 +131,7 @@ export class PlexusSynapse extends Synapse {
 
   /** Updates `calledMs` if a message that has arrived is such a request, or its copy. */
   noteCall(impulse: Impulse): void {
+    if (!hasNodeTransports) return;
     const { call } = impulse;
     if (call?.[0] === callRoles.request && this.routes.networks.length > 1)
       this.calledMs = systemClock.nowMs();

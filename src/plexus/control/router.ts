@@ -193,6 +193,7 @@ export class ControlRouter implements ClosingRouter {
 
   /** Renews a subscription at one sender on a broker. Returns false if that is not possible. */
   renewAt(topic: string, sender: PlexusId): boolean {
+    if (!hasNodeTransports) return false;
     let isSent = false;
     this.driverOf(topic).act((protocol, nowMs) => {
       isSent = protocol.renewAt(topic, sender, nowMs);
