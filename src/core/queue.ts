@@ -52,10 +52,13 @@ export interface Patience {
   readonly confirmTimeoutMs?: number | undefined;
   /** @internal See `TransmitOptions`. */
   readonly idempotencyKey?: string | undefined;
+  /** @internal No caller would learn of a timeout, so it counts from the peer's last progress. */
+  readonly isForwarded?: boolean | undefined;
 }
 
 interface Waiter<T> {
   readonly item: T;
+  readonly patience: Patience;
   /** The sender's timeout; undefined if it has none. */
   timer: ClockTimer | undefined;
   restartTimer?(): void;
@@ -185,9 +188,11 @@ export class BoundedQueue<T> {
     return this.#waiters.size > 0;
   }
 
-  /** Restarts the timeouts of the waiting senders. */
-  prolong(): void {
-    for (const waiter of this.#waiters) waiter.restartTimer?.();
+  /** Restarts the timeouts of the waiting senders, or only those of forwarded messages. */
+  prolong(only?: "forwarded"): void {
+    for (const waiter of this.#waiters) {
+      if (only === undefined || waiter.patience.isForwarded) waiter.restartTimer?.();
+    }
   }
 
   /** Drops the messages of waiting senders, and lets no sender wait until a message has left. */
@@ -333,6 +338,7 @@ export class BoundedQueue<T> {
       };
       const waiter: Waiter<T> = {
         item,
+        patience,
         timer: undefined,
         settle: () => {
           stopWaiting();

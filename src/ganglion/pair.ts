@@ -213,6 +213,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       admissionRequested: () => this.#admissionRequested(link),
       ready: () => this.#handshakeDone(link),
       writable: () => this.#outbox.flush(),
+      progressed: (takenCount, roomBytes) => this.#outbox.advance(takenCount, roomBytes),
       arrived: (envelope) => this.#arrived(envelope, link),
       arrivedCompact: (message) =>
         this.#firstUse.hasBegun

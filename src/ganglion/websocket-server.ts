@@ -77,7 +77,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
   readonly #admission: Admission<User>;
   readonly #sessions: Sessions<User>;
   readonly #senders = new Senders<User>();
-  readonly #forwardPatience: Patience = { timeoutMs: this.sendTimeoutMs };
+  readonly #forwardPatience: Patience = { timeoutMs: this.sendTimeoutMs, isForwarded: true };
   readonly #slow: SlowSubscribers<ClientSession<User>, WireSynapse> = new SlowSubscribers({
     subscribers: () => this.#sessions.all,
     stateOf: ({ link, remote, isWatcher }) => ({

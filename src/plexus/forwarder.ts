@@ -16,10 +16,12 @@ import { addSchemaIfFirst } from "./schemas/schemas-ahead.ts";
 export class Forwarder {
   readonly #host: PlexusHost;
   readonly #ganglia: AttachedGanglia;
+  readonly #forwardPatience: Patience;
 
   constructor(host: PlexusHost, ganglia: AttachedGanglia) {
     this.#host = host;
     this.#ganglia = ganglia;
+    this.#forwardPatience = { ...host.patience, isForwarded: true };
   }
 
   /** Passes a message to every network that can carry it, except the one that it came from. */
@@ -56,7 +58,7 @@ export class Forwarder {
       }
       const each = isOurs
         ? attached.transmit(impulse, history?.patienceAt?.(attached, patience) ?? patience, synapse)
-        : attached.forward(impulse, this.#host.patience, synapse);
+        : attached.forward(impulse, this.#forwardPatience, synapse);
       if (each !== undefined) {
         wait = joinWaits(wait, each);
         // A refused message has not taken the schema anywhere.

@@ -232,6 +232,7 @@ export class Publisher {
         this.#owner.linksChanged();
       },
       writable: () => subscriber.outbox.flush(),
+      progressed: (takenCount, roomBytes) => subscriber.outbox.advance(takenCount, roomBytes),
       subscribed: (prefix) => {
         if (this.#index.add(subscriber, prefix)) this.#changed();
       },

@@ -90,7 +90,7 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
         return !mayPause || this.#pauseFor(wait instanceof Promise ? wait : undefined);
       },
       noticeReceived: (text) => owner.noticeReceived(text),
-      acknowledged: () => this.#acknowledged(),
+      acknowledged: (takenCount) => this.#acknowledged(takenCount),
       admit: (isMessage) => owner.admit?.(isMessage),
     });
   }
@@ -171,15 +171,22 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
   receive(frame: Uint8Array): void {
     this.session.receive(frame);
     // On a slow link, the peer's ping waits behind its data. It must not take that for silence.
-    if (this.session.owedBytes < slowBytes || systemClock.nowMs() < this.#nextAckMs) return;
+    if (this.session.owedBytes >= slowBytes) this.#acknowledgeIfDue();
+  }
+
+  #acknowledgeIfDue(): void {
+    if (systemClock.nowMs() < this.#nextAckMs) return;
     this.#nextAckMs = systemClock.nowMs() + slowAckMs;
     this.session.acknowledge();
   }
 
-  #acknowledged(): void {
+  #acknowledged(takenCount: number): void {
     this.#acked.reached(this.session.ackedCount);
     if (this.session.bytesInFlight < windowBytes) this.#openRoom();
+    // Room in the window has already passed the progress on.
+    const roomBytes = this.isWritable ? 0 : this.session.overdraftBytes;
     this.outbox.flush();
+    this.outbox.advance(takenCount, roomBytes);
   }
 
   #openRoom(): void {
@@ -192,6 +199,8 @@ export class SessionLink implements Carrier<WireSynapse>, ControlLink, CallLink 
     const resume = (): void => {
       this.#paused = undefined;
       this.session.resume();
+      // The peer must not take a slow subscriber for one that has stopped.
+      this.#acknowledgeIfDue();
     };
     this.#paused = wait.then(resume, resume);
     return false;

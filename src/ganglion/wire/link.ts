@@ -29,6 +29,7 @@ import {
 import type { WatchedLink } from "./idle-timeout.ts";
 import { type InstanceIds, parseInstanceId } from "./instance-id.ts";
 import { tooLargeError, tooManyMalformedError } from "./link-errors.ts";
+import { Overdraft } from "./overdraft.ts";
 import type { ClosedLink, UndeliveredFrames } from "./undelivered-frames.ts";
 import { UnsentCount } from "./unsent-count.ts";
 
@@ -55,6 +56,9 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
   readonly #owner: WireLinkOwner;
   readonly #count = new DeliveryCount();
   readonly #unsent = new UnsentCount();
+  readonly #overdraft = new Overdraft();
+  /** How many confirmations the owner knows of. */
+  #reportedCount = 0;
   readonly #flushWaiters: FlushWaiters;
   #output: SendBuffer | undefined;
   #peer: Peer | undefined;
@@ -515,6 +519,7 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
 
   ping(context: Uint8Array): void {
     if (this.isPlexoPeer) this.#count.pinged(context);
+    this.#reportProgress();
   }
 
   pong(context: Uint8Array): void {
@@ -522,6 +527,18 @@ export abstract class WireLink implements ConnectionSink, WatchedLink, ControlLi
     // A closing plexo peer echoes no context. Its own PING may still await an earlier PONG.
     if (this.isPlexoPeer && context.length === 0) this.#count.isPeerClosing = true;
     this.#flushWaiters.answered();
+    this.#reportProgress();
+  }
+
+  #reportProgress(): void {
+    const confirmedCount = this.#count.sent - this.#count.unconfirmed;
+    const takenCount = confirmedCount - this.#reportedCount;
+    if (takenCount === 0 || this.#isEnding || !this.isPeerAccepting || this.output.closed) return;
+    this.#reportedCount = confirmedCount;
+    this.#overdraft.confirm(confirmedCount);
+    const roomBytes = this.#overdraft.roomBytes(this.output.pendingBytes);
+    const sentBytes = this.#owner.progressed?.(takenCount, roomBytes) ?? 0;
+    this.#overdraft.add(this.#count.sent, sentBytes);
   }
 
   talk(message: Uint8Array): void {
@@ -582,6 +599,8 @@ interface LinkOwner<Link extends ClosedLink> {
   ready(): void;
   /** The link has room for messages again. */
   writable(): void;
+  /** The peer has confirmed further messages; see `Outbox.advance`. */
+  progressed?(takenCount: number, roomBytes: number): number;
   /** A malformed message has arrived, and was dropped. */
   malformed(cause: PeerError): void;
   /** A plexo peer has sent a control message. The bytes are a view, not a copy. */

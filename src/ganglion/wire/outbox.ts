@@ -142,11 +142,36 @@ export class Outbox<S extends WireSynapse> {
   flush(): void {
     while (this.#carrier?.isWritable) {
       if (this.#frames.length > 0 && this.#sendFrame()) continue;
-      const message = this.#queue.shift();
-      if (message === undefined) break;
-      message.synapse.queueDepth -= 1;
-      this.#send(this.#carrier, message.synapse, message.impulse);
+      if (this.isEmpty) break;
+      this.#sendOldest(this.#carrier);
     }
+  }
+
+  /**
+   * Passes the peer's progress on to the waiting senders: for each message that the peer has taken,
+   * one more is sent, although the carrier is full. A carrier gets room only in large steps, between
+   * which a bridge would read nothing, and its own publishers would consider it stalled.
+   * @param roomBytes The most that may be sent.
+   * @returns The bytes sent.
+   */
+  advance(takenCount: number, roomBytes: number): number {
+    let sentBytes = 0;
+    for (let left = takenCount; left > 0 && this.#carrier && this.isBlocking; left--) {
+      const byteCount = this.#frameBytes + (this.#queue.peek()?.impulse.bytes.length ?? 0);
+      if (sentBytes + byteCount >= roomBytes) break;
+      while (this.#sendFrame());
+      sentBytes += byteCount - this.#frameBytes;
+      this.#sendOldest(this.#carrier);
+    }
+    if (takenCount > 0) this.#queue.prolong("forwarded");
+    return sentBytes;
+  }
+
+  #sendOldest(carrier: Carrier<S>): void {
+    const message = this.#queue.shift();
+    if (message === undefined) return;
+    message.synapse.queueDepth -= 1;
+    this.#send(carrier, message.synapse, message.impulse);
   }
 
   /**

@@ -30,8 +30,8 @@ export interface SessionHost {
   /** Like `deliver`. Only requests wait for a paused delivery, and only they may pause it. */
   deliverControl(message: Uint8Array, mayPause: boolean): boolean;
   noticeReceived(text: string): void;
-  /** The peer has acknowledged something, so there may be room again. */
-  acknowledged(): void;
+  /** The peer has acknowledged bytes, and this many further messages. There may be room again. */
+  acknowledged(takenCount: number): void;
   /**
    * Called before each record that makes work. Throws to reject it and the rest of the frame.
    * @param isMessage True for a message or a request.
@@ -141,7 +141,12 @@ export class Session<M extends SessionMessage> {
     return connection.sentBytes + (connection.writer?.length ?? 0) - connection.ackedBytes;
   }
 
-  /** True if `send` may be called. */
+  /** What may still be sent without room. Beyond it, a paused peer would drop requests. */
+  get overdraftBytes(): number {
+    return 2 * windowBytes - Math.max(this.#unackedCost, this.bytesInFlight);
+  }
+
+  /** True if the window has room for `send`. */
   get hasRoom(): boolean {
     const isConnected = this.#connection !== undefined;
     return isConnected && this.#unackedCost < windowBytes && this.bytesInFlight < windowBytes;
@@ -422,11 +427,12 @@ export class Session<M extends SessionMessage> {
     }
     if (count <= this.#ackedCount && byteCount <= connection.ackedBytes) return;
     connection.ackedBytes = Math.max(connection.ackedBytes, byteCount);
-    for (const message of this.#unacked.splice(0, count - this.#ackedCount)) {
+    const taken = this.#unacked.splice(0, count - this.#ackedCount);
+    for (const message of taken) {
       this.#unackedCost -= costOf(message);
       this.#ackedCount += 1;
     }
-    this.#host.acknowledged();
+    this.#host.acknowledged(taken.length);
   }
 }
 
