@@ -3,7 +3,7 @@
  * beside DuckDB on Parquet. With `--quick` it takes only 3 days, and the result is not saved.
  * `--publish` also replaces the table in bench/RESULTS.md.
  */
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -11,7 +11,7 @@ import { setUpPythonEnvironment } from "../test/support/set-up/python-environmen
 import { type Figures, measure } from "./history/measure.ts";
 import { historyTable, historyTitle } from "./history/table.ts";
 import { machine } from "./machine.ts";
-import { tell } from "./results-file.ts";
+import { publishTable, tell } from "./results-file.ts";
 
 const { values } = parseArgs({
   options: { quick: { type: "boolean" }, publish: { type: "boolean" } },
@@ -32,8 +32,4 @@ for (const days of isQuick ? [3] : [3, 30]) {
 }
 const text = historyTable(results, description);
 await tell([{ title: historyTitle, text }], { keeps: !isQuick });
-if (values.publish) {
-  const file = new URL("../../bench/RESULTS.md", import.meta.url);
-  const block = /(?<=<!-- history -->\n)[^]*?(?=<!-- end -->)/;
-  await writeFile(file, (await readFile(file, "utf8")).replace(block, `\n${text}\n\n`));
-}
+if (values.publish) await publishTable("history", text);

@@ -38,6 +38,13 @@ export async function tell(
   await writeFile(file, JSON.stringify(saved));
 }
 
+/** Replaces the table that follows the comment `name` in bench/RESULTS.md. */
+export async function publishTable(name: string, table: string): Promise<void> {
+  const page = new URL("../../bench/RESULTS.md", import.meta.url);
+  const block = new RegExp(`(?<=<!-- ${name} -->\n)[^]*?(?=<!-- end -->)`);
+  await writeFile(page, (await readFile(page, "utf8")).replace(block, `\n${table}\n\n`));
+}
+
 /** The saved results of this machine, by title. */
 export async function savedResults(): Promise<ReadonlyMap<string, Result>> {
   const results = new Map<string, Result>();

@@ -23,6 +23,7 @@ const runs = [
   "console",
   "record",
   "history",
+  "catch-up",
   "multicast throughput ready quiet",
   "mesh",
   "http",

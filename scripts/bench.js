@@ -40,6 +40,10 @@ const others = {
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
   history: { about: "exports of a log of 3 and of 30 days, beside DuckDB on Parquet (Linux)" },
+  "catch-up": {
+    about: "a restarted logger gets a day of readings, beside a persistent session of MQTT",
+    command: ["--expose-gc", "build/bench/catch-up.js"],
+  },
   epgm: { about: "reliable multicast beside libzmq's, between network namespaces (Linux, root)" },
   multicast: { about: "multicast beside TCP pub/sub, idle traffic and time until ready (Linux)" },
   mesh: { about: "the CPU time of the mesh beside pub/sub, multicast, Zenoh and bare sockets" },
@@ -68,7 +72,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       websocket, console, record, history, mesh: replace their tables in bench/RESULTS.md
+  --publish       websocket, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

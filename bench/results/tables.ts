@@ -1,5 +1,6 @@
 /** Chooses what bench/RESULTS.md shows of all results. */
 
+import { catchUpTitle } from "../catch-up/table.ts";
 import { consoleTables } from "../console/table.ts";
 import { historyTitle } from "../history/table.ts";
 import { machine } from "../machine.ts";
@@ -115,6 +116,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       .join("\n\n"),
     record: read.text(recordTitle),
     history: read.text(historyTitle),
+    "catch-up": read.text(catchUpTitle),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",
       "64 B, 3 receivers": "Multicast, 3 receivers, 64 B",
