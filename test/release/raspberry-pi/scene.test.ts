@@ -15,8 +15,8 @@ import { setUpAlerting } from "../../support/set-up/prometheus.ts";
 import { Site } from "../mesh/site.ts";
 
 const page = readFileSync("docs/raspberry-pi.md", "utf8");
-const blockOf = (language: string) =>
-  new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "ms").exec(page)[1];
+const blockOf = (language: string, index = 0) =>
+  [...page.matchAll(new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\``, "gms"))][index][1];
 const commandOf = (begin: string) => page.split("\n").find((line) => line.startsWith(begin));
 const shortened = (text: string) =>
   text.replace(/\b(?:15|30)s\b/g, "1s").replace(/\b[15]m\b/g, "3s");
@@ -72,10 +72,13 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
       `cd ${projects[host].folder}; export NO_PROXY="*" PLEXO_KEY=$PWD/brewery.key; ${script}`,
     );
 
-  /** Starts a program on the Pi. */
-  const start = (command: readonly string[], env = {}) => {
-    const [file, ...args] = site.lan.host("pi").command(command as [string]);
-    const child = spawn(file, args, { cwd: pi.folder, env: { PATH: process.env.PATH, ...env } });
+  /** Starts a program on a host. */
+  const start = (command: readonly string[], env = {}, host: keyof typeof projects = "pi") => {
+    const [file, ...args] = site.lan.host(host).command(command as [string]);
+    const child = spawn(file, args, {
+      cwd: projects[host].folder,
+      env: { PATH: process.env.PATH, ...env },
+    });
     endWithUs(child);
     const ended = once(child, "close");
     const running = { child, output: "", kill: () => (child.kill("SIGKILL"), ended) };
@@ -192,9 +195,25 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   thermostat = startUnit("thermostat.service");
   await expectLast("chiller", "ON");
 
+  await laptop.link(["zod"]);
+  await laptop.write("probe", "4000\n");
+  // The test must know which readings the sensor has sent.
+  const printing = "plexus.react(Air, ({ celsius }) => console.log(`sent ${celsius}`));";
+  await laptop.write("sensor.mjs", blockOf("js", 1).replace(/"\/sys\/.*"/, '"probe"') + printing);
+  const sensor = start(
+    [process.execPath, "sensor.mjs"],
+    { PLEXO_KEY: laptop.path("brewery.key") },
+    "laptop",
+  );
+  await expect.poll(() => sensor.output).toContain("sent 4");
+
   // A power cut, after which the thermometer is slow to report.
   devices.child.stdin.write("dead\n");
   await Promise.all([server, thermostat, broker].map((each) => each.kill()));
+  for (const celsius of [5, 6]) {
+    await laptop.write("probe", `${celsius * 1_000}\n`);
+    await expect.poll(() => sensor.output).toContain(`sent ${celsius}`);
+  }
   [thermostat, server, broker] = [
     startUnit("thermostat.service"),
     startUnit("plexo.service"),
@@ -213,5 +232,8 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   const plotted = async () =>
     JSON.parse(await sh("laptop", curl))[0].output.lines.flatMap(({ values }) => values);
   await expect.poll(plotted).toEqual(expect.arrayContaining([7.5, 15, 11]));
+  const air = { ...input, topic: "dev.brewery.Air.json", field: "celsius", spanMs: hourMs };
+  await laptop.write("query.json", JSON.stringify([{ name: "plot", input: air }]));
+  await expect.poll(plotted).toEqual(expect.arrayContaining([4, 5, 6]));
   expect(await sh("pi", `${commandOf("npx plexo export")} 2>&1`)).toContain("temperatures.xlsx");
 });
