@@ -156,6 +156,8 @@ export class Installation {
     const [file, ...args] = this.#site.lan.host(host).command(command as [string]);
     const child = spawn(file, args, {
       cwd: this.folder,
+      // Linux may share the processors among sessions, so that one busy host would stall all others.
+      detached: true,
       env: { PATH: process.env.PATH, PLEXO_KEY: this.#keyFile, ...env },
     });
     endWithUs(child);
