@@ -60,6 +60,7 @@ const forbidden = [
       "!plexus/requests/proxy-endpoint.ts",
       "!tools/http/declared-types.ts",
       "!tools/json-check.ts",
+      "!tools/record/catch-up/logger.ts",
       "!tools/schemas/declared-units.ts",
       "!tools/schemas/leaves.ts",
       "!io/staging.ts",

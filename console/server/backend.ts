@@ -18,11 +18,16 @@ import { joinedEvents, seamOf } from "./seam.ts";
 
 const runId = crypto.randomUUID();
 
+interface SharedMonitor {
+  readonly monitor: Monitor;
+  subscribe(onEvent: (event: MonitorEvent) => void): void;
+}
+
 interface NetworkOptions {
   /** A hidden, passive plexus with its transports. The caller closes it. */
   readonly plexus: Plexus;
-  /** The plexus in which `plexus` is nested, if that one subscribes to the descriptions anyway. */
-  readonly parent?: Plexus | undefined;
+  /** The monitor of `plexus`, if the process has one already. The caller closes it. */
+  readonly shared?: SharedMonitor | undefined;
   /** The names of the transports, without credentials. */
   readonly places: readonly string[];
   /** Their URLs, without credentials. */
@@ -34,8 +39,6 @@ interface NetworkOptions {
   readonly allowsRemoteWrites: boolean;
   /** Undefined if the process has a log of its own. */
   readonly record: RecordOptions | undefined;
-  /** Also gets the events of the console's monitor. */
-  readonly onEvent?: ((event: MonitorEvent) => void) | undefined;
   /** True if a message goes through all transports. */
   readonly isBridge?: boolean | undefined;
   readonly readSchema: SchemaLoader;
@@ -86,7 +89,12 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
     ownId: live?.monitor.id,
     clock,
     urls: options.network?.urls,
-    places: [...((options.log ?? options.ownLog)?.names ?? []), ...(options.network?.places ?? [])],
+    get places() {
+      return [
+        ...((options.log ?? options.ownLog)?.names ?? []),
+        ...(options.network?.places ?? []),
+      ];
+    },
     troubles: options.network?.troubles ?? (() => []),
     readOnlyReason,
   });
@@ -150,7 +158,7 @@ interface Observer {
 }
 
 function observe(options: NetworkOptions, store: Store, isLocal: boolean): Observer {
-  const { plexus, places, readSchema, record, onEvent } = options;
+  const { plexus, places, readSchema, record, shared } = options;
   const writeRefusal =
     options.readOnlyReason ?? (isLocal || options.allowsRemoteWrites ? undefined : remoteReason);
   const recordRefusal = writeRefusal ?? (record ? undefined : "plexo serve records with --log");
@@ -164,15 +172,13 @@ function observe(options: NetworkOptions, store: Store, isLocal: boolean): Obser
       () => monitor.nowMs,
       record,
     );
-  const monitor: Monitor = new Monitor(plexus, {
-    parent: options.parent,
-    skipsCounters: true,
-    onEvent(event) {
-      onEvent?.(event);
-      eras.add(event);
-      recorder?.add(event);
-    },
-  });
+  const onEvent = (event: MonitorEvent): void => {
+    eras.add(event);
+    recorder?.add(event);
+  };
+  shared?.subscribe(onEvent);
+  const monitor: Monitor =
+    shared?.monitor ?? new Monitor(plexus, { skipsCounters: true, measuresAges: true, onEvent });
   return {
     eras,
     monitor,
@@ -192,7 +198,7 @@ function observe(options: NetworkOptions, store: Store, isLocal: boolean): Obser
       ...(recorder?.status !== undefined && { recorder: recorder.status }),
     }),
     async close() {
-      await monitor.close();
+      if (shared === undefined) await monitor.close();
       await recorder?.stop();
     },
   };

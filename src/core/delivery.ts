@@ -31,6 +31,13 @@ export interface Receipt {
   hold(concurrency?: number): void;
   release(): void;
   /**
+   * @internal Like `hold`, for a holder that releases many messages at once, and takes no slot.
+   * @param onDue Called when the transport cannot wait much longer.
+   * @returns When the stream stored the message, with fractions. Undefined if nothing is held, because
+   *   the message would not be delivered again after a crash.
+   */
+  defer?(onDue: () => void): number | undefined;
+  /**
    * Records that a reactant failed, or that a queue had no room for the message.
    * @param isPermanent True if another attempt cannot succeed. A `PermanentError` says so too.
    */

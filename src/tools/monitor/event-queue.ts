@@ -24,12 +24,14 @@ export const stepMsMin = 1_000;
 /** After the wall clock was set back by less, time runs at this speed until that has caught up. */
 const slowSpeed = 0.99;
 
+/** A promise is a pause. A function is called when the entries before it are finished. */
+type Entry = MonitorEvent | Promise<void> | (() => void);
+
 export class EventQueue {
   readonly #consume: (event: MonitorEvent) => unknown;
   readonly #failed: (cause: unknown) => void;
   readonly #longAt: Length;
-  /** A promise is a pause. */
-  #events: (MonitorEvent | Promise<void> | undefined)[] = [];
+  #events: (Entry | undefined)[] = [];
   /** The pauses that have not ended. */
   readonly #pauses = new Set<Promise<void>>();
   #head = 0;
@@ -134,15 +136,22 @@ export class EventQueue {
     return this.#idle.promise;
   }
 
+  /** Resolves when the consumer has finished the events so far, even if more keep arriving. */
+  passed(): Promise<void> {
+    if (!this.#isBusy) return Promise.resolve();
+    return new Promise((resolve) => void this.#events.push(resolve));
+  }
+
   get #count(): number {
     return this.#events.length - this.#head;
   }
 
   #enqueue(event: MonitorEvent): void {
+    const isFull = this.#count >= dropAt.count || this.#byteCount >= dropAt.bytes;
     if (event.kind !== "message") {
       if (this.#count < eventsMax) this.#events.push(this.#withStep(event));
       else this.#drop(undefined, event.kind === "loss" ? event.count : 1);
-    } else if (this.#count >= dropAt.count || this.#byteCount >= dropAt.bytes) {
+    } else if (isFull && !event.isUnacknowledged) {
       this.#drop(event.topic, 1);
     } else {
       this.#byteCount += event.payload.length;
@@ -185,14 +194,15 @@ export class EventQueue {
   #drain(): void {
     for (let event = this.#shift(); event !== undefined; event = this.#shift()) {
       if (event instanceof Promise) return void event.then(() => this.#drain());
-      if (!this.#call(event)) return;
+      if (typeof event === "function") event();
+      else if (!this.#call(event)) return;
     }
     this.#isBusy = false;
     this.#idle?.resolve();
     this.#idle = undefined;
   }
 
-  #shift(): MonitorEvent | Promise<void> | undefined {
+  #shift(): Entry | undefined {
     if (this.#dropped.size > 0 && this.#count < dropAt.count / 2) {
       for (const [topic, count] of this.#dropped) {
         const loss = { timeMs: this.nowMs(), topic, count, reason: "queue-full" };
@@ -203,7 +213,7 @@ export class EventQueue {
     if (this.#count === 0) return undefined;
     const event = this.#events[this.#head];
     this.#events[this.#head++] = undefined;
-    if (!(event instanceof Promise) && event?.kind === "message")
+    if (typeof event === "object" && !(event instanceof Promise) && event.kind === "message")
       this.#byteCount -= event.payload.length;
     if (this.#head >= waitAt.count && this.#head >= this.#count) {
       this.#events = this.#events.slice(this.#head);

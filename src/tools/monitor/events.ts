@@ -55,6 +55,8 @@ export interface MessageEvent extends Timed {
   // Recordings do not store the remaining members.
   /** @internal In send order: true if its sender's next message came late, so that no outage ends this value. */
   readonly isContinued?: true | undefined;
+  /** @internal True if a stream waits until the log has it. No queue drops such a message. */
+  readonly isUnacknowledged?: true | undefined;
   /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
   readonly stale?: { readonly reason: StaleReason; readonly sinceMs: number } | undefined;
   /** True for a snapshot value that comes from a server or broker, as `StateEntry.isStored`. */

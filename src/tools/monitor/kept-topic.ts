@@ -20,6 +20,8 @@ export interface KeptTopicOwner {
   readonly queue: EventQueue;
   readonly schemas: MessageSchemas;
   readonly topics: TopicTable;
+  /** If true, snapshots have `ageMs`. */
+  readonly isForLog: boolean;
 }
 
 /** The entries of senders have `sequence`, those of servers `impulse`. */
@@ -127,6 +129,12 @@ export class KeptTopic {
     if (label === undefined) return false;
     const last = this.#reported.get(key)?.get(sender);
     return last?.isSnapshot === true && last.sequence === label.sequence;
+  }
+
+  /** Whether a later value of the same key and sender has been reported. */
+  isReplaced({ key = "", label }: Impulse, sender: string | undefined): boolean {
+    const last = this.#reported.get(key)?.get(sender);
+    return label !== undefined && last !== undefined && last.sequence > label.sequence;
   }
 
   /** Records a message that is about to be reported. @returns The `olderThan` of its event. */
@@ -314,6 +322,7 @@ export class KeptTopic {
       key: key === "" ? undefined : key,
       sentAtMs: details?.sentAtMs,
       role: "snapshot",
+      ...(this.#owner.isForLog && { ageMs: ageOf(entry) }),
       schemaId: details?.schemaId,
       schema: undefined,
       olderThan,
@@ -386,4 +395,10 @@ export class KeptTopic {
     const position = entries.findIndex((each) => each.sender === sender);
     return entries.findLastIndex(({ isStale }) => !isStale) > position;
   }
+}
+
+/** Undefined unless the sender of the snapshot has sent the message itself. */
+function ageOf({ keptAtMs, details }: Entry): number | undefined {
+  const isOwn = details?.age === "exact" && !details.isStored && details.durableId === undefined;
+  return isOwn && keptAtMs !== undefined ? systemClock.nowMs() - keptAtMs : undefined;
 }

@@ -5,6 +5,7 @@ import type { Plexus } from "../../plexus/plexus.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
 import type { Heartbeat, KeptValue, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { EventQueue } from "./event-queue.ts";
+import type { LogHooks } from "./log-hooks.ts";
 import type { Sequence } from "./sequence.ts";
 import type { TopicRecord, TopicTable } from "./topic-table.ts";
 
@@ -17,6 +18,9 @@ const lossReasons: readonly DropReason[] = [
   "topic-limit",
 ];
 
+/** A gap is counted within this many checks. */
+const undecidedChecks = 4;
+
 export class Losses {
   readonly #plexus: Plexus;
   readonly #topics: TopicTable;
@@ -26,8 +30,12 @@ export class Losses {
   #counted = new Map<string, number>();
   /** As `TopicRecord.reportedCount`, for losses of unknown topics. */
   #reportedCount = 0;
+  readonly #log: LogHooks | undefined;
+  /** Losses of unknown topics, until it is known whether the log fills their gaps. Oldest first. */
+  readonly #undecided: { readonly reason: string; count: number; checksLeft: number }[] = [];
 
-  constructor(plexus: Plexus, topics: TopicTable, queue: EventQueue) {
+  constructor(plexus: Plexus, topics: TopicTable, queue: EventQueue, log: LogHooks | undefined) {
+    this.#log = log;
     this.#plexus = plexus;
     this.#topics = topics;
     this.#queue = queue;
@@ -46,7 +54,9 @@ export class Losses {
     // The sender knows of the subscription now, so it reports all later changes.
     sequence.changesKnownAfter ??= latest;
     if (message.kind === "beat") {
-      if ((message.withdrawn ?? message.marked) !== undefined) sequence.skip(latest, latest);
+      if ((message.withdrawn ?? message.marked) === undefined) return;
+      sequence.skip(latest, latest);
+      this.#log?.skipped(topic, from, latest);
     } else if (
       message.after >= sequence.changesKnownAfter &&
       (message.isPushed || message.values.some(isReplayed))
@@ -61,10 +71,12 @@ export class Losses {
    */
   check(beforeMs: number, isLast = false): void {
     this.#readCounters((topic, reason, count) => {
+      const mayBeFilled = this.#log?.fillsLosses(topic) === true;
       if (topic === undefined) this.#reportedCount += count;
-      else if (this.#topics.isMonitored(topic)) this.#topics.obtain(topic).reportedCount += count;
-      else return;
-      this.#report(topic, reason, count);
+      else if (mayBeFilled || !this.#topics.isMonitored(topic)) return;
+      else this.#topics.obtain(topic).reportedCount += count;
+      if (mayBeFilled) this.#undecided.push({ reason, count, checksLeft: undecidedChecks });
+      else this.#report(topic, reason, count);
     });
     for (const [sequence, record] of this.#withGaps) {
       const missingCount = sequence.takeMissing(isLast && !sequence.isKept ? Infinity : beforeMs);
@@ -76,7 +88,21 @@ export class Losses {
       record.reportedCount -= ofTopic;
       this.#reportedCount -= ofAny;
       const count = missingCount - ofTopic - ofAny;
-      if (count > 0) this.#report(record.topic, "gap", count);
+      if (this.#log?.fillsGaps(record.topic, sequence.sender)) this.#leaveToLog(ofAny);
+      else if (count > 0) this.#report(record.topic, "gap", count);
+    }
+    for (const loss of this.#undecided.splice(0)) {
+      if (--loss.checksLeft > 0 && !isLast) this.#undecided.push(loss);
+      else if (loss.count > 0) this.#report(undefined, loss.reason, loss.count);
+    }
+  }
+
+  #leaveToLog(count: number): void {
+    let restCount = count;
+    for (const loss of this.#undecided) {
+      const share = Math.min(loss.count, restCount);
+      loss.count -= share;
+      restCount -= share;
     }
   }
 

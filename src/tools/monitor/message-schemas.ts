@@ -27,6 +27,9 @@ interface MessageSchemasOwner {
 /** What decides the schema of a message or a kept value. */
 export type Origin = Pick<MessageEvent, "topic" | "sender" | "schemaId">;
 
+/** A message whose schema may still have to be set. */
+export type ArrivedMessage = Omit<MessageEvent, "schema"> & { schema: SchemaText | undefined };
+
 const awaitedMax = 131_072;
 
 export class MessageSchemas {
@@ -45,7 +48,7 @@ export class MessageSchemas {
    * Sets the schema of a message, and reports it. If the schema may still arrive, the message and all
    * later events wait for it.
    */
-  reportMessage(event: Omit<MessageEvent, "schema"> & { schema: SchemaText | undefined }): void {
+  reportMessage(event: ArrivedMessage): void {
     const { queue } = this.#owner;
     event.schema ??= this.schemaOf(event);
     if (event.schema === undefined) {

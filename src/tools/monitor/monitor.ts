@@ -30,8 +30,10 @@ import { EventQueue } from "./event-queue.ts";
 import type { MonitorEvent } from "./events.ts";
 import { KeptSubscriber } from "./kept-subscriber.ts";
 import { KeptTopics } from "./kept-topics.ts";
+import type { LogHooks } from "./log-hooks.ts";
 import { Losses } from "./losses.ts";
-import { MessageSchemas } from "./message-schemas.ts";
+import { MessageAges } from "./message-ages.ts";
+import { type ArrivedMessage, MessageSchemas } from "./message-schemas.ts";
 import { OwnTypes } from "./own-types.ts";
 import { Programs } from "./programs.ts";
 import { RawSender } from "./raw-sender.ts";
@@ -60,6 +62,12 @@ export interface MonitorOptions {
    * there, so that the process receives them once.
    */
   readonly parent?: Plexus | undefined;
+  /** @internal If true, late messages get `ageMs`. Events may wait some seconds for that. */
+  readonly measuresAges?: boolean | undefined;
+  /** @internal The events wait until this resolves. */
+  readonly startsAfter?: Promise<void> | undefined;
+  /** @internal */
+  readonly log?: LogHooks | undefined;
 }
 
 /** What the programs report about themselves and their types. */
@@ -92,9 +100,15 @@ const optionTable: OptionTable<MonitorOptions> = withUnlisted<OptionTable<Monito
     onlyMessages: "a boolean",
     skipsCounters: "a boolean",
     parent: "an object",
+    measuresAges: "a boolean",
+    startsAfter: "an object",
+    log: "an object",
   },
   "skipsCounters",
   "parent",
+  "measuresAges",
+  "startsAfter",
+  "log",
 );
 const sendOptionTable: OptionTable<MonitorSendOptions> = {
   key: "a string",
@@ -149,6 +163,8 @@ export class Monitor implements AsyncDisposable {
   #directory: Directory | undefined;
   readonly #ownTypes: OwnTypes;
   readonly #losses: Losses;
+  readonly #ages: MessageAges | undefined;
+  readonly #log: LogHooks | undefined;
   /** Created on demand. */
   #sender: RawSender | undefined;
   readonly #subscriptions: Subscription[] = [];
@@ -180,10 +196,12 @@ export class Monitor implements AsyncDisposable {
     const failed = (what: string, cause: unknown): void =>
       host.report({ ganglion: plexus.name, ...failureIncident("reactant-failed", what, cause) });
     this.id = host.origin.text;
-    const { onEvent, onlyMessages = false } = options;
+    const { onEvent, onlyMessages = false, startsAfter, log } = options;
+    this.#log = log;
     this.#onlyMessages = onlyMessages;
-    const consume = (event: MonitorEvent): unknown => {
-      if (event.kind === "message") this.#sender?.observe(event);
+    const consume = (queued: MonitorEvent): unknown => {
+      const event = this.#ages?.complete(queued) ?? queued;
+      if (event.kind === "message" && !event.isFetched) this.#sender?.observe(event);
       else if (event.kind === "status") this.#sender?.observeStatus(event);
       return onEvent(event.kind === "message" ? this.#schemas.complete(event) : event);
     };
@@ -191,25 +209,30 @@ export class Monitor implements AsyncDisposable {
     const topics = new TopicTable(patterns);
     this.#queue = queue;
     this.#topics = topics;
+    if (startsAfter !== undefined) queue.pause(startsAfter);
+    const programs = (): Programs | undefined => this.#directory?.programs;
+    if (options.measuresAges) this.#ages = new MessageAges(queue, log, programs);
     const schemas = new MessageSchemas({
       id: this.id,
       control: this.#observer.internals.control,
       queue,
       topics,
       onlyMessages,
-      programs: () => this.#directory?.programs,
+      programs,
     });
     this.#schemas = schemas;
     this.#named = patterns.filter((pattern) => !isPattern(pattern));
     this.#firstTransportCount = this.#transportCount = this.#countTransports();
-    this.#losses = new Losses(plexus, topics, queue);
+    this.#losses = new Losses(plexus, topics, queue, log);
     const subscriber = new KeptSubscriber((message) => {
       if (kept.find(message.topic) === undefined) return;
       this.#losses.controlReceived(message);
       // A sender that has restored its values may send no message.
       if (message.kind === "told") this.#requestDescription(message.from);
+      else this.#ages?.addHeartbeat(message);
     });
-    const kept = new KeptTopics({ subscriber, queue, schemas, topics }, failed);
+    const isForLog = log !== undefined;
+    const kept = new KeptTopics({ subscriber, queue, schemas, topics, isForLog }, failed);
     this.#subscriber = subscriber;
     this.#kept = kept;
     this.#ownTypes = new OwnTypes({ internals: this.#internals, queue, schemas, topics, kept });
@@ -236,6 +259,16 @@ export class Monitor implements AsyncDisposable {
   /** @internal For payloads that reach a tool by another way than the events. */
   get schemas(): MessageSchemas {
     return this.#schemas;
+  }
+
+  /** @internal For a log, which adds events of its own. */
+  get queue(): EventQueue {
+    return this.#queue;
+  }
+
+  /** @internal How long ago a program started, if it has described itself. */
+  uptimeOf(id: string): number | undefined {
+    return this.#directory?.programs.uptimeOf(id);
   }
 
   /** The programs and types as they are now. */
@@ -382,7 +415,7 @@ export class Monitor implements AsyncDisposable {
   }
 
   #received(impulse: Impulse, patternIndex: number): Wait {
-    const { topic, label, call, key, sentNeuron } = impulse;
+    const { topic, label, call, key, sentNeuron, receipt, sentAtMs } = impulse;
     const record = this.#topics.obtain(topic);
     if (record.patternIndex !== patternIndex) return undefined;
     if (record.needsSchema && this.#directory === undefined && this.#closing === undefined) {
@@ -399,7 +432,12 @@ export class Monitor implements AsyncDisposable {
     if (call !== undefined) record.hasCalls = true;
     if (sequence !== undefined && key !== undefined) sequence.isKept = true;
     const isNew = kept?.isOvertaken(impulse, sender) !== true;
-    const olderThan = isNew ? kept?.record(impulse, sender) : undefined;
+    const deferredMs = receipt && this.#log?.deferAck(receipt);
+    const storedAtMs = deferredMs ?? impulse.delivery?.storedAt?.getTime();
+    // A stream's backlog may follow a snapshot, and its redeliveries follow newer messages.
+    const isPast =
+      deferredMs !== undefined && (!isNew || kept?.isReplaced(impulse, sender) === true);
+    const olderThan = isNew && !isPast ? kept?.record(impulse, sender) : undefined;
     if (
       label !== undefined &&
       sequence?.add(label.sequence, this.#queue.readMs) === true &&
@@ -408,9 +446,9 @@ export class Monitor implements AsyncDisposable {
       this.#losses.gapOpened(record, sequence);
       this.#explainGap(record, sequence.sender);
     }
-    if (!isNew) return undefined;
+    if (!isNew && !isPast) return undefined;
     const isRequest = call === undefined ? impulse.isRequest : call[0] !== callRoles.reply;
-    this.#schemas.reportMessage({
+    const event: ArrivedMessage = {
       kind: "message",
       timeMs,
       topic,
@@ -419,14 +457,22 @@ export class Monitor implements AsyncDisposable {
       sender: impulse.cameWithoutId ? undefined : sender,
       sequence: impulse.cameWithoutId ? undefined : label?.sequence,
       key,
-      sentAtMs: impulse.sentAtMs,
+      sentAtMs,
       olderThan,
-      storedAtMs: impulse.delivery?.storedAt?.getTime(),
+      storedAtMs,
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
       schemaId: impulse.schemaId,
       // An in-process sender may be hidden.
       schema: sentNeuron && identityOf(sentNeuron.codec).schema,
-    });
+    };
+    this.#ages?.addMessage(event);
+    if (deferredMs === undefined) this.#schemas.reportMessage(event);
+    else
+      this.#schemas.reportMessage({
+        ...event,
+        isUnacknowledged: true,
+        isFetched: isPast || undefined,
+      });
     return this.#queue.wait;
   }
 
@@ -461,6 +507,9 @@ export class Monitor implements AsyncDisposable {
     // A program describes its types before itself, but its name should be known first.
     if (!programs.hasAll(descriptions.keys())) {
       programs.compare(source);
+    }
+    for (const [sender, { historyMs }] of descriptions) {
+      if (historyMs !== undefined) this.#log?.historyDescribed(topic, sender, historyMs);
     }
     types.compare(topic, descriptions);
     this.#kept.described(topic, descriptions);

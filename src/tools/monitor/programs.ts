@@ -1,9 +1,18 @@
 /** Reports the programs that appear and go. */
 
 import type { StateSource } from "../../core/state.ts";
+import { systemClock } from "../../io/clock.ts";
 import { type Description, keyOf, type NodeDescription } from "../../plexus/network/description.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { ProgramEvent } from "./events.ts";
+
+/** The name of a sender whose timestamps are those of a recording. */
+export function replayNameOf(name: string | undefined): string {
+  return name === undefined ? "replay" : `${name} (replay)`;
+}
+
+const replayName = /^replay$| \(replay\)$/;
+const startsMax = 10_000;
 
 export class Programs {
   readonly #queue: EventQueue;
@@ -11,6 +20,8 @@ export class Programs {
   /** The programs that are online. The state limits their number. */
   readonly #online = new Map<string, NodeDescription>();
   readonly #reported = new WeakSet<Description>();
+  /** When each program started, at the latest, by the monotonic clock. */
+  readonly #starts = new Map<string, { readonly startMs: number; readonly isReplay: boolean }>();
 
   /** @param wasRunning Whether a program that appears now was there before the monitor. */
   constructor(queue: EventQueue, wasRunning: (node: NodeDescription) => boolean) {
@@ -29,13 +40,25 @@ export class Programs {
     return node !== undefined && node.isPartial !== true;
   }
 
+  /** How long ago a program started, even if it has gone since. */
+  uptimeOf(id: string): number | undefined {
+    const startMs = this.#starts.get(id)?.startMs;
+    return startMs === undefined ? undefined : systemClock.nowMs() - startMs;
+  }
+
+  /** Undefined if the program has not described itself. */
+  isReplay(id: string): boolean | undefined {
+    return this.#starts.get(id)?.isReplay;
+  }
+
   compare(source: StateSource<Description>): void {
     const gone = new Map(this.#online);
-    for (const { value: node, sender: id, stale } of source.all(keyOf.node)) {
+    for (const { value: node, sender: id, stale, keptAtMs } of source.all(keyOf.node)) {
       if (node.kind !== "node" || id === undefined) continue;
       gone.delete(id);
       const wasReported = this.#reported.has(node);
       this.#reported.add(node);
+      if (!wasReported) this.#addStart(id, node, keptAtMs);
       // A program may already have closed when its description is processed.
       if (!this.#online.has(id) && (stale === undefined || !wasReported)) {
         this.#online.set(id, node);
@@ -57,6 +80,16 @@ export class Programs {
     const node = this.#online.get(id);
     this.#online.delete(id);
     if (node !== undefined) this.#report(id, node, "closed");
+  }
+
+  #addStart(id: string, node: NodeDescription, sentMs = systemClock.nowMs()): void {
+    const { name, clockMs = Number.POSITIVE_INFINITY } = node;
+    const startMs = Math.min(sentMs - clockMs, this.#starts.get(id)?.startMs ?? sentMs);
+    this.#starts.set(id, { startMs, isReplay: replayName.test(name) });
+    if (this.#starts.size <= startsMax + this.#online.size) return;
+    for (const each of this.#starts.keys()) {
+      if (each !== id && !this.#online.has(each)) this.#starts.delete(each);
+    }
   }
 
   #report(id: string, { name, host }: NodeDescription, status: ProgramEvent["status"]): void {

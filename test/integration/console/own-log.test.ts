@@ -3,6 +3,7 @@ import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
+import { Monitor } from "plexo/monitor";
 import { createRecorder, openRecording } from "plexo/record";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
@@ -25,6 +26,13 @@ test.for([
   const [sender, plexus] = [new Plexus({ name: "sender" }), new Plexus({ visibility: "hidden" })];
   sender.infuse(plexus);
   let openCount = 0;
+  let show: (event: unknown) => void;
+  const monitor = new Monitor(plexus, {
+    onEvent(event) {
+      if (!isFull) void recorder.write(event);
+      show(event);
+    },
+  });
   const backend = createBackend(
     {
       historyBytesMax: 2 ** 24,
@@ -32,7 +40,7 @@ test.for([
         plexus,
         places: [],
         troubles: () => [],
-        onEvent: (event) => isFull || recorder.write(event),
+        shared: { monitor, subscribe: (onEvent) => (show = onEvent) },
       } as never,
       ownLog: {
         names: [],

@@ -102,6 +102,9 @@ export class InFlight {
     const pending = new PendingAck(message, attempt, (ended, outcome) => this.#end(ended, outcome));
     pending.isRecalled = this.#isClosing && this.#isShared;
     this.#pending.set(key, pending);
+    // The server stops delivering at the limit, and counts the messages of a crashed program too.
+    const isDue = attempt > 1 || this.#pending.size >= this.#parts.options.inFlightMax / 4;
+    if (this.#isShared) pending.deferral = isDue ? "due" : "allowed";
     if (this.#pending.size === 1) this.#scheduleProgress();
     if (!this.#seemsToCrash(message, startCount)) return pending;
     // The programs that had this message have crashed. They also had the following messages, which
@@ -148,7 +151,10 @@ export class InFlight {
    */
   recall(): void {
     this.#isClosing = true;
-    for (const each of this.#pending.values()) each.isRecalled = this.#isShared && !each.isStarted;
+    for (const each of this.#pending.values()) {
+      each.isRecalled = this.#isShared && !each.isStarted;
+      each.hurry?.();
+    }
   }
 
   /** Resolves when no message is being processed. Call it after `recall`. */
@@ -287,6 +293,7 @@ export class InFlight {
     if (this.#pending.size === 0) return;
     for (const pending of [...this.#pending.values()]) {
       pending.message.working();
+      pending.hurry?.();
       pending.signalCount += 1;
       // The first signal may come at once.
       if (this.#isShared && pending.signalCount === signalsPerAckWait + 1)

@@ -21,6 +21,10 @@ export class PendingAck implements Receipt {
   concurrency: number | undefined;
   /** How often the server has been told that it is in progress. */
   signalCount = 0;
+  /** `due` if the ack should follow at once; undefined if it cannot be deferred. */
+  deferral: "allowed" | "due" | undefined;
+  /** Asks the holder that has deferred the ack to release it. */
+  hurry: (() => void) | undefined;
   readonly #report: (pending: PendingAck, outcome: Outcome) => void;
   /** The reference count. It starts at 1 for the creator. */
   #holders = 1;
@@ -59,6 +63,14 @@ export class PendingAck implements Receipt {
   hold(concurrency?: number): void {
     this.#holders += 1;
     if (concurrency !== undefined) this.concurrency = Math.max(this.concurrency ?? 0, concurrency);
+  }
+
+  defer(onDue: () => void): number | undefined {
+    if (this.deferral === undefined) return undefined;
+    this.hold(Number.MAX_SAFE_INTEGER);
+    this.hurry = onDue;
+    if (this.deferral === "due") onDue();
+    return this.message.info.timestampNanos / 1e6;
   }
 
   release(): void {

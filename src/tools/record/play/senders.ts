@@ -4,6 +4,7 @@ import { nextImmediate } from "../../../io/immediate.ts";
 import type { PlexusHost } from "../../../plexus/host.ts";
 import type { Plexus } from "../../../plexus/plexus.ts";
 import { UsageError } from "../../../util/errors.ts";
+import { replayNameOf } from "../../monitor/programs.ts";
 import { ReplayedSender } from "./replayed-sender.ts";
 import { ReplayedValues } from "./replayed-values.ts";
 
@@ -63,7 +64,7 @@ export class Senders {
   /** @throws {UsageError} (rejects) if there are too many. @throws {ClosedError} (rejects) */
   async add(id: string | undefined, name: string | undefined): Promise<ReplayedSender> {
     await this.#makeRoom();
-    const fullName = name === undefined ? "replay" : `${name} (replay)`;
+    const fullName = replayNameOf(name);
     const sender = new ReplayedSender(fullName, this.#isForbidden, id);
     this.#byId.set(id, sender);
     this.#plexus.infuse(sender);

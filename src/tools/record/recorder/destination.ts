@@ -186,7 +186,7 @@ function numberOf(path: string, candidate: string): number {
 }
 
 /** All directory entries that have the name of a part of `path`, by ascending number. */
-async function findParts(path: string): Promise<{ path: string; number: number }[]> {
+export async function findParts(path: string): Promise<{ path: string; number: number }[]> {
   return (await pathsBeside(path))
     .map((each) => ({ path: each, number: numberOf(path, each) }))
     .filter((part) => part.number > 0)

@@ -149,6 +149,14 @@ export class PartWriter {
     return part;
   }
 
+  /** Resolves when the disk has the events so far. It may overlap other calls. */
+  async flush(): Promise<void> {
+    const part = this.#part;
+    await part?.file.flush().catch((cause: unknown) => {
+      if (part === this.#part || !isDiskFull(cause)) this.#pause(cause);
+    });
+  }
+
   /** Completes the current file. The next event opens another. */
   async finish(): Promise<void> {
     const part = this.#part;

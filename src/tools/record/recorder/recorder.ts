@@ -53,6 +53,13 @@ export interface EventRecorder extends Recorder {
    *   beyond 200,000 or 128 MiB are dropped, and recorded as a `loss`.
    */
   write(event: MonitorEvent): Promise<void> | undefined;
+  /** @internal Resolves when the events so far have left the queue. */
+  drained(): Promise<void>;
+  /**
+   * @internal Resolves when the events so far are on the disk, or counted as lost to a full disk.
+   * @throws {StoreError} (rejects) if writing has failed.
+   */
+  flush(): Promise<void>;
 }
 
 /**
@@ -141,6 +148,16 @@ class QueuedRecorder implements EventRecorder {
     if (this.#state === "closed") return undefined;
     this.#queue.push(event);
     return this.#queue.wait;
+  }
+
+  drained(): Promise<void> {
+    return this.#queue.passed();
+  }
+
+  async flush(): Promise<void> {
+    await this.drained();
+    await this.#writer.flush().catch((cause: unknown) => this.#fail(cause));
+    if (this.#failure !== undefined) throw this.#failure;
   }
 
   async save(): Promise<string[]> {

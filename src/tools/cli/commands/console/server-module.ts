@@ -4,7 +4,7 @@
  */
 import type { RequestListener } from "node:http";
 import type { Plexus } from "plexo";
-import type { MonitorEvent } from "plexo/monitor";
+import type { Monitor, MonitorEvent } from "plexo/monitor";
 import type { Recording } from "plexo/record";
 import type { readSchema } from "../../payload/schema-reader.ts";
 
@@ -23,9 +23,14 @@ export interface RunningConsole {
   close(): Promise<void>;
 }
 
+export interface SharedMonitor {
+  readonly monitor: Monitor;
+  subscribe(onEvent: (event: MonitorEvent) => void): void;
+}
+
 export interface NetworkOptions {
   readonly plexus: Plexus;
-  readonly parent?: Plexus | undefined;
+  readonly shared?: SharedMonitor | undefined;
   readonly places: readonly string[];
   readonly urls: readonly string[];
   readonly readOnlyReason: string | undefined;
@@ -38,7 +43,6 @@ export interface NetworkOptions {
         readonly onEnd: (status: { readonly path: string; readonly error?: string }) => void;
       }
     | undefined;
-  readonly onEvent?: (event: MonitorEvent) => void;
   readonly isBridge?: boolean;
   readonly readSchema: typeof readSchema;
   readonly troubles: () => readonly string[];

@@ -5,13 +5,13 @@ import process from "node:process";
 import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Plexus, TransportError, UsageError } from "plexo";
-import { Monitor } from "plexo/monitor";
 import {
   createRecorder,
   createRecordingFile,
   type EventRecorder,
   type MonitorEvent,
 } from "plexo/record";
+import { Logger } from "../../../record/catch-up/logger.ts";
 import {
   chooseListenUrls,
   closeListener,
@@ -80,9 +80,6 @@ class Session {
   #recorder: EventRecorder | undefined;
   #onFull = (): void => {};
   readonly #full = new Promise<void>((resolve) => (this.#onFull = resolve));
-  #onOpened = (): void => {};
-  /** Resolves when the file is open, or has failed. */
-  readonly #opened = new Promise<void>((resolve) => (this.#onOpened = resolve));
 
   constructor(flags: RecordFlags, shell: Shell) {
     this.#flags = flags;
@@ -101,12 +98,15 @@ class Session {
     });
     const save = (): void => void this.#save().catch(() => {});
     if (last !== undefined) process.on("SIGUSR2", save);
+    let logger: Logger | undefined;
     try {
       // In this order, a malformed topic leaves no file, and a wrong file disturbs no network.
-      const monitor = new Monitor(this.#plexus, {
+      logger = new Logger(this.#plexus, {
         topics,
-        skipsCounters: true,
-        onEvent: (event) => this.#add(event),
+        waitsForDisk: true,
+        accepts: (event) => this.#accepts(event),
+        onEvent: (event) => this.#count(event),
+        onWarning: (text) => report(this.#shell, text),
       });
       // But a wrong transport must not cost the file that --force replaces.
       const joinsFirst = await replacesFile(this.#flags);
@@ -114,21 +114,21 @@ class Session {
       const joined = joinsFirst ? await this.#join(meshFinder) : undefined;
       const recorder = await openOutput(this.#flags, this.#shell);
       this.#recorder = recorder;
-      this.#onOpened();
+      await logger.start(recorder);
       if (!quiet) printTopicHints(topics, this.#shell);
       const places = joined ?? (await this.#join(meshFinder));
       const stopReason = await this.#waitForStop(recorder, topics, places);
       if (stopReason === "full") {
-        await Promise.race([monitor.ready, sleep(schemaWaitMs, undefined, { ref: false })]);
+        await Promise.race([logger.monitor.ready, sleep(schemaWaitMs, undefined, { ref: false })]);
       }
-      await monitor.close();
+      await logger.close();
       if (last !== undefined) await this.#save();
       await recorder.close();
       const { status } = recorder;
       report(this.#shell, this.progress.summary(status, this.#flags.output));
       return stopReason;
     } finally {
-      this.#onOpened();
+      await logger?.close();
       process.off("SIGUSR2", save);
       stopReports();
       await meshFinder.finish();
@@ -138,19 +138,14 @@ class Session {
     }
   }
 
-  #add(event: MonitorEvent): Promise<void> | undefined {
-    const { progress } = this;
-    const { count } = this.#flags;
-    if (progress.messageCount === count && event.kind !== "type" && event.kind !== "program") {
-      return undefined;
-    }
-    progress.add(event);
-    if (progress.messageCount === count) this.#onFull();
-    if (this.#recorder !== undefined) return this.#recorder.write(event);
-    // The payload is valid only during this call.
-    const copy =
-      event.kind === "message" ? { ...event, payload: new Uint8Array(event.payload) } : event;
-    return this.#opened.then(() => this.#recorder?.write(copy));
+  #accepts({ kind }: MonitorEvent): boolean {
+    const isFull = this.progress.messageCount === this.#flags.count;
+    return !isFull || kind === "type" || kind === "program";
+  }
+
+  #count(event: MonitorEvent): void {
+    this.progress.add(event);
+    if (this.progress.messageCount === this.#flags.count) this.#onFull();
   }
 
   /** @returns The transports, for display. */

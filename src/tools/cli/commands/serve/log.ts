@@ -1,7 +1,7 @@
 /** The log of `plexo serve`. Once it is open, none of its failures stops or slows anything else. */
 import { basename } from "node:path";
 import type { Plexus } from "plexo";
-import { createRecorder, type EventRecorder, type MonitorEvent, openRecording } from "plexo/record";
+import { createRecorder, type EventRecorder, openRecording } from "plexo/record";
 import { reasonOf } from "../../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { OwnLogOptions } from "../console/server-module.ts";
@@ -11,7 +11,7 @@ import { openEnd, restoreLastValues } from "./last-values.ts";
 export class Log implements OwnLogOptions {
   readonly names: readonly string[];
   readonly #path: string;
-  readonly #recorder: EventRecorder;
+  readonly recorder: EventRecorder;
   readonly #ended: Promise<void>;
   #failure: string | undefined;
 
@@ -26,7 +26,7 @@ export class Log implements OwnLogOptions {
   private constructor(path: string, recorder: EventRecorder, shell: Shell) {
     this.names = [basename(path)];
     this.#path = path;
-    this.#recorder = recorder;
+    this.recorder = recorder;
     this.#ended = recorder.closed.catch((cause: unknown) => {
       this.#failure = `The log has stopped until a restart: ${reasonOf(cause)}.`;
       report(shell, this.#failure);
@@ -37,11 +37,11 @@ export class Log implements OwnLogOptions {
 
   readonly problem = (): string | undefined =>
     this.#failure ??
-    (this.#recorder.isDiskFull
+    (this.recorder.isDiskFull
       ? "The disk is full. Nothing is recorded until there is room."
       : undefined);
 
-  /** Call it before the first `write`. It resolves once the log is open, and reads in the background. */
+  /** Call it before the first event is written. It resolves once the log is open, and reads in the background. */
   async restore(plexus: Plexus, shell: Shell): Promise<void> {
     const fail = (cause: unknown): void =>
       report(shell, `the last values of the log are not restored: ${reasonOf(cause)}`);
@@ -50,13 +50,8 @@ export class Log implements OwnLogOptions {
     if (recording) restoreLastValues(plexus, recording).catch(fail);
   }
 
-  /** Never waits for the disk. The recorder counts what it drops. */
-  write(event: MonitorEvent): void {
-    void this.#recorder.write(event);
-  }
-
   async close(): Promise<void> {
-    this.#recorder.close().catch(() => {});
+    this.recorder.close().catch(() => {});
     await this.#ended;
   }
 }

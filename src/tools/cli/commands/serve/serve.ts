@@ -18,6 +18,7 @@ import { authorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
 import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
 import { Log } from "./log.ts";
+import { Observer } from "./observer.ts";
 import { attachStore } from "./store.ts";
 import { joinTransports, type Transport } from "./transports.ts";
 
@@ -45,14 +46,19 @@ export async function serve(
   const meshFinder = new MeshFinder(shell, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
   let log: Log | undefined;
+  let observer: Observer | undefined;
   let page: MountedConsole | undefined;
   try {
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
     await log?.restore(plexus, shell);
     const store = attachStore(plexus, urls, flags, shell);
-    const transports = await joinTransports(plexus, urls, flags, shell);
+    // A stream delivers its backlog at once, so the log and the console listen first.
+    observer = new Observer(plexus, log, shell);
+    const transports: Transport[] = [];
+    page = await mountConsole(observer, { urls, transports, tokens, log }, flags);
+    await observer.start();
+    transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     meshFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
-    page = await mountConsole(plexus, { urls, transports, tokens, log }, flags);
     // A page of another site has no token, so the host name need not be checked.
     const access = {
       authorize: authorizerOf(tokens),
@@ -107,6 +113,7 @@ export async function serve(
     try {
       await plexus.close().finally(stopReports);
     } finally {
+      await observer?.close();
       await page?.close();
       await log?.close();
     }
@@ -115,35 +122,34 @@ export async function serve(
 
 interface Observed {
   readonly urls: readonly string[];
+  /** They join after the console is mounted. */
   readonly transports: readonly Transport[];
   readonly tokens: Tokens;
   readonly log: Log | undefined;
 }
 
-/** The console and the log share one observer, which sees the bridge as any other program would. */
 async function mountConsole(
-  bridge: Plexus,
+  observer: Observer,
   { urls, transports, tokens, log }: Observed,
   { historyMb }: ServeFlags,
 ): Promise<MountedConsole> {
   const server = await loadServer();
-  const plexus = new Plexus({ name: "console", visibility: "hidden" });
-  bridge.infuse(plexus);
   return await server.mountConsole({
     ...tokens,
     historyBytesMax: historyMb * 2 ** 20,
     ownLog: log,
     network: {
-      plexus,
-      parent: bridge,
-      places: transports.map(({ name }) => name),
+      plexus: observer.plexus,
+      shared: observer,
+      get places() {
+        return transports.map(({ name }) => name);
+      },
       urls: urls.map(withLoginHidden),
       readOnlyReason: undefined,
       muteReason: undefined,
       allowsRemoteWrites: true,
       isBridge: true,
       record: undefined,
-      onEvent: (event) => log?.write(event),
       readSchema,
       troubles: () =>
         transports.flatMap((each) => (each.problem() ? `${each.name}: ${each.problem()}` : [])),

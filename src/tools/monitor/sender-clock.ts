@@ -1,0 +1,79 @@
+/**
+ * Converts a sender's timestamps to the local monotonic clock. Nothing arrives before it was sent, so the
+ * quickest message or heartbeat shows the offset between the clocks.
+ */
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+
+export interface Sample {
+  /** The samples of one series were sent in the order of their numbers. */
+  readonly series: string;
+  readonly number: number;
+  readonly sentAtMs: number;
+  readonly arrivedMs: number;
+}
+
+/** A larger jump of the offset is a step of the sender's clock. */
+const stepMsMin = 1_000;
+/** A queue grows or drains. A delay that stays the same for this long comes from the clock. */
+const steadyMs = 5_000;
+const jitterMs = 100;
+const seriesMax = 64;
+
+export class SenderClock {
+  /** The local time minus the sender's. */
+  #offsetMs = Number.POSITIVE_INFINITY;
+  /** False while all samples since the last step may have waited in a queue. */
+  #isConfirmed = false;
+  /** The latest local time at which the offset is known to have held. */
+  #heldMs = Number.NEGATIVE_INFINITY;
+  readonly #lastOfSeries = new Map<string, Sample>();
+  /** The first of the last samples that had the same delay. */
+  #steady = { offsetMs: Number.POSITIVE_INFINITY, sinceMs: 0 };
+  /** The same two before the last step. */
+  #earlier: { readonly offsetMs: number; readonly heldMs: number } | undefined;
+
+  add(sample: Sample): void {
+    const { series, number, sentAtMs, arrivedMs } = sample;
+    const offsetMs = arrivedMs - sentAtMs;
+    const last = this.#lastOfSeries.get(series) ?? sample;
+    if (number < last.number) return;
+    const isSetBack = sentAtMs < last.sentAtMs - jitterMs;
+    const isSetAhead = this.#isConfirmed && offsetMs < this.#offsetMs - stepMsMin;
+    if (isSetBack || isSetAhead) this.#step(offsetMs);
+    evictOldest(this.#lastOfSeries.set(series, sample), seriesMax);
+    if (Math.abs(offsetMs - this.#steady.offsetMs) > jitterMs)
+      this.#steady = { offsetMs, sinceMs: arrivedMs };
+    const steadyForMs = arrivedMs - this.#steady.sinceMs;
+    if (steadyForMs >= stepMsMin) this.#isConfirmed = true;
+    if (steadyForMs >= steadyMs || offsetMs < this.#offsetMs) this.#offsetMs = offsetMs;
+    this.#heldMs = Math.max(this.#heldMs, sentAtMs + this.#offsetMs);
+  }
+
+  /** The sender has reported a message's age, which gives the local time at which it was sent. */
+  correct(sentAtMs: number, sentMs: number): void {
+    const errorMs = this.delayOf(sentAtMs, sentMs) ?? Number.NEGATIVE_INFINITY;
+    // The report has a delay of its own, which only makes the message seem younger.
+    if (errorMs > -jitterMs && errorMs < stepMsMin) return;
+    this.#offsetMs = sentMs - sentAtMs;
+    this.#earlier = undefined;
+    this.#isConfirmed = false;
+  }
+
+  /** How long a message was on its way; undefined before the first sample. */
+  delayOf(sentAtMs: number, arrivedMs: number): number | undefined {
+    if (this.#offsetMs === Number.POSITIVE_INFINITY) return undefined;
+    const earlier = this.#earlier;
+    const sentMs = sentAtMs + this.#offsetMs;
+    // The message may be from before the last step.
+    const isEarlier =
+      earlier !== undefined && (sentMs < earlier.heldMs || sentMs > arrivedMs + stepMsMin);
+    return arrivedMs - (isEarlier ? sentAtMs + earlier.offsetMs : sentMs);
+  }
+
+  #step(offsetMs: number): void {
+    this.#earlier = { offsetMs: this.#offsetMs, heldMs: this.#heldMs };
+    this.#offsetMs = offsetMs;
+    this.#isConfirmed = false;
+    this.#lastOfSeries.clear();
+  }
+}

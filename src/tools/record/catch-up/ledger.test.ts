@@ -1,0 +1,104 @@
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { SimulatedLog } from "../../../../test/simulation/log/simulated-log.ts";
+import { tries } from "../../../../test/support/tries.ts";
+
+const numbers = (first: number, below: number) =>
+  Array.from({ length: below - first }, (_, index) => first + index);
+
+const actions = [
+  "send",
+  "send",
+  "sendUnheard",
+  "sendQueued",
+  "sendToSlowDisk",
+  "withdraw",
+  "snapshot",
+  "releaseQueue",
+  "tick",
+  "tick",
+  "failFetch",
+  "disconnect",
+  "connect",
+  "flush",
+  "checkpoint",
+  "restart",
+] as const;
+const scripts = fc.array(fc.constantFrom(...actions), { maxLength: 200, size: "max" });
+
+function play(log: SimulatedLog, script: readonly (typeof actions)[number][]): void {
+  for (const action of script) log[action]();
+  log.connect();
+  log.wait(60_000);
+}
+
+test("the log has each message since its start once, and no loss", () => {
+  fc.assert(
+    fc.property(scripts, fc.nat(100), (script, earlierCount) => {
+      const log = new SimulatedLog({ earlierCount });
+      play(log, script);
+      log.releaseQueue();
+      expect(log.logged).toEqual(log.sent.filter((sequence) => sequence >= earlierCount));
+      expect(log.losses).toEqual([]);
+    }),
+    { numRuns: tries(200) },
+  );
+});
+
+test("with a short history, each message is logged once or lost once", () => {
+  fc.assert(
+    fc.property(scripts, (script) => {
+      const log = new SimulatedLog({ historyMs: 2_000 });
+      play(log, script);
+      const lost = log.losses.flatMap(({ sequences: [first, last] }) => numbers(first, last + 1));
+      expect([...new Set(lost)]).toEqual(lost);
+      expect([...new Set(log.logged)]).toEqual(log.logged);
+      expect([...log.logged, ...lost]).toEqual(expect.arrayContaining(log.sent));
+    }),
+    { numRuns: tries(200) },
+  );
+});
+
+test("a new log fetches only the end of a long history", () => {
+  const log = new SimulatedLog({ earlierCount: 5_000 });
+  play(log, ["sendUnheard", "send"]);
+  expect(log.logged).toEqual([5_000, 5_001]);
+  expect(log.fetchedCount).toBeLessThan(100);
+});
+
+test("what has expired before the start of the log is no loss", () => {
+  const log = new SimulatedLog({ earlierCount: 500, historyMs: 100 });
+  play(log, ["send"]);
+  expect([log.logged, log.losses]).toEqual([[500], []]);
+});
+
+test.each([
+  ["closes", (log) => log.program("closed")],
+  ["is restarted", (log) => log.startSuccessor()],
+  ["stays away for longer than its history", (log) => log.wait(600_000)],
+])("a hole is one loss once its sender %s", (_, end) => {
+  const log = new SimulatedLog({ historyMs: 600_000 });
+  for (const action of ["send", "tick", "sendUnheard", "sendUnheard", "send", "disconnect"])
+    log[action]();
+  log.wait(60_000);
+  expect(log.losses).toEqual([]);
+  end(log);
+  log.wait(1_000);
+  const periodMs = log.events.filter(({ kind }) => kind === "message").map(({ timeMs }) => timeMs);
+  expect(log.losses).toMatchObject([{ count: 2, sequences: [1, 2], periodMs }]);
+  log.flush();
+  log.restart();
+  log.wait(700_000);
+  expect(log.losses).toHaveLength(1);
+});
+
+test("of the late originals of fetched values, only the last sets the state", () => {
+  const log = new SimulatedLog({});
+  play(log, ["sendQueued", "sendQueued"]);
+  log.releaseQueue();
+  expect(log.events).toMatchObject([
+    { sequence: 0, isFetched: true },
+    { sequence: 1, isFetched: true },
+    { sequence: 1, role: "snapshot" },
+  ]);
+});

@@ -1,0 +1,107 @@
+/** The catch-up of `plexo serve` and `plexo record`, with real files and sockets. */
+import { rmSync, writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { expect, onTestFinished, test } from "vitest";
+import * as z from "zod";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Neuron, openGanglion, Plexus } from "../../../src/index.ts";
+import { Logger } from "../../../src/tools/record/catch-up/logger.ts";
+import { createRecorder } from "../../../src/tools/record/index.ts";
+import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { freePort } from "../../support/free-port.ts";
+import { numbersBelow, plexusOn } from "../../support/history.ts";
+import { readLog } from "../../support/logged-events.ts";
+import { namespace } from "../../support/neurons.ts";
+
+async function setUp(options = {}) {
+  const codec = jsonCodec(z.object({ n: z.number() }));
+  const Count = new Neuron("Count", namespace, codec, { historyMs: 3_600_000, ...options });
+  const [port, file] = [await freePort(), makeFolder()];
+  const url = `ws://127.0.0.1:${port}`;
+  const sensor = await plexusOn(`${url}?bind`);
+  const path = file("log.mcap");
+  const send = async (first: number, below: number) => {
+    for (let n = first; n < below; n++) await sensor.transmit(Count, { n });
+  };
+  const start = async () => {
+    const [shown, warnings] = [[], []];
+    const plexus = new Plexus({ visibility: "hidden", watches: "messages", lingerMs: 20 });
+    const logger = new Logger(plexus, {
+      waitsForDisk: false,
+      onEvent: (event) => event.role === "message" && shown.push(event.sequence),
+      onWarning: (text) => warnings.push(text),
+    });
+    const recorder = await createRecorder({ path, totalBytesMax: 1e8, onWarning() {} });
+    const stop = () => logger.close().then(() => Promise.all([recorder.close(), plexus.close()]));
+    onTestFinished(stop);
+    await logger.start(recorder);
+    plexus.infuse(await openGanglion(url));
+    await logger.monitor.ready;
+    return { shown, warnings, recorder, stop };
+  };
+  /** Runs a log until it has the numbers 0 and 1. */
+  const logFirst = async () => {
+    await send(-3, 0);
+    await sleep(200);
+    const { shown, stop } = await start();
+    await send(0, 2);
+    await expect.poll(() => shown).toEqual([3, 4]);
+    await stop();
+  };
+  const read = () => readLog(path, Count.name);
+  return { topic: Count.name, url, path, file, send, start, logFirst, read };
+}
+
+test("serve fetches what was sent while it was down, and its console has that too", async () => {
+  const { topic, url, path, send, logFirst, read } = await setUp({ keep: true });
+  await logFirst();
+  await send(2, 50);
+  const served = await startServe([url, "--log", path, "--max-size", "100MB"]);
+  await expect.poll(read).toMatchObject({ numbers: numbersBelow(50), losses: [] });
+  expect((await read()).messages.filter(({ schema }) => schema === undefined)).toEqual([]);
+  expect(await served.json(`/state/${topic}`)).toMatchObject({ entries: [{ value: { n: 49 } }] });
+  const listed = async () => {
+    const { messages } = await served.call("messages", { topic, limit: 100 });
+    return messages.map(({ content }) => JSON.parse(content.json).n).filter((n) => n >= 0);
+  };
+  await expect.poll(async () => (await listed()).sort((a, b) => a - b)).toEqual(numbersBelow(50));
+});
+
+test("expired messages are one loss", async () => {
+  const { send, start, logFirst, read } = await setUp({ historyMs: 100 });
+  await logFirst();
+  await send(2, 9);
+  await sleep(200);
+  await start();
+  await expect.poll(read).toMatchObject({ losses: [{ count: 7, sequences: [5, 11] }] });
+});
+
+test.each([
+  ["missing", rmSync, 0],
+  ["damaged", (path) => writeFileSync(path, '{"sources":[1]}'), 1],
+])("with a %s checkpoint, the log continues from its end", async (_, spoil, warningCount) => {
+  const { file, send, start, logFirst, read } = await setUp();
+  await logFirst();
+  await send(2, 9);
+  spoil(file("log.sequences.json"));
+  const { warnings } = await start();
+  await expect.poll(read).toMatchObject({ numbers: numbersBelow(9), losses: [] });
+  expect(warnings).toHaveLength(warningCount);
+});
+
+test("messages for which the disk is too slow are shown at once, and logged later", async () => {
+  const { send, start, logFirst, read } = await setUp();
+  await logFirst();
+  const { shown, recorder } = await start();
+  const [write, drained] = [recorder.write.bind(recorder), recorder.drained.bind(recorder)];
+  let resume: () => void;
+  const stall = new Promise<void>((resolve) => (resume = resolve));
+  Object.assign(recorder, { write: (event) => write(event) ?? stall, drained: () => stall });
+  await send(2, 9);
+  await expect.poll(() => shown).toHaveLength(7);
+  Object.assign(recorder, { write, drained });
+  resume();
+  await expect.poll(read).toMatchObject({ numbers: numbersBelow(9), losses: [] });
+  expect((await read()).messages.at(-1).isFetched).toBe(true);
+  expect(shown).toHaveLength(7);
+});
