@@ -77,6 +77,7 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
   const givenLog = options.log && new RecordingLoader(options.log, bytesMax, live?.seam);
   const clock = live && (() => live.monitor.nowMs);
   const own = options.ownLog && clock && new OwnLog(options.ownLog, live.eras, clock, bytesMax);
+  if (own) options.network?.shared?.subscribe((event) => own.observe(event));
   const logNow = (): RecordingLoader | undefined => givenLog ?? own?.loader;
   const use = <T>(work: () => Promise<T>): Promise<T> => own?.use(work) ?? work();
   const readOnlyReason = live === undefined ? offlineReason : live.readOnlyReason;

@@ -3,6 +3,7 @@
  * takes over from the live history, which would otherwise be thinned, and lack messages that the log has.
  */
 
+import { type MonitorEvent, readingTimeOf } from "plexo/monitor";
 import type { Eras } from "./eras.ts";
 import { reasonOf } from "./history/decoding.ts";
 import { type LogOptions, RecordingLoader } from "./recording-loader.ts";
@@ -11,8 +12,6 @@ import { seamOf } from "./seam.ts";
 export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
   /** Why the log loses events now. */
   readonly problem: () => string | undefined;
-  /** How many late readings the log has got. `reopen` must include them. */
-  readonly lateCount?: (() => number) | undefined;
   /** How often the log takes over. Default: 6 hours. */
   readonly renewMs?: number | undefined;
 }
@@ -21,6 +20,8 @@ const idleMs = 15 * 60_000;
 const retryMs = 60_000;
 /** The least time between two takeovers for late readings, since an open page then reads the log again. */
 const refillMs = 30_000;
+/** The live history copes with a shorter delay. */
+const lateMsMin = 2_000;
 const checkMs = 2_000;
 /** A larger change between the two clocks is a step. */
 const stepMsMin = 2_000;
@@ -48,9 +49,9 @@ export class OwnLog {
   #usedMs = 0;
   #retryAtMs = Number.POSITIVE_INFINITY;
   #renewedMs = performance.now();
-  /** The late readings at the last check, and at the last takeover for them. */
-  #lateCount = 0;
-  #refilled = { lateCount: 0, atMs: Number.NEGATIVE_INFINITY };
+  /** When the first and the last late reading since the last takeover arrived. */
+  #late: { readonly firstMs: number; lastMs: number } | undefined;
+  #refilledMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: OwnLogOptions, live: Eras, clock: () => number, bytesMax: number) {
     const { renewMs = 6 * 3_600_000 } = options;
@@ -61,6 +62,15 @@ export class OwnLog {
     this.#seamMs = clock();
     this.#offsetMs = this.#seamMs - performance.now();
     this.#timer = setInterval(() => this.#check(renewMs), Math.min(checkMs, renewMs)).unref();
+  }
+
+  /** Call it with each event that the log has got. */
+  observe(event: MonitorEvent): void {
+    if (event.kind !== "message") return;
+    if (!event.isFetched && event.timeMs - readingTimeOf(event) < lateMsMin) return;
+    const nowMs = performance.now();
+    this.#late ??= { firstMs: nowMs, lastMs: nowMs };
+    this.#late.lastMs = nowMs;
   }
 
   /** Opens the log if necessary, and changes no history until `work` has ended. */
@@ -112,12 +122,11 @@ export class OwnLog {
 
   /** Only the log has the readings that it has fetched, so it takes over once it has caught up. */
   #refill(nowMs: number): void {
-    const lateCount = this.#options.lateCount?.() ?? 0;
-    const isCatchingUp = lateCount !== this.#lateCount;
-    this.#lateCount = lateCount;
-    if (isCatchingUp || lateCount === this.#refilled.lateCount) return;
-    if (nowMs < this.#refilled.atMs + refillMs) return;
-    this.#refilled = { lateCount, atMs: nowMs };
+    const late = this.#late;
+    if (late === undefined || nowMs < this.#refilledMs + refillMs) return;
+    if (nowMs < Math.min(late.lastMs + checkMs, late.firstMs + refillMs)) return;
+    this.#late = undefined;
+    this.#refilledMs = nowMs;
     void this.#unload();
     this.#seamMs = this.#clock();
     this.#isSeamRecorded = true;

@@ -26,11 +26,11 @@ test.for([
   const [sender, plexus] = [new Plexus({ name: "sender" }), new Plexus({ visibility: "hidden" })];
   sender.infuse(plexus);
   let openCount = 0;
-  let show: (event: unknown) => void;
+  const subscribers: ((event: unknown) => void)[] = [];
   const monitor = new Monitor(plexus, {
     onEvent(event) {
       if (!isFull) void recorder.write(event);
-      show(event);
+      for (const show of subscribers) show(event);
     },
   });
   const backend = createBackend(
@@ -40,7 +40,7 @@ test.for([
         plexus,
         places: [],
         troubles: () => [],
-        shared: { monitor, subscribe: (onEvent) => (show = onEvent) },
+        shared: { monitor, subscribe: (onEvent) => subscribers.push(onEvent) },
       } as never,
       ownLog: {
         names: [],
@@ -125,4 +125,52 @@ test("the log appears when a clock that was behind at the start is set", async (
   expect(await listed()).toEqual([]);
   clock.mockRestore();
   await expect.poll(listed).toMatchObject([{ content: { json: '{"n":1}' } }]);
+});
+
+test("a plot gets the readings that the log has fetched", async () => {
+  const Count = new Neuron("Count", namespace, jsonCodec(schema), { keep: true });
+  const path = makeFolder()("log.mcap");
+  const recorder = await createRecorder({ path, totalBytesMax: 1e9, flushMs: 60_000 });
+  const [sender, plexus] = [new Plexus({ name: "sender" }), new Plexus({ visibility: "hidden" })];
+  sender.infuse(plexus);
+  const subscribers = [(event) => void recorder.write(event)];
+  const deliver = (event) => {
+    for (const subscriber of subscribers) subscriber(event);
+  };
+  const missed = [];
+  const monitor = new Monitor(plexus, {
+    onEvent(event) {
+      if (event.kind !== "message" || !/[12]/.test(Buffer.from(event.payload).toString()))
+        deliver(event);
+      else missed.push({ ...event, role: "message", payload: new Uint8Array(event.payload) });
+    },
+  });
+  const shared = { monitor, subscribe: (onEvent) => subscribers.push(onEvent) };
+  const reopen = () => recorder.flush().then(() => openRecording(path));
+  const backend = createBackend(
+    {
+      historyBytesMax: 2 ** 24,
+      network: { plexus, places: [], troubles: () => [], shared } as never,
+      ownLog: { names: [], problem: () => undefined, reopen },
+    },
+    true,
+  );
+  onTestFinished(async () => {
+    await Promise.all([backend.close(), monitor.close(), sender.close()]);
+    await recorder.close();
+  });
+  const call = { name: "plot", input: { topic: Count.name, field: "n", bucketCount: 2_000 } };
+  const plotted = async () =>
+    (await backend.call(call, "full")).output.lines.map(({ values }) => values);
+  for (const n of [0, 1, 2, 3]) {
+    await sender.transmit(Count, { n });
+    await sleep(100);
+  }
+  await expect.poll(plotted).toEqual([[0, 3]]);
+  const timeMs = monitor.nowMs;
+  for (const each of missed)
+    deliver({ ...each, timeMs, ageMs: timeMs - each.timeMs, isFetched: true });
+  await expect.poll(plotted, { timeout: 30_000 }).toEqual([[0, 1, 2, 3]]);
+  await sender.transmit(Count, { n: 4 });
+  await expect.poll(plotted).toEqual([[0, 1, 2, 3, 4]]);
 });

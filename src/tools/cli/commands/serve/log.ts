@@ -33,7 +33,11 @@ export class Log implements OwnLogOptions {
     });
   }
 
-  readonly reopen: OwnLogOptions["reopen"] = (signal) => openRecording([this.#path], { signal });
+  readonly reopen: OwnLogOptions["reopen"] = async (signal) => {
+    // The console needs the readings that were just fetched. `problem` reports a failure.
+    await this.recorder.flush().catch(() => {});
+    return await openRecording([this.#path], { signal });
+  };
 
   readonly problem = (): string | undefined =>
     this.#failure ??
