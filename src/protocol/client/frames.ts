@@ -1,0 +1,286 @@
+/** The lines in the frames of the client protocol; see docs/protocols/client.md. */
+import type { NoAnswerReason } from "../../util/errors.ts";
+
+export const clientSubprotocol = "plexo.client.v1";
+
+/** The `keep` of a type whose keys the client computes. */
+export const computedKeys = "*";
+
+export interface Line<Header> {
+  readonly header: Header;
+  /** The text after the first tab. Undefined without a tab, which differs from an empty payload. */
+  readonly payload: string | undefined;
+}
+
+interface WithPayload {
+  readonly isBase64?: boolean | undefined;
+}
+
+export interface DeclaredSchema {
+  readonly notation: string;
+  readonly text: string;
+  readonly typeName?: string | undefined;
+  readonly descriptorSet?: string | undefined;
+}
+
+/** Why the writer's schema gives a value another meaning. */
+export interface Mismatch {
+  readonly path: string;
+  readonly reason: string;
+  readonly change?: "unit" | "default" | "field" | "key" | "type" | undefined;
+}
+
+export type ErrorCode =
+  | "invalid"
+  | "payload"
+  | "forbidden"
+  | "limit"
+  | "unavailable"
+  | "no-answer"
+  | "answer";
+
+export interface HelloHeader {
+  readonly op: "hello";
+  readonly token?: string | undefined;
+  readonly name?: string | undefined;
+  readonly session?: string | undefined;
+}
+
+/** Other lines name its `id` as their `type` or `replyType`. */
+export interface TypeHeader {
+  readonly op: "type";
+  readonly id: number;
+  readonly topic: string;
+  readonly schema?: DeclaredSchema | undefined;
+  readonly keep?: true | string | undefined;
+  readonly key?: string | undefined;
+  readonly staleAfterMs?: number | undefined;
+  readonly isDurable?: boolean | undefined;
+  readonly historyMs?: number | undefined;
+  readonly mismatch?: "strict" | "refuse" | "accept" | undefined;
+}
+
+export interface PublishHeader extends WithPayload {
+  readonly op: "publish";
+  readonly type: number;
+  readonly seq: number;
+  readonly key?: string | undefined;
+  readonly ageMs?: number | undefined;
+}
+
+export interface WithdrawHeader {
+  readonly op: "withdraw";
+  readonly type: number;
+  readonly seq: number;
+  readonly key: string;
+}
+
+/** A kept value from an earlier connection, which is no new message. */
+export interface RestoreHeader extends WithPayload {
+  readonly op: "restore";
+  readonly type: number;
+  readonly key?: string | undefined;
+  readonly ageMs: number;
+}
+
+export interface SubscribeHeader {
+  readonly op: "subscribe";
+  readonly id: number;
+  readonly type: number;
+  readonly kept?: boolean | undefined;
+}
+
+export interface StateHeader {
+  readonly op: "state";
+  readonly id: number;
+  readonly type: number;
+  readonly keys?: readonly string[] | undefined;
+  readonly staleAfterMs?: number | undefined;
+}
+
+export interface AskHeader extends WithPayload {
+  readonly op: "ask";
+  readonly id: number;
+  readonly type: number;
+  readonly replyType: number;
+  readonly timeoutMs: number;
+  readonly key?: string | undefined;
+  readonly isStream?: boolean | undefined;
+}
+
+export interface AnswerHeader {
+  readonly op: "answer";
+  readonly id: number;
+  readonly type: number;
+  readonly replyType: number;
+  readonly keys?: readonly string[] | undefined;
+  readonly concurrency?: number | undefined;
+  readonly waitingMax?: number | undefined;
+}
+
+export interface ResultHeader extends WithPayload {
+  readonly op: "result";
+  readonly call: number;
+  readonly hasMore?: boolean | undefined;
+}
+
+export interface FailHeader extends WithPayload {
+  readonly op: "fail";
+  readonly call: number;
+  readonly name: string;
+  readonly message: string;
+  readonly status?: number | undefined;
+}
+
+export interface EndHeader {
+  readonly op: "end";
+  readonly id: number;
+}
+
+export interface PongHeader {
+  readonly op: "pong";
+}
+
+/** What a client sends. */
+export type ClientHeader =
+  | HelloHeader
+  | TypeHeader
+  | PublishHeader
+  | WithdrawHeader
+  | RestoreHeader
+  | SubscribeHeader
+  | StateHeader
+  | AskHeader
+  | AnswerHeader
+  | ResultHeader
+  | FailHeader
+  | EndHeader
+  | PongHeader;
+
+export interface WelcomeHeader {
+  readonly op: "welcome";
+  readonly seq: number;
+  readonly messageBytesMax: number;
+}
+
+/** Settles all changes up to `seq`. */
+export interface AckHeader {
+  readonly op: "ack";
+  readonly seq: number;
+}
+
+export interface OkHeader {
+  readonly op: "ok";
+  readonly id: number;
+}
+
+export interface MessageHeader extends WithPayload {
+  readonly op: "message";
+  readonly id: number;
+  readonly sender?: string | undefined;
+  readonly key?: string | undefined;
+  readonly sentAtMs?: number | undefined;
+  readonly mismatch?: Mismatch | undefined;
+}
+
+export interface GapHeader {
+  readonly op: "gap";
+  readonly id: number;
+  readonly count: number;
+}
+
+/** `stale` is a `StaleReason`. */
+export interface EntryHeader extends WithPayload {
+  readonly op: "entry" | "other";
+  readonly id: number;
+  readonly key: string;
+  readonly sender?: string | undefined;
+  readonly name?: string | undefined;
+  readonly ageMs?: number | undefined;
+  readonly sentAtMs?: number | undefined;
+  readonly stale?: string | undefined;
+  readonly staleMs?: number | undefined;
+  readonly isStored?: boolean | undefined;
+  readonly index?: number | undefined;
+}
+
+export interface RemovedHeader {
+  readonly op: "removed" | "unreadable";
+  readonly id: number;
+  readonly key: string;
+}
+
+export interface ReadyHeader {
+  readonly op: "ready";
+  readonly id: number;
+  readonly isComplete: boolean;
+  readonly missingCount: number;
+}
+
+export interface ReplyHeader extends WithPayload {
+  readonly op: "reply";
+  readonly id: number;
+  readonly sender?: string | undefined;
+  readonly mismatch?: Mismatch | undefined;
+  readonly hasMore?: boolean | undefined;
+}
+
+export interface RequestHeader extends WithPayload {
+  readonly op: "request";
+  readonly id: number;
+  readonly call: number;
+  readonly sender?: string | undefined;
+  readonly sentAtMs?: number | undefined;
+  readonly mismatch?: Mismatch | undefined;
+}
+
+export interface NextHeader {
+  readonly op: "next";
+  readonly call: number;
+}
+
+export interface CancelHeader {
+  readonly op: "cancel";
+  readonly call: number;
+}
+
+export interface IncidentHeader {
+  readonly op: "incident";
+  readonly kind: string;
+  readonly message: string;
+  readonly topic?: string | undefined;
+}
+
+export interface ErrorHeader extends WithPayload {
+  readonly op: "error";
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly id?: number | undefined;
+  readonly seq?: number | undefined;
+  readonly field?: string | undefined;
+  readonly reason?: NoAnswerReason | undefined;
+  readonly name?: string | undefined;
+  readonly status?: number | undefined;
+}
+
+export interface PingHeader {
+  readonly op: "ping";
+}
+
+/** What a server sends. */
+export type ServerHeader =
+  | WelcomeHeader
+  | AckHeader
+  | OkHeader
+  | MessageHeader
+  | GapHeader
+  | EntryHeader
+  | RemovedHeader
+  | ReadyHeader
+  | ReplyHeader
+  | RequestHeader
+  | NextHeader
+  | CancelHeader
+  | IncidentHeader
+  | ErrorHeader
+  | PingHeader;
