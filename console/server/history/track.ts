@@ -36,6 +36,8 @@ export class Track {
   /** The time and number of its last message, snapshots aside. */
   readingMs: number = -Infinity;
   readingSequence: number = Number.NaN;
+  /** When its last late message arrived. */
+  backlogMs: number = -Infinity;
   isReleased = false;
   readonly #share: Share;
 

@@ -34,6 +34,8 @@ export interface Resources {
 
 /** The statuses of the values that a new sender's value ends; see docs/network.md. */
 const reasonsOfSender = new Set(["closed", "connection-lost", "silent", "delayed", "restored"]);
+/** A sender stays silent until its next heartbeat, which can follow its backlog by this long. */
+const heartbeatMsMax = 2_000;
 
 export class TypeHistory {
   readonly topic: string;
@@ -317,7 +319,8 @@ export class TypeHistory {
     const { run } = track.origin.sender;
     if (sequence !== run.last + 1) run.first = sequence;
     run.last = sequence;
-    if (isLate(message)) {
+    if (isLate(message)) track.backlogMs = message.timeMs;
+    if (message.timeMs < track.backlogMs + heartbeatMsMax) {
       const isComplete = track.readingSequence >= run.first;
       this.plots.rewind(track, isComplete ? track.readingMs : timeMs);
     }

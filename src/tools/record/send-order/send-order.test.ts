@@ -93,6 +93,12 @@ test("a queue that has dropped the rest of an outage leaves it stale", async () 
   expect(await shown(path)).toEqual([0, 1, 2, "silent at 7", 61]);
 });
 
+test("a sender that still counts as silent just after its backlog leaves no gap", async () => {
+  const backlog = [live(0), queued(1, 3), queued(2, 3), live(3), status(3.1, "silent")];
+  expect(await shown(await logOf([...backlog, live(4)]))).toEqual(range(0, 5));
+  expect(await shown(await logOf([...backlog, live(9)]))).toEqual([0, 1, 2, 3, "silent at 7", 9]);
+});
+
 test("a fetched value does not end as the current one", async () => {
   const inexact = await logOf([live(0), live(2), fetched(1, 3, { ageMs: 500 })]);
   expect(await shown(inexact)).toEqual([0, "1 at 2", 2]);

@@ -23,6 +23,8 @@ interface Value {
   inFlightCount: number;
 }
 
+/** A sender stays silent until its next heartbeat, which can follow its backlog by this long. */
+const heartbeatMsMax = 2_000;
 const keysMax = 100_000;
 const outageReasons = new Set<StatusEvent["status"]>(["connection-lost", "silent", "delayed"]);
 
@@ -41,6 +43,8 @@ export class Source {
   #sequence = -Infinity;
   #lastMs = Infinity;
   #wasFetched = false;
+  /** When the recorder last received a late message. */
+  #backlogMs = -Infinity;
   /** How long the last late reading shows that nothing is missing. */
   #completeUntilMs = -Infinity;
 
@@ -93,6 +97,10 @@ export class Source {
 
   /** Takes a late message at the time at which it was recorded. */
   passLate(event: MessageEvent): void {
+    if (isLate(event) && !event.isFetched) {
+      this.#backlogMs = event.timeMs;
+      this.#completeUntilMs = Math.max(this.#completeUntilMs, event.timeMs + heartbeatMsMax);
+    }
     const value = event.isFetched ? undefined : this.#record(event);
     if (value !== undefined && value.inFlightCount > 0) value.inFlightCount -= 1;
   }
@@ -135,8 +143,10 @@ export class Source {
       : event;
   }
 
-  #isDisproved({ status }: StatusEvent, value: Value, isOfBreak: boolean): boolean {
+  #isDisproved({ status, timeMs }: StatusEvent, value: Value, isOfBreak: boolean): boolean {
     if (value.inFlightCount > 0) return true;
+    if (outageReasons.has(status) && !isOfBreak && timeMs < this.#backlogMs + heartbeatMsMax)
+      return true;
     const isOutage = isOfBreak || outageReasons.has(status);
     const isAhead = value.shownSequence > value.recordedSequence;
     return isOutage ? isAhead || this.isContinued : isAhead && status === "expired";
