@@ -2,7 +2,7 @@
  * Helpers that turn parsed JSON, as `jsonOfValue` writes it, into the values of Avro and Cap'n Proto.
  * Parts that do not fit stay as they are, so that the codec names them in its error.
  */
-import { bytesOfBase64 } from "./base64.ts";
+import { bytesOfBase64 } from "../../util/text/base64.ts";
 
 /** Converts each member of an object that has a type. */
 export function withMembers<Type>(

@@ -1,5 +1,5 @@
 /** Writes a decoded value as JSON text, including the types that JSON lacks. */
-import { base64Of } from "./base64.ts";
+import { base64Of } from "../../util/text/base64.ts";
 
 /**
  * Integers keep all their digits. Dates become ISO 8601, bytes become base64, and numbers that are

@@ -1,8 +1,8 @@
 /** Events as JSON: all but messages on the events channel, and messages too in a checkpoint. */
 import { idOfSchema } from "../../../core/schema-identity.ts";
 import { asBuffer } from "../../../io/node-buffer.ts";
+import { bytesOfBase64 } from "../../../util/text/base64.ts";
 import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
-import { bytesOfBase64 } from "../../schemas/base64.ts";
 import type { Definitions } from "./definitions.ts";
 
 export type Json = Readonly<Record<string, unknown>>;

@@ -9,8 +9,8 @@
 import { lookUp } from "../../../codec/json-schema/subschema.ts";
 import { codecNameOf } from "../../../core/topic.ts";
 import { isObject } from "../../../util/checks/is-object.ts";
+import { bytesOfBase64 } from "../../../util/text/base64.ts";
 import type { TypeEvent } from "../../monitor/events.ts";
-import { bytesOfBase64 } from "../../schemas/base64.ts";
 import { bytesOfJson } from "./bytes.ts";
 import type { Json } from "./event-json.ts";
 
