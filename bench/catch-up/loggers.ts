@@ -6,6 +6,7 @@ import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -47,6 +48,7 @@ export function mqttCatchUpMs(url: string, count: number): Promise<number> {
     ];
     await run(process.execPath, [...logger, "0"]);
     const sensor = await connectAsync(url);
+    if (sensor.stream instanceof Socket) sensor.stream.setNoDelay();
     for (let number = 1; number <= count; number++) {
       const acked = sensor.publishAsync(topic, JSON.stringify(readingOf(number)), { qos: 1 });
       if (number % publishWindow === 0) await acked;
