@@ -5,11 +5,16 @@ import { checkNotFromOtherCopy, wrongArgument } from "../util/checks/arguments.t
 import type { OptionTable } from "../util/checks/options.ts";
 import { AnswerError, type AnswerErrorOptions, type NoAnswerError } from "../util/errors.ts";
 import { shareClass } from "../util/package-copies.ts";
-import { checkNeuron, type Neuron } from "./neuron.ts";
+import { checkNeuron, type KeyField, keyInField, type Neuron } from "./neuron.ts";
 import type { TraceContext } from "./trace-context.ts";
 
 /** Options of a question. */
-export interface QuestionOptions<Failure> {
+export interface QuestionOptions<Failure, Asked = never> {
+  /**
+   * The field of a request that holds its key, such as the id of a device. A request goes only to
+   * responders that handle its key; see `AnswerOptions.keys`.
+   */
+  readonly key?: KeyField<Asked> | undefined;
   /**
    * The codec for the data that a handler attaches to its errors (`AnswerError.data`). Default:
    * JSON, without validation.
@@ -35,12 +40,14 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
   readonly asked: Neuron<Asked>;
   readonly answered: Neuron<Answered>;
   readonly failure: Codec<Failure> | undefined;
+  /** The option `key`. */
+  readonly keyField: string | undefined;
 
   /** @throws {UsageError} if the arguments are not neurons, or the same one twice. */
   constructor(
     asked: Neuron<Asked>,
     answered: Neuron<Answered>,
-    { failure }: QuestionOptions<Failure> = {},
+    { failure, key }: QuestionOptions<Failure, Asked> = {},
   ) {
     checkNeuron(asked, "Question");
     checkNeuron(answered, "Question");
@@ -49,9 +56,17 @@ export class Question<Asked = unknown, Answered = unknown, Failure = unknown> {
         "a different type than the request, so that requests and replies can be told apart";
       throw wrongArgument("the answer given to Question", answered.name, expected);
     }
+    if (key !== undefined && (typeof key !== "string" || key === ""))
+      throw wrongArgument("the option key", key, "the name of a field");
     this.asked = asked;
     this.answered = answered;
     this.failure = failure;
+    this.keyField = key;
+  }
+
+  /** @internal The key of a request; undefined without `key`. @throws {UsageError} if it lacks one. */
+  keyOf(request: Asked): string | undefined {
+    return this.keyField && keyInField(request, this.keyField, this.asked.name);
   }
 
   /**
@@ -104,6 +119,8 @@ export interface QuestionCall {
   readonly trace?: TraceContext | undefined;
   /** When `ask` was called, by the requester's clock; see `PlexusOptions.timestamps`. */
   readonly sentAt?: Date | undefined;
+  /** @internal See `AskOptions.caller`. */
+  readonly caller?: object | undefined;
 }
 
 /**
@@ -117,6 +134,11 @@ export type Answerer<Asked, Answered> = (
 
 /** Options of `answer`. */
 export interface AnswerOptions {
+  /**
+   * Handles only the requests with these keys. The question needs the option `key`. A plexus can have
+   * several handlers of one question for different keys, which share their limits. Default: all keys.
+   */
+  readonly keys?: readonly string[] | undefined;
   /** Ends the subscription. */
   readonly signal?: AbortSignal | undefined;
   /** How many handlers may run at once. Default: 100. */
@@ -131,6 +153,7 @@ export interface AnswerOptions {
 }
 
 export const answerOptionTable: OptionTable<AnswerOptions> = {
+  keys: "an array",
   signal: "an AbortSignal",
   concurrency: "a number",
   waitingMax: "a number",
@@ -154,6 +177,13 @@ export interface AskOptions<Asked = unknown, Answered = unknown> {
    * its type. The ganglion's `prefix` is not added.
    */
   readonly subject?: string | undefined;
+  /** @internal The key of a request whose question cannot read it. */
+  readonly key?: string | undefined;
+  /**
+   * @internal The client on whose behalf a server asks. Handlers in this process get it as
+   * `QuestionCall.caller`, and are preferred to other replicas.
+   */
+  readonly caller?: object | undefined;
   /** @internal Gets the schema id and the responder of each reply, before the caller gets its value. */
   readonly onSchemaId?:
     | ((answer: unknown, schemaId?: string, responder?: string) => void)

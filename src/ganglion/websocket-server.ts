@@ -208,7 +208,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
       publish: (impulse, peers) => {
         if (!this.isClosing) this.#publishCopy(carrierHost.synapseOf(impulse), impulse, peers);
       },
-      isNode: () => this.junction !== undefined,
+      nodeId: () => this.junction?.nodeId,
       arrived: (session, message) => this.#arrived(session, message),
       controlArrived: ({ name }, message) => this.junction?.heard?.(message, this, name),
       idAdded: (session, id) => this.#senders.add(id, session),

@@ -118,6 +118,7 @@ export class WebSocketGanglion extends TransportGanglion {
         const { state, error } = this.#status.getSnapshot();
         return state === "refused" ? error : link.socket && this.#refusalOf(topic, "send");
       },
+      home: () => this.#welcome?.home,
       whyDisconnected: () => {
         const { error } = this.#status.getSnapshot();
         return link.socket ? undefined : (error?.message ?? `${this.name} is not connected yet`);
@@ -454,6 +455,7 @@ interface ClientControlOwner {
   isOpening(): boolean;
   serve(target: TopicPattern): void;
   readonly refusalOf: (topic: string) => Error | undefined;
+  readonly home: () => string | undefined;
   readonly whyDisconnected: () => string | undefined;
   readonly covers: HeartbeatCover["covers"];
   readonly sending: () => void;
@@ -464,6 +466,7 @@ interface ClientControlOwner {
 class ClientControl extends ConnectionControl {
   readonly serve: (topic: string) => void;
   readonly refusalOf: ClientControlOwner["refusalOf"];
+  readonly home: ClientControlOwner["home"];
   readonly whyDisconnected: ClientControlOwner["whyDisconnected"];
   readonly covers: ClientControlOwner["covers"];
   readonly renewalMs = coveredRenewalMs;
@@ -477,6 +480,7 @@ class ClientControl extends ConnectionControl {
     super("", { sources, linkTo, isOpening: () => owner.isOpening() }, calls, owner.reportTooLarge);
     this.serve = (topic) => owner.serve(topic);
     this.refusalOf = owner.refusalOf;
+    this.home = owner.home;
     this.covers = owner.covers;
     this.#sending = owner.sending;
     this.whyDisconnected = owner.whyDisconnected;

@@ -39,7 +39,8 @@ export interface SessionOwner<User> {
   readonly serverName: string;
   readonly carrierHost: CarrierHost<WireSynapse>;
   readonly publish: NonNullable<ConnectionCallsOwner["publish"]>;
-  isNode(): boolean;
+  /** The id of the server's outermost plexus; undefined while it has none. */
+  nodeId(): string | undefined;
   arrived(session: ClientSession<User>, message: SessionMessage): Wait;
   controlArrived(session: ClientSession<User>, message: Uint8Array): unknown;
   /** An untrusted client has used a new id. */
@@ -172,7 +173,9 @@ export class ClientSession<User> implements WebSocketClient<User> {
 
   /** Counts and reports a message that the client may not send. */
   refuseMessage(topic: string): void {
-    const cause = new TransportError(`the client at ${this.remote} may not send it`);
+    const cause = new TransportError(
+      `the client at ${this.remote} may not send it${this.grant.hintFor("send", topic)}`,
+    );
     this.#owner.dropped("refused", topic, cause);
   }
 
@@ -199,7 +202,8 @@ export class ClientSession<User> implements WebSocketClient<User> {
       receivedCount: link.session.receivedCount,
       server: this.#owner.serverName,
       client: this.name,
-      isNode: this.#owner.isNode(),
+      isNode: this.#owner.nodeId() !== undefined,
+      home: grant.user === undefined || grant.isTrusted ? undefined : this.#owner.nodeId(),
       droppedCount: this.#droppedCount,
       messageBytesMax,
       pingMs,

@@ -146,9 +146,13 @@ export class ControlGuard {
     const { grant, ids } = this.#owner;
     const permit = (value: KeptValue): KeptValue | [] => {
       if (snapshot.topic === answersTopic) {
-        const { topic, answer } = objectIn(value);
+        const offer = objectIn(value);
+        const { topic, answer } = offer;
         const isNamed = typeof topic === "string" && typeof answer === "string";
-        return isNamed && grant.requests.has(topic) && grant.replies.has(answer) ? value : [];
+        if (!isNamed || !grant.requests.has(topic) || !grant.replies.has(answer)) return [];
+        return ids === undefined
+          ? value
+          : withObject(value, { ...offer, keyField: undefined, root: undefined });
       }
       if (snapshot.topic === networkTopic) return this.#incomingDescription(value);
       if (ids === undefined || value.fields.length === 0) return value;
@@ -167,7 +171,10 @@ export class ControlGuard {
     if (kind !== "node") {
       const mayWrite =
         typeof topic !== "string" || grant.send.has(topic) || grant.requests.has(topic);
-      return mayWrite ? value : withObject(value, asReader(description));
+      // Servers enforce the keys of other clients by this field.
+      const { requestKeyField, ...others } = description;
+      if (mayWrite && requestKeyField === undefined) return value;
+      return withObject(value, mayWrite ? others : asReader(others));
     }
     const named = { ...description, name: grant.nameFor(typeof name === "string" ? name : "") };
     return withObject(value, named);

@@ -133,7 +133,9 @@ export class Announcer {
         ? type.update(sample, nowMs, isRequested)
         : type.updateStructure(sample);
       if (description === undefined) continue;
-      this.#keep({ ...description, withheldFrom: this.#info.withheldFrom(topic) });
+      const mayNameField = this.#info.announcesSchemas && !sample.question?.asked.codec.isSecret;
+      const requestKeyField = mayNameField ? sample.question?.keyField : undefined;
+      this.#keep({ ...description, requestKeyField, withheldFrom: this.#info.withheldFrom(topic) });
     }
     const wasPartial = this.#isPartial;
     this.#isPartial = !this.#announceSchemas(newSchemas);

@@ -94,6 +94,8 @@ export interface TypeDescription {
   readonly awaitedCount?: number | undefined;
   /** The reply topic for requests of this type; absent if the plexus has no handler for them. */
   readonly answerTopic?: string | undefined;
+  /** The option `key` of its handler's question. */
+  readonly requestKeyField?: string | undefined;
   /** The transports whose filters exclude this type. */
   readonly withheldFrom: readonly string[];
   /**
@@ -325,6 +327,7 @@ const typeChecks: Checks<TypeDescription> = {
   isForwarded: optional(isFlag),
   receiverCount: optional(isCount),
   awaitedCount: optional(isCount),
+  requestKeyField: optional(isText),
   answerTopic: optional(isText),
   withheldFrom: isTexts,
   patternUse: optional(isText),

@@ -55,6 +55,7 @@ const counted = [
   "receiverCount",
   "awaitedCount",
   "answerTopic",
+  "question",
   "patternUse",
   "historyMs",
   "activityVersion",
@@ -67,6 +68,7 @@ const structural = [
   "isForwarded",
   "awaitedCount",
   "answerTopic",
+  "question",
   "patternUse",
   "historyMs",
 ] as const;

@@ -11,6 +11,7 @@ import { CacheBudget, TopicCache } from "../../protocol/kept/topic-cache.ts";
 import { limitKeys } from "../../protocol/kept/wanted-keys.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { decodeRecentCalls, type RecentCall } from "../../protocol/requests/recent-calls.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { CodecError } from "../../util/errors.ts";
 import type { ControlRouter } from "../control/router.ts";
 import { defer } from "../defer.ts";
@@ -33,6 +34,7 @@ const firstRenewalMs = 150;
 const renewalIntervalMs = 1_000;
 const refreshIntervalMs = 100;
 const offersMax = 10_000;
+const keyLossesMax = 10_000;
 const noFields = new Uint8Array(0);
 
 export class Directory {
@@ -60,12 +62,17 @@ export class Directory {
   #isLateSyncInterrupted = false;
   #refreshableMs = 0;
   /** The offers of this plexus, including those that it has not announced yet. */
-  readonly #own = new Map<string, Listing>();
+  readonly #own = new Map<string, Offer>();
   /** The offers of other plexuses. The first request subscribes to them. */
   #source: StateSource<Offer> | undefined;
   /** The fresh offers of others, for the topics that were looked up. */
   readonly #listings = new Map<string, readonly Listing[]>();
+  /** By topic. */
   readonly #losses = new Map<string, Loss>();
+  /** Of the responders with keys, by `TOPIC KEY`. */
+  readonly #keyLosses = new Map<string, Loss>();
+  /** See `Offer.root`. */
+  #root: string | undefined;
   readonly #calledMs = new Map<string, number>();
 
   constructor(router: ControlRouter, kept: KeptValues, id: string, changed: () => void) {
@@ -99,14 +106,28 @@ export class Directory {
 
   /** Lists an offer for requests of this plexus itself. */
   add(offer: Offer): void {
-    this.#own.set(offer.topic, { ...offer, id: this.#id });
+    this.#own.set(offer.topic, offer);
     this.#change();
   }
 
-  /** Announces an offer to others. */
-  announce(offer: Offer): void {
+  /** Sets the id of the outermost plexus around this one, and updates the announced offers. */
+  setRoot(id: string): void {
+    const root = id === this.#id ? undefined : id;
+    if (root === this.#root) return;
+    this.#root = root;
+    this.version += 1;
+    // Deferred, because the router may still be changing its channels.
+    defer(() => {
+      for (const topic of this.#own.keys()) if (this.#cache.has(topic)) this.announce(topic);
+    });
+  }
+
+  /** Announces the offer of a topic to others. */
+  announce(topic: string): void {
+    const offer = this.#own.get(topic);
+    if (offer === undefined) return;
     const { latest } = this.#cache;
-    const payload = offersNeuron.codec.encode(offer);
+    const payload = offersNeuron.codec.encode({ ...offer, root: this.#root });
     this.#cache.keep(offer.topic, { sequence: this.#sequence++, payload, fields: noFields });
     if (latest < 0) this.#router.publish(answersTopic, this.#cache);
     this.#router.publishChanges(answersTopic, latest);
@@ -123,7 +144,7 @@ export class Directory {
   respondersOf(topic: string): readonly Listing[] {
     const others = this.#listings.get(topic) ?? this.#lookUp(topic);
     const own = this.#own.get(topic);
-    return own === undefined ? others : [own, ...others];
+    return own === undefined ? others : [{ ...own, id: this.#id, root: this.#root }, ...others];
   }
 
   /** Whether a responder's offer is fresh, stale or withdrawn. */
@@ -169,8 +190,13 @@ export class Directory {
     this.renew();
   }
 
-  lossOf(topic: string): Loss | undefined {
-    return this.#losses.get(topic);
+  /** @param key Undefined for any responder. */
+  lossOf(topic: string, key?: string): Loss | undefined {
+    const last = this.#losses.get(topic);
+    if (key === undefined) return last;
+    const ofKey = this.#keyLosses.get(`${topic} ${key}`);
+    if (last === undefined || last.keys !== undefined) return ofKey;
+    return ofKey !== undefined && ofKey.atMs > last.atMs ? ofKey : last;
   }
 
   /** When a responder of the topic last got a request, as far as bridges have reported it. */
@@ -226,11 +252,18 @@ export class Directory {
   #update(topic: string): void {
     const before = this.#listings.get(topic);
     if (before === undefined) return;
-    const now = new Set(this.#lookUp(topic).map(({ id }) => id));
+    const now = new Map(this.#lookUp(topic).map(({ id, keys }) => [id, keys]));
     for (const listing of before) {
-      if (now.has(listing.id)) continue;
-      const isSilent = this.stateOf(listing.id, topic) === "stale";
-      this.#losses.set(topic, { ...listing, atMs: systemClock.nowMs(), isSilent });
+      const isListed = now.has(listing.id);
+      if (isListed && now.get(listing.id) === listing.keys) continue;
+      const isSilent = !isListed && this.stateOf(listing.id, topic) === "stale";
+      const loss = { ...listing, atMs: systemClock.nowMs(), isSilent };
+      const remaining = new Set(now.get(listing.id));
+      for (const key of listing.keys ?? []) {
+        if (!remaining.has(key))
+          evictOldest(this.#keyLosses.set(`${topic} ${key}`, loss), keyLossesMax);
+      }
+      if (!isListed) this.#losses.set(topic, loss);
       // Deferred, because the replica is still reporting this change.
       if (isSilent) defer(() => this.renew());
     }
@@ -258,6 +291,12 @@ interface Offer {
   readonly hasSessions: boolean;
   /** See `AnswerOptions`. */
   readonly silenceMsMax: number | undefined;
+  /** The keys that the responder handles; undefined for all. */
+  readonly keys?: readonly string[] | undefined;
+  /** With `keys`: the field that holds the key, for requesters that do not have the question. */
+  readonly keyField?: string | undefined;
+  /** For a nested responder, the id of the outermost plexus around it. */
+  readonly root?: string | undefined;
 }
 
 /** Its topic is `answersTopic`. */
@@ -269,7 +308,7 @@ const offersNeuron: Neuron<Offer> = new Neuron(
     encode: (offer) => new TextEncoder().encode(JSON.stringify(offer)),
     decode: (bytes) => {
       const given = JSON.parse(new TextDecoder().decode(bytes)) as Partial<Offer>;
-      const { topic, answer, hasSessions, silenceMsMax } = given;
+      const { topic, answer, hasSessions, silenceMsMax, keys, keyField, root } = given;
       if (typeof topic !== "string" || typeof answer !== "string") {
         throw new CodecError(`an offer in ${answersTopic} lacks a topic`);
       }
@@ -278,6 +317,9 @@ const offersNeuron: Neuron<Offer> = new Neuron(
         answer,
         hasSessions: hasSessions === true,
         silenceMsMax: typeof silenceMsMax === "number" ? silenceMsMax : undefined,
+        keys: Array.isArray(keys) ? keys.filter((key) => typeof key === "string") : undefined,
+        keyField: typeof keyField === "string" ? keyField : undefined,
+        root: typeof root === "string" ? root : undefined,
       };
     },
   },

@@ -3,7 +3,7 @@
 import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { EndpointStats, Request, ServiceEndpoint } from "../../core/native-requests.ts";
-import type { Answerer, Question } from "../../core/question.ts";
+import type { Question } from "../../core/question.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -11,10 +11,11 @@ import { nextImmediate } from "../../io/immediate.ts";
 import { type Failure, stallMs } from "../../protocol/requests/call-frame.ts";
 import { sentAtIn, timeoutIn } from "../../protocol/requests/call-mark.ts";
 import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/call-queue.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { RequestCounters } from "./counters.ts";
-import { type HandlerParts, HandlerRun } from "./handler.ts";
+import { type HandlerParts, HandlerRun, type Handlers } from "./handler.ts";
 import type { ServiceParts } from "./service-parts.ts";
 import { PlainCall, ServiceCall } from "./sessionless-calls.ts";
 
@@ -32,6 +33,11 @@ const foreignTimeoutMs = 30_000;
 const nativeWaitMsMax = 100;
 /** How long the reply to a plain message waits for a subscriber, which may have just connected. */
 const subscriberMsMax = 2_000;
+/** How often a request for another key is handed back, before it fails as misdirected. */
+const handBacksMax = 20;
+const handBackDelayMsMax = 50;
+const handBackCountsMax = 10_000;
+const misdirectedStatus = 421;
 const settled = Promise.resolve();
 
 export class Endpoint implements ServiceEndpoint, HandlerParts {
@@ -40,7 +46,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly host: ServiceParts["host"];
   readonly router: ServiceParts["router"];
   readonly question: Question;
-  readonly handler: Answerer<unknown, unknown>;
+  readonly handlers: Handlers;
   readonly synapse: PlexusSynapse;
   readonly replySynapse: PlexusSynapse;
   readonly replyTopic: string;
@@ -52,13 +58,15 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly #checks = new WeakMap<Call<Impulse>, SchemaCheck>();
   /** The waits for schemas whose end wakes the queue. */
   readonly #waits = new WeakSet<Promise<void>>();
+  /** For the requests with other keys, by message id. */
+  readonly #handBackCounts = new Map<string, number>();
   /** True from when a call may be able to start until the queue has been checked. */
   #isDue = false;
   #polledMs = Number.NEGATIVE_INFINITY;
 
   constructor(
     question: Question,
-    handler: Answerer<unknown, unknown>,
+    handlers: Handlers,
     limits: CallLimits,
     { host, router, countersOf, isRequester }: ServiceParts,
     owner: EndpointOwner,
@@ -66,7 +74,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.host = host;
     this.router = router;
     this.question = question;
-    this.handler = handler;
+    this.handlers = handlers;
     this.synapse = host.synapseOf(question.asked);
     this.replySynapse = host.synapseOf(question.answered);
     this.replyTopic = question.answered.name;
@@ -139,6 +147,35 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     if (failure !== undefined)
       this.#counters.lastError = `${failure.status ?? 500}:${failure.message}`;
     this.queue.finish(call, failure === undefined ? "ok" : "error");
+  }
+
+  /**
+   * A requester that does not know the key tries its next responder after a hand-back. A random delay
+   * slows down further rounds, and keeps concurrent requests from missing their responders in lockstep.
+   */
+  misdirected(call: Call<Impulse>, key: string | undefined): void {
+    const id = `${call.sender} ${call.message.label?.sequence}`;
+    const count = this.#handBackCounts.get(id) ?? 0;
+    const isRetried =
+      call.canHandBack || (call instanceof ServiceCall && call.sender !== undefined);
+    const refuse = (): void => {
+      if (isRetried && count < handBacksMax) return call.refuse("handed-back");
+      const message = `this responder does not handle the key ${JSON.stringify(key)}, and has not started the request`;
+      call.fail({
+        name: "AnswerError",
+        message,
+        status: misdirectedStatus,
+        data: new Uint8Array(0),
+      });
+    };
+    const end = (): void => {
+      if (call.abortReason === undefined) refuse();
+      this.#counters.running -= 1;
+      this.queue.finish(call, "handed-back");
+    };
+    if (isRetried) evictOldest(this.#handBackCounts.set(id, count + 1), handBackCountsMax);
+    if (count === 0) end();
+    else systemClock.startTimer(Math.random() * handBackDelayMsMax, end);
   }
 
   blockedMs(nowMs: number): number {

@@ -11,21 +11,31 @@ import type { Failure } from "../../protocol/requests/call-frame.ts";
 import type { AbortReason, Call, CallQueue } from "../../protocol/requests/call-queue.ts";
 import { SessionCall } from "../../protocol/requests/session-call.ts";
 import { AnswerError, CodecError } from "../../util/errors.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { callerOf } from "./callers.ts";
+import { keyOfRequest } from "./request-key.ts";
 import type { ReturnChannel } from "./return-channel.ts";
 import type { ServiceParts } from "./service-parts.ts";
 import { PublishedCall } from "./sessionless-calls.ts";
 
-/** What the calls of one handler share. */
+type Handler = Answerer<unknown, unknown>;
+
+/** The handlers of one request type, by key. Undefined stands for all keys. */
+export type Handlers = ReadonlyMap<string | undefined, Handler>;
+
+/** What the calls of one type share. */
 export interface HandlerParts extends Pick<ServiceParts, "host" | "router"> {
   readonly question: Question;
-  readonly handler: Answerer<unknown, unknown>;
+  readonly handlers: Handlers;
   readonly queue: CallQueue<Impulse>;
   readonly synapse: PlexusSynapse;
   readonly replySynapse: PlexusSynapse;
+  /** Ends a call whose key has no handler here. */
+  misdirected(call: Call<Impulse>, key: string | undefined): void;
   /** The handler of a call has ended. @param failure Undefined if it has succeeded. */
   finished(call: Call<Impulse>, startedMs: number, failure: Failure | undefined): void;
 }
@@ -68,18 +78,22 @@ export class HandlerRun {
   /** @param check Set if the request has another schema. */
   start(check: SchemaCheck | undefined): void {
     const { message } = this.#call;
-    const { question, synapse } = this.#parts;
+    const { question, synapse, handlers } = this.#parts;
     let value: unknown;
+    let key: string | undefined;
     try {
       value = check ? check.read(question.asked, message, true) : message.valueBy(question.asked);
+      if (!handlers.has(undefined)) key = keyOfRequest(question, message, value);
     } catch (cause) {
       synapse.unreadableOnce(question.asked, message, cause);
       const text = because("the request cannot be read here", cause);
       this.#fail(new AnswerError(text, { status: unreadableStatus }));
       return;
     }
+    const handler = handlers.get(key);
+    if (handler === undefined) return this.#parts.misdirected(this.#call, key);
     try {
-      const result = this.#handleInHook(value, new CallView(this, this.#call));
+      const result = this.#handleInHook(handler, value, new CallView(this, this.#call));
       if (!isThenable(result)) this.#complete(result);
       else {
         Promise.resolve(result).then(
@@ -92,19 +106,18 @@ export class HandlerRun {
     }
   }
 
-  #handleInHook(value: unknown, call: QuestionCall): unknown {
+  #handleInHook(handler: Handler, value: unknown, call: QuestionCall): unknown {
     const { host, synapse } = this.#parts;
-    if (host.aroundHandler === undefined) return this.#handle(value, call);
+    if (host.aroundHandler === undefined) return this.#handle(handler, value, call);
     const info = { kind: "request", topic: synapse.topic, value, trace: call.trace, call } as const;
     return runInHook(host.aroundHandler, info, () => {
       const abortReason = this.#abortReasonAfterWait();
       if (abortReason !== undefined) throw new Error(abortTexts[abortReason]);
-      return this.#handle(value, call);
+      return this.#handle(handler, value, call);
     });
   }
 
-  #handle(value: unknown, call: QuestionCall): unknown {
-    const { handler } = this.#parts;
+  #handle(handler: Handler, value: unknown, call: QuestionCall): unknown {
     const result = handler(value, call);
     return isAsyncIterable(result) ? this.#stream(result).then(() => streamed) : result;
   }
@@ -225,11 +238,17 @@ class CallView implements QuestionCall {
   readonly sender: string | undefined;
   readonly #run: HandlerRun;
   readonly #request: Impulse;
+  readonly #caller: object | undefined;
 
   constructor(run: HandlerRun, { sender, message }: Call<Impulse>) {
     this.sender = sender;
     this.#run = run;
     this.#request = message;
+    if (hasNodeTransports) this.#caller = callerOf(message);
+  }
+
+  get caller(): object | undefined {
+    return this.#caller;
   }
 
   get signal(): AbortSignal {

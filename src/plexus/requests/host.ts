@@ -29,6 +29,16 @@ export class RequestHost {
     this.#host = host;
   }
 
+  /** The id of the outermost plexus around this one, or of this one. */
+  get rootId(): string {
+    return this.#host.outermost().origin.text;
+  }
+
+  /** See `Talk.home`. */
+  get home(): string | undefined {
+    return this.#ganglia.find(({ control }) => control?.home?.())?.control?.home?.();
+  }
+
   /** @throws {UsageError | ClosedError} as `transmit` does. */
   synapseOf(neuron: Neuron): PlexusSynapse {
     return this.#host.synapseOf(neuron);

@@ -17,7 +17,7 @@ import {
 } from "../../core/question.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
-import { checkFunction } from "../../util/checks/arguments.ts";
+import { checkFunction, wrongArgument } from "../../util/checks/arguments.ts";
 import { checkOptions, type OptionTable, withUnlisted } from "../../util/checks/options.ts";
 import { checkCount, checkMilliseconds } from "../../util/checks/ranges.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
@@ -28,7 +28,7 @@ import type { PlexusHost } from "../host.ts";
 import { importRequests, prefetch } from "../on-demand/node.ts";
 import { addPendingOffer } from "./pending-offers.ts";
 import type { RequestService } from "./request-service.ts";
-import type { EndpointHandle } from "./responder.ts";
+import type { EndpointHandle, EndpointOptions } from "./responder.ts";
 
 const askOptionTable: OptionTable<AskOptions> = withUnlisted<OptionTable<AskOptions>>(
   {
@@ -37,8 +37,12 @@ const askOptionTable: OptionTable<AskOptions> = withUnlisted<OptionTable<AskOpti
     match: "a function",
     onSchemaId: "a function",
     subject: "a string",
+    key: "a string",
+    caller: "an object",
   },
   "onSchemaId",
+  "key",
+  "caller",
 );
 
 const concurrencyDefault = 100;
@@ -50,7 +54,11 @@ const loadMsMax = 1_000;
 /** A request type that is handled here. */
 interface HandledTopic {
   readonly question: Question;
-  readonly registration: Registration;
+  readonly limits: EndpointOptions;
+  /** By key; undefined stands for all keys. */
+  readonly handlers: Map<string | undefined, Answerer<unknown, unknown>>;
+  readonly registrations: Set<Registration>;
+  endpoint?: EndpointHandle;
 }
 
 export class RequestLoader {
@@ -92,36 +100,38 @@ export class RequestLoader {
     if (this.#isDraining) throw this.#host.closedError();
     // Throws if the plexus does not accept such messages.
     for (const neuron of [asked, answered]) this.#host.synapseOf(neuron);
-    this.#checkFree(topic);
-    let handle: EndpointHandle | undefined;
+    const keys = options.keys ? checkKeys(question, options.keys) : [undefined];
+    const known = this.#handled.get(topic);
+    if (known !== undefined) checkFree(known, question, limits, keys);
+    const handled: HandledTopic = known ?? {
+      question,
+      limits,
+      handlers: new Map(),
+      registrations: new Set(),
+    };
+    const { handlers, registrations } = handled;
     const registration: Registration = new Registration(
       () => {
+        registrations.delete(registration);
+        for (const key of keys) handlers.delete(key);
+        if (registrations.size > 0) return void handled.endpoint?.offer();
         this.#handled.delete(topic);
-        handle?.end();
+        handled.endpoint?.end();
       },
       () => begun,
     );
-    this.#handled.set(topic, { question, registration });
+    this.#handled.set(topic, handled);
+    registrations.add(registration);
+    for (const key of keys) handlers.set(key, handler);
     const begin = async ({ responder }: RequestService): Promise<void> => {
-      if (this.#handled.get(topic)?.registration !== registration || this.#isDraining) return;
-      handle = responder.answer(question, handler, limits);
-      await handle.ready;
+      if (!registrations.has(registration) || this.#isDraining) return;
+      handled.endpoint ??= responder.answer(question, handlers, limits);
+      await handled.endpoint.offer();
     };
     const begun = this.service ? begin(this.service) : this.load().then(begin);
     addPendingOffer(this.#host, topic, begun);
     if (signal !== undefined) registration.endBy(signal);
     return registration;
-  }
-
-  /** @throws {UsageError} */
-  #checkFree(topic: string): void {
-    if (!this.#handled.has(topic)) return;
-    throw new UsageError(
-      `${topic} is answered by this plexus already; unsubscribe that handler first`,
-      {
-        details: { topic },
-      },
-    );
   }
 
   questionOf(topic: string): Question | undefined {
@@ -213,8 +223,42 @@ export class RequestLoader {
 
   close(): void {
     this.service?.close(this.#host.closedError());
-    for (const { registration } of [...this.#handled.values()]) registration.unsubscribe();
+    for (const { registrations } of this.#handled.values()) {
+      for (const registration of registrations) registration.unsubscribe();
+    }
   }
+}
+
+/** @returns A copy. @throws {UsageError} */
+function checkKeys({ keyField }: Question, keys: readonly string[]): readonly string[] {
+  if (keyField === undefined)
+    throw new UsageError("the option keys needs a Question with the option key");
+  for (const key of keys) {
+    if (typeof key !== "string") throw wrongArgument("a key given to answer", key, "a string");
+  }
+  return [...keys];
+}
+
+/** @throws {UsageError} unless a further handler can join those of its topic. */
+function checkFree(
+  handled: HandledTopic,
+  question: Question,
+  limits: EndpointOptions,
+  keys: readonly (string | undefined)[],
+): void {
+  const { handlers } = handled;
+  const { name: topic } = question.asked;
+  const overlaps =
+    handlers.has(undefined) || keys.some((key) => key === undefined || handlers.has(key));
+  const isAlike =
+    question === handled.question && JSON.stringify(limits) === JSON.stringify(handled.limits);
+  if (!overlaps && isAlike) return;
+  const advice = overlaps
+    ? "unsubscribe that handler first"
+    : "a handler for other keys needs the same Question and limits";
+  throw new UsageError(`${topic} is answered by this plexus already; ${advice}`, {
+    details: { topic },
+  });
 }
 
 function checkAsk(call: string, question: Question, options: AskOptions<never, never>): void {

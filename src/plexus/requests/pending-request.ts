@@ -16,6 +16,7 @@ import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { Collector } from "./collectors.ts";
 import type { RequestCounters } from "./counters.ts";
 import { noReplyError, unreadableReplyError } from "./request-errors.ts";
+import { keyOfRequest } from "./request-key.ts";
 
 export interface Leg {
   /** The id of the responder, if it is known. */
@@ -32,7 +33,7 @@ export interface RequestOwner {
   readonly replySynapse: PlexusSynapse;
   readonly counters: RequestCounters;
   /** The error for a request that has timed out before it had a responder. */
-  absenceError(): NoAnswerError;
+  absenceError(request: PendingRequest): NoAnswerError;
   ended(request: PendingRequest): void;
 }
 
@@ -41,6 +42,8 @@ const noLegs: readonly Leg[] = [];
 export class PendingRequest {
   readonly question: Question;
   readonly value: unknown;
+  /** Undefined if its question has none. */
+  readonly key: string | undefined;
   readonly options: AskOptions;
   readonly collector: Collector;
   readonly startedMs: number;
@@ -49,6 +52,8 @@ export class PendingRequest {
   /** Its key among the open requests of the plexus. */
   number = -1;
   isOver = false;
+  /** See `addCaller`. */
+  removeCaller: (() => void) | undefined = undefined;
   /** True once subscribers have been sent their copy. */
   isPublished = false;
   /** How often a responder has reported that the request has not arrived. */
@@ -79,6 +84,7 @@ export class PendingRequest {
     this.#owner = owner;
     this.question = question;
     this.value = impulse.sentValue;
+    this.key = options.key ?? keyOfRequest(question, impulse, this.value);
     this.impulse = impulse;
     this.options = options;
     this.collector = collector;
@@ -189,7 +195,7 @@ export class PendingRequest {
   timeOut(): void {
     const { name: topic } = this.question.asked;
     if (this.#legs.length === 0) {
-      this.abort(this.#owner.absenceError());
+      this.abort(this.#owner.absenceError(this));
       return;
     }
     const named = this.#legs.filter(({ responder }) => responder !== undefined);
@@ -213,6 +219,7 @@ export class PendingRequest {
   #end(): void {
     this.isOver = true;
     this.#forgetSignal?.();
+    this.removeCaller?.();
     for (const leg of this.#legs) leg.cancel();
     const { counters } = this.#owner;
     counters.open -= 1;

@@ -57,7 +57,7 @@ class ProxyEndpoint extends Endpoint {
   constructor(topic: string, parts: ProxyParts, owner: EndpointOwner) {
     const asked = parts.neuronOf(topic);
     // "as": the endpoint runs no handler, so it needs no reply type.
-    super({ asked, answered: asked } as Question, () => {}, limits, parts, owner);
+    super({ asked, answered: asked } as Question, new Map(), limits, parts, owner);
     this.#parts = parts;
     // Subscribes to the offers before the first request.
     parts.directory.respondersOf(topic);

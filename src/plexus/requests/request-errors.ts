@@ -42,6 +42,7 @@ export function noReplyError(topic: string, cause: NoReply, sender?: string): No
 
 /** Why no responder is known. */
 export interface Absence {
+  readonly key: string | undefined;
   /** The name of a transport that has lost its server. */
   readonly disconnected: string | undefined;
   readonly loss: Loss | undefined;
@@ -51,8 +52,10 @@ export interface Absence {
 
 export function noResponderError(topic: string, absence: Absence): NoAnswerError {
   const [cause, text] = explain(absence);
-  return new NoAnswerError("nobody", `nobody answers ${topic}${text}`, {
-    details: { topic, cause },
+  const { key } = absence;
+  const what = key === undefined ? topic : `${topic} for the key ${JSON.stringify(key)}`;
+  return new NoAnswerError("nobody", `nobody answers ${what}${text}`, {
+    details: key === undefined ? { topic, cause } : { topic, cause, key },
   });
 }
 
@@ -66,6 +69,7 @@ function explain(absence: Absence): readonly [cause: string, text: string] {
     const seconds = Math.round((nowMs - loss.atMs) / 1_000);
     return [cause, ` now: the plexus ${loss.id} ${what} ${seconds} s ago`];
   }
+  if (absence.key !== undefined) return ["never-seen", "; call answer() with this key"];
   const advice =
     "; call answer() with this question in another program, or give ask the option match if " +
     "that program only reacts and transmits";

@@ -46,6 +46,7 @@ export class RequestService implements CallEndpoint {
       },
     };
     parts.directory.peersChangedMs = peersChangedMs;
+    parts.directory.setRoot(host.rootId);
     this.#parts = parts;
     this.#requester = new Requester(parts);
     this.responder = new Responder(parts);
@@ -101,11 +102,13 @@ export class RequestService implements CallEndpoint {
   }
 
   gangliaChanged(): void {
+    this.#parts.directory.setRoot(this.#parts.host.rootId);
     this.#requester.gangliaChanged();
     this.responder.gangliaChanged();
   }
 
   peersChanged(): void {
+    this.#parts.directory.setRoot(this.#parts.host.rootId);
     this.#requester.peersChanged();
     this.responder.peersChanged();
   }

@@ -2,7 +2,7 @@
 
 import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
-import type { Answerer, Question } from "../../core/question.ts";
+import type { Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
@@ -17,6 +17,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import type { Hop } from "../calls/next-hop.ts";
 import { LegacyResponder } from "../legacy-requests/legacy-responder.ts";
 import { Endpoint, type EndpointOwner } from "./endpoint.ts";
+import type { Handlers } from "./handler.ts";
 import { ReturnChannel } from "./return-channel.ts";
 import type { ServiceParts } from "./service-parts.ts";
 import { TopicBindings } from "./topic-bindings.ts";
@@ -25,10 +26,10 @@ export interface EndpointOptions extends CallLimits {
   readonly silenceMsMax: number | undefined;
 }
 
-/** The registration of a handler. */
+/** The registration of the handlers of a type. */
 export interface EndpointHandle {
-  /** Resolves when its offer has been announced. */
-  readonly ready: Promise<void>;
+  /** Offers the current keys. Resolves when that has been announced. */
+  offer(): Promise<void>;
   end(): void;
 }
 
@@ -66,14 +67,10 @@ export class Responder implements EndpointOwner {
     });
   }
 
-  answer(
-    question: Question,
-    handler: Answerer<unknown, unknown>,
-    options: EndpointOptions,
-  ): EndpointHandle {
+  answer(question: Question, handlers: Handlers, options: EndpointOptions): EndpointHandle {
     const { host, directory } = this.#parts;
     const { name: topic } = question.asked;
-    const endpoint = new Endpoint(question, handler, options, this.#parts, this);
+    const endpoint = new Endpoint(question, handlers, options, this.#parts, this);
     // Before the subscription below, so that the service is in effect once the subscription is.
     this.serve(endpoint);
     const take = (_: Uint8Array, message: Impulse): void => this.#published(endpoint, message);
@@ -83,15 +80,26 @@ export class Responder implements EndpointOwner {
     );
     const subscription = host.addReceptor(question.asked, receptor);
     const silenceMsMax = options.silenceMsMax && Math.min(options.silenceMsMax, Number.MAX_VALUE);
-    const offer = { topic, answer: endpoint.replyTopic, hasSessions: true, silenceMsMax };
-    directory.add(offer);
+    const fixed = { topic, answer: endpoint.replyTopic, hasSessions: true, silenceMsMax };
     // Announced once requests can arrive; a transport that is down does not delay the others.
-    const ready = waitAtMost(inEffectMsMax, subscription.ready).then(() => {
-      this.#notes.peersChanged();
-      if (!endpoint.queue.isDraining) directory.announce(offer);
-    });
+    const subscribed = waitAtMost(inEffectMsMax, subscription.ready);
+    let announced: Promise<void> | undefined;
+    const offer = (): Promise<void> => {
+      if (endpoint.queue.isDraining) return subscribed;
+      const keys = [...handlers.keys()].filter((key) => key !== undefined);
+      directory.add(
+        handlers.has(undefined) ? fixed : { ...fixed, keyField: question.keyField, keys },
+      );
+      // The changes of one tick share an announcement.
+      announced ??= subscribed.then(() => {
+        announced = undefined;
+        this.#notes.peersChanged();
+        if (!endpoint.queue.isDraining) directory.announce(topic);
+      });
+      return announced;
+    };
     this.#notes.peersChanged();
-    return { ready, end: () => this.#end(endpoint, subscription) };
+    return { offer, end: () => this.#end(endpoint, subscription) };
   }
 
   /** Passes the native requests of its type to an endpoint. */

@@ -11,10 +11,13 @@ import {
   returnMs,
   type Step,
 } from "../../protocol/requests/next-step.ts";
+import { obtain } from "../../util/collections/obtain.ts";
 import { NoAnswerError } from "../../util/errors.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { RequestHost } from "./host.ts";
 import type { PendingRequest } from "./pending-request.ts";
 import { noResponderError, otherReplyTypeError } from "./request-errors.ts";
+import { keyInPayload } from "./request-key.ts";
 import { type LinkParts, ResponderLink } from "./responder-link.ts";
 
 export interface SelectionParts extends LinkParts {
@@ -23,16 +26,27 @@ export interface SelectionParts extends LinkParts {
   change(): Promise<void>;
 }
 
+/** The responders that share some requests. */
+interface Group {
+  links: ResponderLink[];
+  nextIndex: number;
+}
+
 export class Selection {
   /** True if the NATS server does not let this plexus receive replies of services. */
   isInboxDenied = false;
   readonly #question: Question;
   readonly #parts: SelectionParts;
-  #links: readonly ResponderLink[] = [];
+  readonly #all: Group = { links: [], nextIndex: 0 };
+  /** The responders that take all keys. */
+  readonly #withoutKeys: Group = { links: [], nextIndex: 0 };
+  /** The responders that name each key. */
+  #byKey = new Map<string, Group>();
+  /** The key field of the offers, if they agree. */
+  #keyField: string | undefined;
   /** The last responders before the current listings. */
   #formerLinks: readonly ResponderLink[] = [];
   #version = -1;
-  #nextIndex = 0;
   /** When the first responder became known. */
   #foundMs = Number.POSITIVE_INFINITY;
 
@@ -44,45 +58,96 @@ export class Selection {
   /** The responders with a fresh offer. */
   get links(): readonly ResponderLink[] {
     const { directory } = this.#parts;
-    if (this.#version === directory.version) return this.#links;
+    if (this.#version === directory.version) return this.#all.links;
     const { asked, answered } = this.#question;
     const listings = directory.respondersOf(asked.name);
-    const known = new Map(this.#links.map((link) => [link.listing.id, link]));
+    const known = new Map(this.#all.links.map((link) => [link.listing.id, link]));
     this.#version = directory.version;
-    if (known.size > 0) this.#formerLinks = this.#links;
-    this.#links = listings.flatMap((listing) => {
+    if (known.size > 0) this.#formerLinks = this.#all.links;
+    this.#all.links = listings.flatMap((listing) => {
       if (listing.answer !== answered.name) return [];
       const link = known.get(listing.id) ?? new ResponderLink(listing, this.#parts);
       link.listing = listing;
       link.reroute();
       return link;
     });
-    if (this.#links.length > 0) this.#foundMs = Math.min(this.#foundMs, systemClock.nowMs());
-    return this.#links;
+    if (this.#all.links.length > 0) this.#foundMs = Math.min(this.#foundMs, systemClock.nowMs());
+    this.#groupByKey();
+    return this.#all.links;
+  }
+
+  #groupByKey(): void {
+    const { links } = this.#all;
+    const before = this.#byKey;
+    this.#withoutKeys.links = links.filter(({ listing }) => listing.keys === undefined);
+    this.#byKey = new Map();
+    for (const link of links) {
+      for (const key of new Set(link.listing.keys)) {
+        const nextIndex = before.get(key)?.nextIndex ?? 0;
+        obtain(this.#byKey, key, () => ({ links: [], nextIndex })).links.push(link);
+      }
+    }
+    if (!hasNodeTransports) return;
+    const [field, other] = new Set(links.flatMap(({ listing }) => listing.keyField ?? []));
+    this.#keyField = other === undefined ? field : undefined;
+  }
+
+  #keyOf({ key, impulse }: PendingRequest): string | undefined {
+    if (!hasNodeTransports || this.#keyField === undefined) return key;
+    return key ?? keyInPayload(impulse, this.#keyField);
+  }
+
+  #groupOf(request: PendingRequest): Group {
+    const key = this.links.length > 0 ? this.#keyOf(request) : undefined;
+    return key === undefined ? this.#all : (this.#byKey.get(key) ?? this.#withoutKeys);
+  }
+
+  /** The responders with a fresh offer that handle the key of a request. */
+  #linksFor(request: PendingRequest): readonly ResponderLink[] {
+    const group = this.#groupOf(request);
+    const isNamed = group !== this.#all && group !== this.#withoutKeys;
+    return isNamed ? [...group.links, ...this.#withoutKeys.links] : group.links;
+  }
+
+  /** Narrows replicas down to those that know the user of a request, if there are any. */
+  #preferredAmong(
+    links: readonly ResponderLink[],
+    { options }: PendingRequest,
+  ): readonly ResponderLink[] {
+    const { host } = this.#parts;
+    const home = options.caller === undefined ? host.home : host.rootId;
+    if (home === undefined) return links;
+    const own = links.find(({ listing }) => listing.id === home);
+    const preferred = own ? [own] : links.filter(({ listing }) => listing.root === home);
+    return preferred.length > 0 ? preferred : links;
   }
 
   /** The next responder, round-robin. One that has not responded lately, or not yet, is the last resort. */
-  next(nowMs: number): ResponderLink | undefined {
-    const { links } = this;
-    const { directory, id } = this.#parts;
-    const isEarly =
-      nowMs < this.#foundMs + graceMs && !directory.isComplete(this.#question.asked.name);
+  next(request: PendingRequest, nowMs: number): ResponderLink | undefined {
+    const group = this.#groupOf(request);
+    const { directory, host, id } = this.#parts;
+    const { name: topic } = this.#question.asked;
+    // A request whose key is unknown here has to try each responder.
+    const areReplicas = group.links.length > 1 && (group !== this.#all || this.#byKey.size === 0);
+    const links = areReplicas ? this.#preferredAmong(group.links, request) : group.links;
+    const isEarly = nowMs < this.#foundMs + graceMs && !directory.isComplete(topic);
     if (isEarly && links[0]?.listing.id !== id) return undefined;
-    let opening = -1;
+    // The offer that names the key may still be on its way.
+    if (group === this.#withoutKeys && nowMs < (request.startedMs + request.endsMs) / 2) {
+      if (!directory.isComplete(topic) || host.awaitsOffer(topic)) return undefined;
+    }
+    let chosen = -1;
     for (let count = 0; count < links.length; count++) {
-      const index = (this.#nextIndex + count) % links.length;
+      const index = (group.nextIndex + count) % links.length;
       // "as": the index is in range.
       const link = links[index] as ResponderLink;
       const state = stateOf(link, nowMs);
-      if (state === "open") return this.#take(index);
-      if (state === "opening" && opening < 0) opening = index;
+      if (state === "open" || (state === "opening" && chosen < 0)) chosen = index;
+      if (state === "open") break;
     }
-    return opening < 0 ? undefined : this.#take(opening);
-  }
-
-  #take(index: number): ResponderLink | undefined {
-    this.#nextIndex = index + 1;
-    return this.#links[index];
+    if (chosen < 0) return undefined;
+    group.nextIndex = chosen + 1;
+    return links[chosen];
   }
 
   /**
@@ -95,11 +160,11 @@ export class Selection {
     const { name: topic } = this.#question.asked;
     for (let openingMs: number | undefined; !request.isOver; await this.#parts.change()) {
       const nowMs = systemClock.nowMs();
-      const { links } = this;
+      const links = this.#linksFor(request);
       let usable: readonly ResponderLink[] = [];
       let openingSinceMs: number | undefined;
       if (!request.collector.isForAll) {
-        const link = this.next(nowMs);
+        const link = this.next(request, nowMs);
         if (link !== undefined) usable = [link];
       } else if (directory.isComplete(topic) && links.length > 0) {
         const states = links.map((link) => stateOf(link, nowMs));
@@ -138,25 +203,27 @@ export class Selection {
 
   /** Collects the facts for `nextStep`. */
   #nextStep(
-    { startedMs, endsMs, collector: { isForAll }, options }: PendingRequest,
+    request: PendingRequest,
     nowMs: number,
     sessions: Pick<Offers, "isUsable" | "openingSinceMs">,
     services?: NativeServices,
   ): Step {
     const { directory, host } = this.#parts;
     const { name: topic } = this.#question.asked;
-    const { length: count } = this.links;
+    const { startedMs, endsMs, collector, options } = request;
+    const { isForAll } = collector;
+    const { length: count } = this.#linksFor(request);
     const offers = {
       ...sessions,
       count,
-      hasOtherReplyType: directory.respondersOf(topic).length > count,
+      hasOtherReplyType: this.links.length === 0 && directory.respondersOf(topic).length > 0,
       completedMs: directory.completedMsOf(topic),
       awaitsLocal: host.awaitsOffer(topic),
       awaitsLate: directory.awaitsLateOffers,
       hasAbsent: isForAll && directory.hasAbsentResponder(topic),
       peersChangedMs: directory.peersChangedMs,
     };
-    const last = directory.lossOf(topic);
+    const last = directory.lossOf(topic, this.#keyOf(request));
     const loss = last && {
       ...last,
       isBridged: this.#formerLinks.some(({ isBridged }) => isBridged),
@@ -183,7 +250,7 @@ export class Selection {
    */
   async awaitsPeers(request: PendingRequest): Promise<boolean> {
     const { host } = this.#parts;
-    const isWaiting = (): boolean => !request.isOver && this.links.length === 0;
+    const isWaiting = (): boolean => !request.isOver && this.#linksFor(request).length === 0;
     if (systemClock.nowMs() < request.handedBackMs + returnMs) {
       await this.offers(request, 2 * graceMs);
       return true;
@@ -208,17 +275,21 @@ export class Selection {
   /** Waits for an offer, for `timeMs` at most. */
   async offers(request: PendingRequest, timeMs: number = offersDelayMs): Promise<void> {
     const untilMs = systemClock.nowMs() + timeMs;
-    while (!request.isOver && this.links.length === 0 && systemClock.nowMs() < untilMs) {
+    while (
+      !request.isOver &&
+      this.#linksFor(request).length === 0 &&
+      systemClock.nowMs() < untilMs
+    ) {
       await this.#parts.change();
     }
   }
 
   /** The error for a request that has found no responder. */
-  absenceError(): NoAnswerError {
+  absenceError(request: PendingRequest): NoAnswerError {
     const { host, directory } = this.#parts;
     const { name: topic } = this.#question.asked;
     const disconnected = host.disconnected();
-    if (this.links.length > 0 && disconnected === undefined) {
+    if (this.#linksFor(request).length > 0 && disconnected === undefined) {
       const text = `the timeout passed before a request could reach the responders of ${topic}`;
       return new NoAnswerError("unheard", text, { details: { topic } });
     }
@@ -228,8 +299,10 @@ export class Selection {
         details: { topic },
       });
     const { isInboxDenied } = this;
-    const loss = directory.lossOf(topic);
+    const key = this.#keyOf(request);
+    const loss = directory.lossOf(topic, key);
     return noResponderError(topic, {
+      key,
       disconnected,
       loss,
       isInboxDenied,

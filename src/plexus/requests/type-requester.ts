@@ -13,10 +13,12 @@ import { systemClock } from "../../io/clock.ts";
 import { callRoles, encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
 import type { NativeServices } from "../../protocol/requests/next-step.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import { HeldActions } from "../../util/waiting/held-actions.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
+import { addCaller } from "./callers.ts";
 import type { RequestCounters } from "./counters.ts";
 import { InboxLeg, type InboxOwner, MatchLeg } from "./foreign-legs.ts";
 import type { PendingRequest, RequestOwner } from "./pending-request.ts";
@@ -56,8 +58,8 @@ export class TypeRequester implements RequestOwner {
   #subscribed: Promise<void> | undefined;
   /** True once old responders are known to subscribe to the requests. */
   #areNotesReady = false;
-  /** How many requests wait for a responder. Later ones must not overtake them. */
-  #searchCount = 0;
+  /** How many requests wait for a responder, by key. Later ones must not overtake them. */
+  readonly #searchCounts = new Map<string | undefined, number>();
   /** The published replies that wait for their schemas. */
   #held: HeldActions | undefined;
 
@@ -74,7 +76,10 @@ export class TypeRequester implements RequestOwner {
     const { collector, options } = request;
     const isUsual =
       !collector.isForAll && options.match === undefined && options.subject === undefined;
-    const link = isUsual && this.#searchCount === 0 ? this.#selection.next(nowMs) : undefined;
+    const link =
+      isUsual && !this.#searchCounts.has(request.key)
+        ? this.#selection.next(request, nowMs)
+        : undefined;
     if (link === undefined || (link.usesNotes && !this.#areNotesReady)) {
       this.#dispatchLater(request, isUsual).catch((cause: unknown) => request.abort(cause));
       return;
@@ -86,8 +91,8 @@ export class TypeRequester implements RequestOwner {
     }
   }
 
-  absenceError(): NoAnswerError {
-    return this.#selection.absenceError();
+  absenceError(request: PendingRequest): NoAnswerError {
+    return this.#selection.absenceError(request);
   }
 
   ended(request: PendingRequest): void {
@@ -99,14 +104,14 @@ export class TypeRequester implements RequestOwner {
     const { match, subject } = request.options;
     if (subject !== undefined) return await this.#sendToSubject(request, subject);
     if (match !== undefined) await this.#subscribe();
-    const isBehind = isUsual && this.#searchCount > 0;
-    if (isUsual) this.#searchCount += 1;
+    const isBehind = isUsual && this.#searchCounts.has(request.key);
+    if (isUsual) this.#countSearch(request, 1);
     let links: readonly ResponderLink[];
     try {
       if (isBehind) await this.#parts.change();
       links = await this.#selection.find(request);
     } finally {
-      if (isUsual) this.#searchCount -= 1;
+      if (isUsual) this.#countSearch(request, -1);
     }
     if (links.length === 0) return await this.#sendToUnknown(request);
     if (!this.#areNotesReady && links.some(({ usesNotes }) => usesNotes)) {
@@ -117,11 +122,20 @@ export class TypeRequester implements RequestOwner {
     this.#send(request, links, systemClock.nowMs());
   }
 
+  #countSearch({ key }: PendingRequest, change: 1 | -1): void {
+    const count = (this.#searchCounts.get(key) ?? 0) + change;
+    if (count > 0) this.#searchCounts.set(key, count);
+    else this.#searchCounts.delete(key);
+  }
+
   /** @throws {UsageError} if a kept type has no room for the request. */
   #send(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
     if (links.some(({ usesNotes }) => usesNotes)) return this.#sendWithNotes(request, links, nowMs);
     const { impulse } = request;
     this.#parts.host.identify(this.synapse, impulse);
+    const { caller } = request.options;
+    if (hasNodeTransports && caller !== undefined && !request.isOver)
+      request.removeCaller ??= addCaller(impulse, caller);
     this.#start(request, links, nowMs);
     if (!links.every(({ isOpening }) => isOpening)) return this.#publishCopy(request, links);
     // With notes the request is an ordinary message, which subscribers would get in addition to the copy.
@@ -208,7 +222,9 @@ export class TypeRequester implements RequestOwner {
       if (systemClock.nowMs() > startedMs + 20) await this.#selection.offers(request);
       else await this.#selection.offersOfNewPeers(request);
     }
-    const inboxes = request.collector.isProxied ? [] : await this.#openInboxes(this.#inboxes());
+    // A broker would deliver a native request to a responder for other keys.
+    const skipsServices = request.collector.isProxied || this.#selection.links.length > 0;
+    const inboxes = skipsServices ? [] : await this.#openInboxes(this.#inboxes());
     const opened = { openedMs: systemClock.nowMs(), hasInbox: inboxes.length > 0 };
     const services = (): NativeServices => ({ ...opened, repliedMs: this.#nativeReplyMs });
     const step = await this.#selection.decideWith(request, services);
@@ -239,11 +255,11 @@ export class TypeRequester implements RequestOwner {
       const nowMs = systemClock.nowMs();
       if (this.#selection.links.length === 0) continue;
       for (const request of this.#unaddressed) {
-        const link = this.#selection.next(nowMs);
+        const link = this.#selection.next(request, nowMs);
         const { links } = this.#selection;
         // A responder of plexo 0.2 does not read the mark, and may have executed the request.
-        if (link === undefined || links.some(({ usesNotes }) => usesNotes)) break;
-        if (this.#mayBeTaken(request, links)) continue;
+        if (links.some(({ usesNotes }) => usesNotes)) break;
+        if (link === undefined || this.#mayBeTaken(request, links)) continue;
         this.#unaddressed.delete(request);
         this.dispatch(request, nowMs);
       }
@@ -261,7 +277,7 @@ export class TypeRequester implements RequestOwner {
   }
 
   async #handleNoResponders(request: PendingRequest): Promise<void> {
-    if (!(await this.#selection.awaitsPeers(request))) request.abort(this.absenceError());
+    if (!(await this.#selection.awaitsPeers(request))) request.abort(this.absenceError(request));
     if (!request.isOver) this.dispatch(request, systemClock.nowMs());
   }
 
@@ -275,7 +291,7 @@ export class TypeRequester implements RequestOwner {
       await this.#parts.change();
     const inboxes = await this.#openInboxes(all);
     if (request.isOver) return;
-    if (inboxes.length === 0) throw this.absenceError();
+    if (inboxes.length === 0) throw this.absenceError(request);
     const leg = this.#inboxLegOf(request, (isHandedBack) => {
       if (isHandedBack) return this.dispatch(request, systemClock.nowMs());
       const text = `nobody answers ${subject}: the server has no subscriber to this subject`;

@@ -162,7 +162,7 @@ export class CallQueue<M> {
   }
 
   /** Records that a call's handler has ended. An aborted call keeps its slot until then. */
-  finish(call: Call<M>, outcome: "ok" | "error"): void {
+  finish(call: Call<M>, outcome: "ok" | "error" | "handed-back"): void {
     if (call.state !== "running") return;
     this.#running.delete(call.startNumber);
     call.state = "ended";

@@ -77,6 +77,8 @@ export interface Welcome extends ServerNotice {
   readonly isExtended?: boolean;
   /** As in the hello. */
   readonly readsSchemas?: boolean;
+  /** The id of the server's outermost plexus, if the client has a user, which only handlers there know. */
+  readonly home?: string | undefined;
   /** The patterns that the client may send and receive. */
   readonly send: readonly string[];
   readonly receive: readonly string[];
@@ -123,6 +125,7 @@ export const welcomeShape: Shape<Omit<Welcome, keyof ServerNotice>> = {
   pingMs: "count",
   isExtended: "flag?",
   readsSchemas: "flag?",
+  home: "text?",
   send: "texts",
   receive: "texts",
 };

@@ -67,7 +67,8 @@ export function tokenOf(
   return urlToken ?? /^Bearer +(.+)$/i.exec(headers.authorization ?? "")?.[1];
 }
 
-export function publishesOneTopic({ send, receive, seesNetwork, isTrusted }: Grant): boolean {
+export function publishesOneTopic(grant: Grant): boolean {
+  const { send, receive, seesNetwork, isTrusted, hasKeys } = grant;
   const isOne = send.list.length === 1 && !send.list.some(isPattern);
-  return isOne && receive.list.length === 0 && !seesNetwork && !isTrusted;
+  return isOne && receive.list.length === 0 && !seesNetwork && !isTrusted && !hasKeys;
 }

@@ -76,6 +76,7 @@ export function listenerOf({ neuron, question }: Declaration): TypeListener {
     schema: identityOf(neuron.codec).schema,
     kept: isKept && { hasKeys, keyField, isDurable, staleAfterMs, keyCount: 0 },
     answerTopic: question?.answered.name,
+    requestKeyField: question?.keyField,
     answerSchema: question && identityOf(question.answered.codec).schema,
     failureSchema: question?.failure && identityOf(question.failure).schema,
     reactantCount: 0,

@@ -386,7 +386,11 @@ function targetOf({ url = "" }: IncomingMessage): string {
 /** @throws {Problem} */
 function checkPermitted(grant: Grant, action: "send" | "receive", topic: string): void {
   if (!grant[action].has(topic))
-    throw new Problem(403, "forbidden", `this client may not ${action} ${topic}`);
+    throw new Problem(
+      403,
+      "forbidden",
+      `this client may not ${action} ${topic}${grant.hintFor(action, topic)}`,
+    );
 }
 
 /** @throws {Problem} */

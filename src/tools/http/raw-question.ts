@@ -8,17 +8,24 @@ import { rawNeuron } from "../monitor/raw-neuron.ts";
 
 export type RawQuestion = Question<Uint8Array, Uint8Array, Uint8Array>;
 
-/** @param schema That of the requests, which get its id. */
+/**
+ * @param schema That of the requests, which get its id.
+ * @param key The key field, and a function that reads it, or throws.
+ */
 export function rawQuestion(
   topic: string,
   schema: SchemaText | undefined,
   replyTopic: string,
+  key?: { readonly field: string; of(payload: Uint8Array): string },
 ): RawQuestion {
   const { typeName, namespace, codec } = rawNeuron(topic, {});
   const asked = new Neuron(typeName, namespace, { ...codec, schema: schema && schemaOf(schema) });
   // The reply is read after a wait for its schema, when its buffer may have been reused.
   const answered = rawNeuron(replyTopic, {}, (bytes) => new Uint8Array(bytes));
-  return new Question(asked, answered, { failure: bytesCodec });
+  // "as": the field is one of the decoded value, not of the bytes.
+  const question = new Question(asked, answered, { failure: bytesCodec, key: key?.field as never });
+  if (key !== undefined) question.keyOf = (payload) => key.of(payload);
+  return question;
 }
 
 function schemaOf({ descriptorSet, ...members }: SchemaText): Schema {

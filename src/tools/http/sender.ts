@@ -125,7 +125,7 @@ export class Sender {
   /** Resolves with the reply as JSON. */
   async ask(
     type: ServedType,
-    { payload, schema }: Encoded,
+    { payload, schema, requestKey: key }: Encoded,
     timeout: string | undefined,
     signal: AbortSignal,
   ): Promise<string> {
@@ -144,7 +144,7 @@ export class Sender {
     };
     let reply: Uint8Array;
     try {
-      reply = await this.#plexus.ask(question, payload, { timeoutMs, signal, onSchemaId });
+      reply = await this.#plexus.ask(question, payload, { timeoutMs, signal, key, onSchemaId });
     } catch (cause) {
       // "as": the question's failure codec passes bytes on.
       throw cause instanceof AnswerError

@@ -26,6 +26,8 @@ export interface Encoded {
   readonly schema: SchemaText | undefined;
   /** The key of the decoded value; undefined if the type has no keys, or it is unknown. */
   readonly key: string | undefined;
+  /** The same for the key of a request. */
+  readonly requestKey: string | undefined;
   readonly warnings: string[];
 }
 
@@ -57,6 +59,8 @@ export class ServedType {
   /** The responders, or the last ones if none is left. */
   responders: readonly TypeListener[] = [];
   answerTopic: string | undefined;
+  /** The key field of the declared question, or else of the responders if they agree. */
+  requestKeyField: string | undefined;
   /** The schemas of the subscribers; without any, those of the senders. */
   #readerSchemas: readonly SchemaText[] = [];
   #readers: Readers | undefined;
@@ -101,6 +105,8 @@ export class ServedType {
     if (answerTopic === undefined) return;
     this.answerTopic = answerTopic;
     this.responders = listeners.filter((each) => each.answerTopic === answerTopic);
+    const [field, other] = new Set(this.responders.flatMap((each) => each.requestKeyField ?? []));
+    this.requestKeyField = declared?.requestKeyField ?? (other === undefined ? field : undefined);
   }
 
   /** @throws {Problem} (rejects) */
@@ -142,7 +148,8 @@ export class ServedType {
       warnings.push(`one version of the type refuses this: ${textOf(each)}`);
     if (accepted.length > 1) warnings.push(...this.#compare(chosen, accepted, posted));
     const { payload, format, value } = chosen;
-    return { payload, schema: format.schema, key: this.#keyOf(value), warnings };
+    const requestKey = this.#requestKeyOf(value);
+    return { payload, schema: format.schema, key: this.#keyOf(value), requestKey, warnings };
   }
 
   /** @returns The warnings about the other versions. @throws {Problem} if the value's unit is unknown. */
@@ -193,6 +200,13 @@ export class ServedType {
     return (
       schema === undefined || idOfSchema(schema) === identityOf(this.declaration.neuron.codec).id
     );
+  }
+
+  #requestKeyOf(value: unknown): string | undefined {
+    if (this.requestKeyField === undefined) return undefined;
+    // If the field is missing, the responder's codec may have a default for it.
+    const key = memberOf(value, this.requestKeyField);
+    return ["string", "number", "bigint"].includes(typeof key) ? String(key) : undefined;
   }
 
   #keyOf(value: unknown): string | undefined {

@@ -94,6 +94,8 @@ export interface TypeListener {
   readonly reactantCount: number;
   /** The topic of its replies to requests of this type; undefined if it is not a responder. */
   readonly answerTopic: string | undefined;
+  /** The field that holds the key of a request (`Question.keyField`). */
+  readonly requestKeyField?: string | undefined;
   /** The schema of its replies. */
   readonly answerSchema?: SchemaText | undefined;
   /** The schema of its errors' data (`Question.failure`). Absent if its requests have no schema. */
@@ -567,9 +569,9 @@ function listenerOf(
   schema: SchemaText | undefined,
 ): TypeListener {
   const { reactantCount, answerTopic, deliveredCount, busyMs, waitingCount } = description;
-  const { withheldFrom, kept } = description;
+  const { withheldFrom, kept, requestKeyField } = description;
   const reactants = { reactantCount, answerTopic, deliveredCount, busyMs, waitingCount };
-  return { node, ...reactants, withheldFrom, schema, kept };
+  return { node, ...reactants, requestKeyField, withheldFrom, schema, kept };
 }
 
 function compare(one: string, other: string): number {

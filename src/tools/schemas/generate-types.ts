@@ -22,6 +22,7 @@ export interface AnnouncedType {
         readonly schema?: SchemaText | undefined;
         /** The reply topic, if the listener handles requests of this type. */
         readonly answerTopic?: string | undefined;
+        readonly requestKeyField?: string | undefined;
         readonly answerSchema?: SchemaText | undefined;
       }[]
     | undefined;
@@ -99,7 +100,7 @@ function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
     const what = `the member kept of ${topic} given to generateTypes`;
     throw wrongArgument(what, kept, "the member kept of a NetworkType");
   }
-  const replies = listeners.flatMap(({ answerTopic, answerSchema }) => {
+  const replies = listeners.flatMap(({ answerTopic, answerSchema, requestKeyField }) => {
     if (answerTopic === undefined) return [];
     if (typeof answerTopic !== "string") {
       throw wrongArgument(
@@ -108,7 +109,7 @@ function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
         "a string",
       );
     }
-    return [{ topic, answerTopic }, withSchema(answerTopic, answerSchema)];
+    return [{ topic, answerTopic, requestKeyField }, withSchema(answerTopic, answerSchema)];
   });
   const own = [type, ...senders, ...listeners].map(({ schema }) => withSchema(topic, schema));
   return [{ topic, kept }, ...own, ...replies];

@@ -72,13 +72,25 @@ export class Declarations {
 
   /** Whether every value of the named type is known to have this member, as a string. */
   hasStringMember(name: string, member: string): boolean {
-    const isString = (choice: string): boolean => stringType.test(choice);
+    return this.#hasMember(name, member, (choice) => stringType.test(choice));
+  }
+
+  /** Like `hasStringMember`, but the member may also be a number. */
+  hasKeyMember(name: string, member: string): boolean {
+    return this.#hasMember(
+      name,
+      member,
+      (choice) => choice === "number" || stringType.test(choice),
+    );
+  }
+
+  #hasMember(name: string, member: string, fits: (choice: string) => boolean): boolean {
     const choices = this.#choicesOf([name]);
     return (
       choices.length > 0 &&
       choices.every((choice) => {
         const found = this.#objects.get(choice)?.find((each) => each.name === member);
-        return found?.isOptional === false && this.#choicesOf(found.type).every(isString);
+        return found?.isOptional === false && this.#choicesOf(found.type).every(fits);
       })
     );
   }

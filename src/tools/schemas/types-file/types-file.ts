@@ -28,6 +28,7 @@ export interface KnownType {
   readonly isWidest?: boolean;
   /** The reply topic, if a program handles requests of this type. */
   readonly answerTopic?: string | undefined;
+  readonly requestKeyField?: string | undefined;
 }
 
 export interface TypesFileOptions {
@@ -47,6 +48,7 @@ interface Topic extends TopicParts {
   readonly kept: KeptDescription | undefined;
   /** The distinct reply topics, sorted. */
   readonly answerTopics: readonly string[];
+  readonly requestKeyField: string | undefined;
 }
 
 const introduction =
@@ -66,6 +68,8 @@ class TypesFile {
   readonly #packages = new Set<string>();
   /** The constants of neurons, by topic. A topic that needs a codec from the user has none. */
   readonly #neurons = new Map<string, string>();
+  /** The request topics whose declared type has their key field. */
+  readonly #withKeyField = new Set<string>();
   readonly #options: TypesFileOptions;
   /** The local name of the class `Question`, once it is imported. */
   #questionClass: string | undefined;
@@ -123,6 +127,12 @@ class TypesFile {
       declarations,
     });
     for (const each of plan.packages ?? []) this.#packages.add(each);
+    const field = topic.requestKeyField;
+    if (
+      field !== undefined &&
+      (declarations.isUnknown(name) || declarations.hasKeyMember(name, field))
+    )
+      this.#withKeyField.add(topic.name);
     const keep = keepOptionOf(topic.kept, { name, declarations });
     return [...declarations.texts, ...this.#neuronOf(topic, name, plan, keep)].join("\n\n");
   }
@@ -145,13 +155,15 @@ class TypesFile {
   }
 
   /** Returns a question for each reply topic of a request type. */
-  #questionsOf({ name: topic, answerTopics }: Topic): readonly string[] {
+  #questionsOf({ name: topic, answerTopics, requestKeyField: field }: Topic): readonly string[] {
+    const options = field === undefined ? [] : [`{ key: ${quoted(field)} }`];
+    const keyNotes = options.map((each) => `Its responders use the options \`${each}\`.`);
     const asked = this.#neurons.get(topic);
     return answerTopics.map((answerTopic) => {
       const answered = this.#neurons.get(answerTopic);
       const note = `Requests of \`${topic}\`, with replies of \`${answerTopic}\`.`;
       if (asked === undefined || answered === undefined) {
-        return commentOf([note, "Pass both neurons to `new Question`."]).join("\n");
+        return commentOf([note, "Pass both neurons to `new Question`.", ...keyNotes]).join("\n");
       }
       // A type may have taken the name. Reserving it would rename that type in every file.
       this.#questionClass ??= this.#names.take("Question");
@@ -159,7 +171,12 @@ class TypesFile {
       this.#import("plexo", type === "Question" ? type : `Question as ${type}`);
       const name = this.#names.take(`${asked}Question`);
       const start = `export const ${name}: ${type}<${asked}, ${answered}> = new ${type}`;
-      return [...commentOf([note]), call(start, [asked, answered], "")].join("\n");
+      // The responder's codec may add or convert the field, so that the option would not compile.
+      const hasKey = this.#withKeyField.has(topic);
+      const args = [asked, answered, ...(hasKey ? options : [])];
+      return [...commentOf(hasKey ? [note] : [note, ...keyNotes]), call(start, args, "")].join(
+        "\n",
+      );
     });
   }
 
@@ -224,6 +241,7 @@ function topicsOf(types: readonly KnownType[]): readonly Topic[] {
       namespace: namespace.reverse(),
       schemas: schemasOf(known),
       kept: known.find(({ kept }) => kept !== undefined)?.kept,
+      requestKeyField: known.flatMap((each) => each.requestKeyField ?? []).sort()[0],
       answerTopics: [...new Set(replies)].sort(),
     };
   });

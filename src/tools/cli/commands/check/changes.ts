@@ -42,6 +42,12 @@ export async function changesBetween(
   if (reply !== newer.reply) {
     return [...changes, ...both(`its reply changes from ${reply} to ${newer.reply ?? "none"}`)];
   }
+  // Adding a key breaks nothing: responders hand the requests of older programs back.
+  if (older.key !== undefined && older.key !== newer.key) {
+    changes.push(
+      ...both(`the key of its requests changes from ${older.key} to ${newer.key ?? "none"}`),
+    );
+  }
   const { codec, schema } = newer.failure ?? { codec: "json" };
   const inFailure =
     codec === failure.codec
@@ -98,6 +104,7 @@ export async function changesOnNetwork(
       schema,
       keep: keepOf(user, newer),
       reply: newer?.reply && user.answerTopic,
+      key: user.requestKeyField,
       failure,
     };
     for (const each of await changesBetween(older, newer, program)) {

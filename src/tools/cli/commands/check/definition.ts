@@ -13,6 +13,8 @@ export interface Definition {
   readonly keep?: true | readonly string[] | undefined;
   readonly schema?: StoredSchema | undefined;
   readonly reply?: string | undefined;
+  /** The key field of a question. */
+  readonly key?: string | undefined;
   readonly failure?: { readonly codec: string; readonly schema?: StoredSchema | undefined };
 }
 
@@ -43,9 +45,12 @@ export async function definitionsIn(paths: readonly string[]): Promise<Map<strin
 
 function definitionsOf(type: Neuron | Question): Definition[] {
   if (isNeuron(type)) return [definitionOf(type)];
-  const { asked, answered, failure: codec } = type;
+  const { asked, answered, failure: codec, keyField: key } = type;
   const failure = codec && { failure: { codec: codec.name, schema: storedFormOf(codec) } };
-  return [{ ...definitionOf(asked), reply: answered.name, ...failure }, definitionOf(answered)];
+  return [
+    { ...definitionOf(asked), reply: answered.name, key, ...failure },
+    definitionOf(answered),
+  ];
 }
 
 function definitionOf(neuron: Neuron): Definition {
@@ -69,8 +74,8 @@ export function storedFormOf(owner: {
 
 /** Ignores the order of members, and those that only the lock file has. */
 export function isSame(older: Definition, newer: Definition): boolean {
-  const dataOf = ({ keep, schema, reply, failure }: Definition): unknown =>
-    JSON.parse(JSON.stringify({ keep, schema, reply, failure }));
+  const dataOf = ({ keep, schema, reply, key, failure }: Definition): unknown =>
+    JSON.parse(JSON.stringify({ keep, schema, reply, key, failure }));
   const [recorded, current] = [dataOf(older), dataOf(newer)];
   // Up to 0.5, plexo recorded one result of a computed default.
   for (const [part, now] of partsWithDefault(recorded, current)) {

@@ -53,7 +53,7 @@ const isTexts = (value: unknown): boolean => Array.isArray(value) && value.every
 function isRecorded(entry: unknown): boolean {
   if (!isObject(entry)) return false;
   const { topic, version, isRetired = false, schema, keep = true, reply = "", failure } = entry;
-  const { need = "backward", isUnchecked = false } = entry;
+  const { need = "backward", isUnchecked = false, key = "" } = entry;
   return (
     /^[^.]+(?:\.[^.]+){2,}$/.test(typeof topic === "string" ? topic : "") &&
     Number.isSafeInteger(version) &&
@@ -62,6 +62,7 @@ function isRecorded(entry: unknown): boolean {
     typeof isUnchecked === "boolean" &&
     isSchema(schema) &&
     isText(reply) &&
+    isText(key) &&
     (keep === true || isTexts(keep)) &&
     (failure === undefined ||
       (isObject(failure) && isText(failure["codec"]) && isSchema(failure["schema"])))
