@@ -19,7 +19,7 @@ export async function exportLog(folder: string, ...options: string[]): Promise<T
   const files = [join(folder, "log.mcap"), "-o", join(output, "out.csv")];
   const format = ["--time-zone", "UTC", "--separator", "\t"];
   await run(process.execPath, ["dist/cli/main.js", "export", ...files, ...format, ...options]);
-  const tables = types.map((type) => [
+  const tables = types.map((type): [string, Row[]] => [
     type,
     readRows(join(output, `out.dev.brewery.${type}.json.csv`)),
   ]);

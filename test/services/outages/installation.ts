@@ -23,6 +23,10 @@ export interface Program {
   end(signal: NodeJS.Signals): Promise<unknown>;
 }
 
+interface KeptState {
+  readonly entries: readonly { key: string; value: { number: number } }[];
+}
+
 const clockErrorsMs = { cellar: 0, shed: -3_600_000 };
 const rooms = Object.keys(clockErrorsMs);
 const plexo = [process.execPath, resolve("dist/cli/main.js")];
@@ -75,7 +79,7 @@ export class Installation {
       sensor.stdout = "";
       sensor.writeLine(command);
       await this.#context.expect.poll(() => sensor.stdout).toContain("\n");
-      counts[room] = JSON.parse(sensor.stdout);
+      counts[room] = JSON.parse(sensor.stdout) as Counts[string];
     }
     return counts;
   }
@@ -86,7 +90,7 @@ export class Installation {
     const token = readFileSync(join(this.folder, "token"), "utf8").trim();
     const curl = `curl -sS --noproxy "*" -H "Authorization: Bearer ${token}" 127.0.0.1:5590/state/dev.brewery.Kept.json`;
     const liveRooms = async () => {
-      const { entries } = JSON.parse(await this.#site.sh("pi", curl));
+      const { entries } = JSON.parse(await this.#site.sh("pi", curl)) as KeptState;
       return rooms.filter((room) =>
         entries.some(({ key, value }) => key === room && value.number >= counts[room].Kept),
       );
@@ -172,7 +176,7 @@ export class Installation {
       },
     };
     for (const stream of ["stdout", "stderr"] as const) {
-      child[stream].on("data", (text) => {
+      child[stream].setEncoding("utf8").on("data", (text: string) => {
         program[stream] += text;
         const entry = `${new Date().toISOString()} ${host} ${child.pid}: ${text}`;
         writeFileSync(join(this.folder, "output.txt"), entry, { flag: "a" });
