@@ -8,6 +8,8 @@ const tickMs = 500;
 export class SimulatedLog {
   readonly events = [];
   fetchedCount = 0;
+  /** If true, every fetch fails, as behind a bridge that passes no histories. */
+  blocksFetches = false;
   readonly #historyMs: number;
   /** By sequence number. */
   readonly #history: { sequence: number; sentAtMs: number; isMessage: boolean }[] = [];
@@ -41,6 +43,10 @@ export class SimulatedLog {
     return messages.map(({ sequence }) => sequence).sort((one, other) => one - other);
   }
 
+  get polledCount(): number {
+    return this.#ledger.sources.withHistory.size;
+  }
+
   get losses() {
     return this.events.filter(({ kind }) => kind === "loss");
   }
@@ -65,7 +71,8 @@ export class SimulatedLog {
   }
 
   sendToSlowDisk(): void {
-    this.#ledger.postpone(this.#eventOf(this.sendUnheard()));
+    const held = this.sendUnheard();
+    if (!this.#ledger.postpone(this.#eventOf(held))) this.#receive(held);
   }
 
   withdraw(): void {
@@ -136,6 +143,7 @@ export class SimulatedLog {
     for (const fetch of this.#ledger.plan()) {
       if (fetch.source.sender === sender) this.#fetches.push({ fetch, next: fetch.from });
     }
+    if (this.blocksFetches) this.failFetch();
     for (const { fetch, next } of this.#fetches.splice(0)) {
       const last = fetch.to ?? this.#history.length - 1;
       const batch = this.#batchOf(next, Math.min(last, next + count - 1));

@@ -92,6 +92,39 @@ test.each([
   expect(log.losses).toHaveLength(1);
 });
 
+test("a hole that cannot be fetched is a loss once it has expired, and a newer one is not", () => {
+  const log = new SimulatedLog({ historyMs: 100_000 });
+  log.blocksFetches = true;
+  play(log, ["send", "sendUnheard", "send"]);
+  expect(log.losses).toEqual([]);
+  play(log, ["sendUnheard", "send"]);
+  expect(log.losses).toMatchObject([{ sequences: [1, 1] }]);
+  log.blocksFetches = false;
+  log.wait(20_000);
+  expect([log.logged, log.losses.length]).toEqual([[0, 2, 3, 4], 1]);
+});
+
+test("a closed sender is no longer polled, but its late message still reveals a hole", () => {
+  const log = new SimulatedLog({});
+  play(log, ["send"]);
+  log.sendUnheard();
+  log.sendQueued();
+  log.program("closed");
+  log.wait(1_000);
+  expect(log.polledCount).toBe(0);
+  log.releaseQueue();
+  log.wait(1_000);
+  expect(log.losses).toMatchObject([{ sequences: [1, 1] }]);
+});
+
+test("a slow disk does not postpone the message of a sender that has closed", () => {
+  const log = new SimulatedLog({});
+  log.program("closed");
+  log.sendToSlowDisk();
+  log.wait(1_000);
+  expect([log.logged, log.losses]).toEqual([[0], []]);
+});
+
 test("of the late originals of fetched values, only the last sets the state", () => {
   const log = new SimulatedLog({});
   play(log, ["sendQueued", "sendQueued"]);

@@ -70,11 +70,12 @@ export class Ledger {
   programChanged(event: ProgramEvent): void {
     this.#programs.delete(event.id);
     this.#programs.set(event.id, { event, atMs: this.#owner.nowMs() });
+    let needed: Set<string> | undefined;
     evictOldest(this.#programs, programsMax, (id) => {
       const oldest = this.#programs.get(id);
       this.#programs.delete(id);
-      const isNeeded = [...this.sources.withHistory].some(({ sender }) => sender === id);
-      if (oldest !== undefined && isNeeded) this.#programs.set(id, oldest);
+      needed ??= new Set(Array.from(this.sources.withHistory, ({ sender }) => sender));
+      if (oldest !== undefined && needed.has(id)) this.#programs.set(id, oldest);
     });
     for (const source of this.sources.withHistory) {
       if (source.sender !== event.id) continue;
@@ -115,6 +116,7 @@ export class Ledger {
     const { sequence, role, isFetched, isUnacknowledged } = event;
     if (source?.historyMs === undefined || sequence === undefined) return false;
     if (role !== "message" || isFetched || isUnacknowledged) return false;
+    if (!this.#isOnline(source)) return false;
     source.coverage.latest = Math.max(source.coverage.latest, sequence);
     source.coverage.oweFrom(sequence);
     source.postponed.add(sequence, sequence);
@@ -129,6 +131,7 @@ export class Ledger {
       if (this.#fetching.has(source)) continue;
       if (!this.#isOnline(source)) {
         if (source.coverage.hasMissing && this.#hasEnded(source)) this.#giveUp(source);
+        if (this.#isFinished(source)) this.sources.withHistory.delete(source);
         continue;
       }
       this.#identify(source);
@@ -162,6 +165,7 @@ export class Ledger {
     if (!isComplete) {
       source.retryAtMs = nowMs + Math.min(retryMs.max, retryMs.first * 2 ** source.failureCount++);
       source.needsCheck ||= to === undefined;
+      this.#expireUnfetched(source);
     } else if (to === undefined) {
       source.coverage.oweFrom(source.coverage.latest + 1);
       source.heardMs = nowMs;
@@ -174,10 +178,7 @@ export class Ledger {
   }
 
   save(): SavedLedger {
-    const needed = [...this.sources.withHistory].filter(({ sender, coverage, isFromStream }) => {
-      const hasClosed = this.#programs.get(sender)?.event.status === "closed";
-      return !hasClosed || coverage.hasMissing || isFromStream;
-    });
+    const needed = [...this.sources.withHistory].filter((source) => !this.#isFinished(source));
     const sinceMs = Number.isFinite(this.#earlierSinceMs)
       ? this.#earlierSinceMs
       : this.#owner.timeMs() - this.#logAgeMs();
@@ -218,6 +219,8 @@ export class Ledger {
 
   #arrived(source: Source, sequence: number): void {
     source.heardMs = this.#owner.nowMs();
+    // A message can follow the notice that its sender has closed.
+    this.sources.withHistory.add(source);
     // The stream is still working through its backlog.
     if (source.isFromStream && sequence < source.coverage.latest) source.missingSinceMs = undefined;
   }
@@ -256,6 +259,22 @@ export class Ledger {
     if (!isQuiet && (!source.needsCheck || isFromStream)) return undefined;
     source.needsCheck = false;
     return { source, from: coverage.latest + 1, to: undefined };
+  }
+
+  /** A bridge or a permission may stop every fetch, so that no reply says what has expired. */
+  #expireUnfetched(source: Source): void {
+    const nowMs = this.#owner.nowMs();
+    const { coverage, expiry, historyMs = 0 } = source;
+    if (expiry !== undefined) {
+      if (nowMs <= expiry.atMs) return;
+      this.#report(source, coverage.giveUp(0, expiry.last));
+    }
+    source.expiry = { atMs: nowMs + historyMs, last: coverage.latest };
+  }
+
+  #isFinished({ sender, coverage, isFromStream }: Source): boolean {
+    const hasClosed = this.#programs.get(sender)?.event.status === "closed";
+    return hasClosed && !coverage.hasMissing && !isFromStream;
   }
 
   /** Whether a sender that is offline can no longer supply what is missing. */

@@ -46,6 +46,8 @@ export class Source {
   needsCheck = true;
   retryAtMs = 0;
   failureCount = 0;
+  /** Set by a failed fetch: after this time, the numbers up to `last` have expired. */
+  expiry: { readonly atMs: number; readonly last: number } | undefined;
 
   constructor(topic: string, sender: string) {
     this.topic = topic;
@@ -59,6 +61,7 @@ export class Source {
 }
 
 export class Sources {
+  /** Without the senders that have closed, and of which nothing is missing. */
   readonly withHistory: Set<Source> = new Set();
   /** By topic and sender. */
   readonly #topics = new Map<string, Map<string, Source>>();
