@@ -23,7 +23,7 @@ interface Durations {
 const partOfBurstBytes = 450_000;
 const exportPolling = { interval: 3_000 };
 
-export async function runOutages(
+export async function expectLogSurvivesOutages(
   context: TestContext,
   route: Route,
   durations: Durations,
