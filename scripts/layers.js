@@ -14,7 +14,7 @@ const layers = [
   ["tools/metric-text.ts", "tools/json-check.ts"],
   ["devices/"],
   ["store/"],
-  ["plexus/"],
+  ["plexus/", "client/"],
   ["ganglion/"],
   ["ganglion/curve/", "ganglion/epgm/"],
   ["core/"],

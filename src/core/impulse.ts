@@ -69,6 +69,13 @@ export interface ArrivalMetadata extends SenderMetadata {
  * their second argument.
  */
 export class Impulse<T = unknown> {
+  static {
+    // Omit the value, which might have to be decoded first.
+    inspectAs<Impulse>(this, ({ topic, id, source, trace, sentAt, delivery }) => {
+      return { topic, id, source: source?.name, trace, sentAt, delivery };
+    });
+  }
+
   // One impulse is allocated per message, so the class has few fields: the neuron stands in for its
   // topic, and all flags are bits of `state`. The fields use `declare`, because defined fields and
   // `#` fields use up more of V8's inlining budget; with them, an in-process message took 50%
@@ -444,11 +451,6 @@ export class Impulse<T = unknown> {
   }
 }
 
-// Omit the value, which might have to be decoded first.
-inspectAs(Impulse, ({ topic, id, source, trace, sentAt, delivery }) => {
-  return { topic, id, source: source?.name, trace, sentAt, delivery };
-});
-
 /** An impulse with arrival metadata. A subclass, so that other impulses need no field for it. */
 class ImpulseWithMetadata<T> extends Impulse<T> {
   /** The name that `console.log` prints. The internal class name would mean nothing to users. */
@@ -568,7 +570,11 @@ function isBytes(value: unknown): boolean {
 }
 
 /** A custom codec may throw anything. Callers get a `CodecError` that names the topic. */
-function codecErrorOf(cause: unknown, done: "encoded" | "decoded", topic: string): CodecError {
+export function codecErrorOf(
+  cause: unknown,
+  done: "encoded" | "decoded",
+  topic: string,
+): CodecError {
   return new CodecError(because(`a message of ${topic} cannot be ${done}`, cause), {
     cause,
     details: { topic },

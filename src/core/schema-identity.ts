@@ -58,13 +58,15 @@ export function idOfSchema(schema: SchemaText): string {
 }
 
 function identify(codec: Codec<unknown>): SchemaIdentity {
-  const whole = codec.isSecret === true ? undefined : textOf(codec);
+  const whole = schemaTextOf(codec);
   if (whole === undefined) return {};
   const schema = withinLimits(whole);
   return { id: idOfSchema(schema ?? whole), schema };
 }
 
-function textOf(codec: Codec<unknown>): SchemaText | undefined {
+/** Undefined if the codec has no schema, or is encrypted. */
+export function schemaTextOf(codec: Codec<unknown>): SchemaText | undefined {
+  if (codec.isSecret === true) return undefined;
   try {
     const { notation, text, typeName, descriptorSet: bytes }: Partial<Schema> = codec.schema ?? {};
     // A custom codec may have any values in these members.

@@ -155,7 +155,7 @@ export interface StateSource<T> {
   readonly keyCount: number;
   current(key: string): SourceEntry<T> | undefined;
   all(key: string): readonly SourceEntry<T>[];
-  nameOf(sender: string | undefined): string | undefined;
+  nameOf(sender: string | undefined, entry?: SourceEntry<T>): string | undefined;
   /** Whether a sender has sent its close notice. That is known also after its values were replaced. */
   hasClosed(sender: string): boolean;
   /**
@@ -270,7 +270,7 @@ export class State<T>
     const entry = this.#source.current(key);
     if (entry === undefined) return undefined;
     const [known, stale] = this.#copies.get(entry) ?? [];
-    const senderName = this.#source.nameOf(entry.sender);
+    const senderName = this.#source.nameOf(entry.sender, entry);
     if (known && stale === entry.stale && known.senderName === senderName) return known;
     const copy = this.#copyOf(entry);
     this.#copies.set(entry, [copy, entry.stale]);
@@ -370,7 +370,7 @@ export class State<T>
   /** Returns a copy, because the stored entry is modified when it becomes stale. */
   #copyOf(entry: SourceEntry<T>): StateEntry<T> {
     const { key, value, isStale, sender, stale, details } = entry;
-    const senderName = this.#source.nameOf(sender);
+    const senderName = this.#source.nameOf(sender, entry);
     const sentAtMs = details?.sentAtMs;
     const isStored = stale?.reason === "restored" || details?.isStored === true;
     const copy: Writable<StateEntry<T>> = { key, value, isStale, sender, isStored };

@@ -24,7 +24,9 @@ import {
   readJson,
   type ServerNotice,
   serverNoticeShape,
+  subprotocol,
   type Welcome,
+  welcomeShape,
 } from "../protocol/websocket/handshake.ts";
 import type { SessionMessage } from "../protocol/websocket/session.ts";
 import { PeerError, type PlexoError, TransportError, UsageError } from "../util/errors.ts";
@@ -131,8 +133,11 @@ export class WebSocketGanglion extends TransportGanglion {
       {
         name: this.name,
         hello: () => this.#hello(),
-        welcomed: (socket, welcome) => this.#welcomed(socket, welcome),
-        received: (frame) => link.receive(frame),
+        subprotocol,
+        received: (frame, socket) => {
+          if (typeof frame !== "string") link.receive(frame);
+          else if (link.socket === undefined) this.#welcomed(socket, frame);
+        },
         ended: (error, code, isFinal) => this.#ended(error, code, isFinal),
       },
       url.href,
@@ -217,7 +222,9 @@ export class WebSocketGanglion extends TransportGanglion {
     };
   }
 
-  #welcomed(socket: FrameSocket, welcome: Welcome): void {
+  #welcomed(socket: FrameSocket, frame: string): void {
+    const welcome = readJson<Welcome>(frame, { ...welcomeShape, ...serverNoticeShape });
+    this.#dialer.established(welcome.pingMs);
     const link = this.#link;
     const hasGap = this.#welcome !== undefined && welcome.epoch !== this.#welcome.epoch;
     if (hasGap) {

@@ -9,15 +9,7 @@ import {
   type OpenSocket,
   pageLocation,
 } from "../../io/websocket.ts";
-import {
-  closeCodes,
-  type Hello,
-  readJson,
-  serverNoticeShape,
-  subprotocol,
-  type Welcome,
-  welcomeShape,
-} from "../../protocol/websocket/handshake.ts";
+import { closeCodes } from "../../protocol/websocket/handshake.ts";
 import { PeerError, PlexoError, TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
@@ -25,11 +17,11 @@ import type { WebSocketOptions } from "./options.ts";
 
 export interface DialerOwner {
   readonly name: string;
-  hello(): Hello;
-  /** @throws {PeerError} */
-  welcomed(socket: FrameSocket, welcome: Welcome): void;
-  /** @throws {PeerError} */
-  received(frame: Uint8Array): void;
+  readonly subprotocol: string;
+  /** The first frame, to which the dialer adds the token. */
+  hello(): object;
+  /** At the server's welcome, the owner calls `established`. @throws {PeerError} */
+  received(frame: Uint8Array | string, socket: FrameSocket): void;
   /**
    * A connection or an attempt has ended.
    * @param isFinal True if the dialer does not retry by itself.
@@ -44,7 +36,7 @@ const attemptTickMs = 4_000;
 export class Dialer {
   readonly #owner: DialerOwner;
   readonly #url: string;
-  readonly #options: WebSocketOptions;
+  readonly #options: Omit<WebSocketOptions, "url">;
   readonly #backOff: BackOff;
   #open: OpenSocket | undefined;
   /** Identifies the current attempt or connection; undefined between them. */
@@ -59,7 +51,7 @@ export class Dialer {
   #isReferenced = true;
 
   /** @throws {UsageError} if the retry delays are invalid. */
-  constructor(owner: DialerOwner, url: string, options: WebSocketOptions) {
+  constructor(owner: DialerOwner, url: string, options: Omit<WebSocketOptions, "url">) {
     this.#owner = owner;
     this.#url = url;
     this.#options = options;
@@ -88,7 +80,7 @@ export class Dialer {
     const { token: given } = this.#options;
     const token = typeof given === "function" ? await given() : given;
     if (this.#attempt !== attempt) return;
-    const socket = this.#open(this.#url, subprotocol, {
+    const socket = this.#open(this.#url, this.#owner.subprotocol, {
       opened: () => socket.send(JSON.stringify({ ...this.#owner.hello(), token })),
       received: (frame) => this.#receive(socket, frame),
       closed: (code, reason) => this.#end(code, onOneLine(reason)),
@@ -100,19 +92,19 @@ export class Dialer {
   #receive(socket: FrameSocket, frame: Uint8Array | string): void {
     this.#silentTicks = 0;
     try {
-      if (typeof frame !== "string") this.#owner.received(frame);
-      else if (this.#connectedMs === undefined) {
-        const welcome = readJson<Welcome>(frame, { ...welcomeShape, ...serverNoticeShape });
-        this.#connectedMs = systemClock.nowMs();
-        this.#hasConnected = true;
-        this.#watch(welcome.pingMs);
-        this.#owner.welcomed(socket, welcome);
-      }
+      this.#owner.received(frame, socket);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
       this.#end(closeCodes.malformed, because("the server sent malformed data", cause));
     }
     runDueTimers();
+  }
+
+  /** The attempt has succeeded. @param tickMs The interval in which to expect frames from now on. */
+  established(tickMs: number): void {
+    this.#connectedMs = systemClock.nowMs();
+    this.#hasConnected = true;
+    this.#watch(tickMs);
   }
 
   /** Counts intervals instead of time, so that a frozen tab does not blame the server. */

@@ -6,5 +6,5 @@ import { loadWs } from "./load-ws.ts";
 
 /** @throws {UsageError} if the package is not installed. */
 export function openSocketInNode(options: NodeSocketOptions): OpenSocket {
-  return openSocketOf(loadWs("WebSocketGanglion in Node"), options);
+  return openSocketOf(loadWs("a WebSocket client in Node"), options);
 }

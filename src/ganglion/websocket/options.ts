@@ -2,10 +2,11 @@
 
 import { type QueueOptions, queueOptionTable } from "../../core/queue.ts";
 import type { BackOffOptions } from "../../io/back-off.ts";
-import { type NodeSocketOptions, pageLocation } from "../../io/websocket.ts";
+import type { NodeSocketOptions } from "../../io/websocket.ts";
 import { checkOptions, type OptionTable } from "../../util/checks/options.ts";
-import { type PlexoError, UsageError } from "../../util/errors.ts";
+import type { PlexoError } from "../../util/errors.ts";
 import { type GanglionOptions, ganglionOptionTable } from "../options.ts";
+import { checkedSocketUrl } from "./socket-url.ts";
 
 /** Options of a `WebSocketGanglion`. */
 export interface WebSocketOptions extends GanglionOptions, BackOffOptions, NodeSocketOptions {
@@ -55,25 +56,5 @@ export function checkWebSocketOptions(options: WebSocketOptions): URL {
   // "as": a token that is a function has been removed.
   const checkable = typeof token === "function" ? { ...options, token: "" } : options;
   checkOptions("WebSocketGanglion", checkable as { url: string }, optionTable);
-  const url = urlOf(options?.url);
-  if (
-    url !== undefined &&
-    /^wss?:$/.test(url.protocol) &&
-    url.username + url.password + url.hash === ""
-  )
-    return url;
-  throw new UsageError(
-    "the option url of WebSocketGanglion must be ws://HOST:PORT/PATH or wss://HOST:PORT/PATH, " +
-      "without a login or a fragment; in a page, a path is enough",
-  );
-}
-
-function urlOf(text: string | undefined): URL | undefined {
-  try {
-    return text
-      ? new URL(new URL(text, pageLocation()?.href).href.replace(/^http/, "ws"))
-      : undefined;
-  } catch {
-    return undefined;
-  }
+  return checkedSocketUrl("the option url of WebSocketGanglion", options?.url);
 }

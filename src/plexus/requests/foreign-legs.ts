@@ -7,10 +7,11 @@ import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { ReplyHandler, RequestFailure } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import { handlerError } from "../../core/request-failure.ts";
 import { systemClock } from "../../io/clock.ts";
 import { stallMs } from "../../protocol/requests/call-frame.ts";
 import type { Leg, PendingRequest } from "./pending-request.ts";
-import { handlerError, noReplyError } from "./request-errors.ts";
+import { noReplyError } from "./request-errors.ts";
 
 /** Recognises the reply among the ordinary messages of its type. */
 export class MatchLeg implements Leg {

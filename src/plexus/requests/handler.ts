@@ -3,6 +3,7 @@
 import { runInHook } from "../../core/handler-hook.ts";
 import type { ArrivalMetadata, Impulse } from "../../core/impulse.ts";
 import type { Answerer, Question, QuestionCall } from "../../core/question.ts";
+import { failureOf, unreadableRequestError } from "../../core/request-failure.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { TraceContext } from "../../core/trace-context.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -10,10 +11,8 @@ import { nextImmediate } from "../../io/immediate.ts";
 import type { Failure } from "../../protocol/requests/call-frame.ts";
 import type { AbortReason, Call, CallQueue } from "../../protocol/requests/call-queue.ts";
 import { SessionCall } from "../../protocol/requests/session-call.ts";
-import { AnswerError, CodecError } from "../../util/errors.ts";
 import { hasNodeTransports } from "../../util/node-transports.ts";
-import { because, reasonOf } from "../../util/text/failure-reason.ts";
-import { isThenable } from "../../util/waiting/thenable.ts";
+import { isAsyncIterable, isThenable } from "../../util/waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { callerOf } from "./callers.ts";
@@ -45,11 +44,9 @@ const abortTexts: Readonly<Record<AbortReason, string>> = {
   expired: "the request has timed out",
   closing: "the plexus is closing",
 };
-const unreadableStatus = 400;
 /** A reply stream yields to the event loop after this time. */
 const sliceMs = 10;
 const noMarks: ArrivalMetadata = {};
-const noData = new Uint8Array(0);
 /** The result of a handler whose replies have been streamed. */
 const streamed = Symbol("streamed");
 
@@ -86,8 +83,7 @@ export class HandlerRun {
       if (!handlers.has(undefined)) key = keyOfRequest(question, message, value);
     } catch (cause) {
       synapse.unreadableOnce(question.asked, message, cause);
-      const text = because("the request cannot be read here", cause);
-      this.#fail(new AnswerError(text, { status: unreadableStatus }));
+      this.#fail(unreadableRequestError(cause));
       return;
     }
     const handler = handlers.get(key);
@@ -221,7 +217,8 @@ export class HandlerRun {
       this.#finish(undefined);
       return;
     }
-    const failure = failureOf(this.#parts, cause);
+    const { question, synapse } = this.#parts;
+    const failure = failureOf(question, cause, (error) => synapse.reactantFailed(error));
     this.#call.fail(failure);
     this.#finish(failure);
   }
@@ -262,48 +259,4 @@ class CallView implements QuestionCall {
   get sentAt(): Date | undefined {
     return this.#request.sentAt;
   }
-}
-
-/** Reports what was thrown unless it is an `AnswerError`, and returns what the requester learns. */
-function failureOf({ question, synapse }: HandlerParts, cause: unknown): Failure {
-  const isSecret =
-    question.asked.codec.isSecret === true || question.answered.codec.isSecret === true;
-  // Unlike the two types, errors are not encrypted.
-  const exposed = isSecret
-    ? new AnswerError("the handler failed; the reason is withheld because its type is encrypted")
-    : cause;
-  const message = reasonOf(exposed);
-  const name =
-    exposed instanceof Error && typeof exposed.name === "string" ? exposed.name : "Error";
-  if (!(cause instanceof AnswerError)) {
-    synapse.reactantFailed(cause);
-    return { name, message, data: noData };
-  }
-  // A subclass may have a `status` of its own kind.
-  const status =
-    Number.isSafeInteger(cause.status) && Number(cause.status) > 0 ? cause.status : undefined;
-  const failure = { name, message, status, data: noData };
-  if (cause.data === undefined || (isSecret && question.failure?.isSecret !== true)) return failure;
-  try {
-    return { ...failure, data: encodeData(question, cause.data) };
-  } catch (error) {
-    const what = `the data of the AnswerError "${cause.message}" does not fit the failure codec, and was not sent`;
-    const reported = new CodecError(because(what, error), { cause: error });
-    // Point the stack at the handler's `throw`, which is the line to fix.
-    reported.stack = `${String(reported)}\n${/^\s+at [^]*/m.exec(cause.stack ?? "")?.[0] ?? ""}`;
-    synapse.reactantFailed(reported);
-    return failure;
-  }
-}
-
-/** @throws {CodecError} if the data does not fit. */
-function encodeData({ failure }: Question, data: unknown): Uint8Array {
-  if (failure !== undefined) return failure.encode(data);
-  const text = JSON.stringify(data) as string | undefined;
-  if (text !== undefined) return new TextEncoder().encode(text);
-  throw new CodecError("it cannot be written as JSON");
-}
-
-function isAsyncIterable(value: unknown): value is AsyncIterable<unknown> {
-  return typeof value === "object" && value !== null && Symbol.asyncIterator in value;
 }

@@ -6,6 +6,7 @@
 import type { Impulse } from "../../core/impulse.ts";
 import type { AskOptions, Question } from "../../core/question.ts";
 import { timeoutMsDefault } from "../../core/question.ts";
+import { unreadableReplyError } from "../../core/request-failure.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
 import type { RequestStats } from "../../core/stats.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -15,7 +16,7 @@ import { HeldActions } from "../../util/waiting/held-actions.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { Collector } from "./collectors.ts";
 import type { RequestCounters } from "./counters.ts";
-import { noReplyError, unreadableReplyError } from "./request-errors.ts";
+import { noReplyError } from "./request-errors.ts";
 import { keyOfRequest } from "./request-key.ts";
 
 export interface Leg {

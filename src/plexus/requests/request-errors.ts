@@ -1,9 +1,7 @@
 /** The errors with which a request ends at its requester. */
 
 import type { Question } from "../../core/question.ts";
-import type { Failure } from "../../protocol/requests/call-frame.ts";
-import { AnswerError, NoAnswerError, type NoAnswerReason, UsageError } from "../../util/errors.ts";
-import { because } from "../../util/text/failure-reason.ts";
+import { NoAnswerError, type NoAnswerReason, UsageError } from "../../util/errors.ts";
 import type { Loss } from "./directory.ts";
 
 /** Why one responder gives no reply. */
@@ -82,28 +80,4 @@ export function otherReplyTypeError({ asked, answered }: Question, other: string
     `${asked.name} is answered with ${other}, and not with ${answered.name}; give both programs the same Question`,
     { details: { topic: asked.name, answer: other } },
   );
-}
-
-/** The error that a handler has thrown, as the requester gets it. */
-export function handlerError(
-  { asked: { name: topic }, failure: codec }: Question,
-  { name: thrownName, message, status, data: bytes }: Failure,
-  sender: string | undefined,
-): AnswerError {
-  const options = { thrownName, status, details: { topic, sender } };
-  if (bytes.length === 0) return new AnswerError(message, options);
-  try {
-    const data: unknown = codec ? codec.decode(bytes) : JSON.parse(new TextDecoder().decode(bytes));
-    return new AnswerError(message, { ...options, data });
-  } catch (cause) {
-    return new AnswerError(`${message} (its data cannot be read)`, { ...options, cause });
-  }
-}
-
-export function unreadableReplyError(topic: string, cause: unknown, sender?: string): AnswerError {
-  return new AnswerError(because(`a reply to ${topic} has arrived, and cannot be read`, cause), {
-    cause,
-    thrownName: "CodecError",
-    details: { topic, sender },
-  });
 }

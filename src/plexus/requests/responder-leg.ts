@@ -1,5 +1,6 @@
 /** The part of a request that one responder handles, in a session or with notes (plexo 0.2). */
 import type { Impulse } from "../../core/impulse.ts";
+import { handlerError } from "../../core/request-failure.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
 import { costOf, type Failure, tickMs } from "../../protocol/requests/call-frame.ts";
@@ -11,7 +12,7 @@ import {
   type RequesterSession,
 } from "../../protocol/requests/requester-session.ts";
 import type { Leg, PendingRequest } from "./pending-request.ts";
-import { handlerError, noReplyError } from "./request-errors.ts";
+import { noReplyError } from "./request-errors.ts";
 
 /** Sends a request again whose handler has not started. */
 export type Repeat = (request: PendingRequest, leg: Leg, end: CallEnd) => void;

@@ -1,0 +1,274 @@
+/** The public methods of a client, and the checks of their arguments. */
+
+import type { CloseOptions, TransmitArguments, TransmitOptions } from "../core/ganglion.ts";
+import { type Incident, type IncidentListener, reportUnhandled } from "../core/incident.ts";
+import { checkNeuron, Neuron } from "../core/neuron.ts";
+import {
+  type Answerer,
+  type AskOptions,
+  checkQuestion,
+  type Question,
+  timeoutMsDefault,
+} from "../core/question.ts";
+import { completeQueueOptions, queueOptionTable } from "../core/queue.ts";
+import { type Reactant, type ReactOptions, reactOptionTable } from "../core/reactant.ts";
+import type { ReadableStore } from "../core/readable-store.ts";
+import { checkedKey, State } from "../core/state.ts";
+import { Registration, type Subscription } from "../core/subscription.ts";
+import type { ConnectionStatus } from "../ganglion/websocket/options.ts";
+import { checkedSocketUrl } from "../ganglion/websocket/socket-url.ts";
+import { systemClock } from "../io/clock.ts";
+import { scheduleImmediate } from "../io/immediate.ts";
+import { checkFunction, wrongArgument } from "../util/checks/arguments.ts";
+import { checkOptions } from "../util/checks/options.ts";
+import { checkMilliseconds, checkRange } from "../util/checks/ranges.ts";
+import { because } from "../util/text/failure-reason.ts";
+import { callSafely } from "../util/waiting/call-safely.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
+import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
+import { type ClientOptions, Connection } from "./connection.ts";
+import { Outbox } from "./outbox.ts";
+import { ask } from "./requester.ts";
+import { type ResponderOptions, respond } from "./responder.ts";
+import { ClientStateSource, type KeyedStateOptions } from "./state-source.ts";
+import { subscribe } from "./subscriber.ts";
+
+type WaitOptions = Pick<AskOptions, "timeoutMs" | "signal">;
+
+const queueLimitDefault = 10_000;
+const lingerMsDefault = 2_000;
+const done = Promise.resolve();
+
+/**
+ * Connects to `plexo serve` or a `ClientServer`. You can use the client at once, and it reconnects by itself.
+ *
+ * ```ts
+ * const client = connect("ws://pi.local:5590", { token });
+ * const tank = client.state(Temperature, { keys: ["A"] });
+ * await client.ask(SetTarget, { tank: "A", celsius: 7.5 });
+ * ```
+ * @param url `ws://HOST:PORT/PATH` or `wss://…`. In a page, also a path on the page's own server.
+ * @throws {UsageError} if the URL or an option is invalid.
+ */
+export function connect(url: string, options: ClientOptions = {}): Client {
+  const checkable = typeof options?.token === "function" ? { ...options, token: "" } : options;
+  // "as": a token that is a function has been removed.
+  checkOptions(
+    "connect",
+    checkable as Omit<ClientOptions, "token"> & { token?: string | undefined },
+    {
+      token: "a secret",
+      name: "a string",
+      queue: queueOptionTable,
+      retryMinMs: "a number",
+      retryMaxMs: "a number",
+    },
+  );
+  return new Client(checkedSocketUrl("the URL given to connect", url), options);
+}
+
+/** Publishes, subscribes, follows state, asks and answers through a server. `connect` creates it. */
+export class Client implements AsyncDisposable {
+  /** The state of the connection, as a store that a page can show. */
+  readonly status: ReadableStore<ConnectionStatus>;
+  readonly #connection: Connection;
+  readonly #outbox: Outbox;
+  readonly #listeners = new Map<Subscription, IncidentListener>();
+  /** The neurons in use that were made from a class, by that class. */
+  readonly #classes = new Map<unknown, Neuron>();
+  #isReporting = false;
+  #closing: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(url: URL, options: ClientOptions) {
+    const queue = completeQueueOptions({
+      ...options.queue,
+      limit: options.queue?.limit ?? queueLimitDefault,
+    });
+    this.#connection = new Connection(url, options, (incident) => this.#report(incident));
+    this.#outbox = new Outbox(this.#connection, queue);
+    this.status = this.#connection.status;
+  }
+
+  /**
+   * Publishes a value. Resolves when it is queued, also while the client is offline; if the server
+   * refuses it later, that is an incident. For a durable neuron, it resolves when the value is stored.
+   * @throws {CodecError} (rejects) if the value does not fit the codec.
+   * @throws {TransportError} (rejects) if the queue stays full, or the server has refused the client.
+   */
+  transmit<First extends object>(
+    neuronOrInstance: First,
+    ...rest: TransmitArguments<First>
+  ): Promise<void>;
+  transmit(first: object, second?: unknown, third?: TransmitOptions): Promise<void> {
+    try {
+      const ofClass = first instanceof Neuron ? undefined : this.#classes.get(first?.constructor);
+      // "as": both are checked below.
+      const neuron = ofClass ?? (first as Neuron);
+      const options = ofClass ? (second as WaitOptions | undefined) : third;
+      this.#use("transmit", neuron, false);
+      const timeoutMs = checkedTimeoutMs("transmit", options);
+      return (
+        this.#outbox.publish(neuron, ofClass ? first : second, timeoutMs, options?.signal) ?? done
+      );
+    } catch (cause) {
+      const rejection = new TrackedRejection(cause);
+      scheduleImmediate(() => {
+        if (rejection.isHandled) return;
+        this.#report({
+          kind: "transmit-failed",
+          message: because("a message was not sent", cause),
+          cause,
+        });
+      });
+      return rejection;
+    }
+  }
+
+  /**
+   * Removes a kept value that this client has sent.
+   * @param key Omit it for a neuron with `keep: true`, which has only one value.
+   * @returns False if this client keeps no such value.
+   */
+  withdraw(neuron: Neuron, key?: string): boolean {
+    this.#use("withdraw", neuron, true);
+    return this.#outbox.withdraw(neuron, checkedKey("withdraw", neuron, key));
+  }
+
+  /** Subscribes to a type. Messages that are sent during an outage are missed, which increases `gaps` in `status`. */
+  react<T>(
+    neuron: Neuron<T>,
+    reactant: Reactant<NoInfer<T>>,
+    options: ReactOptions = {},
+  ): Subscription {
+    checkOptions("react", options, reactOptionTable);
+    this.#use("react", neuron, options.kept);
+    checkFunction("the reactant given to react", reactant);
+    return subscribe(this.#connection, neuron, reactant, options);
+  }
+
+  /** Follows the last values of a neuron with `keep`. They are stale while the client is offline. */
+  state<T>(neuron: Neuron<T>, options: KeyedStateOptions = {}): State<T> {
+    this.#use("state", neuron, true);
+    checkOptions("state", options, { keys: "an array", staleAfterMs: "a number" });
+    const { staleAfterMs } = options;
+    checkRange("staleAfterMs", staleAfterMs ?? 1, 1, Number.MAX_SAFE_INTEGER);
+    const keys = options.keys?.map((key) => checkedKey("state", neuron, key));
+    return new State(
+      neuron,
+      new ClientStateSource(this.#connection, neuron, { keys, staleAfterMs }),
+    );
+  }
+
+  /**
+   * Sends a request to one responder. It waits for a connection within its timeout, and is never repeated.
+   * @returns The reply; its last part if the handler returns a stream.
+   * @throws {AnswerError} (rejects) if the handler has failed.
+   * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.
+   */
+  async ask<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    value: NoInfer<Asked>,
+    options?: WaitOptions,
+  ): Promise<Answered> {
+    checkQuestion(question, "ask");
+    return ask(
+      this.#connection,
+      question,
+      value,
+      checkedTimeoutMs("ask", options),
+      options?.signal,
+    );
+  }
+
+  /** Registers a request handler until the subscription ends. A lost connection aborts its running calls. */
+  answer<Asked, Answered>(
+    question: Question<Asked, Answered>,
+    answerer: Answerer<Asked, NoInfer<Answered>>,
+    options: ResponderOptions = {},
+  ): Subscription {
+    checkQuestion(question, "answer");
+    checkFunction("the handler given to answer", answerer);
+    checkOptions("answer", options, {
+      signal: "an AbortSignal",
+      concurrency: "a number",
+      waitingMax: "a number",
+      keys: "an array",
+    });
+    // "as": the handler gets what the question's codec has decoded.
+    return respond(this.#connection, question, answerer as Answerer<unknown, unknown>, options);
+  }
+
+  /** Listens for failures that have no caller, such as a refused message. Without a listener, they are warnings. */
+  on(event: "incident", listener: IncidentListener): Subscription {
+    // The type allows no other event, but the caller may not be type-checked.
+    if ((event as string) !== "incident")
+      throw wrongArgument("the event given to on", event, '"incident"');
+    checkFunction('the listener given to on("incident")', listener);
+    const subscription: Subscription = new Registration(() => this.#listeners.delete(subscription));
+    this.#listeners.set(subscription, listener);
+    return subscription;
+  }
+
+  /** Connects now, for example after a login. An open connection is replaced, so that the server authorizes the client again. */
+  reconnect(): void {
+    this.#connection.reconnect();
+  }
+
+  /**
+   * Waits up to `lingerMs`, by default 2 s, until handlers have finished and the server has confirmed
+   * all messages. It then reports the remaining ones as dropped, and disconnects.
+   */
+  close(options: CloseOptions = {}): Promise<void> {
+    checkOptions("close", options, { lingerMs: "a number" });
+    this.#closing ??= this.#close(
+      checkMilliseconds("lingerMs", options.lingerMs ?? lingerMsDefault),
+    );
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(lingerMs: number): Promise<void> {
+    const lingerOver = makeLatch();
+    const timer = systemClock.startTimer(lingerMs, lingerOver.open);
+    await this.#connection.close(lingerOver.opened);
+    timer.cancel();
+    for (const subscription of this.#listeners.keys()) subscription.unsubscribe();
+  }
+
+  /** @throws {UsageError | ClosedError} */
+  #use(call: string, neuron: Neuron, needsKeep: boolean | undefined): void {
+    checkNeuron(neuron, call);
+    this.#connection.checkOpen();
+    if (needsKeep && !neuron.isKept)
+      throw wrongArgument(
+        `the neuron given to ${call}`,
+        neuron.name,
+        "a Neuron with the option keep",
+      );
+    if (neuron.type) this.#classes.set(neuron.type, neuron);
+  }
+
+  #report(incident: Incident): void {
+    // A listener that transmits can cause another incident, and so recurse without end.
+    if (this.#isReporting || this.#listeners.size === 0) return reportUnhandled(incident);
+    this.#isReporting = true;
+    for (const listener of this.#listeners.values()) {
+      callSafely(
+        () => listener(incident),
+        () => reportUnhandled(incident),
+      );
+    }
+    this.#isReporting = false;
+  }
+}
+
+/** @throws {UsageError} if an option is invalid. @throws the signal's reason if it has aborted. */
+function checkedTimeoutMs(call: string, options: WaitOptions | undefined): number {
+  checkOptions(call, options, { signal: "an AbortSignal", timeoutMs: "a number" });
+  options?.signal?.throwIfAborted();
+  return checkMilliseconds("timeoutMs", options?.timeoutMs ?? timeoutMsDefault);
+}

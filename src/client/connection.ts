@@ -1,0 +1,293 @@
+/** A client's connection: it writes lines, and passes the server's lines to the commands that they name. */
+
+import { type DropReason, type Incident } from "../core/incident.ts";
+import type { Neuron } from "../core/neuron.ts";
+import { ValueStore } from "../core/readable-store.ts";
+import { schemaTextOf } from "../core/schema-identity.ts";
+import { Dialer } from "../ganglion/websocket/dialer.ts";
+import type { ConnectionStatus, WebSocketOptions } from "../ganglion/websocket/options.ts";
+import { randomUint32 } from "../io/entropy.ts";
+import { type FrameSocket, watchPage } from "../io/websocket.ts";
+import {
+  type ClientHeader,
+  clientSubprotocol,
+  computedKeys,
+  type ErrorHeader,
+  type ServerHeader,
+} from "../protocol/client/frames.ts";
+import { lineOf, readLines } from "../protocol/client/lines.ts";
+import { closeCodes } from "../protocol/websocket/handshake.ts";
+import {
+  ClosedError,
+  CodecError,
+  PeerError,
+  type PlexoError,
+  TransportError,
+  UsageError,
+} from "../util/errors.ts";
+import { because } from "../util/text/failure-reason.ts";
+import type { Payload } from "./payload.ts";
+
+/** Options of `connect`. */
+export interface ClientOptions
+  extends Pick<WebSocketOptions, "token" | "queue" | "retryMinMs" | "retryMaxMs"> {
+  /** The `senderName` of this client's values, unless the server assigns one. */
+  readonly name?: string | undefined;
+}
+
+/** A subscription, state, request or responder, or the outbox. */
+export interface Command {
+  /** True for messages and requests, which follow the subscriptions and responders that may get them. */
+  readonly startsLate?: true;
+  /** Writes its lines. Called once for each connection. */
+  start(id: number): void;
+  /** Gets the lines with its id, and those without any. */
+  receive(header: ServerHeader, payload: string | undefined): void;
+  /** A connection or an attempt has ended. */
+  interrupt(status: ConnectionStatus): void;
+  /** Resolves when it has no more work that `close` should wait for. */
+  drain?(): Promise<unknown> | undefined;
+  close(error: ClosedError): void;
+}
+
+/** The dialer gives up after four silent ticks. */
+const tickMs = 5_000;
+const frameLengthMax = 65_536;
+
+export class Connection {
+  readonly status: ValueStore<ConnectionStatus> = new ValueStore<ConnectionStatus>(
+    { state: "connecting", since: Date.now(), gaps: 0 },
+    (cause) => this.listenerFailed(cause),
+  );
+  readonly report: (incident: Incident) => void;
+  readonly #dialer: Dialer;
+  readonly #unwatchPage: () => void;
+  readonly #commands = new Map<number, Command>();
+  /** The declarations on the current socket, by neuron or question. */
+  readonly #typeIds = new Map<object, number>();
+  #lastId = 0;
+  /** Set from the welcome on. */
+  #socket: FrameSocket | undefined;
+  #endedCount = 0;
+  #frame = "";
+  #messageBytesMax = Infinity;
+  #retrying: "connecting" | "reconnecting" = "connecting";
+  /** Increases `gaps` at the next welcome. */
+  hasMissedMessages = false;
+
+  constructor(url: URL, options: ClientOptions, report: (incident: Incident) => void) {
+    this.report = report;
+    const session = Array.from({ length: 32 }, () => (randomUint32() % 16).toString(16)).join("");
+    this.#dialer = new Dialer(
+      {
+        // The query may contain a secret.
+        name: url.origin + url.pathname,
+        subprotocol: clientSubprotocol,
+        hello: () => ({ op: "hello", name: options.name, session }),
+        received: (frame, socket) => this.#receive(frame, socket),
+        ended: (error, code, isFinal) => this.#ended(error, code, isFinal),
+      },
+      url.href,
+      options,
+    );
+    const dial = (): void => (this.refusal ? undefined : this.#dialer.dial());
+    const flush = (): void => this.#flush();
+    this.#unwatchPage = watchPage({ changed: dial, resumed: dial, suspended: flush, left: flush });
+    dial();
+  }
+
+  get isConnected(): boolean {
+    return this.#socket !== undefined;
+  }
+
+  /** Set while the client does not retry, because the server has refused it. */
+  get refusal(): PlexoError | undefined {
+    const { state, error } = this.status.getSnapshot();
+    return state === "refused" ? error : undefined;
+  }
+
+  /** @throws {ClosedError} */
+  checkOpen(): void {
+    if (this.status.getSnapshot().state === "closed") throw closedError();
+  }
+
+  /**
+   * Starts a command, now and on each later connection.
+   * @throws {ClosedError}
+   */
+  add(command: Command): { readonly id: number; readonly remove: () => void } {
+    this.checkOpen();
+    const id = ++this.#lastId;
+    const status = this.status.getSnapshot();
+    this.#commands.set(id, command);
+    if (this.#socket) command.start(id);
+    else if (status.error) command.interrupt(status);
+    return { id, remove: () => void this.#commands.delete(id) };
+  }
+
+  /**
+   * Returns the id of a type, and declares it at its first use on a connection.
+   * @param question Set if the neuron is its request type.
+   */
+  typeId(neuron: Neuron, question?: { readonly keyField?: string | undefined }): number {
+    const known = this.#typeIds.get(question ?? neuron);
+    if (known) return known;
+    const id = ++this.#lastId;
+    const { name: topic, staleAfterMs, isDurable, historyMs, mismatch } = neuron;
+    const keep = neuron.hasKeys ? (neuron.keyField ?? computedKeys) : neuron.isKept || undefined;
+    const schema = schemaTextOf(neuron.codec);
+    const key = question?.keyField;
+    this.#typeIds.set(question ?? neuron, id);
+    this.send({
+      op: "type",
+      id,
+      topic,
+      schema,
+      keep,
+      key,
+      staleAfterMs,
+      isDurable,
+      historyMs,
+      mismatch,
+    });
+    return id;
+  }
+
+  /** @throws {UsageError} if the server is known to refuse a payload of this size. */
+  checkSize({ byteCount }: Payload): void {
+    if (byteCount <= this.#messageBytesMax) return;
+    throw new UsageError(
+      `a message has ${byteCount} bytes, but the server's messageBytesMax is ${this.#messageBytesMax}`,
+    );
+  }
+
+  /** Writes a line, unless the client is disconnected. @throws as `checkSize` does. */
+  send(header: ClientHeader, payload?: Payload): void {
+    if (!this.#socket) return;
+    if (payload) this.checkSize(payload);
+    // Not a timer, which a hidden tab would delay.
+    if (this.#frame === "") queueMicrotask(() => this.#flush());
+    const marked = payload?.isBase64 ? { ...header, isBase64: true } : header;
+    this.#frame += `${lineOf(marked, payload?.text)}\n`;
+    if (this.#frame.length > frameLengthMax) this.#flush();
+  }
+
+  #flush(): void {
+    if (this.#frame !== "") this.#socket?.send(this.#frame);
+    this.#frame = "";
+  }
+
+  #receive(frame: Uint8Array | string, socket: FrameSocket): void {
+    if (typeof frame !== "string") throw new PeerError("a binary frame");
+    const endedCount = this.#endedCount;
+    readLines(frame, (line, payload) => {
+      // A listener may have called `reconnect` at an earlier line.
+      if (endedCount !== this.#endedCount) return;
+      // "as": a client trusts its server's headers, and validates the payloads.
+      const header = line as unknown as ServerHeader & { readonly id?: number };
+      if (header.id) return this.#commands.get(header.id)?.receive(header, payload);
+      for (const command of this.#commands.values()) command.receive(header, payload);
+      if (header.op === "ping") this.send({ op: "pong" });
+      if (header.op === "welcome") this.#welcomed(socket, header.messageBytesMax);
+      if (header.op === "error" && !header.seq)
+        this.report({ kind: "peer-refused", message: header.message });
+      if (header.op === "incident") {
+        const { op: _op, ...incident } = header;
+        // "as": the server passes on the kinds of its plexus.
+        this.report(incident as Incident);
+      }
+    });
+  }
+
+  #welcomed(socket: FrameSocket, messageBytesMax: number): void {
+    this.#dialer.established(tickMs);
+    this.#socket = socket;
+    this.#messageBytesMax = messageBytesMax;
+    this.#retrying = "reconnecting";
+    this.#typeIds.clear();
+    for (const [id, command] of this.#commands) if (!command.startsLate) command.start(id);
+    for (const [id, command] of this.#commands) if (command.startsLate) command.start(id);
+    const hasGap = this.hasMissedMessages;
+    this.hasMissedMessages = false;
+    this.#setStatus({ state: "connected" }, hasGap);
+  }
+
+  #ended(error: PlexoError, code: number, isFinal: boolean): void {
+    const { message } = error;
+    const kind = this.#socket && !isFinal ? "connection-lost" : "connection-failed";
+    const isNew = message !== this.status.getSnapshot().error?.message;
+    this.#disconnected({ state: isFinal ? "refused" : this.#retrying, error });
+    if (isNew && code !== closeCodes.goingAway) this.report({ kind, message, cause: error });
+  }
+
+  #disconnected(status: Pick<ConnectionStatus, "state" | "error">): void {
+    this.#socket = undefined;
+    this.#frame = "";
+    this.#endedCount += 1;
+    this.#setStatus(status, false);
+    for (const command of this.#commands.values()) command.interrupt(this.status.getSnapshot());
+  }
+
+  #setStatus(status: Pick<ConnectionStatus, "state" | "error">, hasGap: boolean): void {
+    const { state, since, gaps } = this.status.getSnapshot();
+    const sinceNow = status.state === state ? since : Date.now();
+    this.status.set({ ...status, since: sinceNow, gaps: gaps + Number(hasGap) });
+  }
+
+  countGap(): void {
+    this.#setStatus(this.status.getSnapshot(), true);
+  }
+
+  dropped(reason: DropReason, { name: topic }: Neuron, cause: unknown, count = 1): void {
+    const what = count === 1 ? "a message was dropped" : `${count} messages were dropped`;
+    const message = because(`${what} as ${reason}`, cause);
+    this.report({ kind: "dropped", reason, topic, count, message, cause });
+  }
+
+  listenerFailed(cause: unknown, neuron?: Neuron): void {
+    const message = because("a handler failed", cause);
+    this.report({ kind: "reactant-failed", message, cause, ...(neuron && { topic: neuron.name }) });
+  }
+
+  /** Reports a refused command. It stays, because the next connection may have other permissions. */
+  refused({ message }: ErrorHeader, { name: topic }: Neuron): void {
+    this.report({ kind: "peer-refused", topic, message });
+  }
+
+  reconnect(): void {
+    this.checkOpen();
+    this.#dialer.abort();
+    this.#dialer.dial();
+    this.#disconnected({ state: this.#retrying });
+  }
+
+  async close(lingerOver: Promise<void>): Promise<void> {
+    // The second round waits for what handlers have published during the first.
+    for (let round = 0; round < 2; round++) {
+      const draining = [...this.#commands.values()].map(async (command) => command.drain?.());
+      await Promise.race([Promise.all(draining), lingerOver]);
+    }
+    this.#flush();
+    this.#unwatchPage();
+    this.#socket = undefined;
+    this.#setStatus({ state: "closed" }, false);
+    for (const command of this.#commands.values()) command.close(closedError());
+    await this.#dialer.close(lingerOver);
+  }
+}
+
+function closedError(): ClosedError {
+  return new ClosedError("the client is closed");
+}
+
+/** The error with which a plexus reports the same failure. */
+export function errorOf(
+  { code, message, field }: ErrorHeader,
+  { name: topic }: Neuron,
+): PlexoError {
+  const options = { details: { topic, code, field } };
+  if (code === "payload") return new CodecError(message, options);
+  return code === "unavailable"
+    ? new TransportError(message, options)
+    : new UsageError(message, options);
+}

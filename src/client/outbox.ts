@@ -1,0 +1,238 @@
+/** Holds what a client publishes until the server confirms it, and its kept values for later connections. */
+
+import type { DropReason } from "../core/incident.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { CompleteQueueOptions } from "../core/queue.ts";
+import { systemClock } from "../io/clock.ts";
+import type { ServerHeader } from "../protocol/client/frames.ts";
+import { encoding } from "../util/encoding-context.ts";
+import { type ClosedError, TransportError } from "../util/errors.ts";
+import { type Latch, makeLatch } from "../util/waiting/latch.ts";
+import { type Command, type Connection, errorOf } from "./connection.ts";
+import { limitWait } from "./limit-wait.ts";
+import { asReceived, encode, type Payload } from "./payload.ts";
+
+/** A message, or without a payload a withdrawal. */
+interface Change {
+  readonly neuron: Neuron;
+  readonly key: string;
+  readonly payload: Payload | undefined;
+  readonly seq: number;
+  readonly madeAtMs: number;
+  /** Set if its `transmit` waits. Rejects it with the cause, if there is one. */
+  settle?: (cause?: unknown) => void;
+}
+
+const queueBytesMax = 16_777_216;
+/** Further changes wait for an `ack`, so that the socket's own buffer stays small. */
+const windowBytes = 1_048_576;
+const headerBytes = 64;
+
+export class Outbox implements Command {
+  readonly startsLate = true;
+  readonly #connection: Connection;
+  readonly #options: CompleteQueueOptions;
+  /** Written, perhaps on an earlier connection, but not settled. */
+  readonly #sent = new ChangeList();
+  /** The queue, followed by the changes of blocked senders. */
+  readonly #unsent = new ChangeList();
+  readonly #blocked = new Set<Change>();
+  /** The last confirmed value of each topic and key. The server refuses values beyond its limits. */
+  readonly #kept = new Map<string, Change>();
+  #lastSeq = 0;
+  #drained: Latch | undefined;
+
+  constructor(connection: Connection, options: CompleteQueueOptions) {
+    this.#connection = connection;
+    this.#options = options;
+    connection.add(this);
+  }
+
+  /** @returns A promise if the sender must wait: for room, or for the storing of a durable value. */
+  publish(
+    neuron: Neuron,
+    value: unknown,
+    timeoutMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<void> | undefined {
+    const { refusal } = this.#connection;
+    if (refusal) throw refusal;
+    encoding.isConverted = false;
+    const payload = encode(neuron, value);
+    const key = neuron.keyOf(
+      neuron.hasKeys && encoding.isConverted ? asReceived(neuron, payload) : value,
+    );
+    this.#connection.checkSize(payload);
+    const change = this.#add(neuron, key, payload);
+    if (!neuron.isDurable && !this.#exceeds(1)) return undefined;
+    const waiting = this.#wait(change, timeoutMs, signal);
+    // Each rejection is also an incident, so the caller need not await the promise.
+    waiting.catch(() => {});
+    if (this.#exceeds(1)) this.#overflow(change);
+    return waiting;
+  }
+
+  /** A withdrawal is queued also beyond the limit, because there is at most one for each own value. */
+  withdraw(neuron: Neuron, key: string): boolean {
+    const slot = slotOf({ neuron, key });
+    const pending = [...this.#sent.changes, ...this.#unsent.changes];
+    const last = pending.findLast((each) => each.key === key && slotOf(each) === slot);
+    if (!(last ?? this.#kept.get(slot))?.payload) return false;
+    this.#add(neuron, key, undefined);
+    return true;
+  }
+
+  #add(neuron: Neuron, key: string, payload: Payload | undefined): Change {
+    const change = { neuron, key, payload, seq: ++this.#lastSeq, madeAtMs: systemClock.nowMs() };
+    this.#unsent.add(change);
+    this.#pump();
+    return change;
+  }
+
+  /** Whether the unsent changes exceed this multiple of the limits. A single one always fits. */
+  #exceeds(factor: number): boolean {
+    const { changes, byteCount } = this.#unsent;
+    return changes.length > (byteCount > factor * queueBytesMax ? 1 : factor * this.#options.limit);
+  }
+
+  #overflow(change: Change): void {
+    const { policy } = this.#options;
+    if (!change.neuron.isDurable) {
+      if (policy.startsWith("drop")) change.settle?.();
+      else this.#blocked.add(change);
+    }
+    if (policy === "block" && !this.#exceeds(2)) return;
+    const error = new TransportError("the send queue is full");
+    if (policy !== "drop-oldest") return this.#drop(change, "queue-full", error);
+    while (this.#exceeds(1)) this.#drop(this.#unsent.changes[0] ?? change, "queue-full", error);
+  }
+
+  #wait(change: Change, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const endWait = limitWait(timeoutMs, signal, () => {
+        const cause: unknown =
+          signal?.reason ??
+          new TransportError(`the server has not taken the message within ${timeoutMs} ms`);
+        this.#drop(change, signal?.aborted ? "aborted" : "timed-out", cause);
+        this.#pump();
+      });
+      change.settle = (cause) => {
+        endWait();
+        this.#blocked.delete(change);
+        if (cause === undefined) resolve();
+        else reject(cause);
+      };
+    });
+  }
+
+  #drop(change: Change, reason: DropReason, cause: unknown): void {
+    const wasSent = this.#sent.remove(change);
+    this.#unsent.remove(change);
+    // The next connection must not restore a value that the program has withdrawn.
+    if (!change.payload) this.#kept.delete(slotOf(change));
+    change.settle?.(cause);
+    const mayHaveArrived = wasSent && reason !== "refused";
+    this.#connection.dropped(mayHaveArrived ? "unconfirmed" : reason, change.neuron, cause);
+  }
+
+  #pump(): void {
+    while (this.#connection.isConnected && this.#sent.byteCount < windowBytes) {
+      const [change] = this.#unsent.changes;
+      if (!change) break;
+      this.#unsent.remove(change);
+      this.#sent.add(change);
+      this.#write(change);
+      if (this.#blocked.has(change)) change.settle?.();
+    }
+    if (!this.#exceeds(1)) for (const change of this.#blocked) change.settle?.();
+    if (this.#connection.refusal || this.#sent.byteCount + this.#unsent.byteCount === 0)
+      this.#drained?.open();
+  }
+
+  #write(change: Change, isRestore = false): void {
+    const { neuron, payload, seq } = change;
+    const connection = this.#connection;
+    const type = connection.typeId(neuron);
+    const key = neuron.hasKeys ? change.key : undefined;
+    const ageMs = Math.floor(systemClock.nowMs() - change.madeAtMs);
+    try {
+      if (!payload) connection.send({ op: "withdraw", type, seq, key: change.key });
+      else if (isRestore) connection.send({ op: "restore", type, key, ageMs }, payload);
+      else connection.send({ op: "publish", type, seq, key, ageMs: ageMs || undefined }, payload);
+    } catch (cause) {
+      // Later, so that a listener for the incident cannot publish ahead of older changes.
+      queueMicrotask(() => this.#refuse(change, cause));
+    }
+  }
+
+  #refuse(change: Change, cause: unknown): void {
+    this.#drop(change, "refused", cause);
+    this.#pump();
+  }
+
+  start(): void {
+    for (const change of this.#kept.values()) this.#write(change, true);
+    for (const change of this.#sent.changes) this.#write(change);
+    this.#pump();
+  }
+
+  receive(header: ServerHeader): void {
+    const { changes } = this.#sent;
+    if (header.op === "error") {
+      const change = changes.find(({ seq }) => seq === header.seq);
+      if (change) this.#refuse(change, errorOf(header, change.neuron));
+    } else if (header.op === "ack" || header.op === "welcome") {
+      for (let change = changes[0]; change && change.seq <= header.seq; change = changes[0]) {
+        this.#sent.remove(change);
+        if (!change.payload) this.#kept.delete(slotOf(change));
+        else if (change.neuron.isKept) this.#kept.set(slotOf(change), change);
+        change.settle?.();
+      }
+      this.#pump();
+    }
+  }
+
+  interrupt(): void {
+    this.#pump();
+  }
+
+  drain(): Promise<void> {
+    this.#drained = makeLatch();
+    this.#pump();
+    return this.#drained.opened;
+  }
+
+  close(error: ClosedError): void {
+    for (const change of [...this.#sent.changes, ...this.#unsent.changes])
+      this.#drop(change, "closed", error);
+  }
+}
+
+/** Changes in the order of their numbers, and their total size. */
+class ChangeList {
+  readonly changes: Change[] = [];
+  byteCount = 0;
+
+  add(change: Change): void {
+    this.changes.push(change);
+    this.byteCount += byteCountOf(change);
+  }
+
+  remove(change: Change): boolean {
+    const index = this.changes.indexOf(change);
+    if (index < 0) return false;
+    // `shift` need not move the other elements.
+    if (index === 0) this.changes.shift();
+    else this.changes.splice(index, 1);
+    this.byteCount -= byteCountOf(change);
+    return true;
+  }
+}
+
+function byteCountOf({ payload }: Change): number {
+  return headerBytes + (payload?.byteCount ?? 0);
+}
+
+function slotOf({ neuron, key }: Pick<Change, "neuron" | "key">): string {
+  return `${neuron.name} ${key}`;
+}

@@ -1,0 +1,51 @@
+/** Converts between values and the payloads of lines. */
+
+import { codecErrorOf } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
+import type { Mismatch } from "../protocol/client/frames.ts";
+import { payloadBytes, payloadText } from "../protocol/client/lines.ts";
+import { CodecError } from "../util/errors.ts";
+
+export interface Payload {
+  readonly text: string;
+  readonly isBase64: true | undefined;
+  readonly byteCount: number;
+}
+
+export function payloadOf(bytes: Uint8Array, codecName = "json"): Payload {
+  const { text, isBase64 } = payloadText(bytes, codecName === "json");
+  return { text, isBase64, byteCount: bytes.length };
+}
+
+/** @throws {CodecError} */
+export function encode({ codec, name }: Neuron, value: unknown): Payload {
+  try {
+    return payloadOf(codec.encode(value), codec.name);
+  } catch (cause) {
+    throw codecErrorOf(cause, "encoded", name);
+  }
+}
+
+/**
+ * @param mismatch Of a request or a reply, which cannot be marked, and is therefore refused.
+ * @throws {CodecError}
+ */
+export function decode<T>(
+  { codec, name }: Neuron<T>,
+  text: string | undefined,
+  isBase64: boolean | undefined,
+  mismatch?: Mismatch,
+): T {
+  try {
+    if (mismatch)
+      throw new CodecError(`its schema differs at ${mismatch.path}: ${mismatch.reason}`);
+    return codec.decode(payloadBytes(text ?? "", isBase64));
+  } catch (cause) {
+    throw codecErrorOf(cause, "decoded", name);
+  }
+}
+
+/** The value as its receivers get it. Its key counts, because a schema may trim or add the key field. */
+export function asReceived(neuron: Neuron, { text, isBase64 }: Payload): unknown {
+  return decode(neuron, text, isBase64);
+}

@@ -1,0 +1,94 @@
+/** A client's request. It waits for a connection, but is written only once. */
+
+import type { Question } from "../core/question.ts";
+import { handlerError, unreadableReplyError } from "../core/request-failure.ts";
+import { systemClock, timerMsMax } from "../io/clock.ts";
+import type { ErrorHeader } from "../protocol/client/frames.ts";
+import { payloadBytes } from "../protocol/client/lines.ts";
+import { NoAnswerError, type NoAnswerReason, type PlexoError } from "../util/errors.ts";
+import { type Connection, errorOf } from "./connection.ts";
+import { limitWait } from "./limit-wait.ts";
+import { asReceived, decode, encode } from "./payload.ts";
+
+export function ask<Answered>(
+  connection: Connection,
+  question: Question<unknown, Answered>,
+  value: unknown,
+  timeoutMs: number,
+  signal: AbortSignal | undefined,
+): Promise<Answered> {
+  const { asked, answered, keyField } = question;
+  const topic = asked.name;
+  const payload = encode(asked, value);
+  const key = keyField && question.keyOf(asReceived(asked, payload));
+  const endsMs = systemClock.nowMs() + timeoutMs;
+  let isWritten = false;
+  let isOver = false;
+  let cleanUp: (() => void) | undefined;
+
+  function noAnswer(reason: NoAnswerReason, text: string): NoAnswerError {
+    const why = isWritten
+      ? `${text}; the responder may have acted on the request`
+      : (connection.status.getSnapshot().error?.message ?? "the client is not connected");
+    return new NoAnswerError(isWritten ? reason : "nobody", `no answer to ${topic}: ${why}`, {
+      details: { topic },
+    });
+  }
+
+  return new Promise<Answered>((resolve, reject) => {
+    const { id, remove } = connection.add({
+      startsLate: true,
+      start(given) {
+        const leftMs = Math.ceil(Math.min(endsMs - systemClock.nowMs(), timerMsMax));
+        // The timer of a frozen tab may fire after the connection is back.
+        if (isOver || leftMs <= 0) return;
+        const type = connection.typeId(asked, question);
+        const replyType = connection.typeId(answered);
+        try {
+          connection.send(
+            { op: "ask", id: given, type, replyType, timeoutMs: leftMs, key },
+            payload,
+          );
+          isWritten = true;
+        } catch (cause) {
+          reject(cause);
+        }
+      },
+      receive(header, text) {
+        if (header.op === "error" && header.id) reject(requestErrorOf(question, header, text));
+        if (header.op !== "reply") return;
+        try {
+          resolve(decode(answered, text, header.isBase64, header.mismatch));
+        } catch (cause) {
+          reject(unreadableReplyError(topic, cause, header.sender));
+        }
+      },
+      interrupt() {
+        isOver ||= isWritten || connection.refusal !== undefined;
+        if (isOver) reject(noAnswer("gone", "the connection has ended"));
+      },
+      close: reject,
+    });
+    const endWait = limitWait(timeoutMs, signal, () => {
+      isOver = true;
+      connection.send({ op: "end", id });
+      reject(signal?.reason ?? noAnswer("timed-out", "the request has timed out"));
+    });
+    cleanUp = () => {
+      endWait();
+      remove();
+    };
+  }).finally(cleanUp);
+}
+
+function requestErrorOf(question: Question, header: ErrorHeader, text = ""): PlexoError {
+  const { code, message, reason = "nobody", name = "Error", status } = header;
+  if (code === "answer") {
+    const data = payloadBytes(text, header.isBase64);
+    return handlerError(question, { name, message, status, data }, undefined);
+  }
+  const error = errorOf(header, question.asked);
+  // A plexus sees no responder for a request that it may not send.
+  if (code !== "no-answer" && code !== "forbidden") return error;
+  return new NoAnswerError(reason, message, { details: error.details });
+}

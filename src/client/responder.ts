@@ -1,0 +1,135 @@
+/** Runs a client's request handler. The server queues the requests, and limits how many run at once. */
+
+import type { Answerer, AnswerOptions, Question } from "../core/question.ts";
+import { failureOf, unreadableRequestError } from "../core/request-failure.ts";
+import { checkedKey } from "../core/state.ts";
+import type { Subscription } from "../core/subscription.ts";
+import type { RequestHeader } from "../protocol/client/frames.ts";
+import { checkCount } from "../util/checks/ranges.ts";
+import { UsageError } from "../util/errors.ts";
+import { type Latch, makeLatch } from "../util/waiting/latch.ts";
+import { isAsyncIterable } from "../util/waiting/thenable.ts";
+import type { Command, Connection } from "./connection.ts";
+import { decode, encode, payloadOf } from "./payload.ts";
+import { register } from "./register.ts";
+
+export type ResponderOptions = Omit<AnswerOptions, "silenceMsMax">;
+
+interface Run {
+  readonly controller: AbortController;
+  /** Opens when a stream may continue. */
+  credit?: Latch;
+  finished?: Promise<void>;
+}
+
+export function respond(
+  connection: Connection,
+  question: Question,
+  answerer: Answerer<unknown, unknown>,
+  { signal: endSignal, keys, concurrency, waitingMax }: ResponderOptions,
+): Subscription {
+  const { asked, answered } = question;
+  const keyed = { name: asked.name, hasKeys: true };
+  if (keys && !question.keyField)
+    throw new UsageError("the option keys of answer needs a Question with the option key");
+  const options = {
+    keys: keys?.map((key) => checkedKey("answer", keyed, key)),
+    concurrency: finiteCount("concurrency", concurrency, 1),
+    waitingMax: finiteCount("waitingMax", waitingMax, 0),
+  };
+  /** By the number of the call, which is valid only on the current connection. */
+  const runs = new Map<number, Run>();
+  const report = (cause: unknown): void => connection.listenerFailed(cause, asked);
+  const allFinished = (): Promise<unknown> =>
+    Promise.all([...runs.values()].map(async (run) => run.finished));
+
+  function read(header: RequestHeader, text: string | undefined): unknown {
+    try {
+      return decode(asked, text, header.isBase64, header.mismatch);
+    } catch (cause) {
+      connection.dropped("undecodable", asked, cause);
+      throw unreadableRequestError(cause);
+    }
+  }
+
+  async function handle(header: RequestHeader, text: string | undefined, run: Run): Promise<void> {
+    const { call, sender, sentAtMs } = header;
+    const { signal } = run.controller;
+    const sentAt = sentAtMs === undefined ? undefined : new Date(sentAtMs);
+    try {
+      const result = await answerer(read(header, text), { signal, sender, sentAt });
+      const isStream = isAsyncIterable(result);
+      if (isStream) {
+        for await (const part of result) {
+          if (signal.aborted) return;
+          run.credit = makeLatch();
+          connection.send({ op: "result", call, hasMore: true }, encode(answered, part));
+          await run.credit.opened;
+          if (signal.aborted) return;
+        }
+      }
+      if (signal.aborted) return;
+      connection.send({ op: "result", call }, isStream ? undefined : encode(answered, result));
+    } catch (cause) {
+      if (signal.aborted) return;
+      fail(call, cause);
+    }
+    runs.delete(call);
+  }
+
+  function fail(call: number, cause: unknown): void {
+    const { data, ...failure } = failureOf(question, cause, report);
+    const payload = data.length > 0 ? payloadOf(data, question.failure?.name) : undefined;
+    try {
+      connection.send({ op: "fail", call, ...failure }, payload);
+    } catch (tooLarge) {
+      fail(call, tooLarge);
+    }
+  }
+
+  function abort(call: number): void {
+    const run = runs.get(call);
+    runs.delete(call);
+    run?.controller.abort();
+    run?.credit?.open();
+  }
+
+  const command: Omit<Command, "close"> = {
+    start(id) {
+      const type = connection.typeId(asked, question);
+      const replyType = connection.typeId(answered);
+      connection.send({ op: "answer", id, type, replyType, ...options });
+    },
+    receive(header, text) {
+      if (header.op === "next") runs.get(header.call)?.credit?.open();
+      if (header.op === "cancel") abort(header.call);
+      if (header.op !== "request") return;
+      const run: Run = { controller: new AbortController() };
+      runs.set(header.call, run);
+      run.finished = handle(header, text, run);
+    },
+    interrupt() {
+      for (const call of runs.keys()) abort(call);
+    },
+    drain() {
+      subscription.unsubscribe();
+      return allFinished();
+    },
+  };
+  // Running calls still need their `next` and `cancel`.
+  const subscription = register(
+    connection,
+    asked,
+    command,
+    endSignal,
+    (remove) => void allFinished().then(remove),
+  );
+  return subscription;
+}
+
+/** JSON has no infinity. @throws {UsageError} if the count is invalid. */
+function finiteCount(name: string, count: number | undefined, min: number): number | undefined {
+  return count === undefined
+    ? undefined
+    : Math.min(checkCount(name, count, min), Number.MAX_SAFE_INTEGER);
+}

@@ -1,0 +1,219 @@
+/** A client's copy of a state that its server follows. */
+
+import type { Neuron } from "../core/neuron.ts";
+import type {
+  SourceEntry,
+  StaleReason,
+  StateOptions,
+  StateReadiness,
+  StateSource,
+} from "../core/state.ts";
+import { Registration, type Subscription } from "../core/subscription.ts";
+import type { ConnectionStatus } from "../ganglion/websocket/options.ts";
+import { systemClock } from "../io/clock.ts";
+import { scheduleImmediate } from "../io/immediate.ts";
+import type { EntryHeader, ServerHeader } from "../protocol/client/frames.ts";
+import { ClosedError } from "../util/errors.ts";
+import { callSafely } from "../util/waiting/call-safely.ts";
+import { makeLatch } from "../util/waiting/latch.ts";
+import type { Command, Connection } from "./connection.ts";
+import { decode } from "./payload.ts";
+
+export interface KeyedStateOptions extends StateOptions {
+  /** The server sends only these keys. Default: all that the client may read. */
+  readonly keys?: readonly string[] | undefined;
+}
+
+interface Entry<T> extends SourceEntry<T> {
+  readonly name: string | undefined;
+}
+
+/** The values of one key, and the position of the current one. */
+interface Values<T> {
+  readonly all: readonly Entry<T>[];
+  readonly index: number;
+}
+
+export class ClientStateSource<T> implements StateSource<T>, Command {
+  readonly ready: Promise<StateReadiness>;
+  readiness: StateReadiness | undefined;
+  version = 0;
+  readonly #connection: Connection;
+  readonly #neuron: Neuron<T>;
+  readonly #options: KeyedStateOptions;
+  readonly #added: ReturnType<Connection["add"]>;
+  readonly #settled = makeLatch();
+  readonly #values = new Map<string, Values<T>>();
+  readonly #watchers = new Map<Subscription, (key: string) => unknown>();
+  readonly #observers = new Set<() => unknown>();
+  /** The keys that the current connection has not named yet. */
+  #unnamed = new Set<string>();
+  /** The values that precede the next `entry`. Undefined stands for an unreadable one. */
+  #others: (Entry<T> | undefined)[] = [];
+  #hasUnreadable = false;
+  #isTouched = false;
+  #isClosed = false;
+
+  constructor(connection: Connection, neuron: Neuron<T>, options: KeyedStateOptions) {
+    this.#connection = connection;
+    this.#neuron = neuron;
+    this.#options = options;
+    this.ready = this.#settled.opened.then(
+      () => this.readiness ?? Promise.reject(new ClosedError("the state is closed")),
+    );
+    this.ready.catch(() => {});
+    this.#added = connection.add(this);
+  }
+
+  get keys(): Iterable<string> {
+    return this.#values.keys();
+  }
+
+  get keyCount(): number {
+    return this.#values.size;
+  }
+
+  current(key: string): Entry<T> | undefined {
+    const values = this.#values.get(key);
+    return values?.all[values.index];
+  }
+
+  all(key: string): readonly Entry<T>[] {
+    return this.#values.get(key)?.all ?? [];
+  }
+
+  nameOf(_sender: string | undefined, entry?: Entry<T>): string | undefined {
+    return entry?.name;
+  }
+
+  /** Only the tools of a plexus ask this. */
+  hasClosed(): boolean {
+    return false;
+  }
+
+  watch(changed: (key: string) => unknown): Subscription {
+    const watcher: Subscription = new Registration(() => this.#watchers.delete(watcher));
+    this.#watchers.set(watcher, changed);
+    if (this.#isClosed) watcher.unsubscribe();
+    return watcher;
+  }
+
+  observe(changed: () => unknown): () => void {
+    this.#observers.add(changed);
+    return () => void this.#observers.delete(changed);
+  }
+
+  touch(): void {
+    this.version += 1;
+    if (this.#isTouched) return;
+    this.#isTouched = true;
+    scheduleImmediate(() => {
+      this.#isTouched = false;
+      for (const observer of this.#observers) this.#call(observer);
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#connection.send({ op: "end", id: this.#added.id });
+    this.#added.remove();
+    this.#settled.open();
+    for (const watcher of this.#watchers.keys()) watcher.unsubscribe();
+  }
+
+  start(id: number): void {
+    this.#unnamed = new Set(this.keys);
+    this.#others = [];
+    this.#connection.send({
+      op: "state",
+      id,
+      type: this.#connection.typeId(this.#neuron),
+      ...this.#options,
+    });
+  }
+
+  receive(header: ServerHeader, payload: string | undefined): void {
+    if ("key" in header) this.#unnamed.delete(header.key ?? "");
+    if (header.op === "other") this.#others.push(this.#entryOf(header, payload));
+    else if (header.op === "entry") this.#replace(header, this.#entryOf(header, payload));
+    else if (header.op === "removed") this.#set(header.key, undefined);
+    else if (header.op === "unreadable") this.#markUnreadable(header.key);
+    else if (header.op === "ready") {
+      if (header.isComplete) for (const key of this.#unnamed) this.#set(key, undefined);
+      this.#becomeReady(header.isComplete && !this.#hasUnreadable, header.missingCount);
+    } else if (header.op === "error" && header.id) {
+      // Nothing will update the values, and they may be those of the previous user.
+      for (const key of this.keys) this.#set(key, undefined);
+      this.#connection.refused(header, this.#neuron);
+      this.#becomeReady(false, 0);
+    }
+  }
+
+  interrupt({ error }: ConnectionStatus): void {
+    for (const key of this.keys) this.#markStale(key, "connection-lost");
+    if (error) this.#becomeReady(false, 0);
+  }
+
+  #becomeReady(isComplete: boolean, missingCount: number): void {
+    this.readiness ??= { isComplete, missingCount };
+    this.#settled.open();
+    this.touch();
+  }
+
+  #entryOf(header: EntryHeader, payload: string | undefined): Entry<T> | undefined {
+    const { key, sender, name, ageMs, staleMs = 0 } = header;
+    // "as": the server passes on the reasons of its plexus.
+    const reason = header.stale as StaleReason | undefined;
+    try {
+      return {
+        key,
+        value: decode(this.#neuron, payload, header.isBase64),
+        sender,
+        name,
+        isStale: reason !== undefined,
+        stale: reason && { reason, sinceMs: Date.now() - staleMs },
+        details: header,
+        keptAtMs: ageMs === undefined ? undefined : systemClock.nowMs() - ageMs,
+      };
+    } catch (cause) {
+      this.#connection.dropped("undecodable", this.#neuron, cause);
+      return undefined;
+    }
+  }
+
+  #replace({ key, index = Infinity }: EntryHeader, entry: Entry<T> | undefined): void {
+    const others = this.#others.splice(0);
+    if (!entry) return this.#markUnreadable(key);
+    const all = others.toSpliced(index, 0, entry).filter((each) => each !== undefined);
+    this.#set(key, { all, index: all.indexOf(entry) });
+  }
+
+  #markUnreadable(key: string): void {
+    this.#hasUnreadable = true;
+    this.#markStale(key, "unreadable");
+  }
+
+  /** A lost connection leaves an earlier reason as it is. */
+  #markStale(key: string, reason: StaleReason): void {
+    const values = this.#values.get(key);
+    const stays = (entry: Entry<T>): boolean =>
+      reason === "unreadable" ? entry.stale?.reason === reason : entry.isStale;
+    if (!values || values.all.every(stays)) return;
+    const stale = { reason, sinceMs: Date.now() };
+    const all = values.all.map((entry) =>
+      stays(entry) ? entry : { ...entry, isStale: true, stale },
+    );
+    this.#set(key, { ...values, all });
+  }
+
+  #set(key: string, values: Values<T> | undefined): void {
+    if (values) this.#values.set(key, values);
+    else if (!this.#values.delete(key)) return;
+    this.touch();
+    for (const changed of this.#watchers.values()) this.#call(() => changed(key));
+  }
+
+  #call(listener: () => unknown): void {
+    callSafely(listener, (cause) => this.#connection.listenerFailed(cause, this.#neuron));
+  }
+}
