@@ -69,11 +69,11 @@ const avro = (...more) =>
       fields: [{ name: "tank", type: "string" }, ...more],
     }),
   );
-const count = ({ asked = {}, answered = {}, failure = {}, reply = "Level" } = {}) =>
+const count = ({ asked = {}, answered = {}, failure = {}, reply = "Level", key } = {}) =>
   new Question(
     neuron(json({ tank: z.string(), ...asked }), undefined, "Stock"),
     neuron(json({ bottles: z.number(), ...answered }), undefined, reply),
-    { failure: json({ code: z.number(), ...failure }) },
+    { failure: json({ code: z.number(), ...failure }), key },
   );
 const Door = neuron(json({ isOpen: z.boolean() }), true, "Door");
 const plain = (keep?) => neuron(jsonCodec(v.object({ tank: v.string() })), keep, "Plain");
@@ -177,6 +177,13 @@ test.each([
     [count({ failure: required })],
     /failure at \/id/,
     "update responders first",
+  ],
+  [
+    "the key of a request",
+    [count({ key: "tank" })],
+    [count()],
+    /key of its requests changes from tank to none/,
+    noOrder,
   ],
   [
     "the type of a reply",

@@ -63,7 +63,7 @@ test("the generated neurons get the kept values, and the generated question gets
     new Namespace("dev.replies"),
     jsonCodec(z.object({ was: z.number() })),
   );
-  const Cool = new Question(new Neuron("Cool", brewery, tankCelsius), Done);
+  const Cool = new Question(new Neuron("Cool", brewery, tankCelsius), Done, { key: "tank" });
   await cooler.answer(Cool, ({ celsius }) => ({ was: celsius + 1 })).ready;
 
   const { stdout } = await new TestShell().run("types", "dev.brewery.>", "--via", url);
@@ -78,6 +78,7 @@ test("the generated neurons get the kept values, and the generated question gets
   expect(faults).toBe("");
   expect(stdout).toContain("{ keep: ({ tank }) => tank }");
   expect(stdout).toContain("add `durable: true`");
+  expect(neurons.CoolQuestion.keyField).toBe("tank");
   expect(neurons.Mode.staleAfterMs).toBe(60_000);
   for (const name of Object.keys(computed)) expect(neurons[name].isKept).toBe(false);
   expect(stdout.match(/keep one value per key/g)).toHaveLength(3);

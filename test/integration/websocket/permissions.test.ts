@@ -7,6 +7,7 @@ import { networkTopic } from "../../../src/protocol/kept/network-topic.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
 import { Network } from "../../../src/tools/network/index.ts";
+import { answerByIndex, Open } from "../../support/requests/keyed.ts";
 import { rawClient } from "./raw-client.ts";
 import {
   collect,
@@ -53,6 +54,33 @@ test("a request that a client may not make says so", async () => {
   server.plexus.answer(Double, (value) => 2 * value);
   const page = await visit(server, { token: "ann" });
   await expect(page.plexus.ask(Double, 1)).rejects.toThrow("does not permit this client to send");
+});
+
+test("a plexus gets nothing by a permission with keys", async () => {
+  const server = await serveUsers({
+    ann: { send: [{ type: Double, keys: ["A"] }], receive: [{ type: Secret, keys: ["A"] }] },
+  });
+  server.plexus.answer(Double, (value) => 2 * value);
+  await server.plexus.transmit(Secret, "rice");
+  const page = await visit(server, { token: "ann" });
+  const secret = page.plexus.state(Secret);
+  await secret.ready;
+  expect(secret.all()).toEqual([]);
+  await expect(page.plexus.ask(Double, 1)).rejects.toThrow("does not permit this client to send");
+});
+
+test("a page can answer for keys, but cannot declare the key field for others", async () => {
+  const server = await serveUsers({ ann: { answer: [Open] } });
+  const page = await visit(server, { token: "ann" });
+  await answerByIndex([page.plexus]);
+  const network = new Network(server.plexus);
+  await until(() =>
+    expect(network.type(Open.asked.name)?.listeners).toMatchObject([
+      { answerTopic: Open.answered.name, requestKeyField: undefined },
+    ]),
+  );
+  network.close();
+  expect(await server.plexus.ask(Open, { till: 0 })).toBe(0);
 });
 
 test("a kept value that was refused is not kept", async () => {

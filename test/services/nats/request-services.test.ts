@@ -4,6 +4,7 @@ import { Svcm } from "@nats-io/services";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
+import { expectKeysToWork, Open } from "../../support/requests/keyed.ts";
 import {
   Charge,
   collect,
@@ -36,6 +37,13 @@ async function setUp(serverOptions = {}) {
     },
   };
 }
+
+test("a request with a key runs only at its responder, also a native one", async () => {
+  const { join, client } = await setUp();
+  await expectKeysToWork(await join(), [await join(), await join()]);
+  const reply = await client.request(Open.asked.name, '{"till":"Z"}', { timeout: 30_000 });
+  expect(reply.headers?.get("Nats-Service-Error-Code")).toBe("421");
+});
 
 describe("a NATS service", () => {
   test("may take longer to reply than any search for responders", async () => {
