@@ -2,6 +2,7 @@
  * The kept values of a plexus, as far as they work without the protocol code: the last-value cache, and states
  * whose code is still loading.
  */
+
 import { isUnconfirmed, roles } from "../core/delivery.ts";
 import type { Ganglion } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
@@ -19,6 +20,7 @@ import { checkOptions } from "../util/checks/options.ts";
 import { checkRange } from "../util/checks/ranges.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { StoreError } from "../util/errors.ts";
+import { hasNodeTransports } from "../util/node-transports.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, settleAll, type Wait } from "../util/waiting/wait.ts";
 import { isReserved } from "./control/reserved-topics.ts";
@@ -79,6 +81,7 @@ export class KeptFacade {
    * @throws {UsageError} if the key of the message cannot be found.
    */
   adopt(synapse: PlexusSynapse, { neuron: given, topic }: Impulse): void {
+    if (!hasNodeTransports) return;
     const neuron = durableNeurons.get(topic);
     if (neuron !== undefined) this.#host.synapseOf(neuron);
     else if (given === undefined) throw noNeuronError(topic);
@@ -113,6 +116,7 @@ export class KeptFacade {
 
   /** Returns a promise while the store is being compared with a server, at most until `endsMs`. */
   synced(endsMs: number): Wait {
+    if (!hasNodeTransports) return undefined;
     const syncing = this.cache?.store?.syncing;
     return syncing && waitAtMost(Math.max(0, endsMs - systemClock.nowMs()), syncing);
   }

@@ -4,6 +4,7 @@
  * drops the code behind it.
  *
  * A check of it must never change behaviour. Use it only for code that is reached through `@internal`
- * members of those transports, and not for anything that a custom transport or a peer can cause.
+ * members of those transports, of stores or of the tools for Node, and not for anything that a custom
+ * transport or a peer can cause.
  */
 export const hasNodeTransports: boolean = true;

@@ -78,6 +78,7 @@ export class LastValueCache {
 
   /** Restores the values of a store. @throws {StoreError | UsageError} */
   open(store: Store, synapseOf: (topic: string) => PlexusSynapse): void {
+    if (!hasNodeTransports) throw new UsageError("a bundle for browsers has no stores");
     const { plexus, origin } = this.#host;
     this.store = store.open({
       origin,
@@ -158,6 +159,7 @@ export class LastValueCache {
     impulse.label = this.#host.origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
+    if (!hasNodeTransports) return undefined;
     const onServers = servers.map((server) => server.put(topic, key, impulse));
     if (!isDurable) {
       // A value from the time when the type was durable must not return after a restart.
@@ -179,12 +181,14 @@ export class LastValueCache {
     message: Pick<CachedValue, "payload" | "fields">,
     ageMs: number,
   ): void {
+    if (!hasNodeTransports) return;
     this.#add(synapse, key, message, unknownVersion + 1, ageMs, false);
     this.#announceReplay(synapse, key, { isStale: true });
   }
 
   /** Whether the value of a key is one of `keepLogged`. */
   isLogged(topic: string, key: string): boolean {
+    if (!hasNodeTransports) return false;
     const fields = this.#topics.get(topic)?.byKey.get(key)?.fields ?? noFields;
     return fields.length > 0 && loggedAtMsOf(decodeFields(fields)) !== undefined;
   }
@@ -220,6 +224,7 @@ export class LastValueCache {
 
   /** Holds a message under the given key, and gives it its id. No store learns of it. */
   keepInMemory(synapse: PlexusSynapse, key: string, impulse: Impulse): void {
+    if (!hasNodeTransports) return;
     const label = this.#host.origin.label(synapse.sequence);
     const fields = fieldsOf(impulse) ?? noFields;
     this.#add(synapse, key, { payload: new Uint8Array(impulse.bytes), fields }, 0);
@@ -251,6 +256,7 @@ export class LastValueCache {
 
   /** Replays come in bursts, so those of one tick share a snapshot. */
   #announceReplay(synapse: PlexusSynapse, key: string, { isStale }: Replay): void {
+    if (!hasNodeTransports) return;
     const { topic } = synapse;
     const topicCache = this.#topics.get(topic);
     const value = topicCache?.byKey.get(key);
@@ -267,6 +273,7 @@ export class LastValueCache {
 
   /** None may see the keys of an encrypted type. */
   #serversFor({ name, hasKeys, codec }: Neuron): ServerStore[] {
+    if (!hasNodeTransports) return [];
     return hasKeys && codec.isSecret === true ? [] : serverStoresOf(this.#host, name);
   }
 
@@ -276,6 +283,7 @@ export class LastValueCache {
    * @param sequence That of the value; undefined for the present one.
    */
   setReplaced(topic: string, key: string, sequence: number | undefined, isReplaced: boolean): void {
+    if (!hasNodeTransports) return;
     const [synapse, value] = [
       this.#host.findSynapse(topic),
       this.#topics.get(topic)?.byKey.get(key),
@@ -309,6 +317,7 @@ export class LastValueCache {
   }
 
   #markReplaced(synapse: PlexusSynapse, key: string): void {
+    if (!hasNodeTransports) return;
     const markOf = (): object | undefined => this.#topics.get(synapse.topic)?.byKey.get(key)?.mark;
     if (markOf() !== undefined) return;
     this.markStale(synapse, key);
@@ -317,6 +326,7 @@ export class LastValueCache {
 
   /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
   withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
+    if (!hasNodeTransports) return this.#remove(synapse, key);
     const deletions = this.#serversFor(neuron).map((server) => server.delete(synapse.topic, key));
     if (neuron.isDurable) this.store?.noteWithdrawal(synapse.topic, key, deletions);
     this.store?.delete(synapse.topic, key);
@@ -338,6 +348,7 @@ export class LastValueCache {
    * @throws {StoreError} (rejects) if the withdrawal of a durable value was not stored.
    */
   async confirmWithdrawals(settled: Promise<void>): Promise<void> {
+    if (!hasNodeTransports) return await settled;
     const failed = this.#failedWithdrawal;
     await settled;
     if (failed.error === undefined) return;

@@ -2,7 +2,9 @@
  * The subscriptions of one replica at the transports that share their messages with other programs,
  * such as a service. A state needs every message, and not only this program's share.
  */
+
 import type { Subscription } from "../../core/subscription.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import { gangliaOf } from "./server-stores.ts";
@@ -20,11 +22,13 @@ export class StateSubscriptions {
 
   /** Resolves when all are in effect. */
   async ready(): Promise<void> {
+    if (!hasNodeTransports) return;
     await Promise.all([...this.#subscriptions.values()].map(({ ready }) => ready));
   }
 
   /** Subscribes at the transports that have joined the plexus since the last call. */
   update(): void {
+    if (!hasNodeTransports) return;
     for (const attached of gangliaOf(this.#host, this.#topic)) {
       const { subscribeState } = attached;
       if (subscribeState === undefined || this.#subscriptions.has(attached)) continue;
@@ -33,6 +37,7 @@ export class StateSubscriptions {
   }
 
   close(): void {
+    if (!hasNodeTransports) return;
     for (const subscription of this.#subscriptions.values()) subscription.unsubscribe();
   }
 }
