@@ -378,6 +378,6 @@ export interface Attachment {
    * this ganglion.
    */
   readonly talk?: Talk | undefined;
-  /** The transport's native request/reply with non-plexo clients, if it has one. */
+  /** The transport's native request/reply with non-plexo clients, if it has one. Not used in pages. */
   readonly requests?: Requests | undefined;
 }

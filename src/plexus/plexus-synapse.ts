@@ -139,6 +139,7 @@ export class PlexusSynapse extends Synapse {
 
   /** A bridge counts each native request that it does not pass to a responder, and reports the first. */
   nativeRequestArrived(services: readonly (Responding | undefined)[]): void {
+    if (!hasNodeTransports) return;
     const isServed = services.some((service) => service?.responder.serves(this.topic));
     if (isServed || this.routes.networks.length < 2) return;
     if (this.#hasReportedRequest) return this.countDropped("unclaimed", 1);

@@ -5,6 +5,6 @@
  *
  * A check of it must never change behaviour. Use it only for code that is reached through `@internal`
  * members of those transports, of stores or of the tools for Node, and not for anything that a custom
- * transport or a peer can cause.
+ * transport or a peer can cause. The one exception is `Attachment.requests`, which a page reports as ignored.
  */
 export const hasNodeTransports: boolean = true;

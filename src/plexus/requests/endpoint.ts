@@ -12,6 +12,7 @@ import { type Failure, stallMs } from "../../protocol/requests/call-frame.ts";
 import { sentAtIn, timeoutIn } from "../../protocol/requests/call-mark.ts";
 import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/call-queue.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { RequestCounters } from "./counters.ts";
@@ -157,7 +158,8 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     const id = `${call.sender} ${call.message.label?.sequence}`;
     const count = this.#handBackCounts.get(id) ?? 0;
     const isRetried =
-      call.canHandBack || (call instanceof ServiceCall && call.sender !== undefined);
+      call.canHandBack ||
+      (hasNodeTransports && call instanceof ServiceCall && call.sender !== undefined);
     const refuse = (): void => {
       if (isRetried && count < handBacksMax) return call.refuse("handed-back");
       const message = `this responder does not handle the key ${JSON.stringify(key)}, and has not started the request`;
@@ -202,6 +204,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 
   take(request: Request): void {
+    if (!hasNodeTransports) return;
     const { payload, label, notes, expiresInMs = Number.POSITIVE_INFINITY } = request;
     const message = Impulse.ofBytes(this.question.asked, payload, undefined, label, notes);
     const arrivedMs = systemClock.nowMs();

@@ -233,7 +233,7 @@ export class TypeRequester implements RequestOwner {
     if (step === "fail") return await this.#handleNoResponders(request);
     host.identify(this.synapse, request.impulse);
     if (isMatched) this.#expectMatches(request, inboxes).isOpen = true;
-    else this.#expectReplies(request, inboxes);
+    else if (hasNodeTransports) this.#expectReplies(request, inboxes);
     request.isPublished ||= isMatched;
     this.#transmit(request, withCallMark(request.impulse, this.#openMarkOf(request)));
     if (!isMatched || request.isOver || host.hasStrangers()) return;
@@ -283,7 +283,7 @@ export class TypeRequester implements RequestOwner {
 
   async #sendToSubject(request: PendingRequest, subject: string): Promise<void> {
     const all = this.#parts.host.requests(this.synapse.topic);
-    if (all.length === 0) {
+    if (!hasNodeTransports || all.length === 0) {
       const text = `the option subject needs a NATS ganglion or an MQTT ganglion that carries ${this.synapse.topic}`;
       throw new UsageError(text, { details: { subject } });
     }
@@ -312,11 +312,13 @@ export class TypeRequester implements RequestOwner {
   }
 
   #inboxes(): readonly Requests[] {
+    if (!hasNodeTransports) return [];
     const all = this.#parts.host.requests(this.synapse.topic);
     return all.filter(({ repliesToMessages }) => repliesToMessages);
   }
 
   async #openInboxes(all: readonly Requests[]): Promise<readonly Requests[]> {
+    if (!hasNodeTransports) return [];
     const obstacles = await Promise.all(all.map((each) => each.openInbox()));
     this.#selection.isInboxDenied = obstacles.includes("denied");
     return all.filter((_, index) => obstacles[index] === undefined);
@@ -325,7 +327,7 @@ export class TypeRequester implements RequestOwner {
   #expectMatches(request: PendingRequest, inboxes: readonly Requests[]): MatchLeg {
     this.#parts.host.identify(this.synapse, request.impulse);
     const leg = this.#matchLegs.get(request) ?? new MatchLeg(request, this.#matchLegs);
-    if (inboxes.length > 0) leg.inbox = this.#expectReplies(request, inboxes);
+    if (hasNodeTransports && inboxes.length > 0) leg.inbox = this.#expectReplies(request, inboxes);
     return leg;
   }
 

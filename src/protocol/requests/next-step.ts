@@ -1,5 +1,6 @@
 /** Decides what a request does next while it has no responder. */
 
+import { hasNodeTransports } from "../../util/node-transports.ts";
 import { restartMsMax } from "./recent-calls.ts";
 
 /** After the first offer or `welcome`, the others get this long, so that the load is shared. */
@@ -127,7 +128,7 @@ function nativeStep(search: Search, services: NativeServices, nowMs: number): St
   const { startedMs, endsMs, offers, loss, calledMs = Number.NEGATIVE_INFINITY } = search;
   const { openedMs, hasInbox, repliedMs } = services;
   if (search.isMatched) return { kind: "native" };
-  if (!hasInbox) return { kind: "fail", reason: "nobody" };
+  if (!hasNodeTransports || !hasInbox) return { kind: "fail", reason: "nobody" };
   const isRestarting = loss !== undefined && nowMs < loss.atMs + restartMsMax;
   // An earlier native reply may have come from the responder that has left.
   if (repliedMs !== undefined && (!isRestarting || repliedMs > loss.atMs))
