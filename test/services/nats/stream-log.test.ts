@@ -24,7 +24,7 @@ test.for(["serve", "record"])(
   async (name) => {
     const { address } = await startServer({ jetstream: true });
     const [url, path] = [`nats://${address}?stream=BREWERY`, makeFolder()("log.mcap")];
-    const service = `${url}&service=log&ackWaitMs=3000`;
+    const service = `${url}&service=log`;
     const args =
       name === "serve"
         ? [service, (await openNetwork()).via, "--port", "0", "--log", path]
@@ -63,7 +63,11 @@ test.for(["serve", "record"])(
     await expect.poll(async () => (await info()).num_pending, patiently).toBeLessThan(count - 600);
     await kill();
     kill = start();
-    await expect.poll(info, patiently).toMatchObject({ num_pending: 0, num_ack_pending: 0 });
+    // Otherwise the redeliveries would take 30 s.
+    const hurry = async () => consumers.update("BREWERY", (await info()).name, { ack_wait: 2e9 });
+    await expect
+      .poll(hurry, { ...patiently, interval: 500 })
+      .toMatchObject({ num_pending: 0, num_ack_pending: 0 });
     await kill();
     const whole = { numbers: numbersBelow(count), losses: [] };
     expect(await readLog(path, Level.name)).toMatchObject(whole);

@@ -1,5 +1,6 @@
 /** A ledger between one sender of a kept type and a disk, in virtual time. */
-import { type Fetch, Ledger } from "../../../src/tools/record/catch-up/ledger.ts";
+import type { MessageEvent, ProgramEvent } from "../../../src/tools/monitor/events.ts";
+import { type Fetch, Ledger, type SavedLedger } from "../../../src/tools/record/catch-up/ledger.ts";
 
 const [topic, sender, key] = ["dev.brewery.Level.json", "sensor", "tank"];
 const batchCount = 3;
@@ -103,7 +104,7 @@ export class SimulatedLog {
     this.program("joined", "successor");
   }
 
-  program(status, id = sender): void {
+  program(status: ProgramEvent["status"], id = sender): void {
     const timeMs = this.#nowMs;
     this.#ledger.programChanged({ kind: "program", timeMs, id, name: "tank", host: "pi", status });
   }
@@ -128,7 +129,7 @@ export class SimulatedLog {
   restart(): void {
     this.events.length = this.#flushedCount;
     this.#start();
-    this.#ledger.restore(JSON.parse(this.#checkpoint.json));
+    this.#ledger.restore(JSON.parse(this.#checkpoint.json) as SavedLedger);
     for (const event of this.events.slice(this.#checkpoint.eventCount)) this.#ledger.replay(event);
     if (this.#isConnected) this.connect();
   }
@@ -175,7 +176,7 @@ export class SimulatedLog {
     });
   }
 
-  #eventOf(members) {
+  #eventOf(members: Partial<MessageEvent>): MessageEvent {
     return {
       kind: "message",
       timeMs: this.#nowMs,
@@ -187,7 +188,7 @@ export class SimulatedLog {
     };
   }
 
-  #receive(members): void {
+  #receive(members: Partial<MessageEvent>): void {
     const event = this.#isConnected && this.#ledger.admit(this.#eventOf(members));
     if (event) this.events.push(event);
   }
