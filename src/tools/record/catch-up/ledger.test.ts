@@ -135,3 +135,9 @@ test("of the late originals of fetched values, only the last sets the state", ()
     { sequence: 1, role: "snapshot" },
   ]);
 });
+
+test("the snapshot after an outage is the only entry of its message", () => {
+  const log = new SimulatedLog({});
+  play(log, ["send", "disconnect", "send", "send", "connect", "tick", "snapshot"]);
+  expect(log.events.map(({ sequence }) => sequence)).toEqual([0, 2, 1]);
+});

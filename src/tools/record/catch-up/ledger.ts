@@ -38,6 +38,8 @@ const redeliveryMs = 45_000;
 const quietMs = 30_000;
 /** A sender's first message shows where in its history a new log begins. */
 const firstMessageMs = 2_000;
+/** The snapshot of a sender that has come online arrives within this time. */
+const snapshotMs = 5_000;
 /** A program that is running has described itself within this time. */
 const discoveryMs = 10_000;
 const retryMs = { first: 500, max: 10_000 } as const;
@@ -257,6 +259,7 @@ export class Ledger {
     if (coverage.isEmpty && nowMs < describedMs + firstMessageMs) return undefined;
     const isQuiet = nowMs >= (source.heardMs ?? describedMs) + quietMs;
     if (!isQuiet && (!source.needsCheck || isFromStream)) return undefined;
+    if (this.#expectsSnapshot(source)) return undefined;
     source.needsCheck = false;
     return { source, from: coverage.latest + 1, to: undefined };
   }
@@ -275,6 +278,12 @@ export class Ledger {
   #isFinished({ sender, coverage, isFromStream }: Source): boolean {
     const hasClosed = this.#programs.get(sender)?.event.status === "closed";
     return hasClosed && !coverage.hasMissing && !isFromStream;
+  }
+
+  /** A snapshot that follows the fetch of its message is logged too, so it should come first. */
+  #expectsSnapshot({ sender, isKept, heardMs = Number.NEGATIVE_INFINITY }: Source): boolean {
+    const onlineMs = this.#programs.get(sender)?.atMs ?? 0;
+    return isKept !== false && heardMs < onlineMs && this.#owner.nowMs() < onlineMs + snapshotMs;
   }
 
   /** Whether a sender that is offline can no longer supply what is missing. */

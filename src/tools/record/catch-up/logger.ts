@@ -48,7 +48,7 @@ export class Logger {
   #runs: EarlierRuns | undefined;
   /** The earlier runs are read only for a history or a stream, when the first one appears. */
   #ledgerRestored: Promise<void> | undefined;
-  #acksRestored: Promise<void> | undefined;
+  #hasStream = false;
   /** Defined while the recorder's queue is long. */
   #diskWait: Wait;
   /** The steps of the clock in events that were left out. */
@@ -143,8 +143,10 @@ export class Logger {
         this.#fetcher.ageOf(sources.obtain(topic, sender), sequence),
       deferAck: (receipt) => {
         const storedAtMs = this.#isStopped ? undefined : this.#acks.defer(receipt);
-        if (storedAtMs !== undefined)
-          this.#acksRestored ??= this.#readEarlier((runs) => this.#acks.restore(runs));
+        if (storedAtMs !== undefined && !this.#hasStream) {
+          this.#hasStream = true;
+          void this.#readEarlier((runs) => this.#acks.restore(runs));
+        }
         return storedAtMs;
       },
     };
@@ -182,6 +184,7 @@ export class Logger {
       else void this.#ledgerRestored?.then(() => this.#fetcher.poll());
     } else if (event.kind === "type" && event.sender !== undefined) {
       this.#ledger.sources.obtain(event.topic, event.sender).isKept = event.kept !== undefined;
+      void this.#ledgerRestored?.then(() => this.#fetcher.poll());
     } else if (event.kind === "loss" && event.isOfMonitor && event.topic !== undefined) {
       if (this.#fillsLosses(event.topic)) return this.#omit(event);
     }
