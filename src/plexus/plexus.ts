@@ -35,7 +35,6 @@ import { isCopy } from "../protocol/requests/call-mark.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { checkChoice } from "../util/checks/choice.ts";
 import { ClosedError, UsageError } from "../util/errors.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { inspectAs } from "../util/text/inspect-as.ts";
 import { stoppable } from "../util/waiting/stoppable-generator.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -463,7 +462,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** @internal */
   hasOneReactant(topic: string): boolean {
-    if (!hasNodeTransports) return false;
     return this.#ganglia.isLeaf && this.synapses.receptorCount(topic) === 1;
   }
 
@@ -615,7 +613,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** @internal */
   protected override jobCount(): number {
-    if (!hasNodeTransports) return 0;
     let count = 0;
     for (const attached of this.#ganglia.all) count += attached.jobCount;
     return count;
@@ -623,7 +620,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** @internal */
   protected override confirms(topic: string): boolean {
-    if (!hasNodeTransports) return false;
     const ganglia = this.#forwarder.select(this.#ganglia.routesOf(topic), topic, undefined);
     return this.capable(topic) && ganglia.some((attached) => attached.confirms(topic));
   }
@@ -764,7 +760,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** @internal */
   schemaToStore(impulse: Impulse): SchemaText | Promise<SchemaText | undefined> | undefined {
-    if (!hasNodeTransports) return undefined;
     const isOwn = impulse.label === undefined || this.impulseOrigin.isOriginOf(impulse.label);
     if (isOwn && !this.#host.announcesSchemas && impulse.source === undefined) return undefined;
     if (isOwn && impulse.sentNeuron) return identityOf(impulse.sentNeuron.codec).schema;

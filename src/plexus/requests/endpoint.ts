@@ -7,6 +7,7 @@ import type { Question } from "../../core/question.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
 import { captureContext } from "../../io/async-context.ts";
 import { systemClock } from "../../io/clock.ts";
+import { randomFraction } from "../../io/entropy.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import { type Failure, stallMs } from "../../protocol/requests/call-frame.ts";
 import { sentAtIn, timeoutIn } from "../../protocol/requests/call-mark.ts";
@@ -177,7 +178,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     };
     if (isRetried) evictOldest(this.#handBackCounts.set(id, count + 1), handBackCountsMax);
     if (count === 0) end();
-    else systemClock.startTimer(Math.random() * handBackDelayMsMax, end);
+    else systemClock.startTimer(randomFraction() * handBackDelayMsMax, end);
   }
 
   blockedMs(nowMs: number): number {
