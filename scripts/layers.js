@@ -8,6 +8,7 @@ const layers = [
   ["index.ts"],
   ["testing/"],
   ["tools/cli/"],
+  ["tools/clients/"],
   ["tools/record/", "tools/http/"],
   ["tools/monitor/"],
   ["tools/network/", "tools/schemas/", "tools/metrics.ts"],

@@ -294,7 +294,7 @@ export class Impulse<T = unknown> {
     return false;
   }
 
-  /** @internal When it began to wait for its schema, by the monotonic clock. */
+  /** @internal When it began to wait for its schema or in a client's queue, by the monotonic clock. */
   get heldAtMs(): number | undefined {
     return undefined;
   }

@@ -119,6 +119,8 @@ export interface QuestionCall {
   readonly trace?: TraceContext | undefined;
   /** When `ask` was called, by the requester's clock; see `PlexusOptions.timestamps`. */
   readonly sentAt?: Date | undefined;
+  /** @internal That of the request. */
+  readonly schemaId?: string | undefined;
   /** @internal See `AskOptions.caller`. */
   readonly caller?: object | undefined;
 }

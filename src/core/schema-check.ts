@@ -139,7 +139,7 @@ export class SchemaCheck {
    * @throws {CodecError} if the message cannot be decoded, or the neuron refuses its schema.
    */
   read<T>(neuron: Neuron<T>, impulse: Impulse, isCall = false): T {
-    const finding = this.#findingOf(impulse);
+    const finding = this.findingOf(impulse);
     if (finding.kind === "mismatch" && (isCall || refusesMismatch(neuron)))
       throw this.#refusal("", finding.obstacle);
     if (finding.kind === "doubtful" && neuron.mismatch === "strict")
@@ -152,11 +152,11 @@ export class SchemaCheck {
 
   /** Set if it is certain that the value of this message is wrong here. */
   mismatchOf(impulse: Impulse): Obstacle | undefined {
-    const finding = this.#findingOf(impulse);
+    const finding = this.findingOf(impulse);
     return finding.kind === "mismatch" ? finding.obstacle : undefined;
   }
 
-  #findingOf(impulse: Impulse): SchemaFinding {
+  findingOf(impulse: Impulse): SchemaFinding {
     const verdict = this.#verdict;
     if (verdict?.findingOf === undefined) return verdict ?? this.#missingFinding();
     let finding: SchemaFinding;

@@ -395,7 +395,8 @@ const ageProperty = {
   },
 };
 
-function ageMsOf({ keptAtMs, stale, details }: SourceEntry<unknown>): number | undefined {
+/** @internal See `StateEntry.ageMs`. */
+export function ageMsOf({ keptAtMs, stale, details }: SourceEntry<unknown>): number | undefined {
   if (stale?.reason === "restored") {
     const ageMs = Date.now() - stale.sinceMs;
     // A machine that boots in the past cannot know the age of a value from its log.

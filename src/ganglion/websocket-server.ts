@@ -23,7 +23,6 @@ import {
   headBytesMax,
   type SessionMessage,
 } from "../protocol/websocket/session.ts";
-import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { ClosedError, PeerError, UsageError } from "../util/errors.ts";
 import { onOneLine } from "../util/text/one-line.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -33,6 +32,7 @@ import type { ClientSession, SessionOwner } from "./websocket/client-session.ts"
 import { tooLargeError } from "./websocket/link.ts";
 import { loadWs } from "./websocket/load-ws.ts";
 import { RequestFilter } from "./websocket/request-filter.ts";
+import { Senders } from "./websocket/senders.ts";
 import {
   type ServerSettings,
   settingsOf,
@@ -211,7 +211,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
       nodeId: () => this.junction?.nodeId,
       arrived: (session, message) => this.#arrived(session, message),
       controlArrived: ({ name }, message) => this.junction?.heard?.(message, this, name),
-      idAdded: (session, id) => this.#senders.add(id, session),
+      idAdded: (session, id) => this.#senders.add(id, session.user),
       subscriptionChanged: (target) => this.#subscriptionChanged(target),
       changed: (session) => {
         this.#name();
@@ -223,7 +223,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
       refused: (remote, why) => this.#reportRefusal(remote, why),
       ended: (session) => {
         if (!this.#sessions.remove(session)) return;
-        this.#senders.retire(session);
+        this.#senders.retire(session.ids?.all ?? []);
         for (const target of session.subscriptions) this.#subscriptionChanged(target);
       },
     };
@@ -456,34 +456,4 @@ function recipientsAmong<User>(
   return subscribers.filter(
     ({ grant }) => grant.isTrusted || (!isCopy(call) && grant.requests.has(topic)),
   );
-}
-
-/** A request or a kept value may outlive its client's session. */
-const retiredMax = 10_000;
-
-interface Sender<User> {
-  readonly user: User | undefined;
-  readonly ids: { readonly all: Iterable<string> } | undefined;
-}
-
-/** Maps the ids in messages to the users of the clients that sent them. */
-class Senders<User> {
-  readonly #active = new Map<string, User | undefined>();
-  readonly #retired = new Map<string, User | undefined>();
-
-  add(id: string, { user }: Sender<User>): void {
-    this.#active.set(id, user);
-  }
-
-  /** The sender's session has ended. */
-  retire({ ids, user }: Sender<User>): void {
-    for (const id of ids?.all ?? []) {
-      this.#active.delete(id);
-      evictOldest(this.#retired.set(id, user), retiredMax);
-    }
-  }
-
-  userOf(id: string): User | undefined {
-    return (this.#active.has(id) ? this.#active : this.#retired).get(id);
-  }
 }

@@ -4,7 +4,7 @@ import * as http from "node:http";
 import * as https from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { WebSocketServer } from "ws";
+import type { WebSocket, WebSocketServer } from "ws";
 import { UsageError } from "../util/errors.ts";
 import { allHosts, listenError, type TcpAddress } from "./address.ts";
 import { adaptNodeSocket, refusalHeader, type WsLibrary } from "./node-websocket.ts";
@@ -28,6 +28,18 @@ export interface ServerTls {
   readonly key: string;
 }
 
+/** The server's side of a WebSocket, which has flow control. */
+export interface AcceptedSocket extends FrameSocket {
+  pause(): void;
+  resume(): void;
+  /** The total so far, including incomplete frames. */
+  readBytes(): number;
+  /** Calls `listener` whenever a full buffer has been written. */
+  onDrain(listener: () => void): void;
+}
+
+export type StartSocket = (events: FrameSocketEvents) => AcceptedSocket;
+
 export interface WebSocketListenerOptions {
   readonly path: string;
   readonly protocol: string;
@@ -35,12 +47,12 @@ export interface WebSocketListenerOptions {
   /** @returns Why the request is forbidden; undefined to upgrade it. */
   refusalOf(request: UpgradeRequest): string | undefined;
   /** @param start Must be called at once. */
-  accepted(request: UpgradeRequest, start: (events: FrameSocketEvents) => FrameSocket): void;
+  accepted(request: UpgradeRequest, start: StartSocket): void;
   failed(cause: Error): void;
 }
 
-/** The paths that ganglia serve on each server. */
-const servedPaths = new WeakMap<HttpServer, Set<string>>();
+/** The listeners of each server. Several can share a path if their subprotocols differ. */
+const attached = new WeakMap<HttpServer, Set<WebSocketListenerOptions>>();
 
 export class WebSocketListener {
   readonly #options: WebSocketListenerOptions;
@@ -70,17 +82,17 @@ export class WebSocketListener {
     return this.#server !== undefined && "setSecureContext" in this.#server;
   }
 
-  /** @throws {UsageError} if another ganglion serves the same path of that server. */
+  /** @throws {UsageError} if another listener serves the same path and subprotocol of that server. */
   attach(server: HttpServer): void {
-    const { path } = this.#options;
-    const paths = servedPaths.get(server) ?? new Set();
-    if (paths.has(path)) {
+    const { path, protocol } = this.#options;
+    const all = attached.get(server) ?? new Set();
+    if ([...all].some((each) => each.path === path && each.protocol === protocol)) {
       throw new UsageError(
-        `another ganglion serves the path ${path} of this server; give another path`,
+        `another ganglion or client server serves the path ${path} of this server; give another path`,
         { details: { path } },
       );
     }
-    servedPaths.set(server, paths.add(path));
+    attached.set(server, all.add(this.#options));
     this.#server = server;
     server.on("upgrade", this.#upgrade);
   }
@@ -115,33 +127,33 @@ export class WebSocketListener {
   }
 
   readonly #upgrade: UpgradeListener = (request, socket, head) => {
-    const { path, protocol } = this.#options;
-    const [wanted = ""] = request.url?.split("?") ?? [];
+    const [path = ""] = request.url?.split("?") ?? [];
+    const all = [...((this.#server && attached.get(this.#server)) ?? [])];
+    const atPath = all.filter((each) => each.path === path);
+    const offered = request.headers["sec-websocket-protocol"]?.split(",").map((it) => it.trim());
+    const chosen = atPath.find(({ protocol }) => offered?.includes(protocol));
+    // Every listener gets the upgrade, and one of them responds.
+    if ((chosen ?? atPath[0] ?? all[0]) !== this.#options) return;
     // Node removes its own listener before an upgrade, so a reset would end the process.
-    socket.on("error", () => socket.destroy());
-    if (wanted !== path) {
-      if (socket.writable && !this.#mayBeServed(wanted)) refuse(socket, 404, "unknown path");
+    socket.on("error", destroy);
+    if (atPath.length === 0) {
+      // If only plexo handles upgrades, the client would wait forever.
+      const isUnserved = all.length === this.#server?.listenerCount("upgrade");
+      if (socket.writable && isUnserved) refuse(socket, 404, "unknown path");
       return;
     }
     const refusal = this.#options.refusalOf(request);
-    const protocols = request.headers["sec-websocket-protocol"]?.split(",") ?? [];
     if (refusal !== undefined) refuse(socket, 403, refusal);
-    else if (!protocols.some((each) => each.trim() === protocol)) {
-      refuse(socket, 400, `the subprotocol must be ${protocol}`);
+    else if (chosen === undefined) {
+      const protocols = atPath.map(({ protocol }) => protocol).join(" or ");
+      refuse(socket, 400, `the subprotocol must be ${protocols}`);
     } else {
       this.#upgrader.handleUpgrade(request, socket, head, (upgraded) => {
         // "as": an HTTP server's connections are sockets.
-        const connection = socket as Socket;
-        this.#options.accepted(request, (events) => adaptNodeSocket(upgraded, events, connection));
+        chosen.accepted(request, (events) => adaptAccepted(upgraded, events, socket as Socket));
       });
     }
   };
-
-  /** False if only ganglia handle upgrades, and none has this path: the client would wait forever. */
-  #mayBeServed(path: string): boolean {
-    const paths = this.#server && servedPaths.get(this.#server);
-    return paths?.has(path) !== false || paths.size !== this.#server?.listenerCount("upgrade");
-  }
 
   /** Applies to a server of its own. */
   setReferenced(isReferenced: boolean): void {
@@ -153,10 +165,28 @@ export class WebSocketListener {
   /** Accepts no more upgrades. An existing server keeps running. */
   close(): void {
     this.#server?.off("upgrade", this.#upgrade);
-    if (this.#server !== undefined) servedPaths.get(this.#server)?.delete(this.#options.path);
+    if (this.#server !== undefined) attached.get(this.#server)?.delete(this.#options);
     this.#own?.close();
     this.#own?.closeAllConnections();
   }
+}
+
+/** Not a closure, which would keep the request in memory as long as the connection. */
+function destroy(this: Duplex): void {
+  this.destroy();
+}
+
+function adaptAccepted(
+  socket: WebSocket,
+  events: FrameSocketEvents,
+  connection: Socket,
+): AcceptedSocket {
+  return Object.assign(adaptNodeSocket(socket, events, connection), {
+    pause: () => socket.pause(),
+    resume: () => socket.resume(),
+    readBytes: () => connection.bytesRead,
+    onDrain: (listener: () => void) => void connection.on("drain", listener),
+  });
 }
 
 function refuse(socket: Duplex, status: number, why: string): void {

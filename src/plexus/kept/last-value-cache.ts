@@ -130,10 +130,12 @@ export class LastValueCache {
     if (isUnreported && this.isLogged(topic, key)) return undefined;
     const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
     const known = this.watcher?.versionOf(topic, key) ?? 0;
-    const ageMs = replay?.heardMs === undefined ? undefined : systemClock.nowMs() - replay.heardMs;
-    const version = replay
-      ? replayVersion(own, ageMs, replay.isUnknown)
-      : Math.max(nextVersion(), own, known + 1);
+    const heardMs = hasNodeTransports ? (replay?.heardMs ?? impulse.heldAtMs) : undefined;
+    const ageMs = heardMs === undefined ? undefined : systemClock.nowMs() - heardMs;
+    const version =
+      hasNodeTransports && (replay || ageMs !== undefined)
+        ? replayVersion(own, ageMs, replay?.isUnknown)
+        : Math.max(nextVersion(), own, known + 1);
     addMetadata(impulse, neuron, {
       key,
       version,

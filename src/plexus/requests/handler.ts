@@ -256,6 +256,10 @@ class CallView implements QuestionCall {
     return this.#request.trace;
   }
 
+  get schemaId(): string | undefined {
+    return this.#request.schemaId;
+  }
+
   get sentAt(): Date | undefined {
     return this.#request.sentAt;
   }

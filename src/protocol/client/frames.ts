@@ -16,6 +16,11 @@ interface WithPayload {
   readonly isBase64?: boolean | undefined;
 }
 
+interface WithClock {
+  /** The client's monotonic clock when it wrote the line. */
+  readonly clockMs?: number | undefined;
+}
+
 export interface DeclaredSchema {
   readonly notation: string;
   readonly text: string;
@@ -39,7 +44,7 @@ export type ErrorCode =
   | "no-answer"
   | "answer";
 
-export interface HelloHeader {
+export interface HelloHeader extends WithClock {
   readonly op: "hello";
   readonly token?: string | undefined;
   readonly name?: string | undefined;
@@ -60,7 +65,7 @@ export interface TypeHeader {
   readonly mismatch?: "strict" | "refuse" | "accept" | undefined;
 }
 
-export interface PublishHeader extends WithPayload {
+export interface PublishHeader extends WithPayload, WithClock {
   readonly op: "publish";
   readonly type: number;
   readonly seq: number;
@@ -76,7 +81,7 @@ export interface WithdrawHeader {
 }
 
 /** A kept value from an earlier connection, which is no new message. */
-export interface RestoreHeader extends WithPayload {
+export interface RestoreHeader extends WithPayload, WithClock {
   readonly op: "restore";
   readonly type: number;
   readonly key?: string | undefined;
@@ -105,7 +110,6 @@ export interface AskHeader extends WithPayload {
   readonly replyType: number;
   readonly timeoutMs: number;
   readonly key?: string | undefined;
-  readonly isStream?: boolean | undefined;
 }
 
 export interface AnswerHeader {
@@ -222,7 +226,6 @@ export interface ReplyHeader extends WithPayload {
   readonly id: number;
   readonly sender?: string | undefined;
   readonly mismatch?: Mismatch | undefined;
-  readonly hasMore?: boolean | undefined;
 }
 
 export interface RequestHeader extends WithPayload {

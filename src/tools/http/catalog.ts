@@ -1,6 +1,5 @@
 /** The gateway's view of the network: its types, their kept values, and their messages. */
 
-import { setTimeout as sleep } from "node:timers/promises";
 import type { SchemaText } from "../../codec/schema.ts";
 import { keyInField, type Neuron } from "../../core/neuron.ts";
 import type { Staleness, State, StateEntry } from "../../core/state.ts";
@@ -19,6 +18,7 @@ import type { NetworkType, TypeListener } from "../network/network.ts";
 import { textDecoderOf } from "../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../schemas/payload-format.ts";
 import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
+import { becomesComplete } from "./late-completeness.ts";
 import type { HttpGatewayOptions } from "./options.ts";
 import { Problem } from "./problem.ts";
 import { type Decoded, ServedType, valueJsonOf } from "./served-type.ts";
@@ -32,8 +32,6 @@ export interface KeptEntry {
 const topicsMax = 10_000;
 /** Programs describe themselves within this time after a renewal. */
 const renewalMs = 300;
-/** The first is after a WebSocket server has stopped waiting for its earlier clients. */
-const recheckDelaysMs = [6_500, 60_000];
 
 export class Catalog {
   readonly monitor: Monitor;
@@ -309,28 +307,11 @@ export class Catalog {
     };
     if (last !== undefined) return void state.ready.then(adopt, () => {});
     adopt();
-    // Only closing rejects.
-    this.#checkCompleteness(type, state).catch(() => {});
-  }
-
-  /** A state is ready only once, which may be while a server or a publisher is still starting. */
-  async #checkCompleteness(type: ServedType, state: State<Uint8Array>): Promise<void> {
-    if ((await state.ready).isComplete) return;
-    for (const delayMs of recheckDelaysMs) {
-      await sleep(delayMs, undefined, { ref: false });
-      if (this.#isClosed) return;
-      const probe = new Plexus({ name: "http gateway", visibility: "hidden" });
-      try {
-        this.#plexus.infuse(probe);
-        const fresh = probe.state(neuronOf(type));
-        const { isComplete } = await fresh.ready;
-        const served = this.states.get(type.topic);
-        if (isComplete && [...fresh.keys()].every((key) => served?.entry(key) !== undefined))
-          return void this.#completed.add(type.topic);
-      } finally {
-        await probe.close();
-      }
-    }
+    const stateOf = (): typeof state | undefined =>
+      this.#isClosed ? undefined : this.states.get(topic);
+    void becomesComplete(this.#plexus, neuron, stateOf).then((isComplete) => {
+      if (isComplete) this.#completed.add(topic);
+    });
   }
 
   /** Marks a posted value as stale, because its type has got another key. */

@@ -415,7 +415,7 @@ export class Monitor implements AsyncDisposable {
   }
 
   #received(impulse: Impulse, patternIndex: number): Wait {
-    const { topic, label, call, key, sentNeuron, receipt, sentAtMs } = impulse;
+    const { topic, label, call, key, sentNeuron, receipt, sentAtMs, heldAtMs } = impulse;
     const record = this.#topics.obtain(topic);
     if (record.patternIndex !== patternIndex) return undefined;
     if (record.needsSchema && this.#directory === undefined && this.#closing === undefined) {
@@ -460,12 +460,13 @@ export class Monitor implements AsyncDisposable {
       sentAtMs,
       olderThan,
       storedAtMs,
+      ...(heldAtMs !== undefined && { ageMs: systemClock.nowMs() - heldAtMs }),
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
       schemaId: impulse.schemaId,
       // An in-process sender may be hidden.
       schema: sentNeuron && identityOf(sentNeuron.codec).schema,
     };
-    this.#ages?.addMessage(event);
+    if (heldAtMs === undefined) this.#ages?.addMessage(event);
     if (deferredMs === undefined) this.#schemas.reportMessage(event);
     else
       this.#schemas.reportMessage({

@@ -58,7 +58,7 @@ export class SentStore {
       const all = Array.from(byKey.values(), ({ fields }) => decodeFields(fields));
       const [newest] = all.sort((one, other) => (other.version ?? 0) - (one.version ?? 0));
       const hasKeys = byKey.size > 1 || !byKey.has("") || newest?.key !== undefined;
-      this.#neuronOf(topic, { hasKeys, staleAfterMs: newest?.staleAfterMs, isDurable: true });
+      this.neuronOf(topic, { hasKeys, staleAfterMs: newest?.staleAfterMs, isDurable: true });
     }
     return undefined;
   }
@@ -81,8 +81,15 @@ export class SentStore {
     keeping: Keeping,
     schema?: SchemaText,
   ): Promise<void> {
+    await this.watch(
+      this.publisher?.transmitRaw(this.neuronOf(topic, keeping), payload, { schema }),
+    );
+  }
+
+  /** Awaits a write of the publisher, and updates `problem`. */
+  async watch(writing: Promise<void> | undefined): Promise<void> {
     try {
-      await this.publisher?.transmitRaw(this.#neuronOf(topic, keeping), payload, { schema });
+      await writing;
       this.problem = undefined;
     } catch (cause) {
       if (cause instanceof StoreError) this.problem = cause.message;
@@ -90,7 +97,7 @@ export class SentStore {
     }
   }
 
-  #neuronOf(topic: string, keeping: Keeping): Neuron {
+  neuronOf(topic: string, keeping: Keeping): Neuron {
     const synapse = this.publisher?.internals.synapses.find(topic);
     const last = synapse?.kept;
     if (last !== undefined && keepsAs(last, keeping)) return last;

@@ -35,3 +35,13 @@ export function authorizerOf({ token, readToken }: Tokens): Authorize<never> {
     return isSameSecret(token, given) && { ...reads, send: all, answer: all, isTrusted };
   };
 }
+
+/** Also accepts the tokens that can publish only one topic. */
+export function clientAuthorizerOf(tokens: Tokens): Authorize<never> {
+  const authorize = authorizerOf(tokens);
+  const byTopic = Object.entries(tokens.publishTokens ?? {});
+  return (request, given = "") => {
+    const [topic] = byTopic.find(([, list]) => list.some((it) => isSameSecret(it, given))) ?? [];
+    return topic === undefined ? authorize(request, given) : { send: [topic] };
+  };
+}

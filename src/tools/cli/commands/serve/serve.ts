@@ -1,9 +1,11 @@
-/** `plexo serve`: a bridge, a log, the console, the HTTP gateway and a WebSocket server in one process. */
+/** `plexo serve`: a bridge, a log, the console, the HTTP gateway and the WebSocket servers in one process. */
 import type { RequestListener, Server } from "node:http";
 import { Plexus, UsageError } from "plexo";
+import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion, type WebSocketServerOptions } from "plexo/websocket/server";
 import { isLoopback } from "../../../../ganglion/websocket/request-filter.ts";
+import { clientsMaxDefault } from "../../../clients/options.ts";
 import { listenHttp } from "../../../http/listen.ts";
 import { MeshFinder } from "../../connect/mesh-finder.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
@@ -14,11 +16,12 @@ import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { keptByBridge } from "../bridge/devices.ts";
 import { loadServer, type MountedConsole } from "../console/server-module.ts";
-import { authorizerOf, readTokens, type Tokens } from "./access.ts";
+import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
 import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
 import { Log } from "./log.ts";
 import { Observer } from "./observer.ts";
+import { readSessions, writeSessions } from "./sessions.ts";
 import { attachStore } from "./store.ts";
 import { joinTransports, type Transport } from "./transports.ts";
 
@@ -48,8 +51,10 @@ export async function serve(
   let log: Log | undefined;
   let observer: Observer | undefined;
   let page: MountedConsole | undefined;
+  let clients: ClientServer | undefined;
   try {
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
+    const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
     await log?.restore(plexus, shell);
     const store = attachStore(plexus, urls, flags, shell);
     // A stream delivers its backlog at once, so the log and the console listen first.
@@ -76,9 +81,13 @@ export async function serve(
       staleAfterMs,
     });
     const parts: Part[] = [...transports, ...(log ? [{ name: "log", problem: log.problem }] : [])];
-    if (serveWebSockets(plexus, server, access))
+    if (serveWebSockets(plexus, server, access)) {
+      const authorize = clientAuthorizerOf(tokens);
+      clients = new ClientServer(plexus, { ...access, authorize, server, types });
+      for (const session of sessions) clients.sessions.remember(session);
+      server.maxConnections += clientsMaxDefault;
       parts.push({ name: "websocket", problem: () => undefined });
-    else if (!quiet)
+    } else if (!quiet)
       report(shell, "WebSocket clients cannot connect; for them, run: npm install ws");
     const storePart = { name: "store", problem: () => store.problem };
     const partsNow = (): Part[] =>
@@ -109,6 +118,8 @@ export async function serve(
     meshFinder.stop();
     server.close();
     server.closeAllConnections();
+    // First, so that waiting for clients takes no time from the transports.
+    await clients?.close();
     // This sends the fallbacks of relays, and also closes the gateway and the WebSocket server.
     try {
       await plexus.close().finally(stopReports);
@@ -116,6 +127,7 @@ export async function serve(
       await observer?.close();
       await page?.close();
       await log?.close();
+      if (flags.log && clients) await writeSessions(flags.log, clients.sessions.all, shell);
     }
   }
 }

@@ -1,0 +1,189 @@
+/** Accepts clients, and acts for them on a plexus; see docs/protocols/client.md. */
+import { Impulse } from "../../core/impulse.ts";
+import { textOfOrigin } from "../../core/impulse-id.ts";
+import { failureIncident } from "../../core/incident.ts";
+import { grantFor, remoteOf } from "../../ganglion/websocket/admission.ts";
+import { loadWs } from "../../ganglion/websocket/load-ws.ts";
+import { RequestFilter } from "../../ganglion/websocket/request-filter.ts";
+import type { WebSocketClient } from "../../ganglion/websocket/server-options.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
+import { WebSocketListener } from "../../io/websocket-listener.ts";
+import { Plexus } from "../../plexus/plexus.ts";
+import { clientSubprotocol } from "../../protocol/client/frames.ts";
+import { closeCodes } from "../../protocol/websocket/handshake.ts";
+import { wrongArgument } from "../../util/checks/arguments.ts";
+import { isObject } from "../../util/checks/is-object.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { onOneLine } from "../../util/text/one-line.ts";
+import { Connection, type ConnectionOwner, tickMs } from "./connection.ts";
+import { Hub } from "./hub.ts";
+import { type ClientServerOptions, clientSettingsOf } from "./options.ts";
+import type { Sessions } from "./sessions.ts";
+
+/** Beyond this many connections without a welcome, the oldest end. */
+const pendingMax = 4_096;
+/** The source of its incidents. */
+const ganglion = "client server";
+
+/**
+ * Lets pages and other clients (`plexo/client`) publish, subscribe, follow state, ask and answer.
+ *
+ * ```ts
+ * const server = createServer().listen(8080, "127.0.0.1");
+ * const clients = new ClientServer(plexus, { server, origins: ["http://localhost:5173"] });
+ * ```
+ * @typeParam User What `authorize` returns as `user`.
+ */
+export class ClientServer<User = unknown> implements AsyncDisposable {
+  readonly #hub: Hub;
+  readonly #listener: WebSocketListener;
+  readonly #connections = new Set<Connection>();
+  readonly #pending = new Set<Connection>();
+  /** The connections of each session. All but the last are ending. */
+  readonly #bySession = new Map<string | undefined, readonly Connection[]>();
+  #timer: ClockTimer | undefined;
+  #closing: Promise<void> | undefined;
+
+  /**
+   * @param plexus Closing it closes the client server too.
+   * @throws {UsageError} if an option is invalid, or the package `ws` is not installed.
+   * @throws {ClosedError}
+   */
+  constructor(plexus: Plexus, options: ClientServerOptions<User>) {
+    if (!(plexus instanceof Plexus))
+      throw wrongArgument("the first argument of ClientServer", plexus, "a Plexus");
+    plexus.internals.host.checkOpen();
+    const settings = clientSettingsOf(options);
+    const isProtected = (options.token ?? options.authorize) !== undefined;
+    const filter = new RequestFilter({ ...options, bindHost: undefined, isProtected });
+    this.#hub = new Hub(plexus, options, settings);
+    const owner = this.#ownerOf(options);
+    this.#listener = new WebSocketListener(loadWs("ClientServer"), {
+      path: settings.path,
+      protocol: clientSubprotocol,
+      frameBytesMax: 2 * settings.messageBytesMax + 2 ** 20,
+      refusalOf: (request) => {
+        const refusal = filter.refusalOf(request);
+        if (refusal !== undefined) owner.refused(remoteOf(request), refusal);
+        return refusal;
+      },
+      accepted: (request, start) => this.#add(new Connection(owner, request, start)),
+      // Only a listener with a server of its own fails.
+      failed: () => {},
+    });
+    this.#listener.attach(options.server);
+    this.#hub.open(() => this.close());
+  }
+
+  /** The connected clients. */
+  get clients(): readonly WebSocketClient<User>[] {
+    return [...this.#connections].flatMap((connection) => {
+      const { grant, remote } = connection;
+      const refuse = (reason = "the server has refused this client"): void =>
+        void connection.end(closeCodes.refused, reason);
+      // "as": it comes from `authorize`.
+      return grant ? { user: grant.user as User | undefined, remote, refuse } : [];
+    });
+  }
+
+  /** @internal For a server that passes them to its successor. */
+  get sessions(): Sessions {
+    return this.#hub.sessions;
+  }
+
+  /**
+   * The user whose client sent a request, a message or a kept value. Undefined for a durable value, for
+   * another program, or if the client left long ago. So never grant rights to undefined.
+   *
+   * ```ts
+   * plexus.answer(Pour, (order, call) => pour(order, clients.userOf(call)));
+   * ```
+   * @param source The second argument of a handler, or an entry of a state.
+   */
+  userOf(source: Impulse | { readonly sender: string | undefined }): User | undefined {
+    const { users, senders } = this.#hub;
+    // "as", twice: it comes from `authorize`.
+    if ("caller" in source && isObject(source.caller))
+      return users.get(source.caller) as User | undefined;
+    const id =
+      source instanceof Impulse ? source.label && textOfOrigin(source.label) : source.sender;
+    return senders.userOf(id ?? "")?.user as User | undefined;
+  }
+
+  /** Acknowledges all that it has published, and disconnects the clients. The plexus and the server stay open. */
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    this.#listener.close();
+    this.#timer?.cancel();
+    const ends = Array.from(this.#connections, async (connection) => {
+      await connection.end(closeCodes.goingAway, "the server is closing");
+      await connection.socketClosed;
+    });
+    await Promise.all(ends);
+    await this.#hub.close();
+  }
+
+  #ownerOf(options: ClientServerOptions<User>): ConnectionOwner {
+    const { plexus } = this.#hub;
+    return {
+      hub: this.#hub,
+      authorize: (request, token) => grantFor(options, request, token),
+      admit: (connection) => this.#admit(connection),
+      refused: (remote, why) => {
+        const message = onOneLine(`a client was refused: ${why.slice(0, 500)}`);
+        plexus.report({ kind: "peer-refused", ganglion, remote, message });
+      },
+      failed: (remote, cause) => {
+        const incident = failureIncident("connection-failed", "a client was not served", cause);
+        plexus.report({ ganglion, remote, ...incident });
+      },
+      ended: (connection) => this.#remove(connection),
+    };
+  }
+
+  #add(connection: Connection): void {
+    this.#connections.add(connection);
+    evictOldest(this.#pending.add(connection), pendingMax, (oldest) => {
+      this.#pending.delete(oldest);
+      oldest.reject(closeCodes.busy, "too many clients are connecting");
+    });
+    if (this.#timer === undefined) this.#scheduleTick();
+  }
+
+  async #admit(connection: Connection): Promise<boolean> {
+    const { sessionId } = connection;
+    const earlier = this.#bySession.get(sessionId) ?? [];
+    if (sessionId !== undefined) this.#bySession.set(sessionId, [...earlier, connection]);
+    const why = "another connection has taken over the session";
+    if (earlier.length > 0) await Promise.all(earlier.map((it) => it.end(closeCodes.dropped, why)));
+    const hasRoom = this.#connections.size - this.#pending.size < this.#hub.settings.clientsMax;
+    return hasRoom && this.#pending.delete(connection);
+  }
+
+  #remove(connection: Connection): void {
+    const { sessionId } = connection;
+    this.#connections.delete(connection);
+    this.#pending.delete(connection);
+    const others = this.#bySession.get(sessionId)?.filter((each) => each !== connection) ?? [];
+    if (others.length > 0) this.#bySession.set(sessionId, others);
+    else this.#bySession.delete(sessionId);
+  }
+
+  /** One timer serves all connections. */
+  #scheduleTick(): void {
+    this.#timer = systemClock.startTimer(tickMs, () => {
+      this.#timer = undefined;
+      for (const connection of this.#connections) connection.tick();
+      if (this.#connections.size > 0) this.#scheduleTick();
+    });
+    this.#timer.unref();
+  }
+}

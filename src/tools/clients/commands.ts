@@ -1,0 +1,139 @@
+/** Carries out the lines of a welcomed client, and replies with errors and acknowledgements. */
+import { checkHeader, isId } from "../../protocol/client/check-header.ts";
+import type { ClientClock } from "../../protocol/client/client-clock.ts";
+import type { Line, TypeHeader } from "../../protocol/client/frames.ts";
+import { PeerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { type Client, errorOf } from "./client.ts";
+import { Publisher } from "./publisher.ts";
+import { openState, subscribe } from "./reading.ts";
+import { Requester } from "./requester.ts";
+import { Responder } from "./responder.ts";
+import { addRefusal, type Session } from "./sessions.ts";
+
+type Unchecked = Readonly<Record<string, unknown>>;
+
+export interface ReceivedLine extends Line<Unchecked> {
+  readonly arrivedMs: number;
+}
+
+const opening: ReadonlySet<unknown> = new Set(["subscribe", "state", "ask", "answer"]);
+
+export class Commands {
+  readonly client: Client;
+  readonly #session: Session;
+  readonly #clock: ClientClock;
+  // Most clients need none of these three.
+  #publisher: Publisher | undefined;
+  #requester: Requester | undefined;
+  #responder: Responder | undefined;
+  #owesAck = false;
+
+  constructor(client: Client, session: Session, clock: ClientClock) {
+    this.client = client;
+    this.#session = session;
+    this.#clock = clock;
+  }
+
+  /**
+   * @returns A promise if the next line has to wait. It never rejects.
+   * @throws {PeerError} if the connection must close.
+   */
+  handle(line: ReceivedLine): Wait {
+    const { header } = line;
+    const { op, id } = header;
+    if (op === "hello") throw new PeerError("a second hello");
+    if (op === "type" && isId(id))
+      // "as": it has that op.
+      return void this.client.declare(id, () => checkHeader(header) as TypeHeader);
+    if (isId(id) && opening.has(op) && this.#isOpen(id))
+      throw new PeerError(`the id ${id} is in use`);
+    const seq = seqOf(header);
+    this.#owesAck ||= seq !== undefined;
+    if (seq !== undefined && seq <= this.#session.seq) return undefined;
+    try {
+      return this.#run(line)?.catch((cause: unknown) => this.#refuse(header, cause));
+    } catch (cause) {
+      return void this.#refuse(header, cause);
+    }
+  }
+
+  /** Call it between two lines. */
+  acknowledge(): void {
+    if (!this.#owesAck) return;
+    this.#owesAck = false;
+    this.client.hub.sessions.remember(this.#session);
+    this.client.output.send({ op: "ack", seq: this.#session.seq });
+  }
+
+  /** Returns a promise while the client waits for replies. */
+  replied(): Wait {
+    return this.#requester?.idle();
+  }
+
+  close(isLost: boolean): Promise<void> {
+    this.#requester?.close();
+    return this.client.close(isLost);
+  }
+
+  #isOpen(id: number): boolean {
+    return this.client.commands.has(id) || this.#requester?.open.has(id) === true;
+  }
+
+  #run({ header: unchecked, payload, arrivedMs }: ReceivedLine): Wait {
+    const { client } = this;
+    const header = checkHeader(unchecked);
+    switch (header.op) {
+      case "publish":
+      case "restore":
+      case "withdraw": {
+        const clockMs = header.op === "withdraw" ? undefined : header.clockMs;
+        this.#publisher ??= new Publisher(client, this.#session);
+        return this.#publisher.handle(header, payload, this.#clock.writtenMsOf(clockMs, arrivedMs));
+      }
+      case "subscribe":
+        return subscribe(client, header);
+      case "state":
+        return openState(client, header);
+      case "ask":
+        this.#requester ??= new Requester(client);
+        return this.#requester.ask(header, payload);
+      case "answer":
+        this.#responder ??= new Responder(client);
+        return this.#responder.answer(header);
+      case "result":
+      case "fail":
+        return void this.#responder?.receive(header, payload);
+      case "end":
+        this.#requester?.open.get(header.id)?.abort();
+        client.commands.get(header.id)?.();
+        return void client.commands.delete(header.id);
+      case "hello":
+      case "type":
+      case "pong":
+        return undefined;
+    }
+  }
+
+  #refuse(header: Unchecked, cause: unknown): void {
+    const { output, isClosed } = this.client;
+    // The client repeats such a change on its next connection.
+    if (isClosed) return;
+    const { op, id, call } = header;
+    const seq = seqOf(header);
+    const error = { ...errorOf(cause), id: isId(id) ? id : undefined, seq };
+    if (op === "restore") {
+      const message = `a kept value was not restored: ${error.message}`;
+      return output.report({ op: "incident", kind: "transmit-failed", message });
+    }
+    output.send(error);
+    if ((op === "result" || op === "fail") && isId(call)) this.#responder?.refuse(call, cause);
+    if (seq === undefined) return;
+    this.#session.seq = seq;
+    addRefusal(this.#session, error);
+  }
+}
+
+function seqOf({ op, seq }: Unchecked): number | undefined {
+  return (op === "publish" || op === "withdraw") && isId(seq) ? seq : undefined;
+}

@@ -1,0 +1,228 @@
+/** One WebSocket of a client: its hello, the order and rate of its lines, its liveness, and its end. */
+import { setTimeout as sleep } from "node:timers/promises";
+import { closeWithin } from "../../core/linger.ts";
+import { remoteOf } from "../../ganglion/websocket/admission.ts";
+import type { Grant } from "../../ganglion/websocket/permissions.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { AcceptedSocket, StartSocket, UpgradeRequest } from "../../io/websocket-listener.ts";
+import { checkHeader, Refusal } from "../../protocol/client/check-header.ts";
+import { ClientClock } from "../../protocol/client/client-clock.ts";
+import { readLines } from "../../protocol/client/lines.ts";
+import { TokenBucket } from "../../protocol/token-bucket.ts";
+import { closeCodes } from "../../protocol/websocket/handshake.ts";
+import { PeerError } from "../../util/errors.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
+import { Client } from "./client.ts";
+import { Commands, type ReceivedLine } from "./commands.ts";
+import type { Hub } from "./hub.ts";
+import { Output } from "./output.ts";
+import { Sessions } from "./sessions.ts";
+
+export interface ConnectionOwner {
+  readonly hub: Hub;
+  /** @returns The permissions, or the reason for a refusal. */
+  authorize(request: UpgradeRequest, token: string | undefined): Promise<Grant | string>;
+  /** Ends an earlier connection of the same session. @returns False if the server is full. */
+  admit(connection: Connection): Promise<boolean>;
+  refused(remote: string, why: string): void;
+  failed(remote: string, cause: unknown): void;
+  ended(connection: Connection): void;
+}
+
+/** Times are counted in ticks, so that a paused server takes no client for silent. */
+export const tickMs = 1_000;
+const ticksUntil = { ping: 3, emptyFrame: 6, silence: 8, hello: 10 } as const;
+const helloLengthMax = 16 * 1024;
+const linesPerSecondDefault = 10_000;
+const ratePauseMs = 20;
+/** The time for the changes and requests that have begun, and again for the closing handshake. */
+const closeMsMax = 2_000;
+/** A close frame has room for 123 bytes of text. */
+const reasonBytes = new Uint8Array(123);
+
+export class Connection {
+  readonly remote: string;
+  sessionId: string | undefined;
+  /** Resolves when the socket has closed, once `end` has resolved. */
+  socketClosed: Wait;
+  readonly #owner: ConnectionOwner;
+  readonly #socket: AcceptedSocket;
+  readonly #output: Output;
+  /** Released after the hello. */
+  #request: UpgradeRequest | undefined;
+  #commands: Commands | undefined;
+  #rate: TokenBucket | undefined;
+  #lines: ReceivedLine[] = [];
+  #nextLine = 0;
+  /** Set while a line holds up the later ones. */
+  #wait: Wait;
+  #isPaused = false;
+  /** The code with which the peer has closed. Its remaining lines still count. */
+  #peerCode: number | undefined;
+  #ending: Promise<void> | undefined;
+  #tickCount = 0;
+  #silentTicks = 0;
+  #readBytes = 0;
+
+  constructor(owner: ConnectionOwner, request: UpgradeRequest, start: StartSocket) {
+    const { queueBytesMax, messageBytesMax } = owner.hub.settings;
+    this.#owner = owner;
+    this.#request = request;
+    this.remote = remoteOf(request);
+    this.#socket = start({
+      received: (frame) => this.#receive(frame),
+      closed: (code) => {
+        this.#peerCode = code;
+        this.#handleLines();
+      },
+    });
+    this.#output = new Output(this.#socket, queueBytesMax + 2 * messageBytesMax, () =>
+      this.reject(closeCodes.busy, "too much unread output (queueBytesMax)"),
+    );
+    this.#socket.onDrain(() => this.#output.drained());
+  }
+
+  /** Undefined unless the client is welcomed and connected. */
+  get grant(): Grant | undefined {
+    return this.#ending ? undefined : this.#commands?.client.grant;
+  }
+
+  tick(): void {
+    this.#tickCount += 1;
+    if (this.#peerCode !== undefined && this.#commands?.client.member)
+      void this.end(this.#peerCode);
+    else if (this.#commands === undefined) {
+      const why = this.#request ? "no hello arrived in time" : "authorize took too long";
+      if (this.#tickCount > ticksUntil.hello) this.reject(closeCodes.dropped, why);
+    } else if (this.#commands.client.member !== undefined) this.#checkLiveness();
+    else if (++this.#output.idleTicks >= ticksUntil.emptyFrame) this.#output.flush();
+  }
+
+  /** Like `end`, and reports an incident. */
+  reject(code: number, why: string): void {
+    if (this.#ending === undefined) this.#owner.refused(this.remote, why);
+    void this.end(code, why);
+  }
+
+  /** Handles no further line, and acknowledges the others. Resolves when the client has left the network. */
+  end(code: number, why = ""): Promise<void> {
+    this.#ending ??= this.#end(code, why);
+    return this.#ending;
+  }
+
+  async #end(code: number, why: string): Promise<void> {
+    this.#lines = [];
+    const isShutdown = code === closeCodes.goingAway && this.#peerCode === undefined;
+    const running = joinWaits(this.#wait, isShutdown ? this.#commands?.replied() : undefined);
+    await (this.#commands && running && bounded(running));
+    this.#commands?.acknowledge();
+    this.#output.close();
+    if (this.#peerCode === undefined) this.socketClosed = this.#closeSocket(code, why);
+    const isLost = code !== closeCodes.normal && code !== closeCodes.goingAway;
+    await this.#commands?.close(isLost).catch((cause) => this.#owner.failed(this.remote, cause));
+    this.#owner.ended(this);
+  }
+
+  async #closeSocket(code: number, why: string): Promise<void> {
+    // Closing with unread input would reset the connection, and lose the last acknowledgement.
+    this.#socket.resume();
+    const { read } = new TextEncoder().encodeInto(why, reasonBytes);
+    await bounded(this.#socket.close(code, why.slice(0, read)));
+    this.#socket.abort(code);
+  }
+
+  #checkLiveness(): void {
+    // Bytes count, because one frame may take long on a slow link.
+    const readBytes = this.#socket.readBytes();
+    const isSilent = readBytes === this.#readBytes && !this.#isPaused;
+    this.#readBytes = readBytes;
+    this.#silentTicks = isSilent ? this.#silentTicks + 1 : 0;
+    if (this.#silentTicks >= ticksUntil.silence)
+      void this.end(closeCodes.dropped, "the client has fallen silent");
+    else if (this.#tickCount % ticksUntil.ping === 0) this.#output.send({ op: "ping" });
+  }
+
+  #receive(frame: Uint8Array | string): void {
+    if (this.#ending !== undefined) return;
+    try {
+      if (typeof frame !== "string") throw new PeerError("a binary frame");
+      if (this.#commands === undefined && frame.length > helloLengthMax)
+        throw new PeerError("more than 16 KiB before the welcome");
+      const arrivedMs = systemClock.nowMs();
+      readLines(frame, (header, payload) => void this.#lines.push({ header, payload, arrivedMs }));
+    } catch (cause) {
+      return this.#fail(cause);
+    }
+    if (this.#wait === undefined) return this.#handleLines();
+    this.#isPaused = true;
+    this.#socket.pause();
+  }
+
+  #handleLines(): void {
+    if (this.#wait !== undefined || this.#ending !== undefined) return;
+    for (let line = this.#lines[this.#nextLine]; line; line = this.#lines[this.#nextLine]) {
+      try {
+        this.#wait = this.#handle(line);
+      } catch (cause) {
+        return this.#fail(cause);
+      }
+      if (this.#wait === undefined) continue;
+      return void this.#wait.then(() => {
+        this.#wait = undefined;
+        this.#handleLines();
+      });
+    }
+    this.#lines = [];
+    this.#nextLine = 0;
+    this.#commands?.acknowledge();
+    if (this.#peerCode !== undefined) void this.end(this.#peerCode);
+    else if (this.#isPaused) this.#socket.resume();
+    this.#isPaused = false;
+  }
+
+  #handle(line: ReceivedLine): Wait {
+    const rate = this.#rate;
+    if (rate !== undefined && !rate.takeSaved(1) && !rate.take(systemClock.nowMs())) {
+      this.#commands?.acknowledge();
+      return sleep(ratePauseMs);
+    }
+    this.#nextLine += 1;
+    if (this.#commands !== undefined) return this.#commands.handle(line);
+    return this.#welcome(line).catch((cause: unknown) => this.#fail(cause));
+  }
+
+  async #welcome({ header, arrivedMs }: ReceivedLine): Promise<void> {
+    const { hub } = this.#owner;
+    const [hello, request] = [checkHeader(header), this.#request];
+    if (hello.op !== "hello" || request === undefined)
+      throw new PeerError("the first line must be a hello");
+    this.#request = undefined;
+    const grant = await this.#owner.authorize(request, hello.token);
+    if (this.#ending !== undefined) return;
+    if (typeof grant === "string") return this.reject(closeCodes.refused, grant);
+    this.sessionId = hello.session && Sessions.idOf(hello.session, grant.user);
+    if (!(await this.#owner.admit(this)))
+      return this.reject(closeCodes.busy, "too many clients (clientsMax)");
+    if (this.#ending !== undefined) return;
+    const { messageBytesMax, messagesPerSecondMax } = hub.settings;
+    if (messagesPerSecondMax !== undefined || !grant.isTrusted)
+      this.#rate = new TokenBucket(messagesPerSecondMax ?? linesPerSecondDefault);
+    const session = hub.sessions.obtain(this.sessionId);
+    const clock = new ClientClock();
+    clock.writtenMsOf(hello.clockMs, arrivedMs);
+    this.#commands = new Commands(new Client(hub, grant, this.#output, hello.name), session, clock);
+    for (const refusal of session.refusals) this.#output.send(refusal);
+    this.#output.send({ op: "welcome", seq: session.seq, messageBytesMax });
+  }
+
+  #fail(cause: unknown): void {
+    if (cause instanceof PeerError || cause instanceof Refusal)
+      return this.reject(closeCodes.malformed, cause.message);
+    this.#owner.failed(this.remote, cause);
+    void this.end(closeCodes.serverError, "the server has failed");
+  }
+}
+
+function bounded(wait: Promise<void>): Promise<void> {
+  return closeWithin(systemClock.nowMs() + closeMsMax, (over) => Promise.race([wait, over]));
+}

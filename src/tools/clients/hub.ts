@@ -1,0 +1,153 @@
+/** What the connections of one server share. */
+import { isTopic, TopicSet } from "../../core/topic.ts";
+import { Senders } from "../../ganglion/websocket/senders.ts";
+import { Plexus } from "../../plexus/plexus.ts";
+import { Refusal } from "../../protocol/client/check-header.ts";
+import type { TypeHeader } from "../../protocol/client/frames.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { obtain } from "../../util/collections/obtain.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { type Declaration, declarationsOf } from "../http/declared-types.ts";
+import { type RawQuestion, rawQuestion } from "../http/raw-question.ts";
+import type { FeedOptions } from "./audience.ts";
+import { type DeclaredType, declaredIn, typeOf } from "./declared-type.ts";
+import { MessageFeed } from "./message-feed.ts";
+import type { ClientServerOptions, Settings } from "./options.ts";
+import { Replicas } from "./replicas.ts";
+import { Sessions } from "./sessions.ts";
+import { type Share, Shared } from "./shared.ts";
+import { StateFeed } from "./state-feed.ts";
+import { TrustedKeys } from "./trusted-keys.ts";
+import { Verdicts } from "./verdicts.ts";
+
+/** The client behind a sender id. */
+interface Identity {
+  readonly user: unknown;
+  readonly name: string | undefined;
+  readonly isTrusted: boolean;
+}
+
+const topicsMax = 10_000;
+const questionsMax = 1_024;
+
+/** Receives the messages for clients, and learns first that its parent closes. */
+class Subscriber extends Plexus {
+  onDrain: (() => Wait) | undefined;
+
+  protected override drain(): Wait {
+    return this.onDrain?.();
+  }
+}
+
+export class Hub {
+  readonly plexus: Plexus;
+  readonly settings: Settings;
+  readonly declarations: ReadonlyMap<string, Declaration>;
+  readonly sessions: Sessions = new Sessions();
+  readonly senders: Senders<Identity> = new Senders();
+  /** By the `caller` of a request. */
+  readonly users: WeakMap<object, unknown> = new WeakMap();
+  readonly trustedKeys: TrustedKeys;
+  readonly replicas: Replicas;
+  readonly #subscriber = new Subscriber({ name: "client server", visibility: "hidden" });
+  readonly #served = new TopicSet();
+  readonly #ignored = new TopicSet();
+  readonly #usedTopics = new Set<string>();
+  readonly #types = new Shared<DeclaredType>();
+  readonly #verdicts = new WeakMap<DeclaredType, Promise<Verdicts>>();
+  readonly #messageFeeds = new Shared<MessageFeed>((feed) => feed.close());
+  readonly #stateFeeds = new Shared<StateFeed>((feed) => feed.close());
+  readonly #questions = new Map<string, RawQuestion>();
+  #typeCount = 0;
+
+  /** @throws {UsageError} if the types are invalid. */
+  constructor(plexus: Plexus, options: ClientServerOptions, settings: Settings) {
+    const { types = [], topics = [">"], ignored = [] } = options;
+    this.plexus = plexus;
+    this.settings = settings;
+    this.declarations = declarationsOf(types);
+    const isUntrusted = (id: string): boolean => this.senders.userOf(id)?.isTrusted === false;
+    this.trustedKeys = new TrustedKeys(plexus, this.declarations, isUntrusted);
+    this.replicas = new Replicas(plexus);
+    for (const pattern of topics) this.#served.add(pattern);
+    for (const pattern of ignored) this.#ignored.add(pattern);
+  }
+
+  /** @param closing Called when the plexus begins to close, which waits for the result. */
+  open(closing: () => Wait): void {
+    this.#subscriber.onDrain = closing;
+    this.plexus.infuse(this.#subscriber);
+    // Only then does the plexus collect the schemas that come with first messages.
+    void this.plexus.internals.control.whenLoaded(() => {});
+  }
+
+  /** @throws {Refusal} */
+  declare(header: TypeHeader): Share<DeclaredType> {
+    const declared = declaredIn(header);
+    return this.#types.use(JSON.stringify(declared), () => {
+      const { topic } = declared;
+      if (!isTopic(topic) || topic.split(".").length < 3 || topic.startsWith("$"))
+        throw new Refusal("invalid", "topic must have the form namespace.Type.codec", "topic");
+      if (!this.#served.has(topic) || this.#ignored.has(topic) || !this.plexus.capable(topic))
+        throw new Refusal("forbidden", `the server does not serve ${topic}`, "topic");
+      return typeOf(declared, this.#typeCount++);
+    });
+  }
+
+  /** Counts a permitted topic, because a plexus never forgets one. @throws {Refusal} */
+  useTopic(topic: string): void {
+    if (this.#usedTopics.size >= topicsMax && !this.#usedTopics.has(topic))
+      throw new Refusal("limit", `the server's clients use ${topicsMax} other topics`, "topic");
+    this.#usedTopics.add(topic);
+  }
+
+  /** Makes the schema of a writer known, also for the time after it has gone. */
+  async addSchema({ schema, schemaId }: DeclaredType): Promise<void> {
+    const { schemas } = await this.plexus.internals.control.load();
+    if (schemaId !== undefined) schemas.add(schemaId, schema);
+  }
+
+  verdictsOf(type: DeclaredType): Promise<Verdicts> {
+    const verdicts = this.#verdicts.get(type) ?? Verdicts.load(this.plexus, type);
+    this.#verdicts.set(type, verdicts);
+    return verdicts;
+  }
+
+  messageFeed(options: FeedOptions, isTrusted: boolean): Share<MessageFeed> {
+    const create = (): MessageFeed => new MessageFeed(this.#subscriber, options, isTrusted);
+    return this.#messageFeeds.use(`${isTrusted} ${idOf(options)}`, create);
+  }
+
+  /** @throws {Refusal} */
+  stateFeed(options: FeedOptions, staleAfterMs: number | undefined): Share<StateFeed> {
+    return this.#stateFeeds.use(`${staleAfterMs} ${idOf(options)}`, () => {
+      const nameOf = (id: string): string | undefined => this.senders.userOf(id)?.name;
+      const replica = this.replicas.obtain(options.type);
+      if (replica === undefined)
+        throw new Refusal("limit", "clients read this topic by too many other key fields", "type");
+      return new StateFeed(replica, options, staleAfterMs, nameOf);
+    });
+  }
+
+  /** The question with which the plexus asks for clients. */
+  questionOf({ topic, schema, schemaId }: DeclaredType, replyTopic: string): RawQuestion {
+    evictOldest(this.#questions, questionsMax, (id) => {
+      const { asked, answered } = this.#questions.get(id) ?? {};
+      for (const neuron of [asked, answered])
+        if (neuron) this.plexus.entryOf(neuron.name)?.otherCodecs?.delete(neuron.codec);
+      this.#questions.delete(id);
+    });
+    const create = (): RawQuestion => rawQuestion(topic, schema, replyTopic);
+    return obtain(this.#questions, `${topic} ${schemaId} ${replyTopic}`, create);
+  }
+
+  async close(): Promise<void> {
+    this.#subscriber.onDrain = undefined;
+    this.trustedKeys.close();
+    await Promise.all([this.#subscriber.close(), this.replicas.close()]);
+  }
+}
+
+function idOf({ type, keyReader }: FeedOptions): string {
+  return `${type.serial} ${keyReader !== undefined} ${keyReader?.field}`;
+}

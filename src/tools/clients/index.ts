@@ -1,0 +1,3 @@
+/** The entry point `plexo/client/server`: a server that acts for pages and other clients. It needs the package `ws`. */
+export { ClientServer } from "./client-server.ts";
+export type { ClientServerOptions } from "./options.ts";

@@ -1,0 +1,168 @@
+/** Passes the messages of a topic to the subscriptions that have the same declaration. */
+import { Buffer } from "node:buffer";
+import { roles } from "../../core/delivery.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { type Label, textOfOrigin } from "../../core/impulse-id.ts";
+import { Receptor } from "../../core/receptor.ts";
+import type { Subscription } from "../../core/subscription.ts";
+import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import type { MessageHeader } from "../../protocol/client/frames.ts";
+import { payloadText } from "../../protocol/client/lines.ts";
+import { isOfCall } from "../../protocol/requests/call-mark.ts";
+import { HeldActions } from "../../util/waiting/held-actions.ts";
+import { Audience, type FeedOptions, type Keys } from "./audience.ts";
+import { lineWith, type Output, type Producer, tailOf } from "./output.ts";
+import { verifiedKey } from "./trusted-keys.ts";
+import type { Writer } from "./verdicts.ts";
+
+type Members = Pick<MessageHeader, "sender" | "key" | "sentAtMs" | "mismatch">;
+type Arrival = Members & Writer;
+
+export class MessageFeed {
+  readonly audience: Audience<Subscriber> = new Audience();
+  readonly inEffect: Promise<void>;
+  readonly #plexus: Plexus;
+  readonly #options: FeedOptions;
+  readonly #subscription: Subscription;
+  /** By sender, the messages that wait for a schema. */
+  readonly #held = new HeldActions();
+  #last: { readonly label: Label; readonly sender: string } | undefined;
+
+  /** @param isTrusted Whether its readers get the requests and replies of others. */
+  constructor(plexus: Plexus, options: FeedOptions, isTrusted: boolean) {
+    this.#plexus = plexus;
+    this.#options = options;
+    const receive = (payload: Uint8Array, impulse: Impulse): void => {
+      if (isTrusted || !(isOfCall(impulse.call) || impulse.isRequest))
+        this.#receive(payload, impulse);
+    };
+    const receptor = new Receptor(undefined, receive, {});
+    receptor.role = roles.observer;
+    this.#subscription = plexus.subscribeReceptor(options.type.topic, receptor);
+    this.inEffect = waitAtMost(inEffectMsMax, this.#subscription.ready);
+  }
+
+  tailOf(payload: Uint8Array, { sender, key, sentAtMs }: Members, mismatch?: object): string {
+    const { text, isBase64 } = payloadText(payload, this.#options.type.isJson);
+    return tailOf({ sender, key, sentAtMs, mismatch, isBase64 }, text);
+  }
+
+  close(): void {
+    this.#subscription.unsubscribe();
+  }
+
+  #receive(payload: Uint8Array, impulse: Impulse): void {
+    const { keyReader, verdicts } = this.#options;
+    const { schemaId, sentNeuron, sentAtMs } = impulse;
+    const key = keyReader ? verifiedKey(keyReader, payload, schemaId, impulse.key) : impulse.key;
+    if (!this.audience.wants(key)) return;
+    const arrival = { sender: this.#senderOf(impulse), key, sentAtMs, schemaId, sentNeuron };
+    const wait = verdicts.wait(arrival);
+    if (wait === undefined && !this.#held.has(arrival.sender)) this.#deliver(payload, arrival);
+    else if (this.#held.isFull) this.#drop(key, "queue-full", "too many wait for a schema");
+    else {
+      const copy = new Uint8Array(payload);
+      void this.#held.add(arrival.sender, wait, copy.length, () => this.#deliver(copy, arrival));
+    }
+  }
+
+  #deliver(sent: Uint8Array, arrival: Arrival): void {
+    const { verdicts, messageBytesMax } = this.#options;
+    if (sent.length > messageBytesMax)
+      return this.#drop(arrival.key, "unsendable", "it exceeds the messageBytesMax for clients");
+    const { payload, mismatch, incident } = verdicts.read(sent, arrival.schemaId);
+    const tail = payload && this.tailOf(payload, arrival, mismatch);
+    this.audience.visit(arrival.key, (subscriber) => {
+      subscriber.output.report(incident);
+      if (tail !== undefined && !subscriber.offer(tail)) this.#count("queue-full", slowClient);
+    });
+  }
+
+  #drop(key: string | undefined, reason: "queue-full" | "unsendable", why: string): void {
+    this.audience.visit(key, (subscriber) => subscriber.miss());
+    this.#count(reason, new Error(why));
+  }
+
+  #count(reason: "queue-full" | "unsendable", cause: Error): void {
+    this.#plexus.entryOf(this.#options.type.topic)?.dropped(reason, 1, cause);
+  }
+
+  /** Caches the last sender, which nearly all messages share with the one before. */
+  #senderOf({ label, cameWithoutId }: Impulse): string | undefined {
+    if (label === undefined || cameWithoutId) return undefined;
+    const last = this.#last;
+    if (last?.label.originLow === label.originLow && last.label.originHigh === label.originHigh)
+      return last.sender;
+    this.#last = { label, sender: textOfOrigin(label) };
+    return this.#last.sender;
+  }
+}
+
+const slowClient = new Error("a client reads too slowly (queueBytesMax)");
+
+/** One subscription of a client. */
+export class Subscriber implements Producer {
+  readonly output: Output;
+  readonly keys: Keys;
+  readonly #id: number;
+  readonly #queueBytesMax: number;
+  /** The tails of messages, and the counts of the gaps between them. */
+  readonly #queue: (string | number)[] = [];
+
+  constructor(id: number, keys: Keys, output: Output, queueBytesMax: number) {
+    this.#id = id;
+    this.keys = keys;
+    this.output = output;
+    this.#queueBytesMax = queueBytesMax;
+  }
+
+  /** @returns False if the message was dropped. */
+  offer(tail: string): boolean {
+    const { output } = this;
+    if (!output.isCongested) this.#write(tail);
+    else if (output.queuedBytes >= this.#queueBytesMax) {
+      this.miss();
+      return false;
+    } else {
+      output.queuedBytes += Buffer.byteLength(tail);
+      this.#queue.push(tail);
+      output.resumeLater(this);
+    }
+    return true;
+  }
+
+  miss(): void {
+    if (!this.output.isCongested) return this.#write(1);
+    const last = this.#queue.at(-1);
+    if (typeof last === "number") this.#queue[this.#queue.length - 1] = last + 1;
+    else this.#queue.push(1);
+    this.output.resumeLater(this);
+  }
+
+  resume(): boolean {
+    let count = 0;
+    for (const item of this.#queue) {
+      if (this.output.isCongested) break;
+      this.#write(item);
+      count += 1;
+    }
+    this.#dequeue(count);
+    return this.#queue.length > 0;
+  }
+
+  end(): void {
+    this.#dequeue(this.#queue.length);
+    this.output.forget(this);
+  }
+
+  #dequeue(count: number): void {
+    for (const item of this.#queue.splice(0, count))
+      if (typeof item === "string") this.output.queuedBytes -= Buffer.byteLength(item);
+  }
+
+  #write(item: string | number): void {
+    if (typeof item === "string") this.output.write(lineWith("message", this.#id, item));
+    else this.output.send({ op: "gap", id: this.#id, count: item });
+  }
+}

@@ -1,0 +1,77 @@
+/** The commands `publish`, `withdraw` and `restore` of one client. */
+import { Refusal } from "../../protocol/client/check-header.ts";
+import type { PublishHeader, RestoreHeader, WithdrawHeader } from "../../protocol/client/frames.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { type Access, accessOf, bytesOf, checkedKeyOf, checkKey } from "./access.ts";
+import type { Client } from "./client.ts";
+import { type DeclaredType, keepOf } from "./declared-type.ts";
+import { deleteValue, storeValue } from "./durable-values.ts";
+import type { Session } from "./sessions.ts";
+
+type Header = PublishHeader | WithdrawHeader | RestoreHeader;
+
+export class Publisher {
+  readonly #client: Client;
+  readonly #session: Session;
+  readonly #accesses = new Map<DeclaredType, Access>();
+
+  constructor(client: Client, session: Session) {
+    this.#client = client;
+    this.#session = session;
+  }
+
+  /**
+   * The session's `seq` advances when the change has taken effect.
+   * @param writtenMs When the client wrote the line, by the monotonic clock.
+   * @returns A promise if the next line has to wait.
+   */
+  handle(header: Header, text: string | undefined, writtenMs: number): Wait {
+    const client = this.#client;
+    client.checkOpen();
+    const type = client.typeOf(header.type);
+    const access = this.#accesses.get(type);
+    if (access === undefined)
+      return this.#prepare(type).then(() => this.handle(header, text, writtenMs));
+    if (header.op !== "publish") keepOf(type);
+    if (header.op === "withdraw") return this.#withdraw(access, header);
+    const payload = bytesOf(client.hub, text, header.isBase64);
+    const field = type.keep === true ? undefined : type.keep;
+    const key = checkedKeyOf(access, payload, field, header.key) ?? "";
+    const value = { type, payload, key, sentMs: writtenMs - (header.ageMs ?? 0) };
+    // The store still has a durable value, or a newer one.
+    if (header.op === "restore")
+      return type.isDurable ? undefined : void client.member?.restore(value);
+    if (type.isDurable) return storeValue(client.hub, value).then(() => this.#settle(header));
+    const wait = client.member?.publish(value);
+    this.#settle(header);
+    return wait;
+  }
+
+  async #prepare(type: DeclaredType): Promise<void> {
+    const { hub, grant } = this.#client;
+    const access = await accessOf(hub, grant, "send", type);
+    // Readers that trust the sent keys would see its value under no key, or under that of another.
+    if (access.keyReader !== undefined && type.keep === true)
+      throw new Refusal("forbidden", `${type.topic} has keys, so keep must name a field`, "type");
+    this.#client.checkOpen();
+    // Its values stay visible if it goes offline before the first reader comes.
+    if (type.keep !== undefined) hub.replicas.obtain(type);
+    if (!type.isDurable) await this.#client.join();
+    this.#accesses.set(type, access);
+  }
+
+  async #withdraw(access: Access, header: WithdrawHeader): Promise<void> {
+    const { hub, member } = this.#client;
+    checkKey(access, header.key, "key");
+    // Subscribers drop the value of an earlier connection only when they see it restored.
+    await member?.announcing;
+    this.#client.checkOpen();
+    if (access.type.isDurable) await deleteValue(hub, access.type, header.key);
+    else member?.withdrawKey(access.type, header.key);
+    this.#settle(header);
+  }
+
+  #settle({ seq }: PublishHeader | WithdrawHeader): void {
+    this.#session.seq = Math.max(this.#session.seq, seq);
+  }
+}

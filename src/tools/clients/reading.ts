@@ -1,0 +1,66 @@
+/** The commands `subscribe` and `state`. */
+import type { StateHeader, SubscribeHeader } from "../../protocol/client/frames.ts";
+import { type Access, accessOf, chosenKeys } from "./access.ts";
+import type { FeedOptions } from "./audience.ts";
+import type { Client } from "./client.ts";
+import { type MessageFeed, Subscriber } from "./message-feed.ts";
+import type { StateFeed } from "./state-feed.ts";
+import { StateWriter } from "./state-writer.ts";
+
+export async function openState(client: Client, header: StateHeader): Promise<void> {
+  const options = await optionsOf(client, header.type);
+  client.checkOpen();
+  const keys = chosenKeys(options, header.keys);
+  const feed = client.hub.stateFeed(options, header.staleAfterMs ?? options.type.staleAfterMs);
+  const writer = new StateWriter(header.id, keys, client.output, feed.value);
+  client.commands.set(header.id, () => {
+    writer.end();
+    feed.release();
+  });
+}
+
+export async function subscribe(client: Client, header: SubscribeHeader): Promise<void> {
+  const { hub, output, grant } = client;
+  const { id } = header;
+  const options = await optionsOf(client, header.type);
+  client.checkOpen();
+  const state = header.kept ? hub.stateFeed(options, options.type.staleAfterMs) : undefined;
+  try {
+    await state?.value.settled(options.keys);
+    client.checkOpen();
+    const { value: feed, release } = hub.messageFeed(options, grant.isTrusted);
+    const subscriber = new Subscriber(id, options.keys, output, hub.settings.queueBytesMax);
+    client.commands.set(id, () => {
+      feed.audience.delete(subscriber);
+      subscriber.end();
+      release();
+    });
+    await feed.inEffect;
+    client.checkOpen();
+    output.send({ op: "ok", id });
+    if (state !== undefined) sendKept(state.value, feed, subscriber);
+    feed.audience.add(subscriber);
+  } finally {
+    state?.release();
+  }
+}
+
+function sendKept(state: StateFeed, feed: MessageFeed, subscriber: Subscriber): void {
+  for (const key of state.keysAmong(subscriber.keys)) {
+    for (const { entry, payload, mismatch, incident } of state.freshOf(key)) {
+      const { sender, details } = entry;
+      const members = { sender, key: key || undefined, sentAtMs: details?.sentAtMs };
+      subscriber.output.report(incident);
+      if (payload !== undefined) subscriber.offer(feed.tailOf(payload, members, mismatch));
+      else if (incident === undefined) subscriber.miss();
+    }
+  }
+}
+
+async function optionsOf(client: Client, typeId: number): Promise<FeedOptions & Access> {
+  const { hub, grant } = client;
+  client.checkRoom();
+  const { type, keys, keyReader } = await accessOf(hub, grant, "receive", client.typeOf(typeId));
+  const { messageBytesMax } = hub.settings;
+  return { type, keys, keyReader, verdicts: await hub.verdictsOf(type), messageBytesMax };
+}

@@ -1,0 +1,108 @@
+/** The command `ask`. The server's own plexus asks, so that it prefers its own handlers, which know the user. */
+import { Refusal } from "../../protocol/client/check-header.ts";
+import type { AskHeader } from "../../protocol/client/frames.ts";
+import { payloadText } from "../../protocol/client/lines.ts";
+import { AnswerError, NoAnswerError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
+import { accessOf, bytesOf, checkedKeyOf } from "./access.ts";
+import { type Client, errorOf } from "./client.ts";
+import type { DeclaredType } from "./declared-type.ts";
+import type { Hub } from "./hub.ts";
+import type { Writer } from "./verdicts.ts";
+
+const openMax = 1_000;
+
+export class Requester {
+  /** By id. */
+  readonly open: Map<number, AbortController> = new Map();
+  readonly #client: Client;
+  #openBytes = 0;
+  #onIdle: (() => void) | undefined;
+
+  constructor(client: Client) {
+    this.#client = client;
+    client.hub.users.set(this, client.grant.user);
+  }
+
+  /** Resolves when the request has been sent. */
+  async ask(header: AskHeader, text: string | undefined): Promise<void> {
+    const client = this.#client;
+    const { hub } = client;
+    const { id, timeoutMs } = header;
+    const type = client.typeOf(header.type);
+    const replyType = client.typeOf(header.replyType, "replyType");
+    const access = await accessOf(hub, client.grant, "send", type);
+    client.checkOpen();
+    checkReplyType(hub, type, replyType);
+    const payload = bytesOf(hub, text, header.isBase64);
+    const field = type.key ?? hub.declarations.get(type.topic)?.question?.keyField;
+    const key = checkedKeyOf(access, payload, field, header.key);
+    if (this.open.size >= openMax || this.#openBytes >= hub.settings.queueBytesMax)
+      return this.#fail(id, new NoAnswerError("busy", "this client has too many open requests"));
+    const question = hub.questionOf(type, replyType.topic);
+    const aborter = new AbortController();
+    const { signal } = aborter;
+    let writer: Writer = { schemaId: undefined, sender: undefined };
+    const onSchemaId = (_: unknown, schemaId?: string, sender?: string): void => {
+      writer = { schemaId, sender };
+    };
+    const options = { timeoutMs: Math.ceil(timeoutMs), signal, key, caller: this, onSchemaId };
+    this.open.set(id, aborter);
+    this.#openBytes += payload.length;
+    void hub.plexus
+      .ask(question, payload, options)
+      .then((reply) => this.#reply(id, replyType, reply, writer))
+      .catch((cause: unknown) => signal.aborted || this.#fail(id, cause, access.keys !== "all"))
+      .finally(() => {
+        this.open.delete(id);
+        this.#openBytes -= payload.length;
+        if (this.open.size === 0) this.#onIdle?.();
+      });
+  }
+
+  /** Returns a promise while requests are open. Call it once. */
+  idle(): Wait {
+    return this.open.size > 0 ? new Promise((resolve) => (this.#onIdle = resolve)) : undefined;
+  }
+
+  close(): void {
+    for (const aborter of this.open.values()) aborter.abort();
+  }
+
+  async #reply(id: number, type: DeclaredType, sent: Uint8Array, writer: Writer): Promise<void> {
+    const { hub, output } = this.#client;
+    if (sent.length > hub.settings.messageBytesMax)
+      throw new Refusal("limit", "the reply is too large (messageBytesMax)");
+    const verdicts = await hub.verdictsOf(type);
+    await verdicts.wait(writer);
+    const { payload, incident } = verdicts.read(sent, writer.schemaId, true);
+    output.report(incident);
+    if (payload === undefined) throw new Refusal("payload", incident?.message ?? "");
+    const { text, isBase64 } = payloadText(payload, type.isJson);
+    output.send({ op: "reply", id, sender: writer.sender, isBase64 }, text);
+  }
+
+  /** @param hasKeys True if the client must not learn of the responders of other keys. */
+  #fail(id: number, cause: unknown, hasKeys = false): void {
+    const { output } = this.#client;
+    if (cause instanceof NoAnswerError) {
+      const { reason } = cause;
+      const message =
+        hasKeys && reason === "nobody" ? "nobody answers for this key" : cause.message;
+      output.send({ op: "error", code: "no-answer", id, message, reason });
+    } else if (cause instanceof AnswerError) {
+      const { message, thrownName: name, status } = cause;
+      const data = cause.data instanceof Uint8Array ? payloadText(cause.data, true) : undefined;
+      const { text, isBase64 } = data ?? {};
+      output.send({ op: "error", code: "answer", id, message, name, status, isBase64 }, text);
+    } else output.send({ ...errorOf(cause), id });
+  }
+}
+
+/** @throws {Refusal} if the server knows the question with another reply type. */
+export function checkReplyType(hub: Hub, { topic }: DeclaredType, replyType: DeclaredType): void {
+  const declared = hub.declarations.get(topic)?.question?.answered.name ?? replyType.topic;
+  if (declared !== replyType.topic)
+    throw new Refusal("invalid", `${topic} is answered with ${declared}`, "replyType");
+  hub.useTopic(declared);
+}

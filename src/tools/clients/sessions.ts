@@ -1,0 +1,53 @@
+/** Remembers how far each publishing client has come, so that a repeated change takes effect once. */
+import { createHash } from "node:crypto";
+import { inspect } from "node:util";
+import type { ErrorHeader } from "../../protocol/client/frames.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+
+export interface Session {
+  /** A hash of the secret and the user; undefined for a client that has named no session. */
+  readonly id: string | undefined;
+  /** The last change that has been published or refused. */
+  seq: number;
+  readonly refusals: ErrorHeader[];
+}
+
+const sessionsMax = 65_536;
+const refusalsMax = 100;
+/** How many sessions have refusals. */
+const refusedMax = 1_024;
+
+export class Sessions {
+  /** The session that has published last comes last. */
+  readonly #byId = new Map<string | undefined, Session>();
+  readonly #refused = new Set<Session>();
+
+  static idOf(secret: string, user: unknown): string {
+    const text = inspect(user, { sorted: true, depth: 8 });
+    return createHash("sha256").update(`${secret} ${text}`).digest("base64");
+  }
+
+  get all(): Session[] {
+    return [...this.#byId.values()];
+  }
+
+  /** A new session is not remembered until it has published. */
+  obtain(id: string | undefined): Session {
+    return this.#byId.get(id) ?? { id, seq: 0, refusals: [] };
+  }
+
+  remember(session: Session): void {
+    if (session.id === undefined || session.seq === 0) return;
+    this.#byId.delete(session.id);
+    evictOldest(this.#byId.set(session.id, session), sessionsMax);
+    if (session.refusals.length === 0) return;
+    evictOldest(this.#refused.add(session), refusedMax, (oldest) => {
+      oldest.refusals.length = 0;
+      this.#refused.delete(oldest);
+    });
+  }
+}
+
+export function addRefusal({ refusals }: Session, error: ErrorHeader): void {
+  if (refusals.push(error) > refusalsMax) refusals.shift();
+}

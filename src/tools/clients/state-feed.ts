@@ -1,0 +1,206 @@
+/** Turns the kept values of a topic into lines, for the states that have the same declaration and time limit. */
+import {
+  ageMsOf,
+  type SourceEntry,
+  type StateReadiness,
+  type StateSource,
+} from "../../core/state.ts";
+import type { IncidentHeader } from "../../protocol/client/frames.ts";
+import { payloadText } from "../../protocol/client/lines.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { Audience, type FeedOptions, type Keys } from "./audience.ts";
+import { tailOf } from "./output.ts";
+import type { Replica } from "./replicas.ts";
+import { verifiedKey } from "./trusted-keys.ts";
+import type { Reading } from "./verdicts.ts";
+
+type Entry = SourceEntry<Uint8Array>;
+
+/** What a client is sent for one key. */
+export interface KeyLines {
+  /** Empty if the key has no value. */
+  readonly lines: readonly (readonly [op: "entry" | "other" | "unreadable", tail: string])[];
+  readonly incident: IncidentHeader | undefined;
+}
+
+export interface StateReader {
+  readonly keys: Keys;
+  /** @param lines Undefined while a value waits for its schema. */
+  changed(key: string, lines: KeyLines | undefined): void;
+}
+
+/** One sender's value, as the readers of this feed see it. */
+export interface Judged extends Reading {
+  readonly entry: Entry;
+  stale: Entry["stale"];
+}
+
+const unnamedMax = 16_384;
+
+export class StateFeed {
+  readonly audience: Audience<StateReader> = new Audience();
+  readonly source: StateSource<Uint8Array>;
+  readonly #replica: Replica;
+  readonly #options: FeedOptions;
+  readonly #nameOfClient: (sender: string) => string | undefined;
+  /** The keys with a value whose schema is not known yet. */
+  readonly #unjudged = new Set<string>();
+  /** A sender's name arrives after its first values, and is no change of a key. */
+  readonly #unnamed = new Set<string | undefined>();
+  /** By payload, whether it has the key under which it is kept. */
+  readonly #hasItsKey = new WeakMap<Uint8Array, boolean>();
+
+  constructor(
+    replica: Replica,
+    options: FeedOptions,
+    staleAfterMs: number | undefined,
+    nameOfClient: (sender: string) => string | undefined,
+  ) {
+    this.#replica = replica;
+    this.#options = options;
+    this.#nameOfClient = nameOfClient;
+    this.source = replica.open(staleAfterMs).source;
+    replica.feedCount += 1;
+    this.source.watch((key) => this.#changed(key));
+    this.source.observe(() => this.#sendNames());
+    options.verdicts.listeners.add(this.#judgeAgain);
+  }
+
+  get readiness(): StateReadiness | undefined {
+    const { readiness } = this.source;
+    return readiness && (this.#replica.lateReadiness ?? readiness);
+  }
+
+  /** Undefined while a value of the key waits for its schema. */
+  linesOf(key: string): KeyLines | undefined {
+    const all = this.#judge(key);
+    if (all === undefined) return undefined;
+    const incident = all.findLast((each) => each.incident)?.incident;
+    const readable = all.filter(({ payload }) => payload !== undefined);
+    const current = this.#currentOf(key, readable);
+    if (current === undefined)
+      return { lines: all.length > 0 ? [["unreadable", tailOf({ key })]] : [], incident };
+    const index = current === readable.at(-1) ? undefined : readable.indexOf(current);
+    const others = readable
+      .filter((each) => each !== current)
+      .map((each) => ["other", this.#tailOf(each, undefined)] as const);
+    return { lines: [...others, ["entry", this.#tailOf(current, index)]], incident };
+  }
+
+  /** Resolves when the snapshots have arrived, and the schemas of their values. */
+  async settled(keys: Keys): Promise<void> {
+    await this.source.ready;
+    const entries = [...this.keysAmong(keys)].flatMap((key) => this.source.all(key));
+    await Promise.all(entries.flatMap((entry) => this.#waitOf(entry) ?? []));
+  }
+
+  /** What a subscription with `kept` gets first. A type without keys has a value for each sender. */
+  freshOf(key: string): Judged[] {
+    const fresh = (this.#judge(key) ?? []).filter(
+      ({ entry, stale, mismatch }) => (mismatch ? entry.stale : stale) === undefined,
+    );
+    return this.#replica.keep === true ? fresh : fresh.slice(-1);
+  }
+
+  keysAmong(keys: Keys): Iterable<string> {
+    return keys === "all" ? this.source.keys : keys;
+  }
+
+  close(): void {
+    this.#options.verdicts.listeners.delete(this.#judgeAgain);
+    this.#replica.feedCount -= 1;
+    this.source.close();
+  }
+
+  #changed(key: string): void {
+    this.#unjudged.delete(key);
+    if (!this.audience.wants(key)) return;
+    const lines = this.linesOf(key);
+    this.audience.visit(key, (reader) => reader.changed(key, lines));
+  }
+
+  readonly #judgeAgain = (): void => {
+    for (const key of [...this.#unjudged]) this.#changed(key);
+  };
+
+  #sendNames(): void {
+    const named = new Set([...this.#unnamed].filter((sender) => this.source.nameOf(sender)));
+    if (named.size === 0) return;
+    for (const sender of named) this.#unnamed.delete(sender);
+    for (const key of this.source.keys)
+      if (this.source.all(key).some(({ sender }) => named.has(sender))) this.#changed(key);
+  }
+
+  #waitOf({ sender, details }: Entry): Promise<void> | undefined {
+    return this.#options.verdicts.wait({ sender, schemaId: details?.schemaId }, true);
+  }
+
+  /** Adds the stale reasons that depend on the reader's schema, by the rules of `decideKey`. */
+  #judge(key: string): Judged[] | undefined {
+    const { verdicts, messageBytesMax } = this.#options;
+    const all: Judged[] = [];
+    for (const entry of this.source.all(key)) {
+      if (!this.#isPermitted(entry)) continue;
+      const schemaId = entry.details?.schemaId;
+      const wait = this.#waitOf(entry);
+      if (verdicts.isOpen(schemaId)) this.#unjudged.add(key);
+      if (wait !== undefined) return undefined;
+      const fits = entry.value.length <= messageBytesMax;
+      const reading: Reading = fits ? verdicts.read(entry.value, schemaId) : { payload: undefined };
+      const { payload, mismatch, incident } = reading;
+      let { stale } = entry;
+      if (mismatch) stale = stalenessOf("mismatch", entry);
+      else if (verdicts.isLate(schemaId)) stale = stalenessOf("delayed", entry);
+      for (const older of all) {
+        if (payload === undefined) older.stale ??= stalenessOf("unreadable", entry);
+        else if (mismatch && !entry.isStale) older.stale ??= stalenessOf("replaced", entry);
+      }
+      all.push({ entry, stale, payload, mismatch, incident });
+    }
+    return all;
+  }
+
+  #currentOf(key: string, readable: readonly Judged[]): Judged | undefined {
+    if (readable.length < 2) return readable[0];
+    const current = this.source.current(key);
+    return (
+      readable.find(({ entry, stale }) => entry === current && stale === entry.stale) ??
+      readable.findLast(({ stale }) => stale === undefined) ??
+      readable.at(-1)
+    );
+  }
+
+  #isPermitted({ key, value, details }: Entry): boolean {
+    const { keyReader } = this.#options;
+    if (keyReader === undefined) return true;
+    const hasItsKey =
+      this.#hasItsKey.get(value) ?? verifiedKey(keyReader, value, details?.schemaId, key) === key;
+    this.#hasItsKey.set(value, hasItsKey);
+    return hasItsKey;
+  }
+
+  #tailOf({ entry, stale, payload = entry.value }: Judged, index: number | undefined): string {
+    const { key, sender, details } = entry;
+    const name = this.source.nameOf(sender) ?? (sender && this.#nameOfClient(sender));
+    if (sender && name === undefined) evictOldest(this.#unnamed.add(sender), unnamedMax);
+    const { text, isBase64 } = payloadText(payload, this.#options.type.isJson);
+    const members = {
+      key,
+      sender,
+      name,
+      ageMs: ageMsOf(entry),
+      sentAtMs: details?.sentAtMs,
+      stale: stale?.reason,
+      staleMs: stale && Math.max(0, Math.round(Date.now() - stale.sinceMs)),
+      isStored: entry.stale?.reason === "restored" || details?.isStored || undefined,
+      index,
+      isBase64,
+    };
+    return tailOf(members, text);
+  }
+}
+
+/** The reason has applied since `cause` was sent. */
+function stalenessOf(reason: NonNullable<Entry["stale"]>["reason"], cause: Entry): Entry["stale"] {
+  return { reason, sinceMs: Date.now() - (ageMsOf(cause) ?? 0) };
+}

@@ -1,0 +1,128 @@
+/** Requests from and to clients. */
+import { AnswerError } from "plexo";
+import { Network } from "plexo/network";
+import { expect, test } from "vitest";
+import {
+  Celsius,
+  Fahrenheit,
+  type Line,
+  reading,
+  SetTarget,
+  schemaOf,
+  startServer,
+  Target,
+} from "./wire.ts";
+
+const ask = { op: "ask", timeoutMs: 60_000 };
+const inFahrenheit = { schema: schemaOf(Fahrenheit) };
+const order = { tank: "A", value: 1 };
+
+async function startDevice(request?: Line, reply?: Line) {
+  const served = await startServer();
+  const device = await served.connect();
+  const question = device.question(request, reply);
+  const answer = (key: string) => device.command({ op: "answer", ...question, keys: [key] });
+  expect(await answer("A")).toMatchObject({ op: "ok" });
+  return { ...served, device, answer };
+}
+
+test("a handler knows the user, and its errors reach the client", async () => {
+  const { connect, plexus, clients } = await startServer({
+    authorize: (_, user) => ({ user, send: [SetTarget] }),
+  });
+  plexus.answer(SetTarget, ({ value }, call) => {
+    if (value < 0) throw new AnswerError("too cold", { status: 422, data: [0] });
+    return { tank: clients.userOf(call) ?? "nobody", value };
+  });
+  const page = await connect({ token: "ada" });
+  const header = { ...ask, ...page.question() };
+  expect(await page.command(header, order)).toMatchObject({ text: reading("ada", 1) });
+  const failure = { code: "answer", message: "too cold", status: 422, text: "[0]" };
+  expect(await page.command(header, reading("A", -1))).toMatchObject(failure);
+  expect(await plexus.ask(SetTarget, order)).toMatchObject({ tank: "nobody" });
+  const otherRequest = { ...ask, ...page.question(inFahrenheit) };
+  expect(await page.command(otherRequest, order)).toMatchObject({ code: "answer", status: 400 });
+  const otherReply = { ...ask, ...page.question({}, inFahrenheit) };
+  expect(await page.command(otherReply, order)).toMatchObject({ code: "payload" });
+});
+
+test("a request goes to the responder of its key", async () => {
+  const { connect, plexus, device, answer } = await startDevice();
+  const [{ id }, page] = [await answer("B"), await connect()];
+  const header = { ...ask, ...page.question() };
+  const reply = page.command(header, reading("B", 1));
+  const { call } = await device.line({ op: "request", id });
+  device.send({ op: "result", call }, reading("B", 2));
+  expect(await reply).toMatchObject({ op: "reply", text: reading("B", 2) });
+  expect(await page.command(header, reading("C", 1))).toMatchObject({ reason: "nobody" });
+  const network = new Network(plexus);
+  await expect
+    .poll(() => network.type(Target.name)?.listeners)
+    .toMatchObject([{ requestKeyField: "tank", schema: schemaOf(Celsius) }]);
+});
+
+test("a client streams its reply, and fails with data", async () => {
+  const { plexus, device } = await startDevice();
+  const replies = plexus.askAll(SetTarget, order);
+  const first = replies.next();
+  const { call } = await device.line({ op: "request" });
+  device.send({ op: "result", call, hasMore: true }, order);
+  await device.line({ op: "next", call });
+  device.send({ op: "fail", call, name: "ValueError", message: "no", status: 409 }, "[1]");
+  expect((await first).value).toMatchObject({ value: order });
+  const error = { thrownName: "ValueError", status: 409, data: [1] };
+  expect((await replies.next()).value).toMatchObject({ error });
+});
+
+test("a call is cancelled with its request or its requester, and gone with its responder", async () => {
+  const { connect, plexus, device } = await startDevice();
+  const page = await connect();
+  const [id] = [1, 2].map(() => page.start({ ...ask, ...page.question() }, order));
+  await device.line({ op: "request", call: 2 });
+  page.send({ op: "end", id });
+  await device.line({ op: "cancel", call: 1 });
+  page.socket.terminate();
+  await device.line({ op: "cancel", call: 2 });
+  const reply = plexus.ask(SetTarget, order);
+  await device.line({ op: "request", call: 3 });
+  device.socket.terminate();
+  await expect(reply).rejects.toMatchObject({ reason: "gone" });
+});
+
+test("a request in another unit never reaches the client", async () => {
+  const { plexus, device } = await startDevice(inFahrenheit);
+  await expect(plexus.ask(SetTarget, order)).rejects.toMatchObject({ status: 400 });
+  await device.line({ op: "incident", kind: "schema-mismatch" });
+  expect(device.all({ op: "request" })).toEqual([]);
+});
+
+test.each([
+  [{}, /°F/],
+  [{ isBase64: true }, /base64/],
+])("a reply in another unit, or a malformed one, fails its request: %j", async (members, text) => {
+  const { plexus, device } = await startDevice({}, inFahrenheit);
+  const reply = plexus.ask(SetTarget, order);
+  const { call } = await device.line({ op: "request" });
+  device.send({ op: "result", call, ...members }, order);
+  await expect(reply).rejects.toThrow(text);
+});
+
+test("a client can have 1,000 open requests", async () => {
+  const { connect } = await startDevice();
+  const page = await connect();
+  const header = { ...ask, ...page.question() };
+  const ids = Array.from({ length: 1_001 }, () => page.start(header, order));
+  expect(await page.line({ op: "error" })).toMatchObject({ id: ids.at(-1), reason: "busy" });
+});
+
+test("a closing server lets a running handler reply", async () => {
+  const { connect, plexus, clients } = await startServer();
+  plexus.answer(SetTarget, async (value) => {
+    await new Promise(setImmediate);
+    void clients.close();
+    await new Promise(setImmediate);
+    return value;
+  });
+  const page = await connect();
+  expect(await page.command({ ...ask, ...page.question() }, order)).toMatchObject({ op: "reply" });
+});

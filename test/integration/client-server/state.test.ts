@@ -1,0 +1,226 @@
+/** Messages, state and schemas through the client server. */
+import { Neuron, openGanglion, Plexus } from "plexo";
+import { avroCodec } from "plexo/avro";
+import { Network } from "plexo/network";
+import { fileStore } from "plexo/store";
+import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { expect, onTestFinished, test } from "vitest";
+import { makeFolder } from "../../support/console/running-serve.ts";
+import {
+  brewery,
+  Celsius,
+  Fahrenheit,
+  Note,
+  reading,
+  schemaOf,
+  session,
+  startServer,
+} from "./wire.ts";
+
+/** A program behind a transport, which shares the path of the client server. */
+async function remoteOf({ plexus, server, url }: Awaited<ReturnType<typeof startServer>>) {
+  plexus.infuse(new WebSocketServerGanglion({ server }));
+  const ganglia = [await openGanglion(url as "ws://")];
+  const remote = new Plexus({ name: "office", ganglia, lingerMs: 50 });
+  remote.on("incident", () => {});
+  onTestFinished(() => remote.close());
+  return remote;
+}
+
+test("a payload keeps its digits, and one with a line break cannot inject a line", async () => {
+  const { connect, plexus } = await startServer();
+  const page = await connect();
+  const type = page.declare(Note);
+  const { id } = await page.command({ op: "subscribe", type });
+  await page.publish(type, "[11.40, 9007199254740993]");
+  await plexus.transmitRaw(Note, Buffer.from('1\n{"op":"gap"}'));
+  page.send({ op: "end", id });
+  await page.publish(type, "2");
+  expect(page.all({ op: "message" })).toMatchObject([
+    { text: "[11.40, 9007199254740993]" },
+    { text: btoa('1\n{"op":"gap"}'), isBase64: true },
+  ]);
+});
+
+test("a client is a node with its own name and schema, and a reader is none", async () => {
+  const served = await startServer();
+  const network = new Network(await remoteOf(served));
+  const [sensor, page] = [await served.connect({ name: "cellar" }), await served.connect()];
+  await page.state(page.declare(Celsius, { staleAfterMs: 5 }));
+  await sensor.publish(sensor.declare(Fahrenheit), reading("A", 50));
+  const { sender } = await page.line({ op: "entry", name: "cellar" });
+  await expect
+    .poll(() => network.type(Celsius.name))
+    .toMatchObject({
+      senders: [{ node: sender, schema: schemaOf(Fahrenheit), kept: { keyField: "tank" } }],
+      listeners: [],
+    });
+  expect(network.nodes.map(({ name }) => name).sort()).toEqual(["cellar", "office", "server"]);
+});
+
+test.each(["closed", "connection-lost"])(
+  "values are stale as %s, also after a reload",
+  async (stale) => {
+    const served = await startServer();
+    const remote = (await remoteOf(served)).state(Celsius);
+    const sensor = await served.connect({ name: "cellar" });
+    await sensor.publish(sensor.declare(Celsius), reading("A", 1));
+    await expect.poll(() => remote.entry("A")?.senderName).toBe("cellar");
+    if (stale === "closed") sensor.socket.close(1000);
+    else sensor.socket.terminate();
+    await expect.poll(() => remote.entry("A")?.stale?.reason).toBe(stale);
+    const page = await served.connect();
+    await page.state(page.declare(Celsius));
+    expect(page.all({ op: "entry" })).toMatchObject([{ key: "A", name: "cellar", stale }]);
+  },
+);
+
+test("the value of a client that closes at once is published", async () => {
+  const { connect } = await startServer();
+  const [sensor, page] = [await connect(), await connect()];
+  sensor.send({ op: "publish", type: sensor.declare(Celsius), seq: 1 }, reading("A", 1));
+  sensor.socket.close(1000);
+  await page.state(page.declare(Celsius));
+  expect(await page.line({ stale: "closed" })).toMatchObject({ text: reading("A", 1) });
+});
+
+test("a state gets its keys, with all senders, their names and their withdrawals", async () => {
+  const served = await startServer();
+  const [page, remote] = [await served.connect(), await remoteOf(served)];
+  await served.plexus.transmit(Celsius, { tank: "B", value: 0 });
+  const type = page.declare(Celsius);
+  await page.state(type, { keys: ["A"] });
+  await remote.transmit(Celsius, { tank: "A", value: 1 });
+  await page.line({ op: "entry", name: "office" });
+  await page.publish(type, reading("A", 2));
+  await page.line({ op: "other", text: reading("A", 1) });
+  remote.withdraw(Celsius, "A");
+  await page.publish(type, undefined, { op: "withdraw", key: "A" });
+  await page.line({ op: "removed", key: "A" });
+  expect(page.all({ key: "B" })).toEqual([]);
+});
+
+test("a reader's time limit, key and schema affect no other reader", async () => {
+  const { connect, plexus } = await startServer();
+  const page = await connect();
+  const single = await page.state(page.declare(Celsius, { keep: true }));
+  const brief = await page.state(page.declare(Celsius), { staleAfterMs: 1 });
+  const marked = await page.state(page.declare(Fahrenheit));
+  const refusing = await page.state(page.declare(Fahrenheit, { mismatch: "refuse" }));
+  const accepting = await page.state(page.declare(Fahrenheit, { mismatch: "accept" }));
+  const usual = await page.state(page.declare(Celsius));
+  await plexus.transmit(Celsius, { tank: "A", value: 1 });
+  await page.line({ id: single, key: "" });
+  await page.line({ id: brief, stale: "expired" });
+  expect(await page.line({ id: marked, key: "A" })).toMatchObject({ stale: "mismatch" });
+  expect(await page.line({ id: refusing, key: "A" })).toMatchObject({ op: "unreadable" });
+  for (const id of [accepting, usual])
+    expect(page.all({ id, key: "A" }).at(-1)).not.toHaveProperty("stale");
+  expect(page.all({ op: "incident" })).toMatchObject([{ kind: "schema-mismatch" }]);
+});
+
+test("a client's other unit is a mismatch for programs and subscriptions", async () => {
+  const { connect, plexus } = await startServer();
+  const [page, state] = [await connect(), plexus.state(Celsius)];
+  await page.command({ op: "subscribe", type: page.declare(Celsius) });
+  await page.publish(page.declare(Fahrenheit), reading("A", 68));
+  expect(await page.line({ op: "message" })).toMatchObject({ mismatch: { change: "unit" } });
+  await expect.poll(() => state.entry("A")?.stale?.reason).toBe("mismatch");
+});
+
+test("Avro of another schema is encoded again for the reader", async () => {
+  const [writer, reader] = [
+    ["a", "b"],
+    ["b", "a"],
+  ].map((names) => {
+    const fields = names.map((name) => ({ name, type: "int" }));
+    return new Neuron<unknown>(
+      "Pair",
+      brewery,
+      avroCodec({ type: "record", name: "Pair", fields }),
+    );
+  });
+  const { connect, plexus } = await startServer();
+  const page = await connect();
+  await page.command({ op: "subscribe", type: page.declare(reader) });
+  await plexus.transmit(writer, { a: 1, b: 2 });
+  const { text } = await page.line({ op: "message" });
+  expect(reader.codec.decode(Buffer.from(String(text), "base64"))).toEqual({ a: 1, b: 2 });
+});
+
+test("a subscription with kept begins with the fresh values", async () => {
+  const { connect, plexus } = await startServer();
+  for (const tank of ["A", "B"]) await plexus.transmit(Celsius, { tank, value: 1 });
+  plexus.markStale(Celsius, "B");
+  const page = await connect();
+  const type = page.declare(Celsius);
+  page.start({ op: "subscribe", type, kept: true });
+  await page.publish(type, reading("C", 1));
+  expect(page.all({ op: "message" })).toMatchObject([{ key: "A" }, { key: "C" }]);
+});
+
+test("a late reading is neither fresh nor newer than another sender's", async () => {
+  const served = await startServer();
+  const programs = [served.plexus, await remoteOf(served)];
+  const states = programs.map((each) => each.state(Celsius, { staleAfterMs: 600_000 }));
+  const sensor = await served.connect();
+  const type = sensor.declare(Celsius);
+  await served.plexus.transmit(Celsius, { tank: "A", value: 2 });
+  await sensor.publish(type, reading("C", 0));
+  await expect.poll(() => states[1].entry("C")?.senderName).toBe("client");
+  await sensor.publish(type, reading("A", 1), { ageMs: 60_000 });
+  await sensor.publish(type, reading("B", 1), { ageMs: 3_600_000 });
+  expect(states[0].entry("B")?.stale?.reason).toBe("expired");
+  for (const state of states) {
+    await expect.poll(() => state.entry("B")?.stale?.reason).toBe("expired");
+    expect(state.all("A").map(({ value }) => value.value)).toEqual([1, 2]);
+  }
+});
+
+test("the client's clock reveals the time that a line has spent in the network", async () => {
+  const { connect, plexus } = await startServer();
+  const [sensor, state] = [await connect({ clockMs: 90_000 }), plexus.state(Celsius)];
+  await sensor.publish(sensor.declare(Celsius), reading("A", 1), { clockMs: 30_000 });
+  expect(state.entry("A")?.ageMs).toBeGreaterThan(59_000);
+});
+
+test("a session continues: repeats have no effect, and a restore is no message", async () => {
+  const { connect, plexus } = await startServer();
+  const [first, state] = [await connect({ session }), plexus.state(Celsius)];
+  const tanks: string[] = [];
+  plexus.react(Celsius, ({ tank }) => tanks.push(tank));
+  const type = first.declare(Celsius);
+  for (const payload of [reading("A", 1), "{", reading("B", 1)]) await first.publish(type, payload);
+  const second = await connect({ session });
+  expect(await first.closed).toBe(4408);
+  expect(second.lines).toMatchObject([
+    { op: "error", seq: 2 },
+    { op: "welcome", seq: 3 },
+  ]);
+  second.declare(Celsius);
+  for (const tank of "AB") second.send({ op: "restore", type, ageMs: 5_000 }, reading(tank, 1));
+  second.send({ op: "publish", type, seq: 3 }, reading("B", 1));
+  second.send({ op: "withdraw", type, seq: 4, key: "B" });
+  await expect.poll(() => [...state.keys()]).toEqual(["A"]);
+  expect(state.all("A")).toMatchObject([{ isStale: false }]);
+  expect(state.entry("A")?.ageMs).toBeGreaterThanOrEqual(5_000);
+  expect(tanks).toEqual(["A", "B"]);
+});
+
+test("a durable value goes to the store of the plexus, if the server has its type", async () => {
+  const Setpoint = new Neuron("Setpoint", brewery, Celsius.codec, { keep: "tank", durable: true });
+  const folder = makeFolder()("state");
+  const { connect, plexus } = await startServer(
+    { types: [Setpoint] },
+    { store: fileStore(folder) },
+  );
+  const page = await connect();
+  const [known, other] = [Setpoint, Celsius].map((it) => page.declare(it, { isDurable: true }));
+  for (const tank of "AB") await page.publish(known, reading(tank, 1));
+  await page.publish(known, undefined, { op: "withdraw", key: "B" });
+  expect(await page.publish(other, reading("A", 1))).toMatchObject({ code: "unavailable" });
+  await plexus.close();
+  expect(await page.closed).toBe(1001);
+  await using next = new Plexus({ store: fileStore(folder) });
+  expect([...next.state(Setpoint).keys()]).toEqual(["A"]);
+});
