@@ -33,6 +33,9 @@ export type Settings = ServerSettings & { readonly subscriptionsMax: number };
 
 export const clientsMaxDefault = 16_384;
 
+/** The user of a publish token, which can neither ask nor change the store. */
+export const publishOnly: unique symbol = Symbol("publish only");
+
 const table: OptionTable<ClientServerOptions> = {
   server: "an object",
   path: "a string",

@@ -6,6 +6,7 @@ import { type Access, accessOf, bytesOf, checkedKeyOf, checkKey } from "./access
 import type { Client } from "./client.ts";
 import { type DeclaredType, keepOf } from "./declared-type.ts";
 import { deleteValue, storeValue } from "./durable-values.ts";
+import { publishOnly } from "./options.ts";
 import type { Session } from "./sessions.ts";
 
 type Header = PublishHeader | WithdrawHeader | RestoreHeader;
@@ -50,7 +51,9 @@ export class Publisher {
   async #prepare(type: DeclaredType): Promise<void> {
     const { hub, grant } = this.#client;
     const access = await accessOf(hub, grant, "send", type);
-    // Readers that trust the sent keys would see its value under no key, or under that of another.
+    if (type.isDurable && grant.user === publishOnly)
+      throw new Refusal("forbidden", "a publish token cannot change durable values", "type");
+    // Its value would travel without the key that was checked.
     if (access.keyReader !== undefined && type.keep === true)
       throw new Refusal("forbidden", `${type.topic} has keys, so keep must name a field`, "type");
     this.#client.checkOpen();

@@ -8,6 +8,7 @@ import { accessOf, bytesOf, checkedKeyOf } from "./access.ts";
 import { type Client, errorOf } from "./client.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
+import { publishOnly } from "./options.ts";
 import type { Writer } from "./verdicts.ts";
 
 const openMax = 1_000;
@@ -29,6 +30,8 @@ export class Requester {
     const client = this.#client;
     const { hub } = client;
     const { id, timeoutMs } = header;
+    if (client.grant.user === publishOnly)
+      throw new Refusal("forbidden", "a publish token cannot make requests");
     const type = client.typeOf(header.type);
     const replyType = client.typeOf(header.replyType, "replyType");
     const access = await accessOf(hub, client.grant, "send", type);

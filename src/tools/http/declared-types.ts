@@ -96,5 +96,5 @@ function partsOf(type: Neuron | Question): Declaration[] {
 
 /** Checks the shape, because a module of types may have its own copy of plexo. */
 function isNeuron(type: Neuron | Question): type is Neuron {
-  return hasFunctions(type as Neuron, ["keyOf"]);
+  return hasFunctions(type as Neuron, ["keyOf"]) && "codec" in type;
 }

@@ -9,73 +9,74 @@ import { brewery, Celsius, Note, reading, session, Wire } from "./wire.ts";
 
 const Setpoint = new Neuron("Setpoint", brewery, Celsius.codec, { keep: "tank" });
 
-test(
-  "after a restart with lost acks, the log has each reading once, at its time",
-  needs("signals"),
-  async () => {
-    const file = makeFolder();
-    writeFileSync(file("tokens"), `${Celsius.name} sensor\n`, { mode: 0o600 });
-    const start = () =>
-      startServe([
-        "pair://127.0.0.1:0?bind",
-        "--log",
-        file("log.mcap"),
-        "--max-size",
-        "1GB",
-        "--store",
-        file("store"),
-        "--publish-token-file",
-        file("tokens"),
-      ]);
-    const count = 600;
-    // One reading a minute, until now.
-    const timeOf = (
-      (endMs) => (seq: number) =>
-        endMs - (count - seq) * 60_000
-    )(Date.now());
-    const send = (wire: Wire, op: string, seq: number) =>
-      wire.send({ op, type: 1, seq, ageMs: Date.now() - timeOf(seq) }, reading("A", seq));
+test("after a restart with lost acks, the log has each reading once, at its time", async () => {
+  needs("POSIX signals");
+  const file = makeFolder();
+  writeFileSync(file("tokens"), `${Celsius.name} sensor\n`, { mode: 0o600 });
+  const start = () =>
+    startServe([
+      "pair://127.0.0.1:0?bind",
+      "--log",
+      file("log.mcap"),
+      "--max-size",
+      "1GB",
+      "--store",
+      file("store"),
+      "--publish-token-file",
+      file("tokens"),
+    ]);
+  const count = 600;
+  // One reading a minute, until now.
+  const timeOf = (
+    (endMs) => (seq: number) =>
+      endMs - (count - seq) * 60_000
+  )(Date.now());
+  const send = (wire: Wire, op: string, seq: number) =>
+    wire.send({ op, type: 1, seq, ageMs: Date.now() - timeOf(seq) }, reading("A", seq));
 
-    const first = await start();
-    const page = await Wire.connect(first.socketUrl, { token: first.token });
-    await page.command({ op: "subscribe", type: page.declare(Celsius) });
-    await page.publish(page.declare(Setpoint, { isDurable: true }), reading("A", 7));
-    const before = await Wire.connect(first.socketUrl, { token: "sensor", session });
-    before.declare(Celsius);
-    before.socket.pause();
-    for (let seq = 1; seq <= 200; seq++) send(before, "publish", seq);
-    await page.line({ op: "message" });
-    first.command.child.kill("SIGTERM");
-    for (let seq = 201; seq <= 400; seq++) send(before, "publish", seq);
-    expect(await first.command.exitCode).toBe(0);
+  const first = await start();
+  const page = await Wire.connect(first.socketUrl, { token: first.token });
+  await page.command({ op: "subscribe", type: page.declare(Celsius) });
+  await page.publish(page.declare(Setpoint, { isDurable: true }), reading("A", 7));
+  const before = await Wire.connect(first.socketUrl, { token: "sensor", session });
+  before.declare(Celsius);
+  before.socket.pause();
+  for (let seq = 1; seq <= 200; seq++) send(before, "publish", seq);
+  await page.line({ op: "message" });
+  first.command.child.kill("SIGTERM");
+  for (let seq = 201; seq <= 400; seq++) send(before, "publish", seq);
+  expect(await first.command.exitCode).toBe(0);
 
-    const second = await start();
-    const after = await Wire.connect(second.socketUrl, { token: "sensor", session });
-    const settled = Number(after.lines[0]["seq"]);
-    before.socket.resume();
-    expect(await before.closed).toBe(1001);
-    expect(before.all({ op: "ack" }).at(-1)).toMatchObject({ seq: settled });
-    after.declare(Celsius);
-    send(after, "restore", settled);
-    const reloaded = await Wire.connect(second.socketUrl, { token: second.token });
-    for (const each of [Celsius, Setpoint])
-      reloaded.start({ op: "state", type: reloaded.declare(each) });
-    await reloaded.line({ text: reading("A", settled), name: "client (client)" });
-    expect(await reloaded.line({ id: 4, op: "entry" })).toMatchObject({ text: reading("A", 7) });
-    for (let seq = settled + 1; seq <= count; seq++) send(after, "publish", seq);
-    after.seq = count;
-    expect(await after.publish(after.declare(Note), "1")).toMatchObject({ code: "forbidden" });
-    second.command.child.kill("SIGTERM");
-    await second.command.exitCode;
+  const second = await start();
+  const after = await Wire.connect(second.socketUrl, { token: "sensor", session });
+  const settled = Number(after.lines[0]["seq"]);
+  before.socket.resume();
+  expect(await before.closed).toBe(1001);
+  expect(before.all({ op: "ack" }).at(-1)).toMatchObject({ seq: settled });
+  after.declare(Celsius);
+  send(after, "restore", settled);
+  const reloaded = await Wire.connect(second.socketUrl, { token: second.token });
+  for (const each of [Celsius, Setpoint])
+    reloaded.start({ op: "state", type: reloaded.declare(each) });
+  await reloaded.line({ text: reading("A", settled), name: "client (client)" });
+  expect(await reloaded.line({ id: 4, op: "entry" })).toMatchObject({ text: reading("A", 7) });
+  for (let seq = settled + 1; seq <= count; seq++) send(after, "publish", seq);
+  after.seq = count;
+  expect(await after.publish(after.declare(Note), "1")).toMatchObject({ code: "forbidden" });
+  const durable = after.declare(Celsius, { isDurable: true });
+  expect(await after.publish(durable, reading("A", 0))).toMatchObject({ code: "forbidden" });
+  const ask = { op: "ask", type: 1, replyType: 2, timeoutMs: 1 };
+  expect(await after.command(ask, reading("A", 0))).toMatchObject({ code: "forbidden" });
+  second.command.child.kill("SIGTERM");
+  await second.command.exitCode;
 
-    await using recording = await openRecording(file("log.mcap"));
-    const logged: unknown[] = [];
-    for await (const event of recording.events({ topics: [Celsius.name] })) {
-      if (event.kind === "loss") logged.push(event);
-      if (event.kind !== "message" || event.role !== "message") continue;
-      const minute = Math.round((event.timeMs - (event.ageMs ?? 0) - timeOf(0)) / 60_000);
-      logged.push([Celsius.codec.decode(event.payload).value, minute]);
-    }
-    expect(logged).toEqual(Array.from({ length: count }, (_, index) => [index + 1, index + 1]));
-  },
-);
+  await using recording = await openRecording(file("log.mcap"));
+  const logged: unknown[] = [];
+  for await (const event of recording.events({ topics: [Celsius.name] })) {
+    if (event.kind === "loss") logged.push(event);
+    if (event.kind !== "message" || event.role !== "message") continue;
+    const minute = Math.round((event.timeMs - (event.ageMs ?? 0) - timeOf(0)) / 60_000);
+    logged.push([Celsius.codec.decode(event.payload).value, minute]);
+  }
+  expect(logged).toEqual(Array.from({ length: count }, (_, index) => [index + 1, index + 1]));
+});

@@ -2,6 +2,7 @@
 import { UsageError } from "plexo";
 import type { Authorize } from "../../../../ganglion/websocket/server-options.ts";
 import { isSameSecret } from "../../../../io/websocket-listener.ts";
+import { publishOnly } from "../../../clients/options.ts";
 import { readPublishTokens } from "../../../http/serve.ts";
 import { obtainToken, randomToken } from "../../connect/token-file.ts";
 import type { ServeFlags } from "./flags.ts";
@@ -37,11 +38,11 @@ export function authorizerOf({ token, readToken }: Tokens): Authorize<never> {
 }
 
 /** Also accepts the tokens that can publish only one topic. */
-export function clientAuthorizerOf(tokens: Tokens): Authorize<never> {
+export function clientAuthorizerOf(tokens: Tokens): Authorize<symbol> {
   const authorize = authorizerOf(tokens);
   const byTopic = Object.entries(tokens.publishTokens ?? {});
   return (request, given = "") => {
     const [topic] = byTopic.find(([, list]) => list.some((it) => isSameSecret(it, given))) ?? [];
-    return topic === undefined ? authorize(request, given) : { send: [topic] };
+    return topic === undefined ? authorize(request, given) : { user: publishOnly, send: [topic] };
   };
 }
