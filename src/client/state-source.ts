@@ -34,6 +34,7 @@ interface Values<T> {
   readonly index: number;
 }
 
+/** @internal */
 export class ClientStateSource<T> implements StateSource<T>, Command {
   readonly ready: Promise<StateReadiness>;
   readiness: StateReadiness | undefined;
