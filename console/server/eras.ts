@@ -44,16 +44,14 @@ export class Eras {
     this.#current = this.#begin();
   }
 
-  /** Begins a new history at `timeMs`, and drops all but the one before it. */
-  renew(timeMs: number): void {
-    this.dropEarlier();
+  /** Begins a new history at `timeMs`. */
+  split(timeMs: number): void {
     const { lastMs } = this.#current;
     if (lastMs !== undefined && timeMs > lastMs) this.#continue(timeMs, timeMs, false);
   }
 
-  /** Keeps only the current history. */
-  dropEarlier(): void {
-    for (const history of this.all.splice(0, this.all.length - 1)) history.release();
+  dropBefore(first: History): void {
+    for (const history of this.all.splice(0, this.all.indexOf(first))) history.release();
   }
 
   /** Ends the current history. The programs, types and kept values carry over. */

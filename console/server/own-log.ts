@@ -6,6 +6,7 @@
 import { type MonitorEvent, readingTimeOf } from "plexo/monitor";
 import type { Eras } from "./eras.ts";
 import { reasonOf } from "./history/decoding.ts";
+import type { History } from "./history/index.ts";
 import { type LogOptions, RecordingLoader } from "./recording-loader.ts";
 import { seamOf } from "./seam.ts";
 
@@ -16,7 +17,25 @@ export interface OwnLogOptions extends Pick<LogOptions, "reopen" | "names"> {
   readonly renewMs?: number | undefined;
 }
 
+/** Where the log ends, and the live histories begin. */
+interface Boundary {
+  readonly timeMs: number;
+  /** The first live history. */
+  readonly history: History;
+  /** False at the start of the process, and at a step of the clock. */
+  readonly isRecorded: boolean;
+}
+
+/** The log up to a later boundary. Pages get the previous histories until it has loaded. */
+interface Takeover {
+  readonly boundary: Boundary;
+  opening?: Promise<void> | undefined;
+  loader?: RecordingLoader | undefined;
+}
+
 const idleMs = 15 * 60_000;
+/** An open page has sent a query within this time. */
+const watchedMs = 30_000;
 const retryMs = 60_000;
 /** The least time between two takeovers for late readings, since an open page then reads the log again. */
 const refillMs = 30_000;
@@ -37,9 +56,8 @@ export class OwnLog {
   readonly #bytesMax: number;
   readonly #timer: NodeJS.Timeout;
   readonly #stop = new AbortController();
-  #seamMs: number;
-  /** False while the seam is at the start of the process, or at a step of the clock. */
-  #isSeamRecorded = false;
+  #boundary: Boundary;
+  #takeover: Takeover | undefined;
   /** The events' clock minus the monotonic one, when the seam was chosen. */
   #offsetMs: number;
   #opening: Promise<void> | undefined;
@@ -59,8 +77,8 @@ export class OwnLog {
     this.#live = live;
     this.#clock = clock;
     this.#bytesMax = bytesMax;
-    this.#seamMs = clock();
-    this.#offsetMs = this.#seamMs - performance.now();
+    this.#boundary = { timeMs: clock(), history: live.all[0] ?? live.current, isRecorded: false };
+    this.#offsetMs = this.#boundary.timeMs - performance.now();
     this.#timer = setInterval(() => this.#check(renewMs), Math.min(checkMs, renewMs)).unref();
   }
 
@@ -88,21 +106,23 @@ export class OwnLog {
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#stop.abort();
-    await this.#opening;
-    await this.#unload();
+    await Promise.all([this.#opening, this.#takeover?.opening]);
+    await Promise.all([this.#unload(), this.#takeover?.loader?.close()]);
+  }
+
+  async #load({ timeMs, history, isRecorded }: Boundary): Promise<RecordingLoader | undefined> {
+    // A recording holds no file open between reads, so it needs no closing.
+    const recording = await this.#options.reopen(this.#stop.signal);
+    const { firstMs, messageCount } = recording.info;
+    if (messageCount === 0 || firstMs >= timeMs) return undefined;
+    const options = { ...this.#options, recording, span: {} };
+    const seam = { ...seamOf(() => history, timeMs), isRecorded };
+    return new RecordingLoader(options, this.#bytesMax, seam);
   }
 
   async #open(): Promise<void> {
-    const live = this.#live;
     try {
-      // A recording holds no file open between reads, so it needs no closing.
-      const recording = await this.#options.reopen(this.#stop.signal);
-      const seam = seamOf(() => live.all[0] ?? live.current, this.#seamMs);
-      const { firstMs, messageCount } = recording.info;
-      if (messageCount === 0 || firstMs >= seam.timeMs) return;
-      const options = { ...this.#options, recording, span: {} };
-      const isRecorded = this.#isSeamRecorded;
-      this.loader = new RecordingLoader(options, this.#bytesMax, { ...seam, isRecorded });
+      this.loader = await this.#load(this.#boundary);
     } catch (error) {
       this.problem = `It cannot be read: ${reasonOf(error)}.`;
       this.#retryAtMs = performance.now() + retryMs;
@@ -114,7 +134,8 @@ export class OwnLog {
     if (this.#userCount > 0) return;
     const nowMs = performance.now();
     const hasStepped = Math.abs(this.#clock() - nowMs - this.#offsetMs) > stepMsMin;
-    if (!this.#hasGap && (hasStepped || nowMs >= this.#renewedMs + renewMs))
+    if (this.#takeover !== undefined) this.#finishTakeover(this.#takeover);
+    else if (!this.#hasGap && (hasStepped || nowMs >= this.#renewedMs + renewMs))
       this.#renew(hasStepped);
     else if (nowMs > Math.min(this.#usedMs + idleMs, this.#retryAtMs)) void this.#unload();
     else if (!this.#hasGap) this.#refill(nowMs);
@@ -127,11 +148,9 @@ export class OwnLog {
     if (nowMs < Math.min(late.lastMs + checkMs, late.firstMs + refillMs)) return;
     this.#late = undefined;
     this.#refilledMs = nowMs;
-    void this.#unload();
-    this.#seamMs = this.#clock();
-    this.#isSeamRecorded = true;
-    this.#live.renew(this.#seamMs);
-    this.#live.dropEarlier();
+    const timeMs = this.#clock();
+    this.#live.split(timeMs);
+    this.#beginTakeover({ timeMs, history: this.#live.current, isRecorded: true });
   }
 
   /**
@@ -140,13 +159,44 @@ export class OwnLog {
    */
   #renew(hasStepped: boolean): void {
     const [live, timeMs] = [this.#live, this.#clock()];
-    void this.#unload();
     this.#renewedMs = performance.now();
     this.#offsetMs = timeMs - this.#renewedMs;
-    const seamMs = hasStepped ? timeMs : live.all.length > 1 ? live.current.firstMs : undefined;
-    if (seamMs !== undefined) [this.#seamMs, this.#isSeamRecorded] = [seamMs, !hasStepped];
-    live.renew(timeMs);
-    if (hasStepped) live.dropEarlier();
+    const history = live.current;
+    const seamMs = live.all.length > 1 ? history.firstMs : undefined;
+    live.split(timeMs);
+    if (hasStepped) this.#moveTo({ timeMs, history: live.current, isRecorded: false });
+    else if (seamMs !== undefined)
+      this.#beginTakeover({ timeMs: seamMs, history, isRecorded: true });
+  }
+
+  #beginTakeover(boundary: Boundary): void {
+    if (this.#opening === undefined || performance.now() > this.#usedMs + watchedMs) {
+      this.#moveTo(boundary);
+      return;
+    }
+    const takeover: Takeover = { boundary };
+    this.#takeover = takeover;
+    takeover.opening = this.#load(boundary)
+      // Without a loader, the next query opens the log again, and reports the failure.
+      .catch(() => undefined)
+      .then((loader) => {
+        takeover.loader = loader;
+        takeover.opening = undefined;
+      });
+  }
+
+  #finishTakeover({ boundary, opening, loader }: Takeover): void {
+    if (opening !== undefined || loader?.status.loadedShare !== undefined) return;
+    this.#takeover = undefined;
+    this.#moveTo(boundary);
+    this.loader = loader;
+    if (loader !== undefined) this.#opening = Promise.resolve();
+  }
+
+  #moveTo(boundary: Boundary): void {
+    void this.#unload();
+    this.#boundary = boundary;
+    this.#live.dropBefore(boundary.history);
   }
 
   async #unload(): Promise<void> {

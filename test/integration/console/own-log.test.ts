@@ -127,7 +127,7 @@ test("the log appears when a clock that was behind at the start is set", async (
   await expect.poll(listed).toMatchObject([{ content: { json: '{"n":1}' } }]);
 });
 
-test("a plot gets the readings that the log has fetched", async () => {
+test("a plot gets the readings that the log has fetched, and is never emptied", async () => {
   const Count = new Neuron("Count", namespace, jsonCodec(schema), { keep: true });
   const path = makeFolder()("log.mcap");
   const recorder = await createRecorder({ path, totalBytesMax: 1e9, flushMs: 60_000 });
@@ -170,7 +170,10 @@ test("a plot gets the readings that the log has fetched", async () => {
   const timeMs = monitor.nowMs;
   for (const each of missed)
     deliver({ ...each, timeMs, ageMs: timeMs - each.timeMs, isFetched: true });
-  await expect.poll(plotted, { timeout: 30_000 }).toEqual([[0, 1, 2, 3]]);
+  let lines = await plotted();
+  const plotAgain = async () => (lines = await plotted());
+  await expect.poll(plotAgain, { timeout: 30_000 }).not.toEqual([[0, 3]]);
+  expect(lines).toEqual([[0, 1, 2, 3]]);
   await sender.transmit(Count, { n: 4 });
   await expect.poll(plotted).toEqual([[0, 1, 2, 3, 4]]);
 });
