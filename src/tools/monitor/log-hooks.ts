@@ -8,6 +8,8 @@ export interface LogHooks {
   fillsGaps(topic: string, sender: string): boolean;
   /** True if that holds for all senders of the topic so far; without a topic, for any sender at all. */
   fillsLosses(topic: string | undefined): boolean;
+  /** Takes over a loss for which `fillsLosses` is true. */
+  dropped(topic: string, reason: string, count: number): void;
   /** A sequence number belongs to a withdrawal or a stale mark. */
   skipped(topic: string, sender: string, sequence: number): void;
   /** Requests a message's age from its sender's history, if there is one. It never rejects. */

@@ -73,7 +73,8 @@ export class Losses {
     this.#readCounters((topic, reason, count) => {
       const mayBeFilled = this.#log?.fillsLosses(topic) === true;
       if (topic === undefined) this.#reportedCount += count;
-      else if (mayBeFilled || !this.#topics.isMonitored(topic)) return;
+      else if (mayBeFilled) return this.#log?.dropped(topic, reason, count);
+      else if (!this.#topics.isMonitored(topic)) return;
       else this.#topics.obtain(topic).reportedCount += count;
       if (mayBeFilled) this.#undecided.push({ reason, count, checksLeft: undecidedChecks });
       else this.#report(topic, reason, count);

@@ -37,7 +37,7 @@ async function setUp(options = {}) {
     await logger.start(recorder);
     plexus.infuse(await openGanglion(url));
     await logger.monitor.ready;
-    return { shown, warnings, recorder, stop };
+    return { shown, warnings, recorder, stop, plexus, logger };
   };
   /** Runs a log until it has the numbers 0 and 1. */
   const logFirst = async () => {
@@ -49,7 +49,7 @@ async function setUp(options = {}) {
     await stop();
   };
   const read = () => readLog(path, Count.name);
-  return { topic: Count.name, url, path, file, send, start, logFirst, read };
+  return { topic: Count.name, url, path, file, send, start, logFirst, read, sensor };
 }
 
 test("serve fetches what was sent while it was down, and its console has that too", async () => {
@@ -66,6 +66,22 @@ test("serve fetches what was sent while it was down, and its console has that to
   };
   await expect.poll(async () => (await listed()).sort((a, b) => a - b)).toEqual(numbersBelow(50));
 });
+
+test.for(["transport", "monitor"])(
+  "drops in the %s are a loss once the sender has closed",
+  async (place) => {
+    const { topic, sensor, send, start, read } = await setUp();
+    const { shown, plexus, logger } = await start();
+    await send(0, 1);
+    await expect.poll(() => shown).toEqual([0]);
+    await sensor.close();
+    const loss = { kind: "loss", topic, count: 3, reason: "queue-full" } as const;
+    if (place === "transport")
+      plexus.internals.obtainSynapse(topic).dropped(loss.reason, loss.count);
+    else logger.monitor.queue.push({ ...loss, timeMs: logger.monitor.nowMs, isOfMonitor: true });
+    await expect.poll(read).toMatchObject({ losses: [loss] });
+  },
+);
 
 test("expired messages are one loss", async () => {
   const { send, start, logFirst, read } = await setUp({ historyMs: 100 });

@@ -63,6 +63,15 @@ export class SimulatedLog {
     this.#receive(this.sendUnheard());
   }
 
+  sendDropped(): void {
+    this.sendUnheard();
+    this.countDrop();
+  }
+
+  countDrop(): void {
+    this.#ledger.dropped(topic, "queue-full", 1);
+  }
+
   sendQueued(): void {
     this.#queued.push(this.sendUnheard());
   }

@@ -59,6 +59,23 @@ test("with a short history, each message is logged once or lost once", () => {
   );
 });
 
+test.each([
+  ["the last messages", ["sendDropped", "sendDropped"], 2],
+  ["a gap and the last message", ["sendDropped", "send", "sendDropped"], 2],
+  ["a fetched message", ["sendDropped", "tick"], 0],
+  ["a message after a fetched one", ["sendDropped", "tick", "sendDropped"], 1],
+  ["a gap that is already filled", ["sendUnheard", "send", "tick", "tick", "countDrop"], 0],
+] as const)("a drop of %s leaves the right loss when the sender closes", (_, script, lostCount) => {
+  const log = new SimulatedLog({});
+  play(log, ["send"]);
+  log.send();
+  for (const action of script) log[action]();
+  log.program("closed");
+  log.wait(5_000);
+  expect(log.losses.reduce((sum, { count }) => sum + count, 0)).toBe(lostCount);
+  expect(log.logged).toHaveLength(log.sent.length - lostCount);
+});
+
 test("a new log fetches only the end of a long history", () => {
   const log = new SimulatedLog({ earlierCount: 5_000 });
   play(log, ["sendUnheard", "send"]);

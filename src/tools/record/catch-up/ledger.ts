@@ -5,6 +5,7 @@ import type { LossEvent, MessageEvent, MonitorEvent, ProgramEvent } from "../../
 import { readingTimeOf } from "../../monitor/reading-time.ts";
 import { isGone } from "../moment.ts";
 import type { Hole } from "./coverage.ts";
+import { type Drop, Drops } from "./drops.ts";
 import { type SavedSource, type Source, Sources } from "./sources.ts";
 
 export interface LedgerOwner {
@@ -42,6 +43,8 @@ const firstMessageMs = 2_000;
 const snapshotMs = 5_000;
 /** A program that is running has described itself within this time. */
 const discoveryMs = 10_000;
+/** A drop may concern a sender that went offline this long before the log learns of it. */
+const dropDelayMs = 60_000;
 const retryMs = { first: 500, max: 10_000 } as const;
 const fetchesMax = 8;
 const gapsMax = { withHistory: 4_096, without: 64 } as const;
@@ -54,6 +57,7 @@ export class Ledger {
   /** The last event of each program, and when it came. */
   readonly #programs = new Map<string, { readonly event: ProgramEvent; readonly atMs: number }>();
   readonly #fetching = new Set<Source>();
+  readonly #drops = new Drops();
   readonly #startedMs: number;
   #earlierSinceMs = Number.POSITIVE_INFINITY;
 
@@ -102,6 +106,8 @@ export class Ledger {
     if (!isLogged) {
       if (hasHistory && (event.isUnacknowledged || !event.isFetched))
         this.#arrived(source, sequence);
+      else if (hasHistory && !source.postponed.has(sequence))
+        this.#drops.explain(source.topic, 1, this.#owner.nowMs());
       this.#log(source, event, sequence);
       const holes = source.coverage.limit(hasHistory ? gapsMax.withHistory : gapsMax.without);
       if (hasHistory && holes !== undefined) this.#report(source, holes);
@@ -126,6 +132,30 @@ export class Ledger {
     return true;
   }
 
+  /** Messages with unknown numbers were dropped. They are lost if their sender ends before a fetch. */
+  dropped(topic: string, reason: string, count: number): void {
+    const nowMs = this.#owner.nowMs();
+    const senders = [...this.sources.ofTopic(topic)].filter((source) => {
+      const changedMs = this.#programs.get(source.sender)?.atMs ?? this.#startedMs;
+      return this.#isOnline(source) || nowMs < changedMs + dropDelayMs;
+    });
+    // A stream redelivers them.
+    if (senders.length > 0 && senders.every(({ isFromStream }) => isFromStream)) return;
+    for (const source of senders) source.needsCheck = true;
+    this.#drops.add(topic, reason, count, senders, nowMs);
+  }
+
+  /** Records the drops that no sender can supply any more. */
+  settleDrops(): void {
+    const isOver = (source: Source): boolean =>
+      !this.#isOnline(source) &&
+      !source.coverage.hasMissing &&
+      (this.#isFinished(source) || this.#hasEnded(source));
+    for (const drop of this.#drops.open.values()) {
+      if ([...drop.unchecked].every(isOver)) this.#reportDrop(drop);
+    }
+  }
+
   /** Gives up on the senders that have ended. @returns The fetches to start now. */
   plan(): Fetch[] {
     const fetches: Fetch[] = [];
@@ -147,6 +177,7 @@ export class Ledger {
       this.sources.withHistory.delete(source);
       this.sources.withHistory.add(source);
     }
+    this.settleDrops();
     return fetches;
   }
 
@@ -171,12 +202,14 @@ export class Ledger {
     } else if (to === undefined) {
       source.coverage.oweFrom(source.coverage.latest + 1);
       source.heardMs = nowMs;
+      if (!source.needsCheck) this.#drops.checked(source);
     }
   }
 
   /** For a recording that no later run continues. */
   giveUpAll(): void {
     for (const source of this.sources.withHistory) this.#giveUp(source);
+    for (const drop of this.#drops.open.values()) this.#reportDrop(drop);
   }
 
   save(): SavedLedger {
@@ -313,6 +346,11 @@ export class Ledger {
     this.#report(source, source.coverage.giveUp(0, source.coverage.latest));
   }
 
+  #reportDrop({ topic, reason, count }: Drop): void {
+    this.#drops.open.delete(topic);
+    this.#owner.lost({ kind: "loss", timeMs: this.#owner.timeMs(), topic, count, reason });
+  }
+
   #report({ topic, sender }: Source, holes: readonly Hole[]): void {
     for (const { sequences, beforeMs, afterMs } of holes) {
       const timeMs = this.#owner.timeMs();
@@ -320,6 +358,7 @@ export class Ledger {
       const startMs = timeMs - Math.min(this.#owner.uptimeOf(sender) ?? Infinity, this.#logAgeMs());
       const periodMs = [Math.min(beforeMs ?? startMs, toMs), toMs] as const;
       const count = sequences[1] - sequences[0] + 1;
+      this.#drops.explain(topic, count, this.#owner.nowMs());
       const hole = { sender, sequences, periodMs };
       this.#owner.lost({ kind: "loss", timeMs, topic, count, reason: "gap", ...hole });
     }

@@ -114,6 +114,7 @@ export class Logger {
     await this.monitor.close();
     this.#stop();
     if (this.#runs === undefined) this.#ledger.giveUpAll();
+    else this.#ledger.settleDrops();
     await Promise.all([this.monitor.queue.idle(), this.#acks.flush(), this.#saving]);
     if (this.#ledgerRestored !== undefined) await this.#saveCheckpoint();
   }
@@ -135,6 +136,7 @@ export class Logger {
       fillsGaps: (topic, sender) =>
         !this.#isStopped && sources.obtain(topic, sender).historyMs !== undefined,
       fillsLosses: (topic) => this.#fillsLosses(topic),
+      dropped: (topic, reason, count) => this.#ledger.dropped(topic, reason, count),
       skipped: (topic, sender, sequence) => {
         const { historyMs, coverage } = sources.obtain(topic, sender);
         if (historyMs !== undefined) coverage.settle(sequence, sequence);
@@ -186,7 +188,10 @@ export class Logger {
       this.#ledger.sources.obtain(event.topic, event.sender).isKept = event.kept !== undefined;
       void this.#ledgerRestored?.then(() => this.#fetcher.poll());
     } else if (event.kind === "loss" && event.isOfMonitor && event.topic !== undefined) {
-      if (this.#fillsLosses(event.topic)) return this.#omit(event);
+      if (this.#fillsLosses(event.topic)) {
+        this.#ledger.dropped(event.topic, event.reason, event.count);
+        return this.#omit(event);
+      }
     }
     return this.#write(event, true);
   }
