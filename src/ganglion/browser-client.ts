@@ -1,9 +1,5 @@
 /**
- * Replaces `websocket/node-client.ts` in bundles for browsers. For an empty replacement, Vite would add its
- * CommonJS helpers to every page.
+ * Replaces `websocket/node-client.ts` in bundles for browsers, which never load it. For the replacement
+ * `false`, Vite would add its CommonJS helpers to every page.
  */
-import { UsageError } from "../util/errors.ts";
-
-export function openSocketInNode(): never {
-  throw new UsageError("a bundle for browsers cannot use the package ws");
-}
+export const openSocketInNode: undefined = undefined;
