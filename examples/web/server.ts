@@ -1,14 +1,14 @@
 /** Publishes the temperatures of three tanks to web pages, and takes their set-points. */
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { AnswerError, Plexus } from "plexo";
-import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { ClientServer } from "plexo/client/server";
 import { SetTemperature, Temperature } from "./types.ts";
 
 const [port = "8080", origin = "http://localhost:5173"] = process.argv.slice(2);
-const pages = new WebSocketServerGanglion({
-  bind: { host: "127.0.0.1", port: Number(port) },
-  origins: [origin],
-});
-const plexus = new Plexus({ name: "cellar", ganglia: [pages] });
+const plexus = new Plexus({ name: "cellar" });
+const server = createServer();
+new ClientServer(plexus, { server, types: [Temperature, SetTemperature], origins: [origin] });
 
 const tanks = [
   { tank: "A", celsius: 11.4, setPoint: 12 },
@@ -29,9 +29,9 @@ const responder = plexus.answer(SetTemperature, async (request) => {
   return request;
 });
 
-await pages.opened;
 await responder.ready;
-console.log(`listening at ${pages.url}`);
+await once(server.listen(Number(port), "127.0.0.1"), "listening");
+console.log(`listening at ws://127.0.0.1:${port}`);
 
 for (;;) {
   await new Promise((resolve) => setTimeout(resolve, 1_000));

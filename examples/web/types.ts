@@ -8,7 +8,7 @@ const reading = z.object({ tank: z.string(), celsius: z.number(), setPoint: z.nu
 const setPoint = z.object({ tank: z.string(), celsius: z.number() });
 
 export const Temperature = new Neuron("TankTemperature", brewery, jsonCodec(reading), {
-  keep: ({ tank }) => tank,
+  keep: "tank",
 });
 
 export const SetTemperature = new Question(

@@ -119,8 +119,9 @@ export class Outbox implements Command {
       change.settle = (cause) => {
         endWait();
         this.#blocked.delete(change);
-        if (cause === undefined) resolve();
-        else reject(cause);
+        if (cause === undefined) return resolve();
+        // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a signal may have any reason
+        reject(cause);
       };
     });
   }

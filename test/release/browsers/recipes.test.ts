@@ -3,6 +3,7 @@ import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/pro
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { Namespace, Neuron, Plexus, Question } from "plexo";
+import { ClientServer } from "plexo/client/server";
 import { jsonCodec } from "plexo/json";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { build, createServer } from "vite";
@@ -12,7 +13,8 @@ import { run } from "../../support/set-up/process.ts";
 
 const browser = useBrowser("chromium");
 const manual = await readFile("docs/ui-frameworks.md", "utf8");
-const block = (language) => new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "s").exec(manual)[1];
+const block = (language, index = 0) =>
+  [...manual.matchAll(new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "gs"))][index][1];
 const brewery = new Namespace("dev.brewery");
 const Temperature = new Neuron("Temperature", brewery, jsonCodec(), { keep: "tank" });
 
@@ -41,11 +43,12 @@ function attach(server) {
   const ganglion = new WebSocketServerGanglion({ server, path: "/plexo" });
   const plexus = new Plexus({ ganglia: [ganglion], lingerMs: 0 });
   onTestFinished(() => plexus.close());
-  return { plexus, ganglion };
+  return plexus;
 }
 
 test("a server renders the component without connecting, and exits", async () => {
   const root = await projectOf({
+    "connection.ts": block("ts", 1),
     "render.tsx": `import { renderToString } from "react-dom/server"; import { Tanks } from "./tanks.tsx";
       console.log(renderToString(<main><Tanks /></main>));`,
   });
@@ -75,7 +78,9 @@ test("each edit of the types replaces the page's connection", async () => {
     optimizeDeps,
   });
   onTestFinished(() => vite.close());
-  const { plexus, ganglion } = attach(vite.httpServer);
+  const plexus = new Plexus();
+  const pages = new ClientServer(plexus, { server: vite.httpServer, path: "/plexo" });
+  onTestFinished(() => pages.close().then(() => plexus.close()));
   await plexus.transmit(Temperature, { tank: "A", celsius: 11 });
   await vite.listen();
   const page = await browser.open(vite.resolvedUrls.local[0], { expectedErrors: /favicon|404/ });
@@ -84,12 +89,13 @@ test("each edit of the types replaces the page's connection", async () => {
     await expect.poll(() => page.evaluate("document.body.innerText")).toContain("A: 11 °C");
     if (runCount < 4) await appendFile(join(root, "types.js"), "\n// edited");
   }
-  await expect.poll(() => ganglion.clients.length).toBe(1);
+  await expect.poll(() => pages.clients.length).toBe(1);
 });
 
-test("a request waits until the page can fetch its code, or fails at its timeout", async () => {
+test("a request waits until a plexus in a page can fetch its code, or fails at its timeout", async () => {
   const root = await projectOf({
-    "main.tsx": `import { Question } from "plexo"; import { plexus } from "./connection.ts"; import { type } from "./types.js";
+    "main.tsx": `import { Plexus, Question } from "plexo"; import { WebSocketGanglion } from "plexo/websocket"; import { type } from "./types.js";
+      const plexus = new Plexus({ ganglia: [new WebSocketGanglion({ url: "/plexo" })] });
       const Adjust = new Question(type("Adjust"), type("Adjusted"));
       globalThis.adjust = (timeoutMs) => plexus.ask(Adjust, 12, { timeoutMs }).catch((error) => error.reason);`,
   });
@@ -103,7 +109,7 @@ test("a request waits until the page can fetch its code, or fails at its timeout
   });
   const type = (name) => new Neuron(name, brewery, jsonCodec());
   const runs = [];
-  attach(server).plexus.answer(new Question(type("Adjust"), type("Adjusted")), (value) =>
+  attach(server).answer(new Question(type("Adjust"), type("Adjusted")), (value) =>
     runs.push(value),
   );
   const page = await browser.open(origin, { expectedErrors: /Failed to load/ });

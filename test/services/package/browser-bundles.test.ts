@@ -8,13 +8,18 @@ import * as vite from "vite";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EmptyProject } from "./empty-project.ts";
 
-/** Minified and gzipped bytes. docs/web-pages.md says what they consist of. */
-const bytesMax = { types: 16_500, first: 70_000, all: 136_000 };
+/** Minified and gzipped bytes. docs/web-pages.md and docs/websocket.md state them. */
+const bytesMax = { types: 16_500, first: 70_000, all: 136_000, client: 28_500 };
+const esbuildBytesMax = { types: 17_000, all: 151_000, client: 30_000 };
 
 const types = `
   import { Namespace, Neuron } from "plexo";
   import { jsonCodec } from "plexo/json";
   globalThis.neuron = new Neuron("Reading", new Namespace("dev"), jsonCodec());`;
+const clientPage = `${types}
+  import { Question } from "plexo";
+  import { connect } from "plexo/client";
+  globalThis.page = { Question, connect };`;
 const page = `${types}
   import { Plexus } from "plexo";
   import { WebSocketGanglion } from "plexo/websocket";
@@ -36,6 +41,7 @@ const librariesOf: Readonly<Record<string, readonly string[]>> = {
 const everything = [
   "plexo",
   "plexo/json",
+  "plexo/client",
   "plexo/custom",
   "plexo/websocket",
   "plexo/network",
@@ -118,7 +124,23 @@ describe("without the optional packages", () => {
     expect(gzippedBytes(alone)).toBeLessThan(gzippedBytes(withPlexus) / 6);
   });
 
-  test("a page stays below its sizes, at first and with state and requests", async () => {
+  test("a page with the client stays below its size", async () => {
+    expect(gzippedBytes((await viteBuild(clientPage)).all)).toBeLessThan(bytesMax.client);
+  });
+
+  test.each([
+    ["types", types, false],
+    ["client", clientPage, false],
+    ["all", page, true],
+  ] as const)(
+    "with the manual's options, esbuild stays below the size for %s",
+    async (name, source, splitting) => {
+      const scripts = await esbuildBundle(source, { format: "esm", minify: true, splitting });
+      expect(gzippedBytes(scripts)).toBeLessThan(esbuildBytesMax[name]);
+    },
+  );
+
+  test("a page with a plexus stays below its sizes, at first and with state and requests", async () => {
     const { first, all } = await viteBuild(page);
     expect(gzippedBytes(first)).toBeLessThan(bytesMax.first);
     expect(gzippedBytes(all)).toBeLessThan(bytesMax.all);
@@ -143,6 +165,7 @@ describe("without the optional packages", () => {
     const dist = project.path("node_modules/plexo/dist");
     const entries = [
       "index",
+      "client/index",
       "codec/json",
       "codec/pickle",
       "ganglion/custom",

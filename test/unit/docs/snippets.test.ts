@@ -39,7 +39,8 @@ const assumed: Readonly<Record<string, string>> = {
       node_id: string;
     }`,
   "test/docs/types.ts": `
-    import type { Neuron } from "plexo";
+    import type { Neuron, Question } from "plexo";
+    export declare const SetTarget: Question<Reading, Reading>;
     export declare const Temperature: Neuron<{ tank: string; celsius: number }>;`,
   "test/docs/released/types.ts": `export * from "../types.js";`,
   "test/docs/reading_pb.ts": `
