@@ -126,9 +126,9 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Removes a kept value that this client has sent.
+   * Removes a kept value that this client has sent, or a durable value in the server's store.
    * @param key Omit it for a neuron with `keep: true`, which has only one value.
-   * @returns False if this client keeps no such value.
+   * @returns False if this client keeps no such value. Always true for a durable neuron.
    */
   withdraw(neuron: Neuron, key?: string): boolean {
     this.#use("withdraw", neuron, true);

@@ -6,6 +6,7 @@ import { ValueStore } from "../core/readable-store.ts";
 import { schemaTextOf } from "../core/schema-identity.ts";
 import { Dialer } from "../ganglion/websocket/dialer.ts";
 import type { ConnectionStatus, WebSocketOptions } from "../ganglion/websocket/options.ts";
+import { systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import { type FrameSocket, watchPage } from "../io/websocket.ts";
 import {
@@ -83,7 +84,12 @@ export class Connection {
         // The query may contain a secret.
         name: url.origin + url.pathname,
         subprotocol: clientSubprotocol,
-        hello: () => ({ op: "hello", name: options.name, session }),
+        hello: () => ({
+          op: "hello",
+          name: options.name,
+          session,
+          clockMs: Math.round(systemClock.nowMs()),
+        }),
         received: (frame, socket) => this.#receive(frame, socket),
         ended: (error, code, isFinal) => this.#ended(error, code, isFinal),
       },

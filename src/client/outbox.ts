@@ -72,12 +72,14 @@ export class Outbox implements Command {
     return waiting;
   }
 
-  /** A withdrawal is queued also beyond the limit, because there is at most one for each own value. */
+  /** A withdrawal cannot wait, so it takes the place of a blocked sender. @throws {TransportError} if none is free. */
   withdraw(neuron: Neuron, key: string): boolean {
     const slot = slotOf({ neuron, key });
     const pending = [...this.#sent.changes, ...this.#unsent.changes];
     const last = pending.findLast((each) => each.key === key && slotOf(each) === slot);
-    if (!(last ?? this.#kept.get(slot))?.payload) return false;
+    // A durable value belongs to the server's store, and may be from before a reload.
+    if (!neuron.isDurable && !(last ?? this.#kept.get(slot))?.payload) return false;
+    if (this.#exceeds(2)) throw queueFullError();
     this.#add(neuron, key, undefined);
     return true;
   }
@@ -102,7 +104,7 @@ export class Outbox implements Command {
       else this.#blocked.add(change);
     }
     if (policy === "block" && !this.#exceeds(2)) return;
-    const error = new TransportError("the send queue is full");
+    const error = queueFullError();
     if (policy !== "drop-oldest") return this.#drop(change, "queue-full", error);
     while (this.#exceeds(1)) this.#drop(this.#unsent.changes[0] ?? change, "queue-full", error);
   }
@@ -155,11 +157,17 @@ export class Outbox implements Command {
     const connection = this.#connection;
     const type = connection.typeId(neuron);
     const key = neuron.hasKeys ? change.key : undefined;
-    const ageMs = Math.floor(systemClock.nowMs() - change.madeAtMs);
+    const nowMs = systemClock.nowMs();
+    const ageMs = Math.floor(nowMs - change.madeAtMs);
+    const clockMs = Math.round(nowMs);
     try {
       if (!payload) connection.send({ op: "withdraw", type, seq, key: change.key });
-      else if (isRestore) connection.send({ op: "restore", type, key, ageMs }, payload);
-      else connection.send({ op: "publish", type, seq, key, ageMs: ageMs || undefined }, payload);
+      else if (isRestore) connection.send({ op: "restore", type, key, ageMs, clockMs }, payload);
+      else
+        connection.send(
+          { op: "publish", type, seq, key, ageMs: ageMs || undefined, clockMs },
+          payload,
+        );
     } catch (cause) {
       // Later, so that a listener for the incident cannot publish ahead of older changes.
       queueMicrotask(() => this.#refuse(change, cause));
@@ -186,7 +194,8 @@ export class Outbox implements Command {
       for (let change = changes[0]; change && change.seq <= header.seq; change = changes[0]) {
         this.#sent.remove(change);
         if (!change.payload) this.#kept.delete(slotOf(change));
-        else if (change.neuron.isKept) this.#kept.set(slotOf(change), change);
+        else if (change.neuron.isKept && !change.neuron.isDurable)
+          this.#kept.set(slotOf(change), change);
         change.settle?.();
       }
       this.#pump();
@@ -228,6 +237,10 @@ class ChangeList {
     this.byteCount -= byteCountOf(change);
     return true;
   }
+}
+
+function queueFullError(): TransportError {
+  return new TransportError("the send queue is full");
 }
 
 function byteCountOf({ payload }: Change): number {

@@ -2,9 +2,7 @@
 
 import { codecErrorOf } from "../core/impulse.ts";
 import type { Neuron } from "../core/neuron.ts";
-import type { Mismatch } from "../protocol/client/frames.ts";
 import { payloadBytes, payloadText } from "../protocol/client/lines.ts";
-import { CodecError } from "../util/errors.ts";
 
 export interface Payload {
   readonly text: string;
@@ -26,19 +24,13 @@ export function encode({ codec, name }: Neuron, value: unknown): Payload {
   }
 }
 
-/**
- * @param mismatch Of a request or a reply, which cannot be marked, and is therefore refused.
- * @throws {CodecError}
- */
+/** @throws {CodecError} */
 export function decode<T>(
   { codec, name }: Neuron<T>,
   text: string | undefined,
   isBase64: boolean | undefined,
-  mismatch?: Mismatch,
 ): T {
   try {
-    if (mismatch)
-      throw new CodecError(`its schema differs at ${mismatch.path}: ${mismatch.reason}`);
     return codec.decode(payloadBytes(text ?? "", isBase64));
   } catch (cause) {
     throw codecErrorOf(cause, "decoded", name);

@@ -58,7 +58,7 @@ export function ask<Answered>(
         if (header.op === "error" && header.id) reject(requestErrorOf(question, header, text));
         if (header.op !== "reply") return;
         try {
-          resolve(decode(answered, text, header.isBase64, header.mismatch));
+          resolve(decode(answered, text, header.isBase64));
         } catch (cause) {
           reject(unreadableReplyError(topic, cause, header.sender));
         }

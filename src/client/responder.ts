@@ -15,6 +15,8 @@ import { register } from "./register.ts";
 
 export type ResponderOptions = Omit<AnswerOptions, "silenceMsMax">;
 
+const countMax = 10_000;
+
 interface Run {
   readonly controller: AbortController;
   /** Opens when a stream may continue. */
@@ -45,7 +47,7 @@ export function respond(
 
   function read(header: RequestHeader, text: string | undefined): unknown {
     try {
-      return decode(asked, text, header.isBase64, header.mismatch);
+      return decode(asked, text, header.isBase64);
     } catch (cause) {
       connection.dropped("undecodable", asked, cause);
       throw unreadableRequestError(cause);
@@ -127,9 +129,7 @@ export function respond(
   return subscription;
 }
 
-/** JSON has no infinity. @throws {UsageError} if the count is invalid. */
+/** Limits a count, which may be infinite, to what a server accepts. @throws {UsageError} if the count is invalid. */
 function finiteCount(name: string, count: number | undefined, min: number): number | undefined {
-  return count === undefined
-    ? undefined
-    : Math.min(checkCount(name, count, min), Number.MAX_SAFE_INTEGER);
+  return count === undefined ? undefined : Math.min(checkCount(name, count, min), countMax);
 }

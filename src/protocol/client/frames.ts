@@ -225,7 +225,6 @@ export interface ReplyHeader extends WithPayload {
   readonly op: "reply";
   readonly id: number;
   readonly sender?: string | undefined;
-  readonly mismatch?: Mismatch | undefined;
 }
 
 export interface RequestHeader extends WithPayload {
@@ -234,7 +233,6 @@ export interface RequestHeader extends WithPayload {
   readonly call: number;
   readonly sender?: string | undefined;
   readonly sentAtMs?: number | undefined;
-  readonly mismatch?: Mismatch | undefined;
 }
 
 export interface NextHeader {

@@ -107,7 +107,6 @@ describe("messages", () => {
     const { client } = await visit(await serve());
     const Target = new Neuron("Target", namespace, Tick.codec, { keep: true, durable: true });
     await expect(client.transmit(Target, 7)).rejects.toThrow(TransportError);
-    expect(client.withdraw(Target)).toBe(false);
   });
 });
 

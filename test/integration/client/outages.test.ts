@@ -33,6 +33,27 @@ describe("publishing", () => {
     expect(state.entry("A")?.ageMs).toBeGreaterThan(490);
   });
 
+  test("so does one that has waited in a stalled network", async () => {
+    const site = await serve();
+    const state = site.plexus.state(Temperature);
+    const { client, relay } = await visit(site);
+    relay.stall();
+    await client.transmit(Temperature, a);
+    await expect.poll(() => performance.now()).toBeGreaterThan(performance.now() + 3_000);
+    relay.resume();
+    const ageMs = await new Promise((resolve) =>
+      state.on("change", (entry) => resolve(entry.ageMs)),
+    );
+    expect(ageMs).toBeGreaterThan(1_000);
+  });
+
+  test("an idle publisher answers pings, and so stays connected", async () => {
+    const { client, relay, incidents } = await visit(await serve());
+    await client.transmit(Temperature, a);
+    for (const _ of countTo(4)) (await relay.holdFrom("ping"))();
+    expect(incidents).toEqual([]);
+  });
+
   test("another server gets the kept values without new messages, but no withdrawn one", async () => {
     const [first, second] = [await serve(), await serve()];
     const messages = await collect(second.plexus, Temperature);
