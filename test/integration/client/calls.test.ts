@@ -1,4 +1,7 @@
 import { once } from "node:events";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import process from "node:process";
 import {
   bytesCodec,
@@ -11,8 +14,10 @@ import {
 } from "plexo";
 import { connect } from "plexo/client";
 import { jsonCodec } from "plexo/json";
-import { describe, expect, test } from "vitest";
+import { fileStore } from "plexo/store";
+import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
+import { SentStore } from "../../../src/tools/monitor/sent-store.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { namespace } from "../../support/neurons.ts";
 import { run } from "../../support/set-up/process.ts";
@@ -21,6 +26,7 @@ import { collect, dropReasons, SetTarget, serve, Temperature, Tick, visit } from
 
 const a = { tank: "A", celsius: 11 };
 const b = { tank: "B", celsius: 18 };
+const Target = new Neuron("Target", namespace, Tick.codec, { keep: true, durable: true });
 const Bytes = new Neuron("Bytes", namespace, bytesCodec);
 
 describe("messages", () => {
@@ -103,9 +109,23 @@ describe("messages", () => {
     },
   );
 
+  test("a durable value outlives its client, and a later client withdraws it", async () => {
+    const folder = await mkdtemp(join(tmpdir(), "plexo-client-"));
+    onTestFinished(() => rm(folder, { recursive: true }));
+    const site = await serve();
+    new SentStore(site.plexus, fileStore(folder)).open();
+    const [first, { client }] = [await visit(site), await visit(site)];
+    await first.client.transmit(Target, 7);
+    await first.client.close({ lingerMs: 0 });
+    const state = client.state(Target);
+    await state.ready;
+    expect(state.entry()).toMatchObject({ value: 7, isStale: false });
+    client.withdraw(Target);
+    await expect.poll(() => state.size).toBe(0);
+  });
+
   test("a durable value waits for the server, and rejects if that has no store", async () => {
     const { client } = await visit(await serve());
-    const Target = new Neuron("Target", namespace, Tick.codec, { keep: true, durable: true });
     await expect(client.transmit(Target, 7)).rejects.toThrow(TransportError);
   });
 });
