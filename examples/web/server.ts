@@ -8,7 +8,7 @@ import { SetTemperature, Temperature } from "./types.ts";
 const [port = "8080", origin = "http://localhost:5173"] = process.argv.slice(2);
 const plexus = new Plexus({ name: "cellar" });
 const server = createServer();
-new ClientServer(plexus, { server, types: [Temperature, SetTemperature], origins: [origin] });
+void new ClientServer(plexus, { server, types: [Temperature, SetTemperature], origins: [origin] });
 
 const tanks = [
   { tank: "A", celsius: 11.4, setPoint: 12 },

@@ -17,7 +17,7 @@ type Body = (
 
 /** `body` is only compiled, never called. */
 function compiles(title: string, body: Body): void {
-  test(title, () => void expectTypeOf(body).toBeFunction());
+  test(`${title}`, () => void expectTypeOf(body).toBeFunction());
 }
 
 compiles("a client has the signatures of a plexus, and the status of its transport", () => {
