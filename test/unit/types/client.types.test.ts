@@ -16,35 +16,46 @@ type Body = (
 ) => unknown;
 
 /** `body` is only compiled, never called. */
-function compiles(title: string, body: Body): void {
-  test(`${title}`, () => void expectTypeOf(body).toBeFunction());
+function compiled(body: Body): Body {
+  return body;
 }
 
-compiles("a client has the signatures of a plexus, and the status of its transport", () => {
-  type Shared = "transmit" | "withdraw" | "react" | "state" | "ask" | "answer" | "on" | "close";
-  expectTypeOf<Client>().toExtend<Pick<Plexus, Shared>>();
-  expectTypeOf<Client["status"]>().toEqualTypeOf<WebSocketGanglion["status"]>();
+test("a client has the signatures of a plexus, and the status of its transport", () => {
+  expectTypeOf(
+    compiled(() => {
+      type Shared = "transmit" | "withdraw" | "react" | "state" | "ask" | "answer" | "on" | "close";
+      expectTypeOf<Client>().toExtend<Pick<Plexus, Shared>>();
+      expectTypeOf<Client["status"]>().toEqualTypeOf<WebSocketGanglion["status"]>();
+    }),
+  ).toBeFunction();
 });
 
-compiles("values have the types of their neurons", (client, neuron, question) => {
-  expectTypeOf(client.state(neuron, { keys: ["A"] })).toEqualTypeOf<State<Reading>>();
-  expectTypeOf(client.ask(question, { tank: "A", celsius: 7 })).toEqualTypeOf<Promise<boolean>>();
-  client.react(neuron, (value) => expectTypeOf(value).toEqualTypeOf<Reading>());
-  client.answer(question, ({ celsius }) => celsius > 0, { keys: ["A"] });
+test("values have the types of their neurons", () => {
+  expectTypeOf(
+    compiled((client, neuron, question) => {
+      expectTypeOf(client.state(neuron, { keys: ["A"] })).toEqualTypeOf<State<Reading>>();
+      expectTypeOf(client.ask(question, { tank: "A", celsius: 7 })).toEqualTypeOf<
+        Promise<boolean>
+      >();
+      client.react(neuron, (value) => expectTypeOf(value).toEqualTypeOf<Reading>());
+      client.answer(question, ({ celsius }) => celsius > 0, { keys: ["A"] });
+    }),
+  ).toBeFunction();
 });
 
-compiles(
-  "wrong values and unsupported options do not compile",
-  async (client, neuron, question) => {
-    // @ts-expect-error: a field is missing
-    await client.transmit(neuron, { tank: "A" });
-    // @ts-expect-error: a field is missing
-    await client.ask(question, { tank: "A" });
-    // @ts-expect-error: only a plexus reaches NATS subjects
-    await client.ask(question, { tank: "A", celsius: 7 }, { subject: "tanks.set" });
-    // @ts-expect-error: the reply is a boolean
-    client.answer(question, () => "yes");
-    // @ts-expect-error: keys are strings
-    client.state(neuron, { keys: [1] });
-  },
-);
+test("wrong values and unsupported options do not compile", () => {
+  expectTypeOf(
+    compiled(async (client, neuron, question) => {
+      // @ts-expect-error: a field is missing
+      await client.transmit(neuron, { tank: "A" });
+      // @ts-expect-error: a field is missing
+      await client.ask(question, { tank: "A" });
+      // @ts-expect-error: only a plexus reaches NATS subjects
+      await client.ask(question, { tank: "A", celsius: 7 }, { subject: "tanks.set" });
+      // @ts-expect-error: the reply is a boolean
+      client.answer(question, () => "yes");
+      // @ts-expect-error: keys are strings
+      client.state(neuron, { keys: [1] });
+    }),
+  ).toBeFunction();
+});
