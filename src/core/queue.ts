@@ -48,6 +48,8 @@ export interface Patience {
   readonly confirm?: boolean | undefined;
   /** @internal True if a full queue drops the message instead of blocking its sender. */
   readonly dropsIfFull?: boolean | undefined;
+  /** @internal Like `dropsIfFull`, but only for transports that reach no subscriber now. */
+  readonly dropsInOutage?: boolean | undefined;
   /** @internal How long to wait for a stream. Default: forever. */
   readonly confirmTimeoutMs?: number | undefined;
   /** @internal See `TransmitOptions`. */

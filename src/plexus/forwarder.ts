@@ -3,6 +3,7 @@
 import type { Ganglion, Junction } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import type { Patience } from "../core/queue.ts";
+import { hasNodeTransports } from "../util/node-transports.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
@@ -56,8 +57,12 @@ export class Forwarder {
           history?.hold(impulse);
         }
       }
+      const own =
+        hasNodeTransports && patience?.dropsInOutage
+          ? patienceInOutage(attached, synapse.topic, patience)
+          : patience;
       const each = isOurs
-        ? attached.transmit(impulse, history?.patienceAt?.(attached, patience) ?? patience, synapse)
+        ? attached.transmit(impulse, history?.patienceAt?.(attached, own) ?? own, synapse)
         : attached.forward(impulse, this.#forwardPatience, synapse);
       if (each !== undefined) {
         wait = joinWaits(wait, each);
@@ -84,4 +89,11 @@ export class Forwarder {
     if (!this.#ganglia.isSegmented) return routes.ganglia;
     return routes.onePerNetwork(topic, this.#ganglia.of(from)?.network);
   }
+}
+
+/** A stream promises its workers every message, so it is still awaited. */
+function patienceInOutage(attached: AttachedGanglion, topic: string, patience: Patience): Patience {
+  if (!attached.ganglion.external) return patience;
+  const isCutOff = attached.isOffline || attached.receivers(topic) === 0;
+  return isCutOff && !attached.confirms(topic) ? { ...patience, dropsIfFull: true } : patience;
 }

@@ -20,8 +20,21 @@ export function gangliaOf(host: PlexusHost, topic: string): AttachedGanglion[] {
 
 export function serverStoresOf(host: PlexusHost, topic: string): ServerStore[] {
   if (!hasNodeTransports) return [];
-  // This runs for each kept message, and `flatMap` is slow.
-  return gangliaOf(host, topic)
-    .map(({ control }) => control?.store)
-    .filter((store) => store !== undefined);
+  const stores = new Set<ServerStore>();
+  // This runs for each kept message, and a server has a nested plexus for each publishing client.
+  const collect = (each: PlexusHost): void => {
+    if (!each.plexus.capable(topic)) return;
+    let mayBeNested = false;
+    for (const attached of each.ganglia()) {
+      const { ganglion } = attached;
+      if (!ganglion.external || !ganglion.capable(topic)) continue;
+      if (attached.control?.store) stores.add(attached.control.store);
+      mayBeNested ||= "arrive" in ganglion;
+    }
+    if (mayBeNested) for (const nested of each.nested()) collect(nested);
+  };
+  collect(host);
+  const outermost = host.outermost();
+  if (outermost !== host) collect(outermost);
+  return [...stores];
 }

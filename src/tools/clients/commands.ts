@@ -43,9 +43,11 @@ export class Commands {
     const { header } = line;
     const { op, id } = header;
     if (op === "hello") throw new PeerError("a second hello");
-    if (op === "type" && isId(id))
+    if (op === "type" && isId(id)) {
       // "as": it has that op.
-      return void this.client.declare(id, () => checkHeader(header) as TypeHeader);
+      this.client.declare(id, () => checkHeader(header) as TypeHeader);
+      return undefined;
+    }
     if (isId(id) && opening.has(op) && this.#isOpen(id))
       throw new PeerError(`the id ${id} is in use`);
     const seq = seqOf(header);
@@ -54,7 +56,8 @@ export class Commands {
     try {
       return this.#run(line)?.catch((cause: unknown) => this.#refuse(header, cause));
     } catch (cause) {
-      return void this.#refuse(header, cause);
+      this.#refuse(header, cause);
+      return undefined;
     }
   }
 
@@ -103,7 +106,8 @@ export class Commands {
         return this.#responder.answer(header);
       case "result":
       case "fail":
-        return void this.#responder?.receive(header, payload);
+        this.#responder?.receive(header, payload);
+        return undefined;
       case "end":
         this.#requester?.open.get(header.id)?.abort();
         client.commands.get(header.id)?.();

@@ -2,6 +2,7 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import type { CloseOptions } from "../../core/ganglion.ts";
 import { Neuron } from "../../core/neuron.ts";
+import type { Patience } from "../../core/queue.ts";
 import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import type { Visibility } from "../../plexus/options.ts";
@@ -42,6 +43,7 @@ export class Member extends Plexus {
   readonly #parent: Plexus;
   readonly #isTrusted: boolean;
   readonly #host = this.internals.host;
+  readonly #patience: Patience;
   readonly #neurons = new Map<DeclaredType, MemberNeuron>();
   /** By topic, the number before the first late value whose age has not been sent. */
   readonly #lateAfter = new Map<string, number>();
@@ -51,6 +53,13 @@ export class Member extends Plexus {
     super({ name, visibility: visibilityOf(parent) });
     this.#parent = parent;
     this.#isTrusted = isTrusted;
+    // A broker that is down must not keep readings from the log and from other clients.
+    this.#patience = { ...parent.internals.host.patience, dropsInOutage: true };
+  }
+
+  /** Constant, because each kept message reads it of every member. */
+  override get external(): boolean {
+    return false;
   }
 
   /** Resolves when it knows the subscribers, so that even a brief client is seen to come and go. */
@@ -73,7 +82,7 @@ export class Member extends Plexus {
     }
     // A client cannot wait for subscribers, so their absence is no mistake.
     impulse.claim();
-    return this.#host.transmit(synapse, impulse);
+    return this.conduct(synapse, impulse, this.#patience);
   }
 
   /** @throws {UsageError} if the client keeps too much. */

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { roles } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { type Label, textOfOrigin } from "../../core/impulse-id.ts";
+import type { DropReason } from "../../core/incident.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
@@ -56,6 +57,7 @@ export class MessageFeed {
     const { keyReader, verdicts } = this.#options;
     const { schemaId, sentNeuron, sentAtMs } = impulse;
     const key = keyReader ? verifiedKey(keyReader, payload, schemaId, impulse.key) : impulse.key;
+    if (keyReader && key === undefined) return this.#count("undecodable", unverifiedKey);
     if (!this.audience.wants(key)) return;
     const arrival = { sender: this.#senderOf(impulse), key, sentAtMs, schemaId, sentNeuron };
     const wait = verdicts.wait(arrival);
@@ -79,12 +81,12 @@ export class MessageFeed {
     });
   }
 
-  #drop(key: string | undefined, reason: "queue-full" | "unsendable", why: string): void {
+  #drop(key: string | undefined, reason: DropReason, why: string): void {
     this.audience.visit(key, (subscriber) => subscriber.miss());
     this.#count(reason, new Error(why));
   }
 
-  #count(reason: "queue-full" | "unsendable", cause: Error): void {
+  #count(reason: DropReason, cause: Error): void {
     this.#plexus.entryOf(this.#options.type.topic)?.dropped(reason, 1, cause);
   }
 
@@ -99,6 +101,7 @@ export class MessageFeed {
   }
 }
 
+const unverifiedKey = new Error("its key cannot be verified, so clients with keys do not get it");
 const slowClient = new Error("a client reads too slowly (queueBytesMax)");
 
 /** One subscription of a client. */

@@ -40,8 +40,10 @@ export class Publisher {
     const key = checkedKeyOf(access, payload, field, header.key) ?? "";
     const value = { type, payload, key, sentMs: writtenMs - (header.ageMs ?? 0) };
     // The store still has a durable value, or a newer one.
-    if (header.op === "restore")
-      return type.isDurable ? undefined : void client.member?.restore(value);
+    if (header.op === "restore") {
+      if (!type.isDurable) client.member?.restore(value);
+      return undefined;
+    }
     if (type.isDurable) return storeValue(client.hub, value).then(() => this.#settle(header));
     const wait = client.member?.publish(value);
     this.#settle(header);

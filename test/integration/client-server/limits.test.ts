@@ -48,7 +48,7 @@ test("a bad change gets a code and its field, and the connection stays usable", 
   ];
   for (const [type, header, payload, code, field] of cases) {
     const error = await wire.publish(wire.declare(Celsius, type), payload, header);
-    expect([error["code"], error["field"]], JSON.stringify(error)).toEqual([code, field]);
+    expect([error["code"], error["field"]]).toEqual([code, field]);
   }
   expect(await wire.publish(wire.declare(Celsius), good)).toMatchObject({ op: "ack" });
   const large = Array.from({ length: 65 }, () =>

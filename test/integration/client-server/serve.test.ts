@@ -25,7 +25,8 @@ test("after a restart with lost acks, the log has each reading once, at its time
       "--publish-token-file",
       file("tokens"),
     ]);
-  const count = 600;
+  // More than the queue of the pair holds, which has no peer.
+  const count = 3_000;
   // One reading a minute, until now.
   const timeOf = (
     (endMs) => (seq: number) =>

@@ -184,6 +184,16 @@ test("the client's clock reveals the time that a line has spent in the network",
   expect(state.entry("A")?.ageMs).toBeGreaterThan(59_000);
 });
 
+test("a transport without a peer holds up no client, and counts what it drops", async () => {
+  const ganglia = [await openGanglion("pair://127.0.0.1:0?bind", { queue: { limit: 1 } })];
+  const { connect, plexus } = await startServer({}, { ganglia });
+  const sensor = await connect();
+  const type = sensor.declare(Note);
+  for (const value of [1, 2, 3])
+    expect(await sensor.publish(type, value)).toMatchObject({ op: "ack" });
+  expect(plexus.statsOf(Note).dropped).toMatchObject({ "queue-full": 2 });
+});
+
 test("a session continues: repeats have no effect, and a restore is no message", async () => {
   const { connect, plexus } = await startServer();
   const [first, state] = [await connect({ session }), plexus.state(Celsius)];
