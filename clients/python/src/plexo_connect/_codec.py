@@ -1,0 +1,145 @@
+"""Converts values to JSON and back, and refuses those that would change on the way."""
+
+import dataclasses
+import json
+import math
+import re
+from collections import deque
+from collections.abc import Iterable, Mapping
+from datetime import datetime
+from typing import Any, Generic, TypeVar
+
+from pydantic import BaseModel, RootModel, TypeAdapter, ValidationError
+from pydantic_core import from_json
+
+from ._schema import INTEGER_MAX, describe
+from .errors import CodecError
+
+T = TypeVar("T")
+
+# Walking a value in Python is slow, so these tests of its JSON decide whether that is necessary.
+# They look at the text's shape, in which every digit is 0, and may also match inside strings.
+_TO_SHAPE = bytes.maketrans(b"123456789E[,-", b"000000000e:::")
+_LONG_INTEGER = b":" + b"0" * len(str(INTEGER_MAX))
+_find_naive_time = re.compile(rb'0000:00:00(?:[Tt _]00:00(?::00(?:[.:]0+)?)?)?"').search
+_find_nonfinite = re.compile(rb"NaN|Infinity|e\+?000").search
+
+
+class Codec(Generic[T]):
+    """The JSON form of a type that pydantic can validate."""
+
+    def __init__(self, model: type[T]) -> None:
+        adapter = TypeAdapter(model)
+        description = describe(adapter)
+        self.schema_text = json.dumps(description.schema, ensure_ascii=False, allow_nan=False)
+        self._model = model
+        self._is_class = hasattr(model, "model_fields") or dataclasses.is_dataclass(model)
+        self._has_times = description.has_times
+        # After a validator has seen the raw input, strict mode refuses text for a time or an enum.
+        self._strict = None if description.converts_input else True
+        self._to_json = adapter.serializer.to_json
+        self._validate_json = adapter.validator.validate_json
+
+    def encode(self, value: T) -> str:
+        """Return the payload, or raise a `CodecError` that names the field."""
+        if self._is_class and type(value) is not self._model:
+            self._check_class(value)
+        try:
+            data = self._to_json(value, by_alias=True, round_trip=True, warnings=False)
+            shape = data.translate(_TO_SHAPE)
+            if _LONG_INTEGER in b":" + shape:
+                _check_integers(from_json(data), "")
+            # pydantic writes null for NaN and for an unset field.
+            is_doubtful = b"null" in shape or _find_nonfinite(shape) or _find_naive_time(shape)
+            if is_doubtful and (unset := _inspect(value, "")):
+                data = self._to_json(
+                    value, by_alias=True, round_trip=True, warnings=False, exclude=unset
+                )
+            # A program can change a model after pydantic has validated it.
+            self._validate_json(data, strict=self._strict, by_alias=True)
+        except ValueError as cause:
+            raise _refusal("value", cause) from cause
+        return data.decode()
+
+    def decode(self, text: str | bytes) -> T:
+        """Return the value, or raise a `CodecError` that names the field."""
+        try:
+            data = text.encode() if isinstance(text, str) else text
+            value: T = self._validate_json(data, strict=self._strict, by_alias=True)
+            shape = data.translate(_TO_SHAPE)
+            if _find_nonfinite(shape) or (self._has_times and _find_naive_time(shape)):
+                _inspect(value, "")
+        except ValueError as cause:
+            raise _refusal("payload", cause) from cause
+        return value
+
+    def _check_class(self, value: object) -> None:
+        expected, given = self._model.__name__, type(value).__name__
+        if not isinstance(value, self._model):
+            raise CodecError(f"value refused: it must be a {expected}, not a {given}")
+        for name in getattr(type(value), "model_fields", ()):
+            if name not in getattr(self._model, "model_fields", ()):
+                raise CodecError(f"value refused at /{name}: {expected} lacks this field")
+
+
+class _FieldError(ValueError):
+    """Its arguments are a JSON pointer and a reason."""
+
+
+def _refusal(subject: str, cause: ValueError) -> CodecError:
+    if isinstance(cause, _FieldError):
+        pointer, reason = cause.args
+    elif isinstance(cause, ValidationError):
+        first = cause.errors()[0]
+        pointer, reason = "".join(f"/{step}" for step in first["loc"]), first["msg"]
+    else:
+        pointer, reason = "", str(cause)
+    return CodecError(f"{subject} refused at {pointer or 'its root'}: {reason}")
+
+
+def _check_integers(data: object, pointer: str) -> None:
+    if isinstance(data, int) and abs(data) > INTEGER_MAX:
+        raise _FieldError(pointer, "JavaScript rounds integers from 2^53 on; use a string")
+    for name, member in _members_of(data):
+        _check_integers(member, f"{pointer}/{name}")
+
+
+def _inspect(value: object, pointer: str) -> dict[Any, Any]:
+    """Refuse NaN, infinity and naive times, and return the unset fields as pydantic's `exclude`.
+
+    Only fields that default to None count. The reader may lack another default, so it is sent.
+    """
+    if value is None or isinstance(value, (str, int)):
+        return {}
+    if isinstance(value, float):
+        if not math.isfinite(value):
+            raise _FieldError(pointer, f"JSON has no number {value}")
+        return {}
+    if isinstance(value, datetime):
+        if value.utcoffset() is None:
+            raise _FieldError(pointer, "the time has no time zone; use datetime.now(UTC)")
+        return {}
+    if isinstance(value, RootModel):
+        return _inspect(value.root, pointer)
+    given = value.model_fields_set if isinstance(value, BaseModel) else None
+    unset: dict[Any, Any] = {}
+    for name, member in _members_of(value):
+        if not isinstance(name, str):
+            _inspect(name, pointer)
+        if member is None and given is not None and name not in given:
+            unset[name] = True
+        elif inner := _inspect(member, f"{pointer}/{name}"):
+            unset[name] = inner
+    return unset
+
+
+def _members_of(value: object) -> Iterable[tuple[object, object]]:
+    if isinstance(value, BaseModel):
+        return (value.__dict__ | (value.model_extra or {})).items()
+    if isinstance(value, (list, tuple, set, frozenset, deque)):
+        return enumerate(value)
+    if isinstance(value, Mapping):
+        return value.items()
+    if dataclasses.is_dataclass(value):
+        return [(field.name, getattr(value, field.name)) for field in dataclasses.fields(value)]
+    return ()

@@ -1,0 +1,95 @@
+"""Writes the JSON Schema of a model as plexo does for zod, so that the two can be compared."""
+
+import re
+from dataclasses import dataclass
+from typing import Any
+
+from pydantic import TypeAdapter
+from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue
+from pydantic_core import core_schema
+
+INTEGER_MAX = 2**53 - 1
+
+# plexo matches these exact sentences in `$comment`.
+_COMPUTED_DEFAULT = "The program computes a default."
+_NO_FLAGS = "No pattern in this schema has flags."
+
+
+@dataclass(frozen=True)
+class Description:
+    """A type's JSON Schema, and what its codec must know beyond that."""
+
+    schema: dict[str, Any]
+    has_times: bool
+    converts_input: bool
+
+
+def describe(adapter: TypeAdapter[Any]) -> Description:
+    """Raise `ValueError` if the type has a field that it would not read as it has written it."""
+    generator = _Generator()
+    adapter.rebuild()
+    schema = {"$schema": generator.schema_dialect, **generator.generate(adapter.core_schema)}
+    if generator.pattern_flags == {re.UNICODE}:
+        schema.setdefault("$comment", _NO_FLAGS)
+    return Description(
+        schema,
+        has_times="datetime" in generator.kinds,
+        converts_input=not generator.kinds.isdisjoint({"function-before", "function-wrap"}),
+    )
+
+
+class _Generator(GenerateJsonSchema):
+    def __init__(self) -> None:
+        super().__init__()
+        self.kinds: set[str] = set()
+        self.pattern_flags: set[int] = set()
+
+    def generate_inner(self, schema: Any) -> JsonSchemaValue:
+        self.kinds.add(schema["type"])
+        if "pattern" in schema:
+            self.pattern_flags.add(getattr(schema["pattern"], "flags", re.UNICODE))
+        fields = schema.get("fields", {})
+        if isinstance(fields, list):
+            fields = {field["name"]: field for field in fields}
+        for name, field in fields.items():
+            _check_aliases(name, field)
+        result = super().generate_inner(schema)
+        for name, part in result.get("properties", {}).items():
+            if _is_secret(part):
+                raise ValueError(f"the field {name} is a secret, which pydantic sends as asterisks")
+        return result
+
+    def field_title_should_be_set(self, schema: object) -> bool:
+        return False
+
+    def int_schema(self, schema: core_schema.IntSchema) -> JsonSchemaValue:
+        return {"minimum": -INTEGER_MAX, "maximum": INTEGER_MAX, **super().int_schema(schema)}
+
+    def default_schema(self, schema: core_schema.WithDefaultSchema) -> JsonSchemaValue:
+        result = super().default_schema(schema)
+        factory: object = schema.get("default_factory")
+        if factory is None:
+            return result
+        if factory in (list, tuple, set, frozenset, dict):
+            return {**result, "default": {} if factory is dict else []}
+        return {**result, "$comment": _COMPUTED_DEFAULT}
+
+
+def _check_aliases(name: str, field: dict[str, Any]) -> None:
+    written = field.get("serialization_alias", name)
+    read = field.get("validation_alias", name)
+    # Of several choices, the schema has the first.
+    if read not in (written, [written]) and read[0] != [written]:
+        raise ValueError(
+            f"the field {name} is written as {written!r}, but read as {read!r}; "
+            "give it one name with Field(alias=...)"
+        )
+
+
+def _is_secret(part: object) -> bool:
+    if not isinstance(part, dict):
+        return False
+    inner = [part.get("items"), part.get("additionalProperties")]
+    inner += [*part.get("anyOf", ()), *part.get("prefixItems", ())]
+    is_masked = part.get("format") == "password" and "writeOnly" in part
+    return is_masked or any(map(_is_secret, inner))
