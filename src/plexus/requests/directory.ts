@@ -101,6 +101,11 @@ export class Directory {
     return this.completedMsOf(topic) !== undefined;
   }
 
+  /** False if the collection has ended without a list of the plexuses that had to reply. */
+  get isSure(): boolean {
+    return this.#router.syncOf(answersTopic)?.outcome?.isSure === true;
+  }
+
   /** True while offers of slow or undiscovered plexuses may still arrive, despite `isComplete`. */
   get awaitsLateOffers(): boolean {
     return this.#isLateSyncInterrupted || this.#router.syncOf(answersTopic)?.lateSync !== undefined;

@@ -218,6 +218,7 @@ export class Selection {
       count,
       hasOtherReplyType: this.links.length === 0 && directory.respondersOf(topic).length > 0,
       completedMs: directory.completedMsOf(topic),
+      mayLackKey: hasNodeTransports && this.links.length > count && !directory.isSure,
       awaitsLocal: host.awaitsOffer(topic),
       awaitsLate: directory.awaitsLateOffers,
       hasAbsent: isForAll && directory.hasAbsentResponder(topic),

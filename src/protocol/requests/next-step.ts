@@ -9,6 +9,8 @@ export const graceMs = 50;
 export const offersDelayMs = 250;
 /** A request waits this long for a lost responder to return, or for its successor. */
 export const returnMs = 1_500;
+/** A server with many devices can take this much longer to send their offers than a broker's collection lasts. */
+const lateKeysMs = 2_000;
 const recentMs = 5_000;
 /** On a broker, a native service may take over, so the wait for a restart leaves it this much time. */
 const nativeReplyMs = 3_000;
@@ -43,6 +45,8 @@ export interface Offers {
   readonly hasOtherReplyType: boolean;
   /** When all reachable responders had sent their offers; undefined until then. */
   readonly completedMs: number | undefined;
+  /** True if responders have other keys, and the collection may have missed some, as on a broker. */
+  readonly mayLackKey: boolean;
   /** True if the offer of a nested plexus is on its way. */
   readonly awaitsLocal: boolean;
   /** True if offers of slow or undiscovered plexuses may still arrive. */
@@ -98,7 +102,11 @@ export function nextStep(search: Search, nowMs: number): Step {
   }
   if (offers.hasOtherReplyType && !isMatched) return { kind: "fail", reason: "other-reply-type" };
   if (search.isDisconnected && !isMatched) return untilChange;
-  const untilMs = returnEndsMs(search);
+  let untilMs = returnEndsMs(search);
+  if (hasNodeTransports && offers.mayLackKey) {
+    const halfMs = (search.startedMs + search.endsMs) / 2;
+    untilMs = Math.max(untilMs, Math.min(halfMs, offers.completedMs + lateKeysMs));
+  }
   return nowMs < untilMs ? { kind: "wait", untilMs } : { kind: "native" };
 }
 
