@@ -11,6 +11,8 @@ const loaders: Readonly<Record<string, () => Promise<FuzzTarget>>> = {
   "call-frame": async () => (await import("./targets/call-frame.ts")).callFrame,
   "call-mark": async () => (await import("./targets/call-mark.ts")).callMark,
   capnp: async () => (await import("./targets/capnp.ts")).capnp,
+  "client-frame": async () => (await import("./targets/client.ts")).frame,
+  "client-payload": async () => (await import("./targets/client.ts")).payload,
   "control-message": async () => (await import("./targets/control-message.ts")).controlMessage,
   protobuf: async () => (await import("./targets/protobuf.ts")).protobuf,
   pickle: async () => (await import("./targets/pickle.ts")).pickle,

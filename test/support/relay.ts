@@ -8,6 +8,8 @@ export class Relay {
   target: StreamAddress | undefined;
   /** The delay of each direction of new connections. Those cannot be stalled or slowed down. */
   delayMs = 0;
+  /** Gets each new socket to the target, to observe what the target sends. */
+  connected: ((socket: Socket) => unknown) | undefined;
   readonly address: StreamAddress;
   readonly #server: Server;
   /** Each socket, with the one to which it is forwarded. */
@@ -97,6 +99,7 @@ export class Relay {
     }
     const far = connect({ ...this.target, allowHalfOpen: true, noDelay: true });
     near.setNoDelay(true);
+    this.connected?.(far);
     const { delayMs } = this;
     for (const [socket, other] of [
       [near, far],

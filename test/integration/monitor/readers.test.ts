@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { Namespace, Neuron, type Plexus, type PlexusOptions, type StateEntry } from "plexo";
+import { connect } from "plexo/client";
 import { jsonCodec } from "plexo/json";
 import { PairGanglion } from "plexo/pair";
 import { exportTables, openRecording, play, record } from "plexo/record";
@@ -156,6 +157,9 @@ async function startReaders(site: Site) {
   endWithUs(echo.child);
   onTestFinished(() => void echo.child.kill("SIGKILL"));
   const serve = await startServe([(await site.openPort()).url]);
+  const client = connect(serve.socketUrl, { token: serve.token });
+  onTestFinished(() => client.close());
+  const [ofClient, ofKey] = [client.state(neuron), client.state(neuron, { keys: ["A"] })];
   await state.ready;
 
   const replay = async (fromMs?: number): Promise<string[]> => {
@@ -192,6 +196,8 @@ async function startReaders(site: Site) {
       console:
         row.tone === "note" ? "none" : textOf(/\d+/.exec(row.text)?.[0], row.tone === "stale"),
       gateway: entryText(served),
+      client: entryText(ofClient.entry("A")),
+      clientWithKeys: entryText(ofKey.entry("A")),
       echo: logOfEcho(echo.stdout.lines).current(neuron, state.all("A").length),
       replayed,
       afterReplay,

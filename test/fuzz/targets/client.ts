@@ -1,0 +1,62 @@
+import { checkHeader, Refusal } from "../../../src/protocol/client/check-header.ts";
+import {
+  lineOf,
+  payloadBytes,
+  payloadText,
+  readLines,
+} from "../../../src/protocol/client/lines.ts";
+import { messageTarget } from "../message-target.ts";
+import { asciiTokens, Finding, type FuzzTarget } from "../target.ts";
+
+const dictionary = asciiTokens(
+  "\n",
+  "\t",
+  "\r",
+  "=",
+  '"isBase64":true,',
+  '"keys":[""],',
+  '"schema":{},',
+  '"__proto__":',
+  '"constructor"',
+  "[]",
+  "null",
+  "-1",
+  "1e999",
+);
+
+/** The `op` of a header that the server accepts, or else the code and the field of its error. */
+function verdictOf(header: Readonly<Record<string, unknown>>): string {
+  try {
+    return checkHeader(header).op;
+  } catch (error) {
+    if (error instanceof Refusal && error.field !== undefined)
+      return `${error.code} ${error.field}`;
+    throw error;
+  }
+}
+
+function linesOf(bytes: Uint8Array): { verdict: string; payload: Uint8Array }[] {
+  const lines: ReturnType<typeof linesOf> = [];
+  readLines(new TextDecoder().decode(bytes), (header, text = "") => {
+    lines.push({
+      verdict: verdictOf(header),
+      payload: payloadBytes(text, header["isBase64"] === true),
+    });
+  });
+  return lines;
+}
+
+/** One frame of the client protocol. */
+export const frame: FuzzTarget = messageTarget({ dictionary, decode: linesOf });
+
+/** Whatever a publisher calls JSON, it reaches a client unchanged, and adds no line to the frame. */
+export const payload: FuzzTarget = {
+  dictionary,
+  check(input) {
+    const { text, isBase64 } = payloadText(input, true);
+    const [line, ...more] = linesOf(Buffer.from(lineOf({ op: "message", id: 1, isBase64 }, text)));
+    if (line !== undefined && more.length === 0 && Buffer.compare(line.payload, input) === 0)
+      return;
+    throw new Finding("what is encoded again is the input", `it is sent as ${text}`);
+  },
+};

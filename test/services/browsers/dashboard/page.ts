@@ -1,0 +1,42 @@
+/** A customer's dashboard, with a button for each tank. The URL's query has the server and the token. */
+import { connect } from "plexo/client";
+import { Alarm, SetTarget, Temperature, WhoAmI } from "./types.js";
+
+const query = new URLSearchParams(location.search);
+const client = connect(query.get("server"), { token: query.get("token"), retryMaxMs: 500 });
+const tanks = client.state(Temperature);
+
+function show(id: string, text: string): void {
+  document.getElementById(id).textContent = text;
+}
+
+export function setTarget(tank: string, celsius: number): Promise<string> {
+  return client.ask(SetTarget, { tank, celsius }, { timeoutMs: 60_000 }).then(
+    ({ by }) => `done by ${by}`,
+    (error) => `${error.name}: ${error.message}`,
+  );
+}
+
+function buttonOf(tank: string): HTMLElement {
+  const { value, stale } = tanks.entry(tank);
+  const button = document.getElementById(tank) ?? document.createElement("button");
+  button.id = tank;
+  button.className = stale ? "stale" : "fresh";
+  button.textContent = `${value.celsius} °C ${stale?.reason ?? ""}`.trim();
+  button.onclick = async () => show("outcome", await setTarget(tank, value.celsius - 1));
+  return button;
+}
+
+tanks.subscribe(() => {
+  const keys = [...tanks.keys()].sort(new Intl.Collator("en", { numeric: true }).compare);
+  document.querySelector("main").replaceChildren(...keys.map(buttonOf));
+});
+client.status.subscribe(() => show("status", client.status.getSnapshot().state));
+
+export const subscribed = client.react(Alarm, ({ tank }) =>
+  show("alarm", `alarm in ${tank}`),
+).ready;
+
+export function whoAmI(): Promise<string> {
+  return client.ask(WhoAmI, {});
+}
