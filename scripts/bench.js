@@ -34,7 +34,7 @@ const others = {
   fleet: { about: "what nats-server delivers to 10, 100 and 1,000 programs, beside nats.js" },
   mqtt: { about: "mosquitto with plexo and with MQTT.js alone" },
   websocket: {
-    about: "a page in Chromium and 1,000 clients, beside Socket.IO and bare ws",
+    about: "a page in Chromium and up to 10,000 clients, beside Socket.IO and bare ws",
     needsRivals: true,
   },
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },

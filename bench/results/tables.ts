@@ -8,7 +8,7 @@ import { meshTables } from "../mesh/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
-import { webSocketTable } from "../websocket/table.ts";
+import { clientsTable, webSocketTable } from "../websocket/table.ts";
 import { type Comparison, ResultReader } from "./reader.ts";
 
 const oneWay = "TCP pair, one way, 64 B";
@@ -109,6 +109,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "QoS 0": "MQTT, one way, 64 B, QoS 0",
       "QoS 1": "MQTT, one way, 64 B, QoS 1",
     }),
+    clients: clientsTable(read),
     websocket: webSocketTable(read),
     console: consoleTables(read),
     fleet: ["Fleet", "Fleet: restart", "Fleet: restart-mqtt"]

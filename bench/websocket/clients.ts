@@ -1,9 +1,10 @@
 /** The client of each rival, for pages and for Node. */
 import { Plexus } from "plexo";
+import { type Client, connect } from "plexo/client";
 import { WebSocketGanglion } from "plexo/websocket";
 import { io } from "socket.io-client";
 import type { WebSocket } from "ws";
-import { Demand, Reading, type RivalName, SetPoint } from "./rivals.ts";
+import { Demand, Reading, type RivalName, SetPoint, token } from "./rivals.ts";
 
 /**
  * Connects, subscribes to readings, and waits for the set-point.
@@ -11,18 +12,27 @@ import { Demand, Reading, type RivalName, SetPoint } from "./rivals.ts";
  */
 type Connect = (url: string, receive: (value: Reading) => void) => Promise<(count: number) => void>;
 
+async function follow(
+  page: Pick<Client, "state" | "react" | "transmit">,
+  receive: (value: Reading) => void,
+): ReturnType<Connect> {
+  const state = page.state(SetPoint);
+  await Promise.all([
+    page.react(Reading, receive).ready,
+    new Promise((resolve) => state.on("change", resolve)),
+  ]);
+  return (count) => void page.transmit(Demand, count);
+}
+
+const connectClient: Connect = (url, receive) => follow(connect(url, { token }), receive);
+
 /** @param Socket The browser's class, or that of `ws`. */
 export function clients(Socket: typeof WebSocket): Record<RivalName, Connect> {
   return {
-    async plexo(url, receive) {
-      const plexus = new Plexus({ ganglia: [new WebSocketGanglion({ url })] });
-      const state = plexus.state(SetPoint);
-      await Promise.all([
-        plexus.react(Reading, receive).ready,
-        new Promise((resolve) => state.on("change", resolve)),
-      ]);
-      return (count) => void plexus.transmit(Demand, count);
-    },
+    plexo: (url, receive) =>
+      follow(new Plexus({ ganglia: [new WebSocketGanglion({ url })] }), receive),
+    ClientServer: connectClient,
+    "plexo serve": connectClient,
     async "Socket.IO"(url, receive) {
       const socket = io(url, { transports: ["websocket"], forceNew: true });
       socket.on("reading", receive);

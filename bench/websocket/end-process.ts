@@ -1,9 +1,28 @@
 /** Starts `end.ts`, and calls its jobs. */
-import { fork } from "node:child_process";
+import { type ChildProcess, fork } from "node:child_process";
+import { createInterface } from "node:readline";
 import type { Jobs } from "./end.ts";
 
 export class EndProcess implements Disposable {
-  readonly #child = fork(new URL("end.js", import.meta.url), { execArgv: ["--expose-gc"] });
+  readonly #child: ChildProcess;
+
+  /** @param command Arguments of `plexo`. The process runs that command, and the jobs measure it. */
+  constructor(command?: readonly string[]) {
+    const end = new URL("end.js", import.meta.url);
+    this.#child = command
+      ? fork("dist/cli/main.js", command, {
+          execArgv: ["--expose-gc", "--import", end.href],
+          stdio: ["ignore", "pipe", "inherit", "ipc"],
+        })
+      : fork(end, { execArgv: ["--expose-gc"] });
+  }
+
+  /** The first line that the command prints. */
+  async firstLine(): Promise<string> {
+    const input = this.#child.stdout;
+    if (input !== null) for await (const line of createInterface({ input })) return line;
+    throw new Error("the command has printed nothing");
+  }
 
   /** Runs one job at a time. */
   call<Name extends keyof Jobs>(

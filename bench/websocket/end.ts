@@ -3,11 +3,13 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
 import { clients } from "./clients.ts";
+import { Fleet, followTanks } from "./devices.ts";
 import type { RivalName } from "./rivals.ts";
 import { startServer } from "./servers.ts";
 
 let receive = (): void => {};
 let demands: ((count: number) => void)[] = [];
+const fleet = new Fleet();
 
 const jobs = {
   serve: startServer,
@@ -19,12 +21,31 @@ const jobs = {
     return heapUsed + external;
   },
 
+  async cpuMs(): Promise<number> {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1_000;
+  },
+
+  joinDevices: (name: RivalName, url: string, count: number) => fleet.join(name, url, count),
+
+  followDevice: (name: RivalName, url: string) =>
+    followTanks(name, url, ["tank-7"], () => receive()),
+
+  /** Each update waits until the page of `followDevice` has the one before. */
+  async updateDevices(times: number): Promise<void> {
+    for (let count = 1; count <= times; count++) {
+      const received = new Promise<void>((resolve) => {
+        receive = resolve;
+      });
+      await Promise.all([received, fleet.update(count)]);
+    }
+  },
+
   /** @returns Milliseconds of CPU time per second. */
   async idle(seconds: number): Promise<number> {
-    const before = process.cpuUsage();
+    const beforeMs = await jobs.cpuMs();
     await sleep(1_000 * seconds);
-    const { user, system } = process.cpuUsage(before);
-    return (user + system) / 1_000 / seconds;
+    return ((await jobs.cpuMs()) - beforeMs) / seconds;
   },
 
   /** @returns The milliseconds until all have the set-point. */
@@ -52,6 +73,6 @@ export type Jobs = typeof jobs;
 
 process.on("message", ([name, ...args]: [keyof Jobs, ...never[]]) => {
   const job: (...args: never[]) => Promise<unknown> = jobs[name];
-  void job(...args).then((result) => process.send?.(result));
+  void job(...args).then((result) => process.send?.(result ?? null));
 });
 process.on("disconnect", () => process.exit());

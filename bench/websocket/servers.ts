@@ -3,24 +3,62 @@ import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Plexus } from "plexo";
+import { ClientServer } from "plexo/client/server";
+import { PairGanglion } from "plexo/pair";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { Server as SocketIoServer } from "socket.io";
 import { WebSocketServer } from "ws";
-import { Demand, Reading, type RivalName, reading, SetPoint } from "./rivals.ts";
+import { freePort } from "../../test/support/free-port.ts";
+import {
+  Demand,
+  Reading,
+  type RivalName,
+  reading,
+  SetPoint,
+  Temperature,
+  token,
+} from "./rivals.ts";
 
-const servers: Record<RivalName, (server: Server, origin: string) => void | Promise<void>> = {
+async function publishOnDemand(plexus: Plexus): Promise<void> {
+  await plexus.transmit(SetPoint, reading(0));
+  plexus.react(Demand, (count) => {
+    for (let index = 0; index < count; index++) void plexus.transmit(Reading, reading(index));
+  });
+}
+
+/** The program behind `plexo serve`. @returns The URL for the command. */
+async function startProgram(): Promise<string> {
+  const bind = { host: "127.0.0.1", port: await freePort() };
+  const pair = new PairGanglion({ bind });
+  const plexus = new Plexus({ ganglia: [pair] });
+  // A pair gets all messages, and reports those without a subscriber.
+  plexus.react(Temperature, () => {});
+  await Promise.all([publishOnDemand(plexus), pair.opened]);
+  return `pair://${bind.host}:${bind.port}`;
+}
+
+const servers: Record<
+  Exclude<RivalName, "plexo serve">,
+  (server: Server, origin: string) => unknown
+> = {
   async plexo(server, origin) {
     const pages = new WebSocketServerGanglion({ server, path: "/", origins: [origin] });
-    const plexus = new Plexus({ ganglia: [pages] });
-    await plexus.transmit(SetPoint, reading(0));
-    plexus.react(Demand, (count) => {
-      for (let index = 0; index < count; index++) void plexus.transmit(Reading, reading(index));
-    });
+    await publishOnDemand(new Plexus({ ganglia: [pages] }));
+  },
+  async ClientServer(server, origin) {
+    const plexus = new Plexus();
+    await publishOnDemand(plexus);
+    return new ClientServer(plexus, { server, path: "/", origins: [origin], token });
   },
   "Socket.IO"(server) {
     const io = new SocketIoServer(server, { transports: ["websocket"], serveClient: false });
     io.on("connection", (socket) => {
       socket.emit("set-point", reading(0));
+      socket.on("temperature", (value: Reading) => io.to(value.tank).emit("temperature", value));
+      socket.on("follow", (tanks: string[], confirm: () => void) => {
+        void socket.join(tanks);
+        confirm();
+      });
       socket.on("demand", (count: number) => {
         for (let index = 0; index < count; index++) io.emit("reading", reading(index));
       });
@@ -43,6 +81,7 @@ const servers: Record<RivalName, (server: Server, origin: string) => void | Prom
 
 /** Starts a server for the pages of `origin`, which runs until the process ends. @returns Its URL. */
 export async function startServer(name: RivalName, origin: string): Promise<string> {
+  if (name === "plexo serve") return await startProgram();
   const server = createServer();
   await once(server.listen({ host: "127.0.0.1", port: 0, backlog: 2_000 }), "listening");
   await servers[name](server, origin);
