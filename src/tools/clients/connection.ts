@@ -31,7 +31,7 @@ export interface ConnectionOwner {
 
 /** Times are counted in ticks, so that a paused server takes no client for silent. */
 export const tickMs = 1_000;
-const ticksUntil = { ping: 3, emptyFrame: 6, silence: 8, hello: 10 } as const;
+const ticksUntil = { ping: 3, emptyFrame: 10, silence: 8, hello: 10 } as const;
 const helloLengthMax = 16 * 1024;
 const linesPerSecondDefault = 10_000;
 const ratePauseMs = 20;
