@@ -2,6 +2,20 @@
 import { connect } from "plexo/client";
 import { Alarm, SetTarget, Temperature, WhoAmI } from "./types.js";
 
+// The tests have Node's types, without the DOM.
+interface HTMLElement {
+  id: string;
+  className: string;
+  textContent: string;
+  onclick: () => unknown;
+  replaceChildren(...children: HTMLElement[]): void;
+}
+declare const document: Record<
+  "getElementById" | "createElement" | "querySelector",
+  (name: string) => HTMLElement
+>;
+declare const location: URL;
+
 const query = new URLSearchParams(location.search);
 const client = connect(query.get("server"), { token: query.get("token"), retryMaxMs: 500 });
 const tanks = client.state(Temperature);
@@ -13,12 +27,14 @@ function show(id: string, text: string): void {
 export function setTarget(tank: string, celsius: number): Promise<string> {
   return client.ask(SetTarget, { tank, celsius }, { timeoutMs: 60_000 }).then(
     ({ by }) => `done by ${by}`,
-    (error) => `${error.name}: ${error.message}`,
+    (error: Error) => `${error.name}: ${error.message}`,
   );
 }
 
 function buttonOf(tank: string): HTMLElement {
-  const { value, stale } = tanks.entry(tank);
+  const entry = tanks.entry(tank);
+  if (entry === undefined) throw new Error(`the key ${tank} has no entry`);
+  const { value, stale } = entry;
   const button = document.getElementById(tank) ?? document.createElement("button");
   button.id = tank;
   button.className = stale ? "stale" : "fresh";

@@ -27,5 +27,5 @@ const clients = new ClientServer(plexus, {
   types: [Temperature, Alarm, SetTarget],
   authorize: (_request, token) => permissionsOf(token),
 });
-await plexus.answer(WhoAmI, (_, call) => `${clients.userOf(call)} at ${name}`).ready;
+await plexus.answer(WhoAmI, (_, call) => `${String(clients.userOf(call))} at ${name}`).ready;
 server.listen(0, "127.0.0.1", () => console.log(`${server.address().port}`));
