@@ -5,8 +5,9 @@ import json
 import math
 import re
 from collections import deque
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from datetime import datetime
+from decimal import Decimal
 from typing import Any, Generic, TypeVar
 
 from pydantic import BaseModel, RootModel, TypeAdapter, ValidationError
@@ -20,9 +21,17 @@ T = TypeVar("T")
 # Walking a value in Python is slow, so these tests of its JSON decide whether that is necessary.
 # They look at the text's shape, in which every digit is 0, and may also match inside strings.
 _TO_SHAPE = bytes.maketrans(b"123456789E[,-", b"000000000e:::")
-_LONG_INTEGER = b":" + b"0" * len(str(INTEGER_MAX))
-_find_naive_time = re.compile(rb'0000:00:00(?:[Tt _]00:00(?::00(?:[.:]0+)?)?)?"').search
-_find_nonfinite = re.compile(rb"NaN|Infinity|e\+?000").search
+_LONG_INTEGER = ":" + "0" * len(str(INTEGER_MAX))
+_find_naive_time = re.compile(r'0000:00:00(?:[Tt _]00:00(?::00(?:[.:]0+)?)?)?"').search
+
+
+def _shape_of(data: bytes) -> str:
+    # Python searches a str faster than bytes.
+    return ":" + data.translate(_TO_SHAPE).decode("latin-1")
+
+
+def _has_nonfinite(shape: str) -> bool:
+    return "NaN" in shape or "Infinity" in shape or "e000" in shape or "e+000" in shape
 
 
 class Codec(Generic[T]):
@@ -46,11 +55,11 @@ class Codec(Generic[T]):
             self._check_class(value)
         try:
             data = self._to_json(value, by_alias=True, round_trip=True, warnings=False)
-            shape = data.translate(_TO_SHAPE)
-            if _LONG_INTEGER in b":" + shape:
-                _check_integers(from_json(data), "")
+            shape = _shape_of(data)
+            if _LONG_INTEGER in shape:
+                _check_integers(from_json(data), "", _is_safe)
             # pydantic writes null for NaN and for an unset field.
-            is_doubtful = b"null" in shape or _find_nonfinite(shape) or _find_naive_time(shape)
+            is_doubtful = "null" in shape or _has_nonfinite(shape) or _find_naive_time(shape)
             if is_doubtful and (unset := _inspect(value, "")):
                 data = self._to_json(
                     value, by_alias=True, round_trip=True, warnings=False, exclude=unset
@@ -66,8 +75,10 @@ class Codec(Generic[T]):
         try:
             data = text.encode() if isinstance(text, str) else text
             value: T = self._validate_json(data, strict=self._strict, by_alias=True)
-            shape = data.translate(_TO_SHAPE)
-            if _find_nonfinite(shape) or (self._has_times and _find_naive_time(shape)):
+            shape = _shape_of(data)
+            if _LONG_INTEGER in shape:
+                _check_integers(from_json(data), "", _is_double)
+            if _has_nonfinite(shape) or (self._has_times and _find_naive_time(shape)):
                 _inspect(value, "")
         except ValueError as cause:
             raise _refusal("payload", cause) from cause
@@ -97,11 +108,21 @@ def _refusal(subject: str, cause: ValueError) -> CodecError:
     return CodecError(f"{subject} refused at {pointer or 'its root'}: {reason}")
 
 
-def _check_integers(data: object, pointer: str) -> None:
-    if isinstance(data, int) and abs(data) > INTEGER_MAX:
+def _is_safe(integer: int) -> bool:
+    return abs(integer) <= INTEGER_MAX
+
+
+def _is_double(integer: int) -> bool:
+    """JavaScript writes a large float as an integer, with its shortest digits and then zeros."""
+    nearest = float(str(integer))
+    return integer in (nearest, Decimal(repr(nearest)))
+
+
+def _check_integers(data: object, pointer: str, fits: Callable[[int], bool]) -> None:
+    if isinstance(data, int) and not fits(data):
         raise _FieldError(pointer, "JavaScript rounds integers from 2^53 on; use a string")
     for name, member in _members_of(data):
-        _check_integers(member, f"{pointer}/{name}")
+        _check_integers(member, f"{pointer}/{name}", fits)
 
 
 def _inspect(value: object, pointer: str) -> dict[Any, Any]:

@@ -4,7 +4,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from pydantic import TypeAdapter
+from pydantic import BaseModel, TypeAdapter
 from pydantic.json_schema import GenerateJsonSchema, JsonSchemaValue
 from pydantic_core import core_schema
 
@@ -48,11 +48,11 @@ class _Generator(GenerateJsonSchema):
         self.kinds.add(schema["type"])
         if "pattern" in schema:
             self.pattern_flags.add(getattr(schema["pattern"], "flags", re.UNICODE))
-        fields = schema.get("fields", {})
-        if isinstance(fields, list):
-            fields = {field["name"]: field for field in fields}
-        for name, field in fields.items():
-            _check_aliases(name, field)
+        if schema["type"] == "dataclass-field":
+            _check_aliases(schema["name"], schema)
+        elif schema["type"] in ("model-fields", "typed-dict"):
+            for name, field in schema["fields"].items():
+                _check_aliases(name, field)
         result = super().generate_inner(schema)
         for name, part in result.get("properties", {}).items():
             if _is_secret(part):
@@ -61,6 +61,10 @@ class _Generator(GenerateJsonSchema):
 
     def field_title_should_be_set(self, schema: object) -> bool:
         return False
+
+    def encode_default(self, dft: object) -> object:
+        """Write a default as it is sent, which is without the unset fields of its models."""
+        return _without_unset(dft, super().encode_default(dft))
 
     def int_schema(self, schema: core_schema.IntSchema) -> JsonSchemaValue:
         return {"minimum": -INTEGER_MAX, "maximum": INTEGER_MAX, **super().int_schema(schema)}
@@ -73,6 +77,19 @@ class _Generator(GenerateJsonSchema):
         if factory in (list, tuple, set, frozenset, dict):
             return {**result, "default": {} if factory is dict else []}
         return {**result, "$comment": _COMPUTED_DEFAULT}
+
+
+def _without_unset(value: object, data: object) -> object:
+    if isinstance(value, (list, tuple)) and isinstance(data, list):
+        return list(map(_without_unset, value, data))
+    if isinstance(value, BaseModel) and isinstance(data, dict):
+        for attribute, field in type(value).model_fields.items():
+            name, member = field.serialization_alias or attribute, getattr(value, attribute)
+            if member is None and attribute not in value.model_fields_set:
+                data.pop(name, None)
+            elif name in data:
+                data[name] = _without_unset(member, data[name])
+    return data
 
 
 def _check_aliases(name: str, field: dict[str, Any]) -> None:

@@ -84,9 +84,11 @@ def _entry_of(neuron: Neuron[Any], **more: str | None) -> dict[str, object]:
 def _entry_for(path: str | Path, model: type[Any]) -> dict[str, Any]:
     file = json.loads(Path(path).read_bytes())
     entries: list[dict[str, Any]] = file.get(_MEMBER, []) if isinstance(file, dict) else []
-    for entry in entries:
-        if _folded(entry.get("model", "")) == _folded(model.__name__):
-            return entry
+    by_model = {_folded(entry["model"]): entry for entry in entries if "model" in entry}
+    # The generator adds this suffix to a name that it imports, such as Field.
+    for name in (model.__name__, model.__name__.removesuffix("Model")):
+        if _folded(name) in by_model:
+            return by_model[_folded(name)]
     raise ValueError(
         f"{path} has no message type {model.__name__}; "
         "write the file with plexo types --format json-schema"

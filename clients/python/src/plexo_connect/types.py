@@ -106,11 +106,20 @@ class _KeyField:
         for attribute, field in model.model_fields.items():
             if name in (attribute, field.serialization_alias):
                 self.name = field.serialization_alias or attribute
+                if not field.is_required():
+                    self._declare_required()
                 if not _has_serializer(model, field.metadata):
                     self._plain_attribute = attribute
                 return
         known = ", ".join(model.model_fields)
         raise ValueError(f"{neuron.topic} has no key field {name!r}; its fields are {known}")
+
+    def _declare_required(self) -> None:
+        """Every message has its key, even a default one, and `plexo types` relies on that."""
+        schema = json.loads(self._codec.schema_text)
+        if "properties" in schema and self.name not in schema.setdefault("required", []):
+            schema["required"].append(self.name)
+            self._codec.schema_text = json.dumps(schema, ensure_ascii=False)
 
     def read(self, value: object) -> str:
         key = getattr(value, self._plain_attribute, None) if self._plain_attribute else None
