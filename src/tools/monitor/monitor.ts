@@ -460,11 +460,12 @@ export class Monitor implements AsyncDisposable {
       sentAtMs,
       olderThan,
       storedAtMs,
-      ...(heldAtMs !== undefined && { ageMs: systemClock.nowMs() - heldAtMs }),
       role: isRequest ? "request" : call === undefined ? "message" : "reply",
       schemaId: impulse.schemaId,
       // An in-process sender may be hidden.
       schema: sentNeuron && identityOf(sentNeuron.codec).schema,
+      // Last, because V8 adds the members after a spread slowly.
+      ...(heldAtMs !== undefined && { ageMs: systemClock.nowMs() - heldAtMs }),
     };
     if (heldAtMs === undefined) this.#ages?.addMessage(event);
     if (deferredMs === undefined) this.#schemas.reportMessage(event);
