@@ -44,7 +44,7 @@ export type ErrorCode =
   | "no-answer"
   | "answer";
 
-export interface HelloHeader extends WithClock {
+interface HelloHeader extends WithClock {
   readonly op: "hello";
   readonly token?: string | undefined;
   readonly name?: string | undefined;
@@ -136,12 +136,12 @@ export interface FailHeader extends WithPayload {
   readonly status?: number | undefined;
 }
 
-export interface EndHeader {
+interface EndHeader {
   readonly op: "end";
   readonly id: number;
 }
 
-export interface PongHeader {
+interface PongHeader {
   readonly op: "pong";
 }
 
@@ -161,19 +161,19 @@ export type ClientHeader =
   | EndHeader
   | PongHeader;
 
-export interface WelcomeHeader {
+interface WelcomeHeader {
   readonly op: "welcome";
   readonly seq: number;
   readonly messageBytesMax: number;
 }
 
 /** Settles all changes up to `seq`. */
-export interface AckHeader {
+interface AckHeader {
   readonly op: "ack";
   readonly seq: number;
 }
 
-export interface OkHeader {
+interface OkHeader {
   readonly op: "ok";
   readonly id: number;
 }
@@ -187,7 +187,7 @@ export interface MessageHeader extends WithPayload {
   readonly mismatch?: Mismatch | undefined;
 }
 
-export interface GapHeader {
+interface GapHeader {
   readonly op: "gap";
   readonly id: number;
   readonly count: number;
@@ -208,20 +208,20 @@ export interface EntryHeader extends WithPayload {
   readonly index?: number | undefined;
 }
 
-export interface RemovedHeader {
+interface RemovedHeader {
   readonly op: "removed" | "unreadable";
   readonly id: number;
   readonly key: string;
 }
 
-export interface ReadyHeader {
+interface ReadyHeader {
   readonly op: "ready";
   readonly id: number;
   readonly isComplete: boolean;
   readonly missingCount: number;
 }
 
-export interface ReplyHeader extends WithPayload {
+interface ReplyHeader extends WithPayload {
   readonly op: "reply";
   readonly id: number;
   readonly sender?: string | undefined;
@@ -235,12 +235,12 @@ export interface RequestHeader extends WithPayload {
   readonly sentAtMs?: number | undefined;
 }
 
-export interface NextHeader {
+interface NextHeader {
   readonly op: "next";
   readonly call: number;
 }
 
-export interface CancelHeader {
+interface CancelHeader {
   readonly op: "cancel";
   readonly call: number;
 }
@@ -264,7 +264,7 @@ export interface ErrorHeader extends WithPayload {
   readonly status?: number | undefined;
 }
 
-export interface PingHeader {
+interface PingHeader {
   readonly op: "ping";
 }
 
