@@ -6,7 +6,6 @@ import { ValueStore } from "../core/readable-store.ts";
 import { schemaTextOf } from "../core/schema-identity.ts";
 import { Dialer } from "../ganglion/websocket/dialer.ts";
 import type { ConnectionStatus, WebSocketOptions } from "../ganglion/websocket/options.ts";
-import { systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import { type FrameSocket, watchPage } from "../io/websocket.ts";
 import {
@@ -27,6 +26,7 @@ import {
   UsageError,
 } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
+import { makeAgeClock } from "./age-clock.ts";
 import type { Payload } from "./payload.ts";
 
 /** Options of `connect`. */
@@ -61,6 +61,7 @@ export class Connection {
     (cause) => this.listenerFailed(cause),
   );
   readonly report: (incident: Incident) => void;
+  readonly nowMs: () => number = makeAgeClock();
   readonly #dialer: Dialer;
   readonly #unwatchPage: () => void;
   readonly #commands = new Map<number, Command>();
@@ -88,7 +89,7 @@ export class Connection {
           op: "hello",
           name: options.name,
           session,
-          clockMs: Math.round(systemClock.nowMs()),
+          clockMs: Math.round(this.nowMs()),
         }),
         received: (frame, socket) => this.#receive(frame, socket),
         ended: (error, code, isFinal) => this.#ended(error, code, isFinal),

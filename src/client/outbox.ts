@@ -3,7 +3,6 @@
 import type { DropReason } from "../core/incident.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { CompleteQueueOptions } from "../core/queue.ts";
-import { systemClock } from "../io/clock.ts";
 import type { ServerHeader } from "../protocol/client/frames.ts";
 import { encoding } from "../util/encoding-context.ts";
 import { type ClosedError, TransportError } from "../util/errors.ts";
@@ -85,7 +84,8 @@ export class Outbox implements Command {
   }
 
   #add(neuron: Neuron, key: string, payload: Payload | undefined): Change {
-    const change = { neuron, key, payload, seq: ++this.#lastSeq, madeAtMs: systemClock.nowMs() };
+    const madeAtMs = this.#connection.nowMs();
+    const change = { neuron, key, payload, seq: ++this.#lastSeq, madeAtMs };
     this.#unsent.add(change);
     this.#pump();
     return change;
@@ -157,7 +157,7 @@ export class Outbox implements Command {
     const connection = this.#connection;
     const type = connection.typeId(neuron);
     const key = neuron.hasKeys ? change.key : undefined;
-    const nowMs = systemClock.nowMs();
+    const nowMs = connection.nowMs();
     const ageMs = Math.floor(nowMs - change.madeAtMs);
     const clockMs = Math.round(nowMs);
     try {

@@ -2,7 +2,7 @@
 
 import type { Question } from "../core/question.ts";
 import { handlerError, unreadableReplyError } from "../core/request-failure.ts";
-import { systemClock, timerMsMax } from "../io/clock.ts";
+import { timerMsMax } from "../io/clock.ts";
 import type { ErrorHeader } from "../protocol/client/frames.ts";
 import { payloadBytes } from "../protocol/client/lines.ts";
 import { NoAnswerError, type NoAnswerReason, type PlexoError } from "../util/errors.ts";
@@ -21,7 +21,7 @@ export function ask<Answered>(
   const topic = asked.name;
   const payload = encode(asked, value);
   const key = keyField && question.keyOf(asReceived(asked, payload));
-  const endsMs = systemClock.nowMs() + timeoutMs;
+  const endsMs = connection.nowMs() + timeoutMs;
   let isWritten = false;
   let isOver = false;
   let cleanUp: (() => void) | undefined;
@@ -39,7 +39,7 @@ export function ask<Answered>(
     const { id, remove } = connection.add({
       startsLate: true,
       start(given) {
-        const leftMs = Math.ceil(Math.min(endsMs - systemClock.nowMs(), timerMsMax));
+        const leftMs = Math.ceil(Math.min(endsMs - connection.nowMs(), timerMsMax));
         // The timer of a frozen tab may fire after the connection is back.
         if (isOver || leftMs <= 0) return;
         const type = connection.typeId(asked, question);

@@ -100,7 +100,7 @@ export class Commands {
         return openState(client, header);
       case "ask":
         this.#requester ??= new Requester(client);
-        return this.#requester.ask(header, payload);
+        return this.#requester.ask(header, payload, arrivedMs);
       case "answer":
         this.#responder ??= new Responder(client);
         return this.#responder.answer(header);

@@ -3,7 +3,7 @@ import { isTopic, TopicSet } from "../../core/topic.ts";
 import { Senders } from "../../ganglion/websocket/senders.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
-import type { TypeHeader } from "../../protocol/client/frames.ts";
+import { computedKeys, type TypeHeader } from "../../protocol/client/frames.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -13,7 +13,7 @@ import type { FeedOptions } from "./audience.ts";
 import { type DeclaredType, declaredIn, typeOf } from "./declared-type.ts";
 import { MessageFeed } from "./message-feed.ts";
 import type { ClientServerOptions, Settings } from "./options.ts";
-import { Replicas } from "./replicas.ts";
+import { type Replica, Replicas } from "./replicas.ts";
 import { Sessions } from "./sessions.ts";
 import { type Share, Shared } from "./shared.ts";
 import { StateFeed } from "./state-feed.ts";
@@ -48,7 +48,7 @@ export class Hub {
   /** By the `caller` of a request. */
   readonly users: WeakMap<object, unknown> = new WeakMap();
   readonly trustedKeys: TrustedKeys;
-  readonly replicas: Replicas;
+  readonly #replicas: Replicas;
   readonly #subscriber = new Subscriber({ name: "client server", visibility: "hidden" });
   readonly #served = new TopicSet();
   readonly #ignored = new TopicSet();
@@ -68,7 +68,7 @@ export class Hub {
     this.declarations = declarationsOf(types);
     const isUntrusted = (id: string): boolean => this.senders.userOf(id)?.isTrusted === false;
     this.trustedKeys = new TrustedKeys(plexus, this.declarations, isUntrusted);
-    this.replicas = new Replicas(plexus);
+    this.#replicas = new Replicas(plexus);
     for (const pattern of topics) this.#served.add(pattern);
     for (const pattern of ignored) this.#ignored.add(pattern);
   }
@@ -122,11 +122,18 @@ export class Hub {
   stateFeed(options: FeedOptions, staleAfterMs: number | undefined): Share<StateFeed> {
     return this.#stateFeeds.use(`${staleAfterMs} ${idOf(options)}`, () => {
       const nameOf = (id: string): string | undefined => this.senders.userOf(id)?.name;
-      const replica = this.replicas.obtain(options.type);
+      const replica = this.replicaOf(options);
       if (replica === undefined)
         throw new Refusal("limit", "clients read this topic by too many other key fields", "type");
       return new StateFeed(replica, options, staleAfterMs, nameOf);
     });
+  }
+
+  /** See `Replicas.obtain`. */
+  replicaOf({ type, keyReader }: Pick<FeedOptions, "type" | "keyReader">): Replica | undefined {
+    const field = keyReader?.field ?? this.declarations.get(type.topic)?.neuron.keyField;
+    // A topic has only one replica without keys, and one with computed keys.
+    return this.#replicas.obtain(type, [true, computedKeys, field].includes(type.keep));
   }
 
   /** The question with which the plexus asks for clients. */
@@ -144,7 +151,7 @@ export class Hub {
   async close(): Promise<void> {
     this.#subscriber.onDrain = undefined;
     this.trustedKeys.close();
-    await Promise.all([this.#subscriber.close(), this.replicas.close()]);
+    await Promise.all([this.#subscriber.close(), this.#replicas.close()]);
   }
 }
 

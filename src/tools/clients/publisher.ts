@@ -60,7 +60,7 @@ export class Publisher {
       throw new Refusal("forbidden", `${type.topic} has keys, so keep must name a field`, "type");
     this.#client.checkOpen();
     // Its values stay visible if it goes offline before the first reader comes.
-    if (type.keep !== undefined) hub.replicas.obtain(type);
+    if (type.keep !== undefined) hub.replicaOf(access);
     if (!type.isDurable) await this.#client.join();
     this.#accesses.set(type, access);
   }

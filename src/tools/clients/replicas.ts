@@ -21,16 +21,23 @@ export class Replicas {
     this.#plexus = plexus;
   }
 
-  /** Undefined if readers use too many other keys for the topic. @throws {Refusal} unless it is kept. */
-  obtain(type: DeclaredType): Replica | undefined {
+  /**
+   * Undefined if readers use too many other keys for the topic. They never displace its first replica.
+   * @param isReserved True if the replica for this `keep` always has room, and stays.
+   * @throws {Refusal} unless the type is kept.
+   */
+  obtain(type: DeclaredType, isReserved: boolean): Replica | undefined {
     const keep = keepOf(type);
     const replicas = obtain(this.#byTopic, type.topic, () => []);
     const known = replicas.find((each) => each.keep === keep);
-    if (known !== undefined) return known;
+    if (known !== undefined) {
+      known.isPinned ||= isReserved;
+      return known;
+    }
     const index =
-      replicas.length < keepsMax
+      isReserved || replicas.length < keepsMax
         ? replicas.length
-        : replicas.findLastIndex(({ feedCount }) => feedCount === 0);
+        : replicas.findLastIndex(({ feedCount, isPinned }) => feedCount === 0 && !isPinned);
     if (index < 0) return undefined;
     replicas[index]?.close();
     const holder = obtain(this.#holders, index, () => {
@@ -39,6 +46,7 @@ export class Replicas {
       return created;
     });
     const replica = new Replica(this.#plexus, holder, type.topic, keep);
+    replica.isPinned = isReserved || index === 0;
     replicas[index] = replica;
     return replica;
   }
@@ -52,6 +60,7 @@ export class Replicas {
 export class Replica {
   readonly keep: true | string;
   feedCount = 0;
+  isPinned = false;
   /** Replaces the readiness of its states, once a later check has found them complete. */
   lateReadiness: StateReadiness | undefined;
   readonly #holder: Plexus;

@@ -1,4 +1,5 @@
 /** The command `ask`. The server's own plexus asks, so that it prefers its own handlers, which know the user. */
+import { systemClock } from "../../io/clock.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { AskHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
@@ -26,10 +27,10 @@ export class Requester {
   }
 
   /** Resolves when the request has been sent. */
-  async ask(header: AskHeader, text: string | undefined): Promise<void> {
+  async ask(header: AskHeader, text: string | undefined, arrivedMs: number): Promise<void> {
     const client = this.#client;
     const { hub } = client;
-    const { id, timeoutMs } = header;
+    const { id } = header;
     if (client.grant.user === publishOnly)
       throw new Refusal("forbidden", "a publish token cannot make requests");
     const type = client.typeOf(header.type);
@@ -42,6 +43,9 @@ export class Requester {
     const key = checkedKeyOf(access, payload, field, header.key);
     if (this.open.size >= openMax || this.#openBytes >= hub.settings.queueBytesMax)
       return this.#fail(id, new NoAnswerError("busy", "this client has too many open requests"));
+    const timeoutMs = Math.ceil(header.timeoutMs - (systemClock.nowMs() - arrivedMs));
+    if (timeoutMs <= 0)
+      return this.#fail(id, new NoAnswerError("unheard", "the request has expired in the server"));
     const question = hub.questionOf(type, replyType.topic);
     const aborter = new AbortController();
     const { signal } = aborter;
@@ -49,7 +53,7 @@ export class Requester {
     const onSchemaId = (_: unknown, schemaId?: string, sender?: string): void => {
       writer = { schemaId, sender };
     };
-    const options = { timeoutMs: Math.ceil(timeoutMs), signal, key, caller: this, onSchemaId };
+    const options = { timeoutMs, signal, key, caller: this, onSchemaId };
     this.open.set(id, aborter);
     this.#openBytes += payload.length;
     void hub.plexus

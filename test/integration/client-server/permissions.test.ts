@@ -128,3 +128,22 @@ test("another user cannot take over a session", async () => {
   expect((await connect({ token: "B", session })).lines).toMatchObject([{ seq: 0 }]);
   expect(clients.clients).toMatchObject([{ user: "A" }, { user: "B" }]);
 });
+
+test.each(["before", "after"])(
+  "a reader's wrong key fields %s a value hide it from nobody",
+  async (order) => {
+    const { connect } = await startServer({ authorize, types });
+    const [other, device] = [await connect({ token: "B" }), await connect({ token: "A" })];
+    const misread = async () => {
+      for (const keep of "abcdefghi")
+        await other.command({ op: "state", type: other.declare(Celsius, { keep }) });
+    };
+    if (order === "before") await misread();
+    await device.publish(device.declare(Celsius), reading("A", 1));
+    device.socket.terminate();
+    if (order === "after") await misread();
+    const page = await connect({ token: "A" });
+    const first = await page.command({ op: "state", type: page.declare(Celsius) });
+    expect(first).toMatchObject({ op: "entry", text: reading("A", 1) });
+  },
+);

@@ -126,3 +126,17 @@ test("a closing server lets a running handler reply", async () => {
   const page = await connect();
   expect(await page.command({ ...ask, ...page.question() }, order)).toMatchObject({ op: "reply" });
 });
+
+test("a request that expires behind earlier lines does not run", async () => {
+  const { connect, plexus } = await startServer({ messagesPerSecondMax: 10 });
+  const handled: unknown[] = [];
+  await plexus.answer(SetTarget, (value) => {
+    handled.push(value);
+    return value;
+  }).ready;
+  const page = await connect();
+  const header = JSON.stringify({ op: "ask", id: 99, ...page.question(), timeoutMs: 500 });
+  page.socket.send(`${'{"op":"pong"}\n'.repeat(20)}${header}\t${reading("A", 1)}`);
+  expect(await page.line({ id: 99 })).toMatchObject({ reason: "unheard" });
+  expect(handled).toEqual([]);
+});
