@@ -52,6 +52,21 @@ export function originOfText(text: string): Pick<Label, "originHigh" | "originLo
   return { originHigh, originLow };
 }
 
+/**
+ * The first half of the origin under which a bridge forwards a message that came without an id: `anon`
+ * in ASCII. Unlike a field, an origin passes every transport, and the bridges of all releases.
+ */
+const anonymousHigh = 0x616e6f6e;
+
+/** True if the id only detects duplicates: its origin sends neither heartbeats nor snapshots. */
+export function isAnonymous(label: Label | undefined): boolean {
+  return label?.originHigh === anonymousHigh;
+}
+
+export function anonymousLabel(bridge: Origin, sequence: number): Label {
+  return { originHigh: anonymousHigh, originLow: bridge.low, sequence, hops: 0 };
+}
+
 /** The identity of one sender, from which it creates message ids. */
 export class Origin {
   #text: string | undefined;
@@ -70,7 +85,7 @@ export class Origin {
   }
 
   isOriginOf(label: Label): boolean {
-    return label.originHigh === this.high && label.originLow === this.low;
+    return label.originLow === this.low && (label.originHigh === this.high || isAnonymous(label));
   }
 }
 

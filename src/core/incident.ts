@@ -154,6 +154,7 @@ export interface OtherIncident extends IncidentBase {
     | "device-differs"
     | "readings-doubled"
     | "readings-withheld"
+    | "never-expires"
     | "unprotected"
     | "option-ignored"
     | "slow-subscriber"

@@ -83,6 +83,11 @@ export class Synapse extends ReceptorSet {
     this.sequence = sequence;
   }
 
+  /** No message has had this sequence number, or a higher one. */
+  get unusedSequence(): number {
+    return this.sequence;
+  }
+
   /** A number that grows with each message. */
   get activity(): number {
     return this.received + this.sent + this.delivered + this.sequence;

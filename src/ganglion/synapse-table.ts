@@ -84,7 +84,7 @@ export class SynapseTable<S extends Synapse> {
   forget(synapse: S): void {
     this.#byTopic.delete(synapse.topic);
     if (this.#last === synapse) this.#last = undefined;
-    this.#sequenceMin = Math.max(this.#sequenceMin, synapse.sequence);
+    this.#sequenceMin = Math.max(this.#sequenceMin, synapse.unusedSequence);
   }
 
   /** True if the synapse has a neuron, or a reactant for exactly its topic. */

@@ -2,6 +2,7 @@
 
 import type { Ganglion, Junction } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
+import { anonymousLabel } from "../core/impulse-id.ts";
 import type { Patience } from "../core/queue.ts";
 import { hasNodeTransports } from "../util/node-transports.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
@@ -51,7 +52,10 @@ export class Forwarder {
           synapse.dropped("loop");
           continue;
         }
-        if (impulse.label === undefined) {
+        // A log fetches a history from the origin of its messages.
+        if (hasNodeTransports && !isOurs && history === undefined) {
+          impulse.label ??= anonymousLabel(this.#host.origin, synapse.anonymousSequence++);
+        } else if (impulse.label === undefined) {
           impulse.label = this.#host.origin.label(synapse.sequence++);
           if (impulse.source !== undefined) synapse.othersCount += 1;
           history?.hold(impulse);

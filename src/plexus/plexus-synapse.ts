@@ -55,6 +55,8 @@ export class PlexusSynapse extends Synapse {
    * How many sequence numbers below `sequence` belong to messages that were not transmitted here.
    */
   othersCount = 0;
+  /** The number of the next forwarded message that came without an id. */
+  anonymousSequence = 0;
   /** The schema ids of the values that were transmitted here; `undefined` for a codec without one. */
   sentSchemaIds: Set<string | undefined> | undefined;
   /** By id, the schemas of the messages and stored values that it serves. */
@@ -86,9 +88,14 @@ export class PlexusSynapse extends Synapse {
     this.routes = routes;
   }
 
+  override get unusedSequence(): number {
+    return Math.max(this.sequence, this.anonymousSequence);
+  }
+
   override startAt(sequence: number): void {
     super.startAt(sequence);
     this.othersCount = sequence;
+    this.anonymousSequence = sequence;
   }
 
   protected override neuronSent({ codec }: Neuron): void {

@@ -35,6 +35,7 @@ import { isCopy } from "../protocol/requests/call-mark.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { checkChoice } from "../util/checks/choice.ts";
 import { ClosedError, UsageError } from "../util/errors.ts";
+import { hasNodeTransports } from "../util/node-transports.ts";
 import { inspectAs } from "../util/text/inspect-as.ts";
 import { stoppable } from "../util/waiting/stoppable-generator.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -100,7 +101,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   readonly #kept: KeptFacade;
   readonly #requests: RequestLoader;
   readonly #introspection: Introspection;
-  readonly #stamper: Stamper | undefined;
+  #stamper: Stamper | undefined;
   readonly #watches: Watching | undefined;
   readonly #forwarder: Forwarder;
   /** The `lingerMs` for all its ganglia; undefined if each uses its own. */
@@ -426,6 +427,13 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const verdict = label && synapse.checkDuplicate(impulse, label, this.impulseOrigin);
     if (verdict === "duplicate") return undefined;
     return this.conductOut(synapse, impulse, this.junction, patience);
+  }
+
+  /** @internal Applies unless the program has given the option `traceContext`. */
+  setDefaultTraceContext(traceContext: PlexusOptions["traceContext"]): void {
+    if (!hasNodeTransports || this.#stamper?.options.traceContext !== undefined) return;
+    this.#stamper = new Stamper({ ...this.#stamper?.options, traceContext }, this.#host);
+    this.#wrapConduct();
   }
 
   /**

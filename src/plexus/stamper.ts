@@ -19,11 +19,11 @@ export interface StamperOptions {
 }
 
 export class Stamper {
-  readonly #options: StamperOptions;
+  readonly options: StamperOptions;
   readonly #failed: (what: string, cause: unknown) => void;
 
   constructor(options: StamperOptions, host: Pick<CallHost, "plexus" | "report">) {
-    this.#options = options;
+    this.options = options;
     this.#failed = (what, cause) => {
       const incident = failureIncident("transmit-failed", what, cause);
       host.report({ ganglion: host.plexus.name, ...incident });
@@ -32,7 +32,7 @@ export class Stamper {
 
   /** Call this during `transmit`, while `traceContext` still returns the caller's trace. */
   stamp(impulse: Impulse, call?: Uint8Array): void {
-    const { traceContext, timestamps } = this.#options;
+    const { traceContext, timestamps } = this.options;
     impulse.mark({
       trace: traceContext && currentTrace(traceContext, this.#failed),
       sentAtMs: timestamps ? Date.now() : undefined,

@@ -2,7 +2,7 @@
 
 import { roles } from "../../core/delivery.ts";
 import { Impulse } from "../../core/impulse.ts";
-import { type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
+import { isAnonymous, type Label, originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import {
   type FailureIncident,
   failureIncident,
@@ -213,7 +213,7 @@ export class KeptValues implements ControlHandler {
   /** A live message has arrived. */
   #messageReceived(replica: Replica, value: unknown, impulse: Impulse): void {
     const { name: topic } = replica.neuron;
-    const { label } = impulse;
+    const label = isAnonymous(impulse.label) ? undefined : impulse.label;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
     if (
       hasNodeTransports &&

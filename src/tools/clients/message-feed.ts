@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { roles } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
-import { type Label, textOfOrigin } from "../../core/impulse-id.ts";
+import { isAnonymous, type Label, textOfOrigin } from "../../core/impulse-id.ts";
 import type { DropReason } from "../../core/incident.ts";
 import { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
@@ -92,7 +92,7 @@ export class MessageFeed {
 
   /** Caches the last sender, which nearly all messages share with the one before. */
   #senderOf({ label, cameWithoutId }: Impulse): string | undefined {
-    if (label === undefined || cameWithoutId) return undefined;
+    if (label === undefined || cameWithoutId || isAnonymous(label)) return undefined;
     const last = this.#last;
     if (last?.label.originLow === label.originLow && last.label.originHigh === label.originHigh)
       return last.sender;

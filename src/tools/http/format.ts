@@ -21,6 +21,7 @@ import { SchemaCheck } from "./schema-check.ts";
 export interface Format {
   readonly schema: SchemaText | undefined;
   readonly fields: SchemaField | undefined;
+  readonly units: SchemaField | undefined;
   /** @throws {Error} if the schema is malformed. */
   leavesOf(value: unknown): Leaf[];
   /**
@@ -63,6 +64,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     return {
       schema,
       fields: needsSchema ? await formFieldsOf(topic, schema) : readFields(schema),
+      units,
       leavesOf: (value) => leavesOf(value, units),
       verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
       decode: (payload) => reader.decode(packing?.decode(payload) ?? payload),

@@ -15,6 +15,7 @@ import { openMetrics, openMetricsContentType } from "../metrics.ts";
 import { Access, publishesOneTopic, tokenOf } from "./access.ts";
 import { formOf, parseBody, parseForm, readBody, withoutToken } from "./body.ts";
 import { Catalog } from "./catalog.ts";
+import { inClientTrace } from "./client-traces.ts";
 import { declaredNode } from "./declared-types.ts";
 import { EventStreams } from "./event-streams.ts";
 import { generateOpenApi } from "./openapi.ts";
@@ -28,7 +29,8 @@ import { valueMetricsOf } from "./value-metrics.ts";
 const discardedBytesMax = 64 * 1024 * 1024;
 const corsHeaders = {
   "access-control-allow-credentials": "true",
-  "access-control-allow-headers": "authorization, content-type, last-event-id",
+  "access-control-allow-headers":
+    "authorization, content-type, last-event-id, plexo-units, traceparent, tracestate, baggage",
   "access-control-allow-methods": "GET, POST, DELETE",
 };
 
@@ -155,7 +157,9 @@ export class HttpGateway implements AsyncDisposable {
       throw new Problem(503, "busy", `${clientsMax} requests are open (clientsMax)`);
     this.#openCount += 1;
     try {
-      const result = await route({ request, response, grant, query, ...names });
+      const result = await inClientTrace(this.#plexus, headers, () =>
+        route({ request, response, grant, query, ...names }),
+      );
       if (result !== undefined) this.#respond(response, ...result);
     } finally {
       this.#openCount -= 1;
@@ -284,7 +288,7 @@ export class HttpGateway implements AsyncDisposable {
       body ? parseBody(body, contentType, fields, topic) : parseForm(query, fields),
       token,
     );
-    const encoded = await type.encode(posted, readers);
+    const encoded = await type.encode(posted, readers, request.headers["plexo-units"]?.toString());
     if (!isGet && query.size > 0)
       encoded.warnings.push(
         `?${[...query.keys()][0]} is ignored; a post takes only key, token and status=200`,
@@ -323,7 +327,7 @@ export class HttpGateway implements AsyncDisposable {
       readers[0]?.fields,
       topic,
     );
-    const encoded = await type.encode(posted, readers);
+    const encoded = await type.encode(posted, readers, request.headers["plexo-units"]?.toString());
     const timeout = query.get("timeout") ?? undefined;
     return [200, await this.#sender.ask(type, encoded, timeout, cancel.signal)];
   }

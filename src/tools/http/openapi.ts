@@ -8,6 +8,7 @@ import { payloadFormatOf } from "../schemas/payload-format.ts";
 import { capitalize } from "../schemas/types-file/identifiers.ts";
 import { namesOf } from "../schemas/types-file/topic-names.ts";
 import { widestOf } from "../schemas/widest-schema.ts";
+import { unitsHeaderOf } from "./client-units.ts";
 import { isOnlyReported } from "./device-states.ts";
 import { Components } from "./openapi-components.ts";
 import { jsonFormOf } from "./openapi-json-forms.ts";
@@ -121,7 +122,9 @@ class Document {
     const schemas = uses.flatMap(({ schema }) => schema ?? []);
     const ofReaders = listeners.flatMap(({ schema }) => schema ?? []);
     const hasConflict = ofReaders.length > 0 && (await widestOf(schemas))?.obstacle !== undefined;
-    const value = this.#value(name, topic, hasConflict ? ofReaders : schemas);
+    const versions = hasConflict ? ofReaders : schemas;
+    const value = this.#value(name, topic, versions);
+    const units = await unitsParameters(versions);
     const body = { required: true, content: { "application/json": { schema: value } } };
     const responders = listeners.filter(({ answerTopic }) => answerTopic);
     const kept = uses.flatMap((each) => each.kept || []);
@@ -140,15 +143,16 @@ class Document {
     if (maySend && responders.length > 0) {
       add("post", "/ask/TOPIC", "ask", {
         summary: `Send a request of ${topic}`,
-        parameters: [timeout],
+        parameters: [timeout, ...units],
         requestBody: body,
         responses: this.#replies(name, responders),
       });
     } else if (maySend) {
       const needsKey = hasKeys && !kept.some(({ keyField }) => keyField);
+      const parameters = needsKey ? [keyInQuery, ...units] : units;
       add("post", "/topics/TOPIC", "publish", {
         summary: `Publish a value of ${topic}`,
-        ...(needsKey && { parameters: [keyInQuery] }),
+        ...(parameters.length > 0 && { parameters }),
         requestBody: body,
         responses: this.#responses(202, "It has left the gateway", this.#receipt),
       });
@@ -263,6 +267,13 @@ class Document {
       },
     };
   }
+}
+
+/** A generated client sends the default, and so names the units that it was generated for. */
+async function unitsParameters(versions: readonly SchemaText[]): Promise<object[]> {
+  const units = unitsHeaderOf((await widestOf(versions))?.schema);
+  const description = "The units that the client sends. Keep the default";
+  return units === "" ? [] : [parameter("Plexo-Units", "header", description, { default: units })];
 }
 
 function parameter(

@@ -36,6 +36,7 @@ export class Sender {
   /** By whether it leaves out the disconnected transports. */
   readonly #batches = new Map<boolean, Batch>();
   readonly #questions = new Map<string, RawQuestion>();
+  readonly #reportedAsNeverExpiring = new WeakSet<ServedType>();
 
   constructor(plexus: Plexus, catalog: Catalog, limits: Limits) {
     this.#plexus = plexus;
@@ -68,6 +69,8 @@ export class Sender {
     const isDurable = needsStore && problem === undefined;
     const limitMs = Math.min(this.#limits.staleAfterMs, kept?.staleAfterMs ?? Infinity);
     const staleAfterMs = limitMs < Number.MAX_SAFE_INTEGER ? limitMs : undefined;
+    // A durable value is a setting, which is meant to outlive its client.
+    if (isKept && !needsStore && staleAfterMs === undefined) this.#reportNeverExpires(type);
     await this.#sendAndFlush(topic, warnings, () =>
       isKept
         ? monitor.send(topic, payload, { key, schema, kept: { staleAfterMs }, isDurable })
@@ -104,6 +107,18 @@ export class Sender {
     if (entry === undefined) throw new Problem(404, "unknown-key", `${topic} has no such value`);
     const owner = entry.senderName ?? "another program";
     throw new Problem(409, "conflict", `only its publisher, ${owner}, can withdraw this value`);
+  }
+
+  /** A device does not read its receipt, so the operator gets this, once for each type. */
+  #reportNeverExpires(type: ServedType): void {
+    if (this.#reportedAsNeverExpiring.has(type)) return;
+    this.#reportedAsNeverExpiring.add(type);
+    this.#plexus.internals.host.report({
+      kind: "never-expires",
+      ganglion: this.#plexus.name,
+      topic: type.topic,
+      message: `a posted value of ${type.topic} stays fresh after its HTTP client has died; if it is a reading, give the type a staleAfterMs`,
+    });
   }
 
   #checkRoom(): void {

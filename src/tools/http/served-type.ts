@@ -10,6 +10,7 @@ import type { Misfit } from "../json-check.ts";
 import type { NetworkType, TypeListener, TypeSender } from "../network/network.ts";
 import { disputedIn, type Leaf } from "../schemas/leaves.ts";
 import type { Posted } from "./body.ts";
+import { checkUnits } from "./client-units.ts";
 import { type Declaration, listenerOf } from "./declared-types.ts";
 import { type Format, loadFormat } from "./format.ts";
 import { Problem } from "./problem.ts";
@@ -125,9 +126,10 @@ export class ServedType {
 
   /**
    * Encodes by the declared type, or else by the first schema that accepts the value.
+   * @param units The client's `Plexo-Units` header.
    * @throws {Problem} (rejects) if the value is refused.
    */
-  async encode(posted: Posted, readers: readonly Format[]): Promise<Encoded> {
+  async encode(posted: Posted, readers: readonly Format[], units?: string): Promise<Encoded> {
     const trials: Trial[] = [];
     for (const format of readers) trials.push(await this.#try(format, posted.json));
     const accepted = trials.filter((each) => "payload" in each);
@@ -147,9 +149,10 @@ export class ServedType {
     for (const each of refusals)
       warnings.push(`one version of the type refuses this: ${textOf(each)}`);
     if (accepted.length > 1) warnings.push(...this.#compare(chosen, accepted, posted));
-    const { payload, format, value } = chosen;
-    const requestKey = this.#requestKeyOf(value);
-    return { payload, schema: format.schema, key: this.#keyOf(value), requestKey, warnings };
+    const { payload, format } = chosen;
+    if (units) for (const each of accepted) checkUnits(units, each.format.units, this.topic);
+    const requestKey = this.#requestKeyOf(chosen);
+    return { payload, schema: format.schema, key: this.#keyOf(chosen), requestKey, warnings };
   }
 
   /** @returns The warnings about the other versions. @throws {Problem} if the value's unit is unknown. */
@@ -202,21 +205,20 @@ export class ServedType {
     );
   }
 
-  #requestKeyOf(value: unknown): string | undefined {
+  #requestKeyOf(accepted: Acceptance): string | undefined {
     if (this.requestKeyField === undefined) return undefined;
-    // If the field is missing, the responder's codec may have a default for it.
-    const key = memberOf(value, this.requestKeyField);
+    const key = memberOrDefault(accepted, this.requestKeyField);
     return ["string", "number", "bigint"].includes(typeof key) ? String(key) : undefined;
   }
 
-  #keyOf(value: unknown): string | undefined {
+  #keyOf(accepted: Acceptance): string | undefined {
     const neuron = this.declaration?.neuron;
-    if (neuron?.hasKeys) return neuron.keyOf(value);
+    if (neuron?.hasKeys) return neuron.keyOf(accepted.value);
     const field = this.kept?.hasKeys ? this.kept.keyField : undefined;
     if (field === undefined) return undefined;
     // The gateway reads every Avro long as a bigint.
-    const key = memberOf(value, field);
-    return typeof key === "bigint" ? `${key}` : keyInField(value, field, this.topic);
+    const key = memberOrDefault(accepted, field);
+    return typeof key === "bigint" ? `${key}` : keyInField({ [field]: key }, field, this.topic);
   }
 
   /** @returns Undefined if the payload is unreadable. */
@@ -252,6 +254,12 @@ export class ServedType {
       return undefined;
     }
   }
+}
+
+/** A subscriber's codec fills in the default of a missing field. */
+function memberOrDefault({ value, format }: Acceptance, name: string): unknown {
+  const member = memberOf(value, name);
+  return member === undefined ? format.fields?.at([name]).keywords["default"] : member;
 }
 
 /** Reads a `CodecError` by its shape, because a declared codec may be from another copy of plexo. */

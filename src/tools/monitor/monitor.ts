@@ -3,6 +3,7 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import { roles } from "../../core/delivery.ts";
 import type { Impulse } from "../../core/impulse.ts";
+import { isAnonymous } from "../../core/impulse-id.ts";
 import { failureIncident } from "../../core/incident.ts";
 import { type DeliveryRecorder, Receptor } from "../../core/receptor.ts";
 import { identityOf } from "../../core/schema-identity.ts";
@@ -428,7 +429,8 @@ export class Monitor implements AsyncDisposable {
     const sequence = label && this.#topics.sequenceOf(record, label);
     const sender = sequence?.sender ?? (isOwn ? this.id : undefined);
     const timeMs = this.#queue.nowMs();
-    if (sequence?.last === -1 && !impulse.cameWithoutId) this.#requestDescription(sequence.sender);
+    const isForeign = impulse.cameWithoutId || isAnonymous(label);
+    if (sequence?.last === -1 && !isForeign) this.#requestDescription(sequence.sender);
     if (call !== undefined) record.hasCalls = true;
     if (sequence !== undefined && key !== undefined) sequence.isKept = true;
     const isNew = kept?.isOvertaken(impulse, sender) !== true;
@@ -453,9 +455,9 @@ export class Monitor implements AsyncDisposable {
       timeMs,
       topic,
       payload: impulse.bytes,
-      // The id of a non-plexo client's message may have been assigned here.
-      sender: impulse.cameWithoutId ? undefined : sender,
-      sequence: impulse.cameWithoutId ? undefined : label?.sequence,
+      // The id of a non-plexo client's message may have been assigned here, or by a bridge.
+      sender: isForeign ? undefined : sender,
+      sequence: isForeign ? undefined : label?.sequence,
       key,
       sentAtMs,
       olderThan,

@@ -56,7 +56,8 @@ describe.for(["declared", "announced"])("%s types", (source) => {
     await site.run("go", "tool", "oapi-codegen", "-config", "client.yaml", "openapi.json");
     const calls = variedTypes.map(({ name, neuron, json }) => {
       const id = capitalize(camelJoin([neuron.name.replace(/\.json$/, "")]));
-      return `roundTrip("${name}", \`${json}\`, client.Publish${id}, client.State${id}, client.Events${id},
+      const publish = name === "Sale" ? `withoutUnits(client.Publish${id})` : `client.Publish${id}`;
+      return `roundTrip("${name}", \`${json}\`, ${publish}, client.State${id}, client.Events${id},
         func(event ${name}Event) ${name} { return must(event.ValueByDiscriminator()).(${name}EntryEvent).Data.Value })`;
     });
     site.write(

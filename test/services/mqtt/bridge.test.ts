@@ -1,6 +1,7 @@
 /** `plexo bridge` with a real mosquitto. */
 import { once } from "node:events";
-import { openGanglion } from "plexo";
+import { Namespace, Neuron, openGanglion } from "plexo";
+import { jsonCodec } from "plexo/json";
 import { Reading } from "plexo/mqtt";
 import { expect, onTestFinished, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
@@ -41,6 +42,21 @@ test("a script's message passes a bridge that names its topic; else the remedy i
   ]);
 });
 
+test("behind a bridge, a script's kept value needs no heartbeats until it expires", async () => {
+  const options = { keep: "tank", staleAfterMs: 5_000 };
+  const Heat = new Neuron("Heat", new Namespace("dev"), jsonCodec(), options);
+  const { plexus, send } = await bridged(["--topic", ">", "--topic", Heat.name]);
+  const state = plexus.state(Heat);
+  await expect
+    .poll(async () => {
+      await send("dev/Heat/json", '{"tank":"A"}');
+      return state.entry("A")?.isStale;
+    })
+    .toBe(false);
+  await expect.poll(() => state.entry("A").isStale).toBe(true);
+  expect(state.entry("A").stale.reason).toBe("expired");
+});
+
 /** A subscriber behind a bridge from a broker. */
 async function bridged(args: readonly string[]) {
   const { broker, send } = await startHouse();
@@ -65,5 +81,5 @@ async function bridged(args: readonly string[]) {
     })
     .toBe(true);
   const why = async () => (await new TestShell().run("why", Count.name, "--via", url)).stdout;
-  return { send, counts, end, why };
+  return { plexus, send, counts, end, why };
 }

@@ -94,3 +94,12 @@ func must[T any](value T, err error) T {
 	}
 	return value
 }
+
+// The call of a type with units also takes the header Plexo-Units.
+func withoutUnits[Value, Params any](
+	publish func(context.Context, *Params, Value, ...RequestEditorFn) (*http.Response, error),
+) func(context.Context, Value, ...RequestEditorFn) (*http.Response, error) {
+	return func(ctx context.Context, value Value, editors ...RequestEditorFn) (*http.Response, error) {
+		return publish(ctx, nil, value, editors...)
+	}
+}
