@@ -57,6 +57,7 @@ describe("drafts", () => {
 
   test.each([
     ["07, where no $schema is", tuple07],
+    ["2020-12, where only prefixItems says so", tuple2020],
     ["07 by $schema", { $schema: "http://json-schema.org/draft-07/schema#", ...tuple07 }],
     [
       "2020-12 by $schema",
@@ -87,8 +88,8 @@ test.each([
   ["a misspelt keyword", { type: "object", requierd: ["a"] }, /unknown keyword: "requierd"/],
   [
     "a format, which nobody checks here",
-    { type: "string", format: "date" },
-    /unknown format "date".*ajv-formats.*option ajv/,
+    { type: "string", format: "hostname" },
+    /unknown format "hostname".*ajv-formats.*option ajv/,
   ],
   [
     "a keyword that only others know",
@@ -100,6 +101,18 @@ test.each([
 ])("a schema with %s is refused when the codec is made", (_what, schema, reason) => {
   expect(() => jsonSchemaCodec<unknown>(schema)).toThrow(UsageError);
   expect(() => jsonSchemaCodec<unknown>(schema)).toThrow(reason);
+});
+
+test.each([
+  ["date-time", "2026-01-31T10:00:00.5+01:00", ["2026-01-31T10:00:00", "2026-01-31T24:00:00Z"]],
+  ["date", "2028-02-29", ["2026-02-29", "2026-13-01", "2026-1-1"]],
+  ["time", "10:00:00", ["10:60:00"]],
+  ["duration", "-P1DT0.5S", ["P", "P1DT", "1D"]],
+  ["uuid", "0f8fad5b-d9cb-469f-a165-70867728950e", ["0f8fad5b"]],
+])("the format %s is checked", (format, right, wrong) => {
+  const codec = jsonSchemaCodec<string>({ type: "string", format });
+  expect(codec.decode(bytesOf(right))).toBe(right);
+  for (const each of wrong) expect(() => codec.decode(bytesOf(each))).toThrow(/must match format/);
 });
 
 test("what every object inherits is no data", () => {

@@ -16,8 +16,8 @@ import { type JsonSchemaOptions, jsonSchemaOptionTable, makeJsonCodec } from "./
 export interface AjvOptions extends JsonSchemaOptions {
   /**
    * The Ajv instance that compiles the schema. Provide one to use formats (`ajv-formats`), other
-   * drafts, your own keywords, or schemas that refer to each other. The default instance knows no
-   * formats and refuses unknown keywords.
+   * drafts, your own keywords, or schemas that refer to each other. The default instance knows only
+   * the formats of times and UUIDs, and refuses unknown keywords.
    */
   readonly ajv?: AjvInstance | undefined;
 }

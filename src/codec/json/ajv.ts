@@ -2,6 +2,7 @@
 
 import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { stringFormats } from "./string-formats.ts";
 
 /** What plexo needs of an instance of `Ajv` or `Ajv2020`, version 8. */
 export interface AjvInstance {
@@ -45,10 +46,11 @@ interface AjvModule {
 export type LoadAjv = (module: "ajv" | "ajv/dist/2020.js") => unknown;
 
 const draft07 = "http://json-schema.org/draft-07/schema";
+const draft2020 = "https://json-schema.org/draft/2020-12/schema";
 /** The ajv module for each draft, by the value of `$schema`. */
 const moduleOf = new Map<unknown, Parameters<LoadAjv>[0]>([
   [draft07, "ajv"],
-  ["https://json-schema.org/draft/2020-12/schema", "ajv/dist/2020.js"],
+  [draft2020, "ajv/dist/2020.js"],
 ]);
 
 const ownOptions = {
@@ -69,7 +71,7 @@ const ownOptions = {
 const schemaValidators = new Map<string, OwnAjv>();
 
 /**
- * Compiles `schema` in its own instance, by the draft that its `$schema` names; 07 if it names none.
+ * Compiles `schema` in its own instance, by the draft that its `$schema` names, or its keywords imply.
  *
  * @throws {UsageError} if ajv is not installed, or the schema is not one.
  */
@@ -86,7 +88,9 @@ export function compileAlone(schema: object, load: LoadAjv): AjvVerdict {
   if (schemaValidator.validateSchema(schema) !== true) {
     throw schemaError(schemaValidator.errorsText(schemaValidator.errors, { dataVar: "schema" }));
   }
-  return compileIn(new Ajv({ ...ownOptions, validateSchema: false }), schema, adviceFor);
+  // Neither keyword restricts values: a discriminator repeats what the branches of its union say.
+  const known = { keywords: ["unit", "discriminator"], formats: stringFormats };
+  return compileIn(new Ajv({ ...ownOptions, ...known, validateSchema: false }), schema, adviceFor);
 }
 
 /**
@@ -115,7 +119,7 @@ export function compileIn(
 /** Advice on configuring a custom Ajv to accept what the default instance rejects. */
 function adviceFor(reason: string): string {
   if (reason.startsWith("unknown format")) {
-    return "; formats are in the package ajv-formats: add them to an Ajv, and give it as the option ajv";
+    return "; further formats are in the package ajv-formats: add them to an Ajv, and give it as the option ajv";
   }
   const keyword = /unknown keyword: (".*")/.exec(reason)?.[1];
   if (keyword === undefined) return "";
@@ -123,13 +127,26 @@ function adviceFor(reason: string): string {
 }
 
 function moduleFor(schema: object): Parameters<LoadAjv>[0] {
-  const named: unknown = ("$schema" in schema ? schema.$schema : undefined) ?? draft07;
+  const named: unknown =
+    ("$schema" in schema ? schema.$schema : undefined) ?? impliedDraftOf(schema);
   const module = moduleOf.get(typeof named === "string" ? named.replace(/#$/, "") : named);
   if (module !== undefined) return module;
   throw schemaError(
     `its $schema is ${JSON.stringify(named)}, but only drafts 07 and 2020-12 are built in; ` +
       "give an Ajv instance that knows it as the option ajv",
   );
+}
+
+/** pydantic writes draft 2020-12 without naming it. Of its keywords, draft 07 lacks only this one. */
+function impliedDraftOf(schema: object): string {
+  return hasTuple(schema, new Set()) ? draft2020 : draft07;
+}
+
+function hasTuple(part: unknown, seen: Set<unknown>): boolean {
+  if (typeof part !== "object" || part === null || seen.has(part)) return false;
+  seen.add(part);
+  if ("prefixItems" in part && "type" in part && part.type === "array") return true;
+  return Object.values(part).some((inner) => hasTuple(inner, seen));
 }
 
 function schemaError(reason: string, cause?: unknown): UsageError {
