@@ -26,10 +26,13 @@ const maps = new Set(["properties", "patternProperties", "$defs", "definitions"]
 const lists = new Set(["anyOf", "allOf", "prefixItems"]);
 const singles = new Set(["items", "additionalProperties", "propertyNames"]);
 
-/** @returns undefined if the text is not JSON, or is too deep. */
-export function checkablePartOf(text: string): Checkable | undefined {
+/**
+ * @param hasMeaning False to leave out units and defaults, as the files of plexo 0.5 and earlier do.
+ * @returns undefined if the text is not JSON, or is too deep.
+ */
+export function checkablePartOf(text: string, hasMeaning = true): Checkable | undefined {
   const rules = rulesOf(text);
-  return rules && new Selection(rules).result();
+  return rules && new Selection(rules, hasMeaning).result();
 }
 
 /**
@@ -43,14 +46,19 @@ export function originalsAmong<Known extends { readonly text?: string | undefine
   const textOf = (schema: unknown): string =>
     JSON.stringify(isObject(schema) ? { ...schema, $schema: undefined } : schema);
   const own = schemas.map(({ text = "" }) => textOf(jsonOf(text)));
-  const derived = schemas.map(({ text = "" }) => textOf(checkablePartOf(text)?.schema));
-  const copies = new Set(derived.filter((text, at) => text !== undefined && text !== own[at]));
+  const derived = schemas.flatMap(({ text = "" }, at) =>
+    [true, false]
+      .map((hasMeaning) => textOf(checkablePartOf(text, hasMeaning)?.schema))
+      .filter((copy) => copy !== undefined && copy !== own[at]),
+  );
+  const copies = new Set(derived);
   const originals = schemas.filter((_, at) => !copies.has(own[at] ?? ""));
   return originals.length > 0 ? originals : schemas;
 }
 
 class Selection {
   readonly #rules: JsonRules;
+  readonly #hasMeaning: boolean;
   readonly #unchecked = new Set<string>();
   /** The JSON pointer of each written schema; undefined if no reference can name that position. */
   readonly #pointers = new Map<Part, string | undefined>();
@@ -58,7 +66,8 @@ class Selection {
   /** For each schema, the subschemas that a validator compiles with it. */
   readonly #inner = new Map<Part, Part[]>();
 
-  constructor(rules: JsonRules) {
+  constructor(rules: JsonRules, hasMeaning: boolean) {
+    this.#hasMeaning = hasMeaning;
     this.#rules = rules;
   }
 
@@ -97,7 +106,7 @@ class Selection {
       inner.push(part.target);
       this.#references.push([schema, part.target]);
     }
-    return schema;
+    return this.#hasMeaning ? Object.assign(schema, part.meaning) : schema;
   }
 
   /** Makes each reference a JSON pointer. A target that was left out becomes a definition. */

@@ -165,16 +165,39 @@ function planOfBinary(
   format: "msgpack" | "cbor",
   library: string,
 ): CodecPlan {
-  const { hasBigints } = declareJson(schema, target, "Nothing checks its values on arrival.");
-  const options = hasBigints === true ? 'undefined, { int64: "bigint" }' : "";
+  const { value, hasBigints } = declareJson(
+    schema,
+    target,
+    "Nothing checks its values on arrival.",
+  );
+  const hasUnits = value !== undefined && JSON.stringify(value).includes('"unit":"');
+  const constant = hasUnits ? target.declarations.names.take(`schemaOf${target.name}`) : undefined;
+  const options = hasBigints ? `${constant ?? "undefined"}, { int64: "bigint" }` : (constant ?? "");
   const maker = `${format}Codec`;
   return {
     // The codec's type parameter makes the compiler check that the format can carry the type. That
     // check never ends for recursive tuples, and fails for mutually exclusive members.
-    codec: `${maker}<unknown>(${options}) as Codec<${target.name}>`,
+    codec: `${maker}${constant ? "" : "<unknown>"}(${options}) as Codec<${target.name}>`,
     imports: { [`plexo/${format}`]: [maker], plexo: ["type Codec"] },
     packages: [library],
+    ...(constant && { schema: announcerOf(constant, JSON.parse(schema.text ?? "")) }),
   };
+}
+
+/** Declares a Standard Schema that accepts every value, so that a codec can compare its units. */
+function announcerOf(constant: string, schema: unknown): string {
+  const head = "      input: (): object => (";
+  return `const ${constant} = {
+  "~standard": {
+    version: 1,
+    vendor: "plexo",
+    validate: (value: unknown) => ({ value }),
+    types: undefined as { input: unknown; output: unknown } | undefined,
+    jsonSchema: {
+${head}${literalOf(schema, "      ", head.length + 2)}),
+    },
+  },
+} as const;`;
 }
 
 function declarationOf(constant: string, schema: unknown): string {

@@ -51,6 +51,8 @@ export interface Rules {
   readonly excluded?: readonly unknown[];
   readonly description?: string | undefined;
   readonly hasDefault?: boolean;
+  /** The annotations that a comparison of schemas reads. */
+  readonly meaning?: { readonly unit?: unknown; readonly default?: unknown };
   /** True for a check that plexo adds, which needs no correction. */
   readonly isOwn?: boolean;
   readonly hints?: readonly Hint[];
@@ -74,7 +76,7 @@ const typeNames = new Set<unknown>("array boolean integer null number object str
 const annotations = new Set(
   (
     "$schema $id $anchor $comment $vocabulary id title description default deprecated examples example " +
-    "readOnly writeOnly"
+    "readOnly writeOnly unit discriminator"
   ).split(" "),
 );
 /** zod, arktype and valibot never write these keywords. */
@@ -147,6 +149,10 @@ class Reader {
       unevaluatedProperties: rest === undefined ? undefined : read(rest),
       description: typeof description === "string" ? description : undefined,
       hasDefault: hasDefault(given),
+      meaning: {
+        ...("unit" in given && { unit: given["unit"] }),
+        ...("default" in given && { default: given["default"] }),
+      },
       hints: hintsIn($comment),
     };
     this.#read.set(given, rules);

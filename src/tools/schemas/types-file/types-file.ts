@@ -314,7 +314,8 @@ function keyFunctionOf(
   if (declarations.isUnknown(name)) {
     return `(value) => (value as { ${keyOf(field)}: string })${member}`;
   }
-  // The sender's codec may add or convert the field, so that the schema has no such string.
-  if (!declarations.hasStringMember(name, field)) return undefined;
+  // The sender's codec may add or convert the field, so that the schema has no such key.
+  if (!declarations.hasKeyMember(name, field)) return undefined;
+  if (!declarations.hasStringMember(name, field)) return quoted(field);
   return isPlainVariable(field) ? `({ ${field} }) => ${field}` : `(value) => value${member}`;
 }

@@ -1,0 +1,38 @@
+/** A generated type has the units and defaults of its source. */
+import { compatible, Namespace, Neuron } from "plexo";
+import { cborCodec } from "plexo/cbor";
+import { jsonCodec } from "plexo/json";
+import { msgpackCodec } from "plexo/msgpack";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { writeTypes } from "./written-file.ts";
+
+function neuronsIn(unit, tries) {
+  const schema = z.object({ degrees: z.number().meta({ unit }), tries: z.int().default(tries) });
+  return Object.entries({ Json: jsonCodec, Msgpack: msgpackCodec, Cbor: cborCodec }).map(
+    ([name, codecOf]) => new Neuron(name, new Namespace("dev.brewery"), codecOf(schema)),
+  );
+}
+
+test("a generated type notices another unit and another default", {
+  timeout: 120_000,
+}, async () => {
+  const sources = neuronsIn("°C", 3);
+  const { faults, neurons } = await writeTypes(
+    sources.map(({ name, codec }) => ({
+      topic: name,
+      notation: "json-schema",
+      text: codec.schema.text,
+    })),
+  );
+  expect(faults).toBe("");
+  const changesOf = (other) =>
+    new Set(compatible(neurons[other.typeName], other).obstacles.map(({ change }) => change));
+  const value = { degrees: 20, tries: 1 };
+  for (const source of sources) {
+    expect(changesOf(source)).toEqual(new Set());
+    expect(source.codec.decode(neurons[source.typeName].codec.encode(value))).toEqual(value);
+  }
+  for (const other of neuronsIn("°F", 5))
+    expect(changesOf(other)).toEqual(new Set(["unit", "default"]));
+});
