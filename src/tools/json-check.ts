@@ -436,7 +436,7 @@ function countViolation(
   return undefined;
 }
 
-function matchNow(pattern: string, text: string): PatternMatch {
+export function matchNow(pattern: string, text: string): PatternMatch {
   return matches(text, pattern) ? "yes" : "no";
 }
 

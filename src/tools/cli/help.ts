@@ -163,7 +163,8 @@ ${transportsHint}
 
 Examples:
   npx plexo types "dev.brewery.>" > types.ts
-  npx plexo types --format openapi > openapi.json`;
+  npx plexo types --format openapi > openapi.json
+  npx plexo types --format json-schema > types.json`;
 
 export const keygenHelp: string = `
 With --shared, copy the file to each machine, and set PLEXO_KEY to its path.

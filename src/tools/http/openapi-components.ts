@@ -24,6 +24,12 @@ export class Components {
   readonly #shared = new Map<string, string>();
   /** The last suffix of each name in use. Generators ignore case and punctuation. */
   readonly #taken = new Map<string, number>();
+  /** Rewrites the keywords of one subschema for the generator that reads them. */
+  readonly restate: (part: Keywords) => Keywords;
+
+  constructor(restate: Components["restate"] = forGenerators) {
+    this.restate = restate;
+  }
 
   /** Reserves a name for a schema or an operation. OpenAPI allows only ASCII. */
   take(wanted: string): string {
@@ -109,7 +115,7 @@ class Conversion {
     if (this.#isAnyJson(given)) return { description: "Any JSON value" };
     this.#depth += 1;
     this.#step();
-    const part = forGenerators(given);
+    const part = this.#components.restate(given);
     const union = this.#taggedUnionOf(part, name);
     const keywords = Object.entries(without(part, "$ref", ...(union ? ["anyOf", "oneOf"] : [])));
     const converted = keywords.map(

@@ -11,7 +11,15 @@ const classes = new Map<unknown, Keywords>([
   ["BigInt", { type: "integer" }],
 ]);
 /** These belong to the document from which the schema came. */
-const ofDocument = ["$schema", "$id", "id", "$defs", "definitions", "$comment", "discriminator"];
+export const ofDocument: readonly string[] = [
+  "$schema",
+  "$id",
+  "id",
+  "$defs",
+  "definitions",
+  "$comment",
+  "discriminator",
+];
 
 /** Leaves the subschemas as they are. */
 export function forGenerators(part: Keywords): Keywords {

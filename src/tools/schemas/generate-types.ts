@@ -59,18 +59,19 @@ export async function generateTypes(
   if (!Array.isArray(types)) {
     throw wrongArgument("the first argument of generateTypes", types, "an array of types");
   }
-  const known = await withWidest(types.flatMap(knownTypesOf), options);
+  const known = await knownTypesIn(types, options);
   const { typesFile } = await import("./types-file/types-file.ts");
   const hasProtobuf = known.some(({ notation }) => notation === "protobuf");
   const messageSchema = hasProtobuf ? await loadMessageSchema() : undefined;
   return typesFile(known, { messageSchema, onUnreadable: options.onUnreadable });
 }
 
-/** Marks the version of each topic that reads the most of the others. */
-async function withWidest(
-  known: readonly KnownType[],
+/** Lists the versions of each topic, and marks the one that reads the most of the others. */
+export async function knownTypesIn(
+  types: readonly AnnouncedType[],
   { onConflict }: GenerateTypesOptions,
 ): Promise<readonly KnownType[]> {
+  const known = types.flatMap(knownTypesOf);
   const { widestOf } = await import("./widest-schema.ts");
   const byTopic = new Map<string, SchemaText[]>();
   for (const { topic, notation, text, ...rest } of known) {

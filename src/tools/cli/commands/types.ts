@@ -1,4 +1,4 @@
-/** `plexo types`: writes TypeScript or OpenAPI for the types on the network, or in modules. */
+/** `plexo types`: writes TypeScript, OpenAPI or JSON Schema for the types on the network, or in modules. */
 import type { NetworkType } from "plexo/network";
 import { generateTypes } from "plexo/schemas";
 import { networkTypesOf } from "../../http/declared-types.ts";
@@ -8,7 +8,7 @@ import { LineOutput } from "../output/line-output.ts";
 import { exitCodes, report, type Shell } from "../shell.ts";
 
 export interface TypesOptions extends ViewOptions {
-  readonly format: "typescript" | "openapi";
+  readonly format: "typescript" | "openapi" | "json-schema";
   /** The modules to read instead of the network. */
   readonly types?: readonly string[] | undefined;
 }
@@ -50,6 +50,9 @@ async function print(
   if (options.format === "openapi") {
     const { generateOpenApi } = await import("plexo/http");
     void output.write(JSON.stringify(await generateOpenApi(found), undefined, 2));
+  } else if (options.format === "json-schema") {
+    const { generateJsonSchema } = await import("plexo/http");
+    void output.write(await generateJsonSchema(found, { onUnreadable, onConflict }));
   } else void output.write((await generateTypes(found, { onUnreadable, onConflict })).trimEnd());
   await output.finish();
   return exitCodes.done;

@@ -1,4 +1,4 @@
-/** Loads a user's module of message types. */
+/** Loads a user's module of message types, or a JSON file that stands for one. */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { type Neuron, type Question, UsageError } from "plexo";
@@ -7,6 +7,7 @@ import { reasonOf } from "../../../util/text/failure-reason.ts";
 /** Executes the module, and returns its exports. @throws {UsageError} (rejects) if that fails. */
 export async function importTypes(path: string): Promise<object> {
   try {
+    if (path.endsWith(".json")) return await (await import("./types-json.ts")).readTypes(path);
     return (await import(pathToFileURL(resolve(path)).href)) as object;
   } catch (cause) {
     const { code } = (cause ?? {}) as NodeJS.ErrnoException;

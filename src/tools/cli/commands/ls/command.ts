@@ -65,12 +65,18 @@ export function addListCommands(
   )
     .argument("[pattern]", patternHelp, ">")
     .addOption(
-      new Option("--format <format>", "openapi describes the HTTP gateway for other languages")
-        .choices(["typescript", "openapi"])
+      new Option(
+        "--format <format>",
+        "openapi describes the HTTP gateway; json-schema is for Python models",
+      )
+        .choices(["typescript", "openapi", "json-schema"])
         .default("typescript"),
     )
     .addOption(
-      new Option("--types <module>", "read this module instead of the network; repeatable")
+      new Option(
+        "--types <module>",
+        "read this module or JSON file instead of the network; repeatable",
+      )
         .argParser(append)
         .conflicts("via"),
     )

@@ -1,0 +1,135 @@
+"""No value changes silently on its way to JSON and back."""
+
+import json
+import math
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Annotated, Any
+
+import pytest
+from pydantic import BaseModel, BeforeValidator, Field, PlainSerializer, SecretStr, create_model
+
+from plexo_connect import CodecError, Neuron
+
+NAIVE = datetime.fromisoformat("2026-01-31T10:00:00.5")
+
+
+class Probe(BaseModel):
+    depth: float = 1.5
+    note: str | None = Field(default=None, alias="Note")
+
+
+class NamedProbe(Probe):
+    name: str = "top"
+
+
+@dataclass
+class Point:
+    x: float
+
+
+def neuron_of(annotation, default=..., **options):
+    return Neuron("Sample", "dev", create_model("Sample", field=(annotation, default)), **options)
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "message"),
+    [
+        (float | None, math.nan, "/field: JSON has no number nan"),
+        (list[float], [1, -math.inf], "/field/1: JSON has no number"),
+        (Any, {"a": math.nan}, "/field/a: JSON has no number"),
+        (int, 2**53, "/field: JavaScript rounds"),
+        (list[int], [1, -(2**53)], "/field/1: JavaScript rounds"),
+        (Any, [2**64], "/field/0: JavaScript rounds"),
+        (datetime, NAIVE, "/field: the time has no time zone"),
+        (dict[datetime, int], {NAIVE: 1}, "/field: the time has no time zone"),
+        (Any, NAIVE, "/field: the time has no time zone"),
+        (float, "11.4", "/field: Input should be a valid number"),
+        (Annotated[int, Field(le=5)], 6, "/field: Input should be less"),
+    ],
+)
+def test_encode_refuses_with_the_field(annotation, value, message):
+    neuron = neuron_of(annotation)
+    with pytest.raises(CodecError, match=message):
+        neuron.codec.encode(neuron.model.model_construct(field=value))
+
+
+@pytest.mark.parametrize(
+    ("annotation", "text"),
+    [
+        (float, "NaN"),
+        (float, str(2**53 + 1)),
+        (float, str(10**400)),
+        (float, "1E999"),
+        (float, '"11.4"'),
+        (int, "true"),
+        (datetime, '"2026-01-31T10:00:00"'),
+        (datetime, '"2026-01-31 10:00"'),
+        (datetime, "1769853600"),
+    ],
+)
+def test_decode_refuses_with_the_field(annotation, text):
+    with pytest.raises(CodecError, match="payload refused at /field"):
+        neuron_of(annotation).codec.decode(f'{{"field":{text}}}')
+
+
+@pytest.mark.parametrize(
+    ("annotation", "value", "sent"),
+    [
+        (int, 2**53 - 1, 2**53 - 1),
+        (float, 2.0**53, 2.0**53),
+        (str, "2026-01-31T10:00:00", "2026-01-31T10:00:00"),
+        (Annotated[int, BeforeValidator(int), PlainSerializer(str)], 2**60, str(2**60)),
+        (
+            Annotated[datetime, BeforeValidator(lambda given: given)],
+            datetime(2026, 1, 31, tzinfo=UTC),
+            "2026-01-31T00:00:00Z",
+        ),
+        (Point, Point(1), {"x": 1}),
+        (dict[str, Probe], {"a": Probe()}, {"a": {"depth": 1.5}}),
+        (list[Probe], [Probe(Note=None), Probe()], [{"depth": 1.5, "Note": None}, {"depth": 1.5}]),
+    ],
+)
+def test_value_goes_there_and_back(annotation, value, sent):
+    neuron = neuron_of(annotation)
+    text = neuron.codec.encode(neuron.model(field=value))
+    assert json.loads(text) == {"field": sent}
+    assert neuron.codec.decode(text).field == value
+
+
+def test_large_float_of_javascript_is_read():
+    assert neuron_of(float).codec.decode('{"field":1152921504606847000}').field == 2.0**60
+
+
+def test_value_of_another_model_is_refused():
+    with pytest.raises(CodecError, match="must be a Sample, not a Probe"):
+        neuron_of(float).codec.encode(Probe())
+    with pytest.raises(CodecError, match="/name: Probe lacks"):
+        Neuron("Probe", "dev", Probe).codec.encode(NamedProbe())
+
+
+@pytest.mark.parametrize(
+    ("annotation", "default"),
+    [
+        (int, Field(0, serialization_alias="other")),
+        (int, Field(0, validation_alias="other")),
+        (SecretStr | None, None),
+    ],
+)
+def test_field_that_cannot_come_back_is_rejected(annotation, default):
+    with pytest.raises(ValueError, match="the field field is"):
+        neuron_of(annotation, default)
+
+
+@pytest.mark.parametrize(
+    ("number", "key"),
+    [(7.0, "7"), (-0.0, "0"), (1e-5, "0.00001"), (1.5e-7, "1.5e-7"), (1e21, "1e+21")],
+)
+def test_number_key_is_printed_as_in_javascript(number, key):
+    neuron = neuron_of(float, keep="field")
+    assert neuron.key_of(neuron.model(field=number)) == key
+
+
+def test_unknown_key_field_is_rejected():
+    with pytest.raises(ValueError, match="no key field 'tank'"):
+        neuron_of(str, keep="tank")

@@ -1,0 +1,19 @@
+/** The JSON file in which TypeScript and Python share types; see docs/shared-types.md. */
+
+/** The member of the file that lists its types. */
+export const sharedTypesMember = "x-plexo-types";
+
+/** A neuron, or with `replyTopic` a question. The options are named as in the client protocol. */
+export interface SharedType {
+  readonly topic: string;
+  /** The JSON Schema, as the type's owner announces it. */
+  readonly schema: object;
+  /** The name of the type in `$defs`, which a generator gives to its model. */
+  readonly model?: string;
+  /** `*` if a function computes the keys. */
+  readonly keep?: true | string | undefined;
+  readonly staleAfterMs?: number | undefined;
+  readonly isDurable?: boolean | undefined;
+  readonly replyTopic?: string | undefined;
+  readonly key?: string | undefined;
+}
