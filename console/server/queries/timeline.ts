@@ -2,7 +2,7 @@
 import type { Input, Timeline } from "../../api.ts";
 import { formatCount } from "../../format.ts";
 import type { History } from "../history/index.ts";
-import { hasGone } from "../history/programs.ts";
+import { hasGone, type ProgramChange } from "../history/programs.ts";
 import type { Rate } from "../history/rate.ts";
 import type { Context } from "./context.ts";
 
@@ -46,7 +46,7 @@ export function timeline(
     programs.changes.filter((each) => !(hasGone(each) && each.timeMs === firstMs)),
   );
   const marks = [
-    ...changes.flatMap(({ timeMs, name, status }) => {
+    ...withoutAssumedEnds(changes).flatMap(({ timeMs, name, status }) => {
       if (status === "running") return [];
       return { timeMs, text: `${name} ${verbs[status]}`, isWarning: status === "silent" };
     }),
@@ -56,4 +56,17 @@ export function timeline(
   ];
   marks.sort((one, other) => one.timeMs - other.timeMs);
   return { fromMs, toMs, counts, marks: marks.slice(-marksMax) };
+}
+
+/** A log assumes that programs close while its logger is off. One that returns with its id has kept running. */
+function withoutAssumedEnds(changes: readonly ProgramChange[]): ProgramChange[] {
+  const shown = new Set<ProgramChange>();
+  const lastById = new Map<string, ProgramChange>();
+  for (const change of changes.toSorted((one, other) => one.timeMs - other.timeMs)) {
+    const last = lastById.get(change.id);
+    lastById.set(change.id, change);
+    if (last?.status === "closed" && !hasGone(change)) shown.delete(last);
+    else shown.add(change);
+  }
+  return [...shown];
 }
