@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import process from "node:process";
 import { isatty } from "node:tty";
 import { reportFailure } from "./failure.ts";
+import { isPrivateChild } from "./private-child.ts";
 import { run } from "./program.ts";
 import { exitCodes, Interruption, type Shell } from "./shell.ts";
 
@@ -20,6 +21,7 @@ export function start(): void {
 
   const { stdin, stdout, stderr, env } = process;
   const shell: Shell = { stdin, stdout, stderr, env, interruption: interruption.signal };
+  if (isPrivateChild(shell)) stdin.once("close", () => interrupt("SIGHUP")).resume();
 
   // A reader that closes the pipe early, as in `plexo help | head`, is not a failure.
   for (const stream of [stdout, stderr]) stream.on("error", () => {});

@@ -13,6 +13,7 @@ import { withLoginHidden } from "../../connect/via.ts";
 import { typesIn } from "../../input/types-module.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { readSchema } from "../../payload/schema-reader.ts";
+import { isPrivateChild } from "../../private-child.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { keptByBridge } from "../bridge/devices.ts";
 import { loadServer, type MountedConsole } from "../console/server-module.ts";
@@ -87,6 +88,8 @@ export async function serve(
       for (const session of sessions) clients.sessions.remember(session);
       server.maxConnections += clientsMaxDefault;
       parts.push({ name: "websocket", problem: () => undefined });
+    } else if (isPrivateChild(shell)) {
+      throw new UsageError("the Python client needs the package ws; run: npm install ws");
     } else if (!quiet)
       report(shell, "WebSocket clients cannot connect; for them, run: npm install ws");
     const storePart = { name: "store", problem: () => store.problem };

@@ -7,6 +7,7 @@ import type { Store } from "../../../../plexus/kept/store.ts";
 import { reasonOf } from "../../../../util/text/failure-reason.ts";
 import { SentStore } from "../../../monitor/sent-store.ts";
 import { withLoginHidden } from "../../connect/via.ts";
+import { isPrivateChild } from "../../private-child.ts";
 import { report, type Shell } from "../../shell.ts";
 import { type ServeFlags, storeDefault } from "./flags.ts";
 
@@ -19,6 +20,8 @@ export function attachStore(
 ): SentStore {
   const marks = [...urls.map(withLoginHidden), ...(port === 0 ? [] : [`port ${port}`])];
   const store = new SentStore(plexus, given === undefined ? defaultStore(marks) : fileStore(given));
+  // A store in the working directory belongs to another server.
+  if (isPrivateChild(shell)) return store;
   const problem = given !== undefined || existsSync(storeDefault) ? store.open() : undefined;
   if (problem === undefined) return store;
   if (given !== undefined) throw new StoreError(problem);
