@@ -81,6 +81,14 @@ export const ciStages = [
   ],
   [
     {
+      name: "python",
+      proves: "the Python client installs, passes ruff and mypy, and works with `plexo serve`",
+      command: "node scripts/test-python.js",
+      minutesMax: 15,
+    },
+  ],
+  [
+    {
       name: "services",
       proves: "plexo works with NATS, mosquitto, browsers and other programs, and as a package",
       command: "npm run test:services --",

@@ -1,0 +1,29 @@
+"""Typed messaging with plexo: publish, subscribe, state and requests."""
+
+from ._blocking import BlockingClient, connect_blocking
+from ._client import Client, connect
+from ._requests import Responder
+from ._state import Entry, State
+from ._subscription import Subscription
+from .errors import AnswerError, CodecError, NoAnswerError, PlexoError, RefusedError, TransportError
+from .types import Neuron, Question, Unit
+
+__all__ = [
+    "AnswerError",
+    "BlockingClient",
+    "Client",
+    "CodecError",
+    "Entry",
+    "Neuron",
+    "NoAnswerError",
+    "PlexoError",
+    "Question",
+    "RefusedError",
+    "Responder",
+    "State",
+    "Subscription",
+    "TransportError",
+    "Unit",
+    "connect",
+    "connect_blocking",
+]

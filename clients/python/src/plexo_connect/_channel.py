@@ -1,0 +1,138 @@
+"""What the parts of a client share: its output, declared types and open commands."""
+
+import asyncio
+import itertools
+import logging
+from collections.abc import Awaitable, Callable
+from copy import copy
+from typing import Any, Protocol
+from weakref import WeakKeyDictionary
+
+from ._lines import Header, format_line
+from .errors import PlexoError, RefusedError, TransportError
+from .types import Neuron
+
+logger = logging.getLogger("plexo_connect")
+
+
+class Receiver(Protocol):
+    """Gets the lines with one id, and the events of the connection."""
+
+    def _connected(self) -> None: ...
+    def _receive(self, header: Header, payload: bytes) -> None: ...
+    def _disconnected(self) -> None: ...
+    def _fail(self, error: PlexoError) -> None: ...
+
+
+class Channel:
+    """Outlives each connection."""
+
+    def __init__(self) -> None:
+        self.is_connected = False
+        self.problem = "the server has not responded"
+        self.failure: PlexoError | None = TransportError('use the client in "async with"')
+        self.message_bytes_max = 0
+        self.ids = itertools.count(1)
+        self.receivers: dict[int, Receiver] = {}
+        self.calls: dict[int, asyncio.Future[object]] = {}
+        self.tasks: set[asyncio.Future[object]] = set()
+        self._lines: list[bytes] = []
+        self._has_lines = asyncio.Event()
+        self._changed = asyncio.Event()
+        self._declarations: dict[bytes, tuple[int, bytes]] = {}
+        self._type_ids: WeakKeyDictionary[Neuron[Any], dict[str | None, int]] = WeakKeyDictionary()
+
+    def check_open(self) -> None:
+        if self.failure is not None:
+            # Raising the same object again and again would grow its traceback.
+            raise copy(self.failure)
+
+    def check_size(self, payload: bytes) -> None:
+        """The server closes the connection if a payload is far too large."""
+        if len(payload) > self.message_bytes_max:
+            message = f"the payload has {len(payload)} bytes; the limit is {self.message_bytes_max}"
+            raise RefusedError(message, "limit")
+
+    def send(self, line: bytes) -> None:
+        """Do nothing while disconnected: each part sends what it needs on the next connection."""
+        if self.is_connected:
+            self._lines.append(line)
+            self._has_lines.set()
+
+    async def take_lines(self) -> list[bytes]:
+        """Return the lines of at least one event-loop tick."""
+        await self._has_lines.wait()
+        self._has_lines.clear()
+        lines, self._lines = self._lines, []
+        return lines
+
+    def declare(self, neuron: Neuron[Any], key: str | None = None) -> int:
+        """Return the type's id. Equal neurons share one, as the server limits their number."""
+        if (known := self._type_ids.get(neuron)) and key in known:
+            return known[key]
+        members = {
+            "topic": neuron.topic,
+            "schema": {"notation": "json-schema", "text": neuron.codec.schema_text},
+            "keep": neuron.keep or None,
+            "key": key,
+            "staleAfterMs": neuron.stale_after_ms,
+            "isDurable": neuron.durable or None,
+            "historyMs": neuron.history_ms,
+            "mismatch": neuron.mismatch,
+        }
+        identity = format_line("type", **members)
+        if identity not in self._declarations:
+            type_id = next(self.ids)
+            line = format_line("type", id=type_id, **members)
+            self._declarations[identity] = type_id, line
+            self.send(line)
+        type_id, _ = self._declarations[identity]
+        self._type_ids.setdefault(neuron, {})[key] = type_id
+        return type_id
+
+    def end(self, command_id: int) -> None:
+        if self.receivers.pop(command_id, None) is not None:
+            self.send(format_line("end", id=command_id))
+
+    def connected(self, message_bytes_max: int) -> None:
+        self.is_connected = True
+        self.message_bytes_max = message_bytes_max
+        for _, line in self._declarations.values():
+            self.send(line)
+        for receiver in list(self.receivers.values()):
+            receiver._connected()
+        self.notify()
+
+    def disconnected(self) -> None:
+        if not self.is_connected:
+            return
+        self.is_connected = False
+        self._lines.clear()
+        for call in self.calls.values():
+            call.cancel()
+        self.calls.clear()
+        for receiver in list(self.receivers.values()):
+            receiver._disconnected()
+        self.notify()
+
+    def fail(self, error: PlexoError) -> None:
+        """Make all waiting and later calls raise the first such error."""
+        self.failure = self.failure or error
+        self.notify()
+
+    def notify(self) -> None:
+        """Let the callers of `until` test their conditions again."""
+        self._changed.set()
+        self._changed.clear()
+
+    async def until(self, condition: Callable[[], object]) -> None:
+        while not condition():
+            self.check_open()
+            await self._changed.wait()
+
+    def start_task(self, work: Awaitable[object]) -> asyncio.Future[object]:
+        """Start a task that is cancelled when the client closes."""
+        task = asyncio.ensure_future(work)
+        self.tasks.add(task)
+        task.add_done_callback(self.tasks.discard)
+        return task

@@ -1,0 +1,237 @@
+"""The asyncio client."""
+
+import asyncio
+import sys
+from collections.abc import Awaitable, Callable, Iterable
+from pathlib import Path
+from ssl import SSLContext
+from typing import Any, Self, TypedDict, Unpack
+from urllib.parse import urlsplit
+
+from websockets.exceptions import InvalidURI
+from websockets.uri import parse_uri
+
+from ._channel import Channel, logger
+from ._connection import Connection
+from ._outbox import Outbox
+from ._private_server import PrivateServer
+from ._requests import Responder, ask
+from ._state import State
+from ._subscription import Subscription
+from .errors import PlexoError, RefusedError, TransportError
+from .types import Answered, Asked, Neuron, Question, T
+
+TIMEOUT_MS = 10_000
+
+
+class Options(TypedDict, total=False):
+    """The keyword arguments of `Client`."""
+
+    token: str | None
+    name: str | None
+    ssl: SSLContext | None
+    queue_bytes_max: int
+    close_timeout_ms: float
+
+
+def connect(url: str, **options: Unpack[Options]) -> "Client":
+    """Return a client for `async with`. It connects and reconnects in the background.
+
+    A URL other than ws:// or wss:// starts the `plexo` command as a private server.
+    """
+    return Client(url, **options)
+
+
+class Client:
+    """Publishes, subscribes, follows state, asks and answers. It belongs to one event loop."""
+
+    def __init__(
+        self,
+        url: str,
+        *,
+        token: str | None = None,
+        name: str | None = None,
+        ssl: SSLContext | None = None,
+        queue_bytes_max: int = 16 * 2**20,
+        close_timeout_ms: float = TIMEOUT_MS,
+    ) -> None:
+        _check_positive("queue_bytes_max", queue_bytes_max)
+        _check_positive("close_timeout_ms", close_timeout_ms)
+        name = name or Path(sys.argv[0]).stem or "python"
+        self._private = None if _is_websocket(url, token, ssl) else PrivateServer(url, name)
+        self._channel = Channel()
+        self._outbox = Outbox(self._channel, queue_bytes_max)
+        self._connection = Connection(
+            self._channel, self._outbox, self._private or url, token=token, name=name, ssl=ssl
+        )
+        self._close_timeout_ms = close_timeout_ms
+        self._is_used = False
+        self._is_closing = False
+
+    async def __aenter__(self) -> Self:
+        if self._is_used or self._is_closing:
+            raise TransportError("a client opens only once; call connect() again")
+        self._is_used = True
+        if self._private is not None:
+            try:
+                await self._private.start()
+            except asyncio.CancelledError:
+                await self._private.stop()
+                raise
+        self._channel.failure = None
+        self._channel.start_task(self._connection.run())
+        return self
+
+    async def __aexit__(self, _type: object, error: BaseException | None, _trace: object) -> None:
+        if error is None:
+            await self.close()
+            return
+        # Ctrl-C must not wait for an absent server, and the block's own error must not be hidden.
+        try:
+            await self._close(self._close_timeout_ms if self.is_connected else 0)
+        except PlexoError as loss:
+            logger.error("%s", loss)
+
+    @property
+    def is_connected(self) -> bool:
+        """Whether the client has a connection that the server has accepted."""
+        return self._channel.is_connected
+
+    async def ready(self) -> None:
+        """Wait for a connection. Raise `RefusedError` if the token is wrong."""
+        await self._channel.until(lambda: self.is_connected)
+
+    async def transmit(self, neuron: Neuron[T], value: T) -> None:
+        """Queue a message, also while disconnected. `flush` and `close` confirm its arrival.
+
+        Raise `CodecError` for a wrong value, and `RefusedError` if the queue is full.
+        """
+        self._check_publishing(neuron)
+        payload = neuron.codec.encode(value).encode()
+        await self._outbox.add(neuron, neuron.key_of(value), payload)
+
+    async def withdraw(self, neuron: Neuron[Any], key: str | int = "") -> None:
+        """Queue the removal of this client's kept value."""
+        self._check_publishing(neuron)
+        _check_kept(neuron)
+        await self._outbox.add(neuron, str(key), None)
+
+    async def flush(self, *, timeout_ms: float = TIMEOUT_MS) -> None:
+        """Wait until the server has published all messages so far.
+
+        Raise the first `RefusedError` since the last flush, or `TransportError` after the timeout.
+        """
+        _check_positive("timeout_ms", timeout_ms)
+        await self._outbox.flush(timeout_ms)
+
+    def react(self, neuron: Neuron[T], handler: Callable[[T], object]) -> Subscription:
+        """Call a plain or async function for each message, one at a time."""
+        return Subscription(self._channel, neuron, handler)
+
+    def state(
+        self,
+        neuron: Neuron[T],
+        *,
+        keys: Iterable[str | int] | None = None,
+        stale_after_ms: float | None = None,
+    ) -> State[T]:
+        """Follow the current values of a kept type."""
+        _check_kept(neuron)
+        if stale_after_ms is not None:
+            _check_positive("stale_after_ms", stale_after_ms)
+        return State(self._channel, neuron, _list_keys(keys), stale_after_ms)
+
+    async def ask(
+        self, question: Question[Asked, Answered], value: Asked, *, timeout_ms: float = TIMEOUT_MS
+    ) -> Answered:
+        """Return one responder's reply, or raise `NoAnswerError` or `AnswerError`."""
+        _check_positive("timeout_ms", timeout_ms)
+        return await ask(self._channel, question, value, timeout_ms)
+
+    def answer(
+        self,
+        question: Question[Asked, Answered],
+        handler: Callable[[Asked], Answered | Awaitable[Answered]],
+        *,
+        keys: Iterable[str | int] | None = None,
+        concurrency: int | None = None,
+        waiting_max: int | None = None,
+    ) -> Responder:
+        """Reply to requests with the result of a plain or async function."""
+        return Responder(
+            self._channel,
+            question,
+            handler,
+            keys=_list_keys(keys),
+            concurrency=concurrency,
+            waitingMax=waiting_max,
+        )
+
+    async def close(self) -> None:
+        """Flush, cancel running handlers and disconnect. Raise what `flush` raises."""
+        await self._close(self._close_timeout_ms)
+
+    async def _close(self, timeout_ms: float) -> None:
+        if self._is_closing:
+            return
+        self._is_closing = True
+        try:
+            await self._outbox.flush(timeout_ms)
+            # The reply of a handler that has just returned needs two ticks to reach the socket.
+            await asyncio.sleep(0)
+            await asyncio.sleep(0)
+        finally:
+            self._channel.fail(TransportError("the client is closed"))
+            tasks = [task for task in self._channel.tasks if task is not asyncio.current_task()]
+            for task in tasks:
+                task.cancel()
+            try:
+                await asyncio.gather(*tasks, return_exceptions=True)
+            finally:
+                if self._private is not None:
+                    await self._private.stop()
+
+    def _check_publishing(self, neuron: Neuron[Any]) -> None:
+        self._channel.check_open()
+        if self._is_closing:
+            raise TransportError("the client is closing")
+        if neuron.durable and self._private is not None:
+            raise RefusedError(
+                f"{neuron.topic} is durable, and a private server has no store; "
+                "run plexo serve, and connect with ws://",
+                "unavailable",
+            )
+
+
+def _is_websocket(url: str, token: str | None, ssl: SSLContext | None) -> bool:
+    """Raise `ValueError` if the URL is wrong, or an option does not apply to it."""
+    scheme = urlsplit(url).scheme
+    if "://" not in url or scheme in ("http", "https"):
+        raise ValueError("the URL must look like ws://HOST:5590 or mesh://")
+    if ssl is not None and scheme != "wss":
+        raise ValueError("ssl applies only to wss://")
+    if scheme not in ("ws", "wss"):
+        if token is not None:
+            raise ValueError("token applies only to ws:// and wss://")
+        return False
+    try:
+        parse_uri(url)
+    except InvalidURI as error:
+        raise ValueError(f"the URL is invalid: {error.msg}") from None
+    return True
+
+
+def _check_positive(name: str, number: float) -> None:
+    if not 0 < number < 2**53:
+        raise ValueError(f"{name} must be positive and finite, not {number}")
+
+
+def _check_kept(neuron: Neuron[Any]) -> None:
+    if not neuron.keep:
+        raise ValueError(f"{neuron.topic} has no kept values; add keep to its Neuron")
+
+
+def _list_keys(keys: Iterable[str | int] | None) -> list[str] | None:
+    if isinstance(keys, str):
+        raise ValueError(f"keys must be a list, such as [{keys!r}]")
+    return None if keys is None else [str(key) for key in keys]

@@ -1,0 +1,159 @@
+"""Keeps a WebSocket to the server open, and moves lines over it."""
+
+import asyncio
+import random
+import secrets
+from contextlib import suppress
+from ssl import SSLContext
+from typing import Any
+
+from websockets.asyncio.client import ClientConnection, connect
+from websockets.exceptions import ConnectionClosed, WebSocketException
+from websockets.typing import Subprotocol
+
+from ._channel import Channel, logger
+from ._lines import Header, error_of, format_line, join_frames, now_ms, split_frame
+from ._outbox import Outbox
+from ._private_server import PrivateServer
+from .errors import RefusedError, TransportError
+
+_SUBPROTOCOL = Subprotocol("plexo.client.v1")
+_CLOSE_REFUSED = 4403
+_FRAME_BYTES_MAX = 256 * 2**20
+_SILENCE_SECONDS_MAX = 20
+_CLOSE_SECONDS_MAX = 2
+_RETRY_SECONDS_MIN = 0.1
+_RETRY_SECONDS_MAX = 5.0
+
+
+class Connection:
+    def __init__(
+        self,
+        channel: Channel,
+        outbox: Outbox,
+        server: str | PrivateServer,
+        *,
+        token: str | None,
+        name: str,
+        ssl: SSLContext | None,
+    ) -> None:
+        self._channel = channel
+        self._outbox = outbox
+        self._server = server
+        self._token = token
+        self._identity = {"name": name, "session": secrets.token_hex(16)}
+        self._tls: dict[str, Any] = {} if ssl is None else {"ssl": ssl}
+        self._silent_seconds = 0
+        self._reported: str | None = None
+
+    async def run(self) -> None:
+        """Run until cancelled or refused."""
+        try:
+            await self._keep_connected()
+        except RefusedError as error:
+            logger.error("%s", error)
+            self._channel.fail(error)
+        except Exception as error:
+            logger.exception("the client has failed")
+            self._channel.fail(TransportError(f"the client has failed: {error!r}"))
+
+    async def _keep_connected(self) -> None:
+        delay = _RETRY_SECONDS_MIN
+        while True:
+            started_ms = now_ms()
+            try:
+                await self._connect()
+            except ConnectionClosed as error:
+                if error.rcvd is not None and error.rcvd.code == _CLOSE_REFUSED:
+                    message = f"the server refuses this client's token: {error.rcvd.reason}"
+                    raise RefusedError(message, "forbidden") from None
+                self._report(f"the connection has closed: {error}")
+            except (OSError, EOFError, WebSocketException, TransportError) as error:
+                self._report(f"cannot connect: {error}")
+            if now_ms() - started_ms > _RETRY_SECONDS_MAX * 1000:
+                delay = _RETRY_SECONDS_MIN
+            await asyncio.sleep(random.uniform(delay / 2, delay))
+            delay = min(delay * 2, _RETRY_SECONDS_MAX)
+
+    def _report(self, problem: str) -> None:
+        if problem != self._reported:
+            logger.warning("%s; retrying", problem)
+        self._reported = self._channel.problem = problem
+
+    async def _connect(self) -> None:
+        if isinstance(self._server, str):
+            url, token = self._server, self._token
+        else:
+            url, token = await self._server.login()
+        socket = await connect(
+            url,
+            subprotocols=[_SUBPROTOCOL],
+            compression=None,
+            proxy=None,
+            ping_interval=None,
+            max_size=_FRAME_BYTES_MAX,
+            **self._tls,
+        )
+        self._silent_seconds = 0
+        writer = asyncio.create_task(self._write(socket))
+        watchdog = asyncio.create_task(self._watch(socket))
+        try:
+            hello = format_line("hello", token=token, clockMs=now_ms(), **self._identity)
+            await socket.send(hello, text=True)
+            await self._read(socket)
+        finally:
+            writer.cancel()
+            watchdog.cancel()
+            self._channel.disconnected()
+            try:
+                # On a stalled link, even writing the close frame can wait forever.
+                with suppress(TimeoutError):
+                    async with asyncio.timeout(_CLOSE_SECONDS_MAX):
+                        await socket.close()
+            finally:
+                socket.transport.abort()
+
+    async def _read(self, socket: ClientConnection) -> None:
+        while True:
+            frame = await socket.recv(decode=False)
+            self._silent_seconds = 0
+            for header, payload in split_frame(frame):
+                self._dispatch(header, payload)
+
+    async def _write(self, socket: ClientConnection) -> None:
+        with suppress(ConnectionClosed):
+            while True:
+                for frame in join_frames(await self._channel.take_lines()):
+                    await socket.send(frame, text=True)
+
+    async def _watch(self, socket: ClientConnection) -> None:
+        # Counting ticks keeps a blocked event loop from looking like a silent server.
+        while self._silent_seconds < _SILENCE_SECONDS_MAX:
+            await asyncio.sleep(1)
+            self._silent_seconds += 1
+        socket.transport.abort()
+
+    def _dispatch(self, header: Header, payload: bytes) -> None:
+        channel = self._channel
+        match header["op"]:
+            case "error" if "seq" in header:
+                self._outbox.refuse(header["seq"], error_of(header, payload))
+            case "error" if "id" in header:
+                if receiver := channel.receivers.pop(header["id"], None):
+                    receiver._fail(error_of(header, payload))
+            case _ if "id" in header:
+                if receiver := channel.receivers.get(header["id"]):
+                    receiver._receive(header, payload)
+            case "ack":
+                self._outbox.confirm(header["seq"])
+            case "ping":
+                channel.send(format_line("pong"))
+            case "cancel":
+                if call := channel.calls.pop(header["call"], None):
+                    call.cancel()
+            case "welcome":
+                self._reported = None
+                channel.connected(header["messageBytesMax"])
+                self._outbox.resume(header["seq"])
+            case "incident" | "error":
+                logger.warning("%s: %s", header.get("kind", "error"), header["message"])

@@ -1,0 +1,73 @@
+"""The lines and frames of the client protocol, and the clock for their ages."""
+
+import json
+import sys
+import time
+from base64 import b64decode
+from collections.abc import Iterator
+from typing import Any
+
+from pydantic_core import from_json, to_json
+
+from .errors import AnswerError, NoAnswerError, PlexoError, RefusedError
+
+Header = dict[str, Any]
+
+_FRAME_BYTES = 64 * 1024
+
+
+def now_ms() -> int:
+    """Read a monotonic clock that includes the time for which the machine has slept."""
+    if sys.platform == "linux":
+        now_ns = time.clock_gettime_ns(time.CLOCK_BOOTTIME)
+    elif sys.platform == "darwin":
+        now_ns = time.clock_gettime_ns(time.CLOCK_MONOTONIC)
+    else:
+        now_ns = time.monotonic_ns()
+    return now_ns // 1_000_000
+
+
+def format_line(op: str, payload: bytes | None = None, /, **members: object) -> bytes:
+    """Omit the members that are None."""
+    given = {name: value for name, value in members.items() if value is not None}
+    header = to_json({"op": op, **given})
+    return header if payload is None else header + b"\t" + payload
+
+
+def join_frames(lines: list[bytes]) -> Iterator[bytes]:
+    start = size = 0
+    for end, line in enumerate(lines, 1):
+        size += len(line)
+        if size >= _FRAME_BYTES or end == len(lines):
+            yield b"\n".join(lines[start:end])
+            start, size = end, 0
+
+
+def split_frame(frame: bytes) -> Iterator[tuple[Header, bytes]]:
+    for line in frame.split(b"\n"):
+        if line:
+            text, _, payload = line.partition(b"\t")
+            header = _parse(text)
+            yield header, b64decode(payload) if header.get("isBase64") else payload
+
+
+def error_of(header: Header, payload: bytes) -> PlexoError:
+    code, message = header["code"], header["message"]
+    if code == "no-answer":
+        return NoAnswerError(message, header["reason"])
+    if code != "answer":
+        return RefusedError(message, code, header.get("field"))
+    try:
+        data = _parse(payload)
+    except ValueError:
+        data = payload or None
+    name = header.get("name", "Error")
+    return AnswerError(message, name=name, status=header.get("status"), data=data)
+
+
+def _parse(text: bytes) -> Any:
+    try:
+        return from_json(text)
+    except ValueError:
+        # JavaScript's strings can hold half of a surrogate pair, which the faster parser refuses.
+        return json.loads(text)

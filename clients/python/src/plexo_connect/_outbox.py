@@ -1,0 +1,125 @@
+"""Holds what a client publishes until the server has confirmed it."""
+
+import asyncio
+from collections import OrderedDict
+from dataclasses import dataclass
+from typing import Any
+
+from ._channel import Channel, logger
+from ._lines import format_line, now_ms
+from .errors import PlexoError, RefusedError, TransportError
+from .types import Neuron
+
+# Roughly the memory that a change needs beside its payload.
+_OVERHEAD_BYTES = 256
+# A connected publisher waits when it is this far ahead of the server.
+_WINDOW_BYTES = 2**20
+# A loop that only publishes lets other tasks run this often.
+_YIELD_EVERY_MS = 5
+
+_PUBLISH = b'{"op":"publish","type":%d,"seq":%d,"ageMs":%d,"clockMs":%d}\t%b'
+
+
+@dataclass(slots=True)
+class _Change:
+    """A message, or a withdrawal if it has no payload."""
+
+    neuron: Neuron[Any]
+    type_id: int
+    key: str
+    payload: bytes | None
+    at_ms: int
+    size: int
+
+
+class Outbox:
+    def __init__(self, channel: Channel, bytes_max: int) -> None:
+        self._channel = channel
+        self._bytes_max = bytes_max
+        self._window_bytes = min(_WINDOW_BYTES, bytes_max // 2)
+        self._bytes = 0
+        self._seq = 0
+        self._yielded_ms = 0
+        self._unsettled: OrderedDict[int, _Change] = OrderedDict()
+        # The server limits the kept values that it confirms.
+        self._kept: dict[tuple[str, str], _Change] = {}
+        self._refusal: PlexoError | None = None
+
+    async def add(self, neuron: Neuron[Any], key: str, payload: bytes | None) -> None:
+        channel = self._channel
+        size = len(payload or key) + _OVERHEAD_BYTES
+        if self._bytes + size > self._bytes_max:
+            # A loop that catches the error must not keep the client from reconnecting.
+            await asyncio.sleep(0)
+            message = f"{neuron.topic} does not fit into queue_bytes_max, {self._bytes_max}"
+            raise RefusedError(message, "limit")
+        now = now_ms()
+        change = _Change(neuron, channel.declare(neuron), key, payload, now, size)
+        self._seq += 1
+        self._bytes += size
+        self._unsettled[self._seq] = change
+        if channel.is_connected:
+            self._send(self._seq, change, now)
+        if self._bytes > self._window_bytes:
+            await channel.until(self._may_continue)
+        if now - self._yielded_ms >= _YIELD_EVERY_MS:
+            await asyncio.sleep(0)
+            self._yielded_ms = now_ms()
+
+    async def flush(self, timeout_ms: float) -> None:
+        channel, last = self._channel, self._seq
+        try:
+            async with asyncio.timeout(timeout_ms / 1000):
+                await channel.until(lambda: next(iter(self._unsettled), last + 1) > last)
+        except TimeoutError:
+            problem = "the server is slow" if channel.is_connected else channel.problem
+            message = f"unconfirmed messages: {len(self._unsettled)}; {problem}"
+            raise TransportError(message) from None
+        refusal, self._refusal = self._refusal, None
+        if refusal is not None:
+            raise refusal
+
+    def confirm(self, seq: int) -> None:
+        while self._unsettled and next(iter(self._unsettled)) <= seq:
+            _, change = self._unsettled.popitem(last=False)
+            self._bytes -= change.size
+            if change.payload is None:
+                self._kept.pop((change.neuron.topic, change.key), None)
+            elif change.neuron.keep and not change.neuron.durable:
+                self._kept[change.neuron.topic, change.key] = change
+        self._channel.notify()
+
+    def refuse(self, seq: int, error: PlexoError) -> None:
+        if change := self._unsettled.pop(seq, None):
+            logger.error("a message of %s is refused: %s", change.neuron.topic, error)
+            self._bytes -= change.size
+            self._refusal = self._refusal or error
+            self._channel.notify()
+
+    def resume(self, confirmed_seq: int) -> None:
+        """Restore the kept values on a new connection, and send what the server lacks."""
+        self.confirm(confirmed_seq)
+        now = now_ms()
+        for kept in self._kept.values():
+            age_ms = now - kept.at_ms
+            line = format_line(
+                "restore", kept.payload, type=kept.type_id, ageMs=age_ms, clockMs=now
+            )
+            self._channel.send(line)
+        for seq, change in list(self._unsettled.items()):
+            self._send(seq, change, now)
+
+    def _may_continue(self) -> bool:
+        return self._bytes <= self._window_bytes or not self._channel.is_connected
+
+    def _send(self, seq: int, change: _Change, now: int) -> None:
+        channel = self._channel
+        try:
+            channel.check_size(change.payload or change.key.encode())
+        except RefusedError as error:
+            self.refuse(seq, error)
+            return
+        if change.payload is None:
+            channel.send(format_line("withdraw", type=change.type_id, seq=seq, key=change.key))
+        else:
+            channel.send(_PUBLISH % (change.type_id, seq, now - change.at_ms, now, change.payload))

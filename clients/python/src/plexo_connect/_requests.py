@@ -1,0 +1,136 @@
+"""Both sides of request/reply."""
+
+import asyncio
+from collections.abc import Callable
+from inspect import isawaitable
+from typing import Any
+
+from pydantic_core import to_json
+
+from ._channel import Channel, logger
+from ._command import Command
+from ._lines import Header, format_line, now_ms
+from .errors import AnswerError, NoAnswerError, PlexoError, RefusedError
+from .types import Answered, Asked, Question
+
+_ERROR_CHARACTERS_MAX = 1000
+
+
+async def ask(
+    channel: Channel, question: Question[Asked, Answered], value: Asked, timeout_ms: float
+) -> Answered:
+    payload = question.asked.codec.encode(value).encode()
+    deadline_ms = now_ms() + round(timeout_ms)
+    request_id = next(channel.ids)
+    request = None
+    try:
+        async with asyncio.timeout(timeout_ms / 1000):
+            await channel.until(lambda: channel.is_connected)
+            channel.check_size(payload)
+            channel.receivers[request_id] = request = _Request()
+            types = _declare(channel, question)
+            left_ms = max(1, deadline_ms - now_ms())
+            channel.send(format_line("ask", payload, id=request_id, timeoutMs=left_ms, **types))
+            outcome = await request.outcome
+            channel.receivers.pop(request_id, None)
+    except TimeoutError:
+        topic = question.asked.topic
+        if request is None:
+            raise NoAnswerError(f"{topic} was not sent: {channel.problem}", "nobody") from None
+        raise NoAnswerError(f"{topic} got no reply in {timeout_ms} ms", "timed-out") from None
+    finally:
+        channel.end(request_id)
+    if isinstance(outcome, PlexoError):
+        raise outcome
+    return question.answered.codec.decode(outcome)
+
+
+def _declare(channel: Channel, question: Question[Any, Any]) -> dict[str, int]:
+    return {
+        "type": channel.declare(question.asked, question.key),
+        "replyType": channel.declare(question.answered),
+    }
+
+
+class _Request:
+    def __init__(self) -> None:
+        self.outcome: asyncio.Future[bytes | PlexoError] = asyncio.Future()
+
+    def _connected(self) -> None:
+        """A request is never repeated."""
+
+    def _receive(self, header: Header, payload: bytes) -> None:
+        if header["op"] == "reply" and not self.outcome.done():
+            self.outcome.set_result(payload)
+
+    def _disconnected(self) -> None:
+        self._fail(NoAnswerError("the connection has closed before the reply", "gone"))
+
+    def _fail(self, error: PlexoError) -> None:
+        if not self.outcome.done():
+            self.outcome.set_result(error)
+
+
+class Responder(Command):
+    """Runs a handler for each request. The server limits how many run at once."""
+
+    def __init__(
+        self,
+        channel: Channel,
+        question: Question[Any, Any],
+        handler: Callable[[Any], object],
+        **options: object,
+    ) -> None:
+        types = _declare(channel, question)
+        super().__init__(channel, question.asked.topic, "answer", **types, **options)
+        self._question = question
+        self._handler = handler
+
+    def _receive(self, header: Header, payload: bytes) -> None:
+        if header["op"] == "request":
+            self._run(header["call"], payload)
+        elif header["op"] == "ok":
+            self._set_ready()
+
+    def _run(self, call: int, payload: bytes) -> None:
+        try:
+            result = self._handler(self._question.asked.codec.decode(payload))
+            if isawaitable(result):
+                task = self._channel.calls[call] = self._channel.start_task(result)
+                task.add_done_callback(lambda _: self._finish(call, task))
+            else:
+                self._send_reply(call, result)
+        except Exception as error:
+            self._send_failure(call, error)
+
+    def _finish(self, call: int, task: asyncio.Future[object]) -> None:
+        # The call may have ended, and a new connection may use its number for another request.
+        if self._channel.calls.get(call) is not task:
+            return
+        del self._channel.calls[call]
+        try:
+            self._send_reply(call, task.result())
+        except (Exception, asyncio.CancelledError) as error:
+            self._send_failure(call, error)
+
+    def _send_reply(self, call: int, value: object) -> None:
+        payload = self._question.answered.codec.encode(value).encode()
+        self._channel.check_size(payload)
+        self._channel.send(b'{"op":"result","call":%d}\t%b' % (call, payload))
+
+    def _send_failure(self, call: int, error: BaseException) -> None:
+        name, status, data = type(error).__name__, None, None
+        if isinstance(error, AnswerError):
+            name, status = error.name, error.status
+            try:
+                data = None if error.data is None else to_json(error.data)
+                self._channel.check_size(data or b"")
+            except (ValueError, RefusedError) as cause:
+                self._send_failure(call, cause)
+                return
+        else:
+            logger.error("a handler of %s has failed", self._topic, exc_info=error)
+        message = str(error)[:_ERROR_CHARACTERS_MAX].encode(errors="replace").decode() or name
+        self._channel.send(
+            format_line("fail", data, call=call, name=name, message=message, status=status)
+        )

@@ -1,0 +1,137 @@
+"""The current values of a kept type."""
+
+from collections.abc import AsyncIterator
+from dataclasses import dataclass, field, replace
+from typing import Generic
+
+from ._channel import Channel, logger
+from ._command import Command
+from ._lines import Header, now_ms
+from .types import Neuron, T
+
+
+@dataclass(frozen=True)
+class Entry(Generic[T]):
+    """A key's value at one moment. `stale` is the reason why it is stale, or None."""
+
+    value: T
+    stale: str | None
+    sender: str | None
+    name: str | None
+    _published_ms: float | None = field(repr=False)
+
+    @property
+    def is_stale(self) -> bool:
+        """Whether the value may be out of date."""
+        return self.stale is not None
+
+    @property
+    def age_ms(self) -> float | None:
+        """The time since the value was published, or None if that is unknown."""
+        return None if self._published_ms is None else now_ms() - self._published_ms
+
+
+class State(Command, Generic[T]):
+    """`is_complete` is True if the last snapshot had the values of all publishers."""
+
+    def __init__(
+        self,
+        channel: Channel,
+        neuron: Neuron[T],
+        keys: list[str] | None,
+        stale_after_ms: float | None,
+    ) -> None:
+        type_id = channel.declare(neuron)
+        super().__init__(
+            channel, neuron.topic, "state", type=type_id, keys=keys, staleAfterMs=stale_after_ms
+        )
+        self.is_complete = False
+        self._decode = neuron.codec.decode
+        self._entries: dict[str, Entry[T]] = {}
+        self._unconfirmed: set[str] = set()
+        self._has_unreadable = False
+        self._version = 0
+
+    def entry(self, key: str | int = "") -> Entry[T] | None:
+        """Return the key's entry, fresh or stale."""
+        return self._entries.get(str(key))
+
+    def fresh(self, key: str | int = "") -> T | None:
+        """Return the key's value, or None if it is missing or stale."""
+        entry = self.entry(key)
+        return None if entry is None or entry.is_stale else entry.value
+
+    def entries(self) -> dict[str, Entry[T]]:
+        """Return a copy of all entries, by key."""
+        return dict(self._entries)
+
+    async def changes(self) -> AsyncIterator[dict[str, Entry[T]]]:
+        """Yield the entries now and after each change. A slow loop gets only the latest."""
+        seen = -1
+
+        def has_news() -> bool:
+            return self._version != seen or self._is_closed
+
+        while self._version != seen:
+            seen = self._version
+            yield self.entries()
+            await self._channel.until(has_news)
+        if self._error is not None:
+            raise self._error
+
+    def close(self) -> None:
+        """Stop following the values, which makes them stale."""
+        self._disconnected()
+        super().close()
+
+    def _receive(self, header: Header, payload: bytes) -> None:
+        key = header.get("key", "")
+        match header["op"]:
+            case "entry":
+                self._store(key, header, payload)
+            case "unreadable":
+                self._mark_unreadable(key)
+            case "removed":
+                self._entries.pop(key, None)
+            case "ready":
+                self._end_snapshot(header["isComplete"])
+            case _:
+                return
+        self._changed()
+
+    def _store(self, key: str, header: Header, payload: bytes) -> None:
+        try:
+            value = self._decode(payload)
+        except Exception as error:  # A model's own validator can raise anything.
+            logger.warning("the key %r of %s is unreadable: %s", key, self._topic, error)
+            self._mark_unreadable(key)
+            return
+        published_ms = now_ms() - header["ageMs"] if "ageMs" in header else None
+        self._unconfirmed.discard(key)
+        self._entries[key] = Entry(
+            value, header.get("stale"), header.get("sender"), header.get("name"), published_ms
+        )
+
+    def _mark_unreadable(self, key: str) -> None:
+        self._has_unreadable = True
+        if key in self._entries:
+            self._entries[key] = replace(self._entries[key], stale="unreadable")
+
+    def _end_snapshot(self, is_complete: bool) -> None:
+        self.is_complete = is_complete and not self._has_unreadable
+        if self.is_complete:
+            for key in self._unconfirmed:
+                self._entries.pop(key, None)
+        self._set_ready()
+
+    def _disconnected(self) -> None:
+        super()._disconnected()
+        self._unconfirmed = set(self._entries)
+        self._has_unreadable = False
+        for key, entry in self._entries.items():
+            self._entries[key] = replace(entry, stale=entry.stale or "connection-lost")
+        self._changed()
+
+    def _changed(self) -> None:
+        self._version += 1
+        self._channel.notify()

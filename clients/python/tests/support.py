@@ -1,0 +1,68 @@
+"""A real server, and a link to it that a test can disturb."""
+
+import asyncio
+import subprocess
+from contextlib import closing, contextmanager, suppress
+from pathlib import Path
+from secrets import token_hex
+from types import SimpleNamespace
+from urllib.parse import urlsplit
+
+ROOT = Path(__file__).resolve().parents[3]
+MAIN = ROOT / "dist/cli/main.js"
+TOKEN = token_hex(16)
+READ_TOKEN = token_hex(16)
+
+
+async def until(condition):
+    while True:
+        if result := condition():
+            return result
+        await asyncio.sleep(0.01)
+
+
+@contextmanager
+def serve(folder):
+    for name, token in {"admin.token": TOKEN, "read.token": READ_TOKEN}.items():
+        (folder / name).touch(0o600)
+        (folder / name).write_text(token)
+    mesh = f"mesh://test-{token_hex(4)}?interface=127.0.0.1"
+    command = ["node", MAIN, "serve", mesh, "--port=0"]
+    command += ["--token-file=admin.token", "--read-token-file=read.token"]
+    with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            port = urlsplit(process.stdout.readline()).port
+            assert port, "plexo serve has not started"
+            yield SimpleNamespace(port=port, url=f"ws://127.0.0.1:{port}", mesh=mesh, folder=folder)
+        finally:
+            process.kill()
+
+
+class Link:
+    def __init__(self, port):
+        self.port = port
+        self.url = ""
+        self.is_up = True
+        self.loses_replies = False
+        self._writers = []
+
+    def cut(self):
+        self.is_up = False
+        self.loses_replies = False
+        while self._writers:
+            self._writers.pop().close()
+
+    async def forward(self, reader, writer):
+        with closing(writer), suppress(OSError):
+            if self.is_up:
+                replies, requests = await asyncio.open_connection("127.0.0.1", self.port)
+                self._writers += [writer, requests]
+                await asyncio.gather(
+                    self._copy(reader, requests), self._copy(replies, writer, is_reply=True)
+                )
+
+    async def _copy(self, reader, writer, is_reply=False):
+        with closing(writer):
+            while data := await reader.read(65536):
+                if not (is_reply and self.loses_replies):
+                    writer.write(data)

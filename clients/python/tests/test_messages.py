@@ -1,0 +1,119 @@
+"""Publishing, subscriptions and state."""
+
+import asyncio
+from typing import Annotated
+
+import pytest
+from brewery import A, B
+from pydantic import BaseModel
+from support import READ_TOKEN, TOKEN, until
+
+from plexo_connect import Neuron, RefusedError, TransportError, Unit, connect, connect_blocking
+
+
+async def test_a_burst_larger_than_the_queue_arrives_in_order(server, client, types):
+    got = []
+    await client.react(types.count, got.append).ready()
+    async with connect(server.url, token=TOKEN, queue_bytes_max=100_000) as sender:
+        await sender.ready()
+        for number in range(10_000):
+            await sender.transmit(types.count, number)
+    await until(lambda: len(got) >= 10_000)
+    assert got == list(range(10_000))
+
+
+@pytest.mark.parametrize("failure", [KeyError, asyncio.CancelledError])
+async def test_an_async_handler_runs_in_order_and_survives_a_failure(client, types, failure):
+    got = []
+
+    async def handle(number):
+        await asyncio.sleep(0.02 if number == 0 else 0)
+        if number == 1:
+            raise failure
+        got.append(number)
+
+    client.react(types.count, handle)
+    for number in range(4):
+        await client.transmit(types.count, number)
+    await until(lambda: len(got) == 3)
+    assert got == [0, 2, 3]
+
+
+async def test_a_blocked_handler_has_a_bounded_backlog(client, types):
+    subscription = client.react(types.note, lambda _: asyncio.Event().wait())
+    for _ in range(20):
+        await client.transmit(types.note, "x" * 1_000_000)
+    await until(lambda: subscription.gaps == 2)
+
+
+async def test_a_state_follows_its_keys_until_it_is_closed(client, remote, types):
+    await client.transmit(types.heat, A)
+    await client.transmit(types.heat, B)
+    await client.flush()
+    with remote.state(types.heat, keys=["A"]) as state:
+        await state.ready()
+        changes = state.changes()
+        assert list(await anext(changes)) == ["A"]
+        assert (state.fresh("A"), state.entry("A").name) == (A, "cellar")
+        await client.withdraw(types.heat, "A")
+        assert await anext(changes) == {}
+        await client.transmit(types.heat, A)
+        await until(lambda: state.fresh("A"))
+    assert [entries["A"].is_stale async for entries in changes] == [True]
+
+
+async def test_another_unit_is_withheld(client, remote, types, caplog):
+    class Fahrenheit(BaseModel):
+        tank: str
+        value: Annotated[float, Unit("°F")]
+
+    got = []
+    state = client.state(types.heat)
+    await client.react(types.heat, got.append).ready()
+    outdated = Neuron("Heat", types.namespace, Fahrenheit, keep="tank")
+    await remote.transmit(outdated, Fahrenheit(tank="A", value=68))
+    await remote.flush()
+    await client.transmit(types.heat, B)
+    await until(lambda: got and state.fresh("B") and "°F" in caplog.text)
+    assert (got, state.fresh("A")) == ([B], None)
+
+
+async def test_equal_neurons_do_not_use_up_the_limit_of_types(client, types):
+    for number in range(1100):
+        await client.transmit(Neuron("Count", types.namespace, int), number)
+    await client.flush()
+
+
+async def test_an_oversized_message_does_not_block_later_ones(client, types):
+    got = []
+    client.react(types.note, got.append)
+    await client.transmit(types.note, "x" * 4_000_000)
+    await client.transmit(types.note, "a\tb\n°")
+    with pytest.raises(RefusedError, match="4000002 bytes"):
+        await client.flush()
+    assert await until(lambda: got) == ["a\tb\n°"]
+
+
+@pytest.mark.parametrize("token", ["wrong", READ_TOKEN], ids=["wrong", "read-only"])
+def test_a_script_learns_of_a_refusal(server, types, token):
+    with pytest.raises(RefusedError) as caught, connect_blocking(server.url, token=token) as sensor:
+        sensor.transmit(types.heat, A)
+    assert caught.value.code == "forbidden"
+    with pytest.raises(TransportError, match="closed"):
+        sensor.transmit(types.heat, A)
+
+
+async def test_a_sleeping_sensor_stays_fresh_beyond_the_limit_for_silence(server, client, types):
+    state = client.state(types.heat)
+    with connect_blocking(server.url, token=TOKEN) as sensor:
+        sensor.transmit(types.heat, A)
+        first = await until(lambda: state.entry("A"))
+        await asyncio.sleep(10)
+        assert (state.fresh("A"), state.entry("A").sender) == (A, first.sender)
+    assert await until(lambda: state.entry("A").stale) == "closed"
+
+
+@pytest.mark.parametrize("url", ["127.0.0.1:5590", "http://127.0.0.1", "ws://"])
+def test_a_wrong_url_fails_at_once(url):
+    with pytest.raises(ValueError, match="URL"):
+        connect(url)

@@ -1,0 +1,81 @@
+"""Lost connections and absent servers."""
+
+import asyncio
+
+import pytest
+from brewery import A, B
+from support import TOKEN, serve, until
+
+from plexo_connect import RefusedError, TransportError, connect
+
+
+async def test_a_sensor_starts_before_its_server_and_sends_ages(client, link, types):
+    link.cut()
+    state = client.state(types.heat)
+    async with connect(link.url, token=TOKEN) as sensor:
+        await sensor.transmit(types.heat, A)
+        await asyncio.sleep(0.5)
+        link.is_up = True
+        assert (await until(lambda: state.entry("A"))).age_ms >= 490
+
+
+async def test_a_full_queue_and_unconfirmed_messages_are_errors(link, types):
+    link.cut()
+    async with connect(link.url, queue_bytes_max=600, close_timeout_ms=100) as sensor:
+        await sensor.transmit(types.count, 1)
+        await sensor.transmit(types.count, 2)
+        with pytest.raises(RefusedError, match="queue_bytes_max"):
+            await sensor.transmit(types.count, 3)
+        with pytest.raises(TransportError, match="unconfirmed messages: 2"):
+            await sensor.close()
+
+
+async def test_a_lost_confirmation_and_a_restore_double_nothing(client, remote, link, types):
+    got = []
+    await client.react(types.heat, got.append).ready()
+    link.loses_replies = True
+    await remote.transmit(types.heat, A)
+    await until(lambda: got)
+    link.cut()
+    await remote.transmit(types.heat, B)
+    link.is_up = True
+    await until(lambda: B in got)
+    assert got == [A, B]
+
+
+async def test_a_reader_is_stale_and_then_catches_up(client, remote, link, types):
+    got = []
+    subscription = remote.react(types.count, got.append)
+    state = remote.state(types.heat)
+    await client.transmit(types.heat, A)
+    await until(lambda: state.fresh("A"))
+    link.cut()
+    assert await until(lambda: state.entry("A").stale) == "connection-lost"
+    await client.withdraw(types.heat, "A")
+    await client.transmit(types.heat, B)
+    await client.flush()
+    link.is_up = True
+    await state.ready()
+    assert (list(state.entries()), subscription.gaps) == (["B"], 1)
+    await client.transmit(types.count, 1)
+    assert await until(lambda: got) == [1]
+
+
+async def test_a_new_server_gets_the_kept_values(remote, link, types, tmp_path):
+    await remote.transmit(types.heat, B)
+    await remote.transmit(types.heat, A)
+    await remote.withdraw(types.heat, "B")
+    await remote.flush()
+    with serve(tmp_path) as successor:
+        link.cut()
+        link.port, link.is_up = successor.port, True
+        async with connect(successor.url, token=TOKEN) as reader:
+            state = reader.state(types.heat)
+            assert await until(lambda: state.fresh("A")) == A
+            assert state.entry("B") is None
+
+
+async def test_a_silent_link_counts_as_lost(remote, link, monkeypatch):
+    monkeypatch.setattr("plexo_connect._connection._SILENCE_SECONDS_MAX", 1)
+    link.loses_replies = True
+    await until(lambda: not remote.is_connected)

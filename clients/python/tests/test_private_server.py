@@ -1,0 +1,84 @@
+"""The child process for URLs other than ws://."""
+
+import os
+import signal
+import subprocess
+import sys
+import time
+
+import pytest
+from brewery import A, Reading
+from support import until
+
+from plexo_connect import Neuron, RefusedError, TransportError, connect
+
+# The fork outlives its parent, as a worker of multiprocessing can.
+PARENT = """
+import os, sys
+from plexo_connect import connect_blocking
+with connect_blocking(sys.argv[1]):
+    if os.fork():
+        print("started", flush=True)
+    sys.stdin.read()
+    os._exit(0)
+"""
+
+
+def is_running(pid):
+    status = subprocess.run(["ps", "-o", "stat=", "-p", str(pid)], capture_output=True).stdout
+    return status.strip()[:1] not in (b"", b"Z")
+
+
+async def test_a_script_sends_once_and_leaves_nothing(server, client, types, child_pid):
+    got = []
+    await client.react(types.heat, got.append).ready()
+    durable = Neuron("Target", types.namespace, Reading, keep="tank", durable=True)
+    async with connect(server.mesh) as script:
+        script.state(durable)
+        with pytest.raises(RefusedError, match="no store"):
+            await script.transmit(durable, A)
+        await script.transmit(types.heat, A)
+    assert not is_running(child_pid())
+    assert os.listdir() == []
+    assert await until(lambda: got) == [A]
+
+
+async def test_a_killed_child_is_restarted(server, client, types, child_pid):
+    state = client.state(types.heat)
+    async with connect(server.mesh) as sensor:
+        await sensor.transmit(types.heat, A)
+        first = await until(lambda: state.entry("A"))
+        os.kill(child_pid(), signal.SIGKILL)
+        await until(lambda: state.fresh("A") and state.entry("A").sender != first.sender)
+
+
+def test_the_child_ends_with_a_killed_parent(server, child_pid):
+    command = [sys.executable, "-c", PARENT, server.mesh]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as parent:
+        assert parent.stdout.readline() == b"started\n"
+        assert is_running(child_pid())
+        parent.kill()
+        while is_running(child_pid()):
+            time.sleep(0.05)
+
+
+@pytest.mark.usefixtures("child_pid")
+async def test_nothing_is_confirmed_without_the_broker(link, types):
+    link.cut()
+    with pytest.raises(TransportError, match="unconfirmed messages: 1"):
+        async with connect(link.url.replace("ws", "mqtt"), close_timeout_ms=1000) as script:
+            await script.transmit(types.heat, A)
+
+
+@pytest.mark.usefixtures("child_pid")
+async def test_a_wrong_url_gives_the_commands_error():
+    with pytest.raises(TransportError, match="mash"):
+        async with connect("mash://"):
+            pass
+
+
+def test_a_missing_command_says_what_to_install(server, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(TransportError, match="Install Node"):
+        connect(server.mesh)

@@ -1,0 +1,73 @@
+"""Request/reply."""
+
+import asyncio
+
+import pytest
+from brewery import A, B
+from support import READ_TOKEN, until
+
+from plexo_connect import AnswerError, NoAnswerError, RefusedError, connect
+
+
+async def test_the_key_selects_the_responder(client, remote, types):
+    await remote.answer(types.cool, lambda _: "plain", keys=["A"]).ready()
+    client.answer(types.cool, lambda _: asyncio.sleep(0, "async"), keys=["B"])
+    replies = await asyncio.gather(*(client.ask(types.cool, each) for each in [A, A, B] * 20))
+    assert replies == ["plain", "plain", "async"] * 20
+
+
+async def test_a_failure_reaches_the_requester(client, types):
+    async def refuse(_):
+        raise AnswerError("tank is empty", status=409, data={"litres": 0})
+
+    client.answer(types.cool, refuse, keys=["A"])
+    client.answer(types.cool, lambda _: 5, keys=["B"])
+    with pytest.raises(AnswerError, match="tank is empty") as caught:
+        await client.ask(types.cool, A)
+    assert (caught.value.status, caught.value.data) == (409, {"litres": 0})
+    with pytest.raises(AnswerError) as caught:
+        await client.ask(types.cool, B)
+    assert caught.value.name == "CodecError"
+
+
+async def test_a_timeout_has_its_reason(client, types):
+    client.answer(types.cool, lambda _: asyncio.Event().wait())
+    with pytest.raises(NoAnswerError) as caught:
+        await client.ask(types.cool, A, timeout_ms=100)
+    assert caught.value.reason == "timed-out"
+
+
+async def test_cancelling_a_request_cancels_its_handler(client, types):
+    runs, work = [], asyncio.Future()
+    client.answer(types.cool, lambda value: runs.append(value) or work)
+    request = asyncio.create_task(client.ask(types.cool, A, timeout_ms=600_000))
+    await until(lambda: runs)
+    request.cancel()
+    await until(work.cancelled)
+
+
+async def test_a_request_is_not_repeated_after_an_outage(remote, link, types):
+    runs, work = [], asyncio.Future()
+
+    def handle(value):
+        runs.append(value)
+        return work if value == A else "done"
+
+    remote.answer(types.cool, handle)
+    request = asyncio.create_task(remote.ask(types.cool, A))
+    await until(lambda: runs)
+    link.cut()
+    with pytest.raises(NoAnswerError) as caught:
+        await request
+    assert (caught.value.reason, work.cancelled()) == ("gone", True)
+    with pytest.raises(NoAnswerError, match="was not sent"):
+        await remote.ask(types.cool, A, timeout_ms=10)
+    link.is_up = True
+    assert await remote.ask(types.cool, B) == "done"
+    assert runs == [A, B]
+
+
+async def test_a_responder_learns_of_a_refusal(server, types):
+    async with connect(server.url, token=READ_TOKEN) as reader:
+        with pytest.raises(RefusedError):
+            await reader.answer(types.cool, str).ready()
