@@ -13,7 +13,7 @@ from .types import Neuron
 # Roughly the memory that a change needs beside its payload.
 _OVERHEAD_BYTES = 256
 # A connected publisher waits when it is this far ahead of the server.
-_WINDOW_BYTES = 2**20
+_WINDOW_BYTES = 256 * 1024
 # A loop that only publishes lets other tasks run this often.
 _YIELD_EVERY_MS = 5
 
