@@ -36,3 +36,8 @@ export interface PlexusHost extends CallHost {
   /** Sends a message to all its subscribers. @throws as `transmit` does. */
   transmit(synapse: PlexusSynapse, impulse: Impulse): Wait;
 }
+
+/** True if `inner` is `outer`, or is nested in it at any depth. */
+export function encloses(outer: PlexusHost, inner: PlexusHost): boolean {
+  return outer === inner || outer.nested().some((each) => encloses(each, inner));
+}

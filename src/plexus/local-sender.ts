@@ -9,7 +9,6 @@ import type { Neuron } from "../core/neuron.ts";
 import type { Reactant } from "../core/reactant.ts";
 import { Receptor } from "../core/receptor.ts";
 import { UsageError } from "../util/errors.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { PlexusHost } from "./host.ts";
 import type { PlexusInternals } from "./internals.ts";
@@ -25,7 +24,6 @@ export function localSenderOf(
   host: PlexusHost,
   from: Ganglion,
 ): LocalSender {
-  if (!hasNodeTransports) throw new UsageError("a bundle for browsers has no devices");
   const receptors: Receptor[] = [];
   const taken = new Set<string>();
   const returned = new WeakSet<Impulse>();

@@ -23,7 +23,6 @@ import type { Answer, Answerer, AnswerOptions, AskOptions, Question } from "../c
 import type { Patience } from "../core/queue.ts";
 import type { Reactant, ReactOptions } from "../core/reactant.ts";
 import type { SchemaJudge } from "../core/schema-check.ts";
-import { identityOf } from "../core/schema-identity.ts";
 import type { State, StateOptions } from "../core/state.ts";
 import { addUp, type Counts, type Stats, sumOf } from "../core/stats.ts";
 import type { Subscription } from "../core/subscription.ts";
@@ -44,17 +43,16 @@ import type { AttachedGanglion } from "./attached-ganglion.ts";
 import { ControlLoader } from "./control/loader.ts";
 import { Deduplicator } from "./deduplicator.ts";
 import { Forwarder } from "./forwarder.ts";
-import type { PlexusHost } from "./host.ts";
+import { encloses, type PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
 import { completeKeptOptions } from "./kept/options.ts";
 import { KeptFacade } from "./kept-facade.ts";
-import { localSenderOf } from "./local-sender.ts";
 import { ArrivalSample } from "./loops/arrival-sample.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import { mayLoop } from "./loops/loop-guard.ts";
 import type { Segment } from "./loops/segment.ts";
 import { type IntrospectedPlexus, Introspection } from "./network/introspection.ts";
-import { addHistory, importControl } from "./on-demand/node.ts";
+import { addHistory, importControl, localSenderOf, schemaToStore } from "./on-demand/node.ts";
 import { checkPlexusOptions, type PlexusOptions, visibilities, watchModes } from "./options.ts";
 import { PlexusSynapse } from "./plexus-synapse.ts";
 import { programName } from "./program-name.ts";
@@ -175,7 +173,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   infuse(ganglion: Ganglion): void {
     checkGanglion(ganglion, "infuse");
     this.checkOpen();
-    if (ganglion === this || this.#isInside(ganglion)) {
+    if (ganglion instanceof Plexus && encloses(ganglion.#host, this.#host)) {
       throw new UsageError("a plexus cannot be joined to itself, or to a plexus that it contains");
     }
     this.#ganglia.add(ganglion);
@@ -684,13 +682,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     for (const attached of this.#ganglia.all) attached.ganglion.unref();
   }
 
-  /** True if this plexus is nested in `ganglion`, at any depth. */
-  #isInside(ganglion: Ganglion): boolean {
-    const parent = this.junction;
-    if (!(parent instanceof Plexus)) return false;
-    return parent === ganglion || parent.#isInside(ganglion);
-  }
-
   // What the features get from the plexus.
 
   #createHost({ name: givenName, aroundHandler }: PlexusOptions, visibility: string): PlexusHost {
@@ -768,10 +759,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** @internal */
   schemaToStore(impulse: Impulse): SchemaText | Promise<SchemaText | undefined> | undefined {
-    const isOwn = impulse.label === undefined || this.impulseOrigin.isOriginOf(impulse.label);
-    if (isOwn && !this.#host.announcesSchemas && impulse.source === undefined) return undefined;
-    if (isOwn && impulse.sentNeuron) return identityOf(impulse.sentNeuron.codec).schema;
-    return this.#control.load().then(({ schemas }) => schemas.obtain(impulse));
+    return schemaToStore(this.#host, this.#control, impulse);
   }
 
   // Control messages.

@@ -30,6 +30,10 @@ export function addHistory({ host }: PlexusInternals, synapse: PlexusSynapse): v
   };
 }
 
+/** Only the transports for brokers call these two. */
+export const localSenderOf: undefined = undefined;
+export const schemaToStore: undefined = undefined;
+
 /** The page has just loaded, so the network works now, and its files are still deployed. */
 export function prefetch(): void {
   importAll().catch(() => {});

@@ -3,6 +3,8 @@ import type * as control from "../control-services.ts";
 import type * as requests from "../requests/request-service.ts";
 
 export { addHistory } from "../history/topic-history.ts";
+export { localSenderOf } from "../local-sender.ts";
+export { schemaToStore } from "../schemas/schema-to-store.ts";
 
 export const importControl = (): Promise<typeof control> => import("./node-services.ts");
 

@@ -1,0 +1,18 @@
+/** Finds the schema that a server should store with an outgoing message. */
+import type { SchemaText } from "../../codec/schema.ts";
+import type { Impulse } from "../../core/impulse.ts";
+import { identityOf } from "../../core/schema-identity.ts";
+import type { ControlLoader } from "../control/loader.ts";
+import type { PlexusHost } from "../host.ts";
+
+/** Returns undefined if the schema is withheld or unknown. */
+export function schemaToStore(
+  host: PlexusHost,
+  control: ControlLoader,
+  impulse: Impulse,
+): SchemaText | Promise<SchemaText | undefined> | undefined {
+  const isOwn = impulse.label === undefined || host.origin.isOriginOf(impulse.label);
+  if (isOwn && !host.announcesSchemas && impulse.source === undefined) return undefined;
+  if (isOwn && impulse.sentNeuron) return identityOf(impulse.sentNeuron.codec).schema;
+  return control.load().then(({ schemas }) => schemas.obtain(impulse));
+}
