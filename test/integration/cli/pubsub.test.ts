@@ -177,7 +177,9 @@ describe("plexo send over pub/sub", () => {
       count += 1;
       await setImmediate();
     });
-    expect(await ended).toEqual(done);
+    // On a slow machine the wait exceeds three seconds, which the command rightly reports.
+    const stderr = expect.stringMatching(/^(plexo: .* has held this publisher back .*\n)*$/);
+    expect(await ended).toEqual({ ...done, stderr });
     await until("it has them all", () => count === lines.length);
   });
 

@@ -130,8 +130,9 @@ test("silence ends a publisher and a connection without a hello, but no reader",
   const { url, connect } = await startServer();
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   onTestFinished(() => void vi.useRealTimers());
-  const [mute, page, silent, alive] = [
+  const [mute, page, idle, silent, alive] = [
     await Wire.open(url),
+    await connect(),
     await connect(),
     await connect(),
     await connect(),
@@ -146,7 +147,8 @@ test("silence ends a publisher and a connection without a hello, but no reader",
   }
   expect([await mute.closed, await silent.closed]).toEqual([4408, 4408]);
   expect(await page.line({ stale: "connection-lost" })).toMatchObject({ key: "A" });
-  expect(page.frames).toContain("");
+  await idle.roundTrip();
+  expect(idle.frames).toContain("");
   expect([page, alive].map((each) => each.all({ op: "ping" }).length > 0)).toEqual([false, true]);
 });
 

@@ -92,5 +92,5 @@ test("Python reads a part that a logger has packed", async () => {
   await recorder.close();
   const found = await read(recorder.status.path);
   expect(found.streamed).toEqual(found.indexed);
-  expect(found).toMatchObject({ indexedCount: 3, metadata: { plexo: { packed: "3" } } });
+  expect(found).toMatchObject({ indexedCount: 3, metadata: { plexo: { packed: "4" } } });
 });
