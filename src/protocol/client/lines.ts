@@ -3,11 +3,11 @@ import { isObject } from "../../util/checks/is-object.ts";
 import { PeerError } from "../../util/errors.ts";
 import { base64Of, bytesOfBase64 } from "../../util/text/base64.ts";
 import { Utf8Writer } from "../../util/text/utf8-writer.ts";
+import { decodeUtf8 } from "../utf8.ts";
 import type { ClientHeader, ServerHeader } from "./frames.ts";
 
 type Header = Readonly<Record<string, unknown>>;
 
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 const writer = new Utf8Writer();
 
 /** Returns a line without its LF. @param payload From `payloadText`. */
@@ -52,7 +52,7 @@ export function payloadText(
   isJson: boolean,
 ): { text: string; isBase64: true | undefined } {
   try {
-    const text = isJson ? decoder.decode(bytes) : undefined;
+    const text = isJson ? decodeUtf8(bytes) : undefined;
     if (text?.includes("\n") === false) return { text, isBase64: undefined };
   } catch {
     // The bytes are not UTF-8.

@@ -1,5 +1,9 @@
 /** Converts between bytes and base64 without `Buffer`. */
 
+// Declared here, because the protocols import this file, and compile without the types of a platform.
+declare function atob(text: string): string;
+declare function btoa(binary: string): string;
+
 /** The number of arguments of a call is limited. */
 const chunkBytes = 8_192;
 

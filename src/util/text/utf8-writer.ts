@@ -8,6 +8,12 @@ const slabBytes = 16_384;
 /** A string that may need more bytes gets its own buffer, so that retaining it retains no slab. */
 const cutBytesMax = 4_096;
 
+// Declared here, because the protocols import this file, and compile without the types of a platform.
+declare const TextEncoder: new () => {
+  encode(text: string): Uint8Array<ArrayBuffer>;
+  encodeInto(text: string, bytes: Uint8Array): { readonly written: number };
+};
+
 const encoder = new TextEncoder();
 
 /** Slab memory is never reused, so returned bytes never change. */

@@ -28,7 +28,9 @@ export class HeldActions {
 
   /** Resolves when no action is held any more. Never rejects. */
   async idle(): Promise<void> {
-    while (!this.isEmpty) await Promise.all(Array.from(this.#lanes.values(), ({ idle }) => idle));
+    while (!this.isEmpty) {
+      for (const { idle } of this.#lanes.values()) await idle;
+    }
   }
 
   has(key: unknown): boolean {

@@ -22,15 +22,18 @@ test.for([
   ["0/c", (c) => z.array(z.object({ c })), [{ c: 68 }]],
   ["1", (number) => z.tuple([z.string(), number]), ["A", 68]],
   ["0", (number) => z.record(z.string(), number), { A: 68 }],
-])("a generated client with another unit in %s is refused", async ([name, shape, body]) => {
-  const typeIn = (unit) => neuronOf(shape(z.number().meta({ unit })));
-  const post = (unit) => postAsGenerated(typeIn(unit), typeIn("°C"), `/topics/${topic}`, body);
-  expect(await post("°F")).toMatchObject({
-    status: 409,
-    text: expect.stringContaining(`sends ${name} in °F`),
-  });
-  expect((await post("celsius")).status).toBe(202);
-});
+] as const)(
+  "a generated client with another unit in %s is refused",
+  async ([name, shape, body]) => {
+    const typeIn = (unit) => neuronOf(shape(z.number().meta({ unit })));
+    const post = (unit) => postAsGenerated(typeIn(unit), typeIn("°C"), `/topics/${topic}`, body);
+    expect(await post("°F")).toMatchObject({
+      status: 409,
+      text: expect.stringContaining(`sends ${name} in °F`),
+    });
+    expect((await post("celsius")).status).toBe(202);
+  },
+);
 
 test("a generated client's request in another unit is refused", async () => {
   const [before, now] = ["°F", "°C"].map((unit) => new Question(neuronOf(reading(unit)), Bubble));

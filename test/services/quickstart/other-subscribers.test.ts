@@ -33,7 +33,7 @@ test.for([4, 5])("an MQTT client of protocol level %i gets one message", async (
   await publish(publisher, "celsius", reading.degrees);
   await client.publishAsync("dev/brewery/end", "");
   await expect.poll(() => packets.at(-1)?.topic).toBe("dev/brewery/end");
-  expect(packets.slice(0, -1).map((packet) => [packet.topic, `${packet.payload}`])).toEqual([
+  expect(packets.slice(0, -1).map((packet) => [packet.topic, packet.payload.toString()])).toEqual([
     [topic.replaceAll(".", "/"), payload],
   ]);
 });
