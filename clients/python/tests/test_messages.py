@@ -1,11 +1,13 @@
 """Publishing, subscriptions and state."""
 
 import asyncio
+import sys
+from enum import Enum
 from typing import Annotated
 
 import pytest
 from brewery import A, B
-from pydantic import BaseModel
+from pydantic import BaseModel, create_model
 from support import READ_TOKEN, TOKEN, until
 
 from plexo_connect import Neuron, RefusedError, TransportError, Unit, connect, connect_blocking
@@ -117,3 +119,53 @@ async def test_a_sleeping_sensor_stays_fresh_beyond_the_limit_for_silence(server
 def test_a_wrong_url_fails_at_once(url):
     with pytest.raises(ValueError, match="URL"):
         connect(url)
+
+
+@pytest.mark.parametrize(
+    ("ending", "status"),
+    [
+        ("with opening as sensor: sensor.transmit(count, 7); sys.exit()", 0),
+        ("with opening as sensor: sensor.transmit(count, 7); raise OSError", 1),
+        ("opening.__enter__().transmit(count, 7)", 0),
+    ],
+)
+async def test_a_script_that_ends_at_once_delivers(server, client, types, ending, status):
+    got = []
+    await client.react(types.count, got.append).ready()
+    script = f"""
+import sys
+from plexo_connect import Neuron, connect_blocking
+count = Neuron("Count", "{types.namespace}", int)
+opening = connect_blocking("{server.url}", token="{TOKEN}")
+{ending}
+"""
+    process = await asyncio.create_subprocess_exec(sys.executable, "-c", script)
+    assert await process.wait() == status
+    assert await until(lambda: got) == [7]
+
+
+async def test_leaving_the_block_waits_for_another_tasks_close(server, types):
+    async with connect(server.url, token=TOKEN) as sensor:
+        await sensor.transmit(types.count, 1)
+        closing = asyncio.create_task(sensor.close())
+        await asyncio.sleep(0)
+    assert closing.result() is None
+
+
+async def test_each_concurrent_flush_learns_of_a_refusal(server, types):
+    async with connect(server.url, token=READ_TOKEN) as reader:
+        await reader.transmit(types.count, 1)
+        results = await asyncio.gather(reader.flush(), reader.flush(), return_exceptions=True)
+    assert list(map(type, results)) == [RefusedError, RefusedError]
+
+
+@pytest.mark.parametrize("key", [Enum("Tank", {"LEFT": "left"}, type=str).LEFT, 7.0])
+async def test_the_value_of_a_key_field_names_its_key(client, types, key):
+    level = Neuron("Level", types.namespace, create_model("Level", tank=type(key)), keep="tank")
+    state = client.state(level, keys=[key])
+    await client.transmit(level, level.model(tank=key))
+    await until(lambda: state.fresh(key))
+    with pytest.raises(ValueError, match="name the key"):
+        await client.withdraw(level)
+    await client.withdraw(level, key)
+    await until(lambda: not state.entries())

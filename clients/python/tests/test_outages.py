@@ -1,12 +1,14 @@
 """Lost connections and absent servers."""
 
 import asyncio
+import sys
 
 import pytest
 from brewery import A, B
 from support import TOKEN, serve, until
 
-from plexo_connect import RefusedError, TransportError, connect
+from plexo_connect import RefusedError, TransportError, connect, connect_blocking
+from plexo_connect._lines import now_ms
 
 
 async def test_a_sensor_starts_before_its_server_and_sends_ages(client, link, types):
@@ -76,6 +78,25 @@ async def test_a_new_server_gets_the_kept_values(remote, link, types, tmp_path):
 
 
 async def test_a_silent_link_counts_as_lost(remote, link, monkeypatch):
-    monkeypatch.setattr("plexo_connect._connection._SILENCE_SECONDS_MAX", 1)
+    monkeypatch.setattr("plexo_connect._connection.SILENCE_SECONDS_MAX", 1)
     link.loses_replies = True
     await until(lambda: not remote.is_connected)
+
+
+async def test_a_state_is_stale_directly_after_a_suspend(client, types, monkeypatch):
+    state = client.state(types.heat)
+    await client.transmit(types.heat, A)
+    await until(lambda: state.fresh("A"))
+    monkeypatch.setattr("plexo_connect._channel.now_ms", lambda: now_ms() + 3_600_000)
+    assert (state.fresh("A"), state.entries()["A"].stale) == (None, "connection-lost")
+
+
+async def test_a_script_that_loses_its_message_does_not_exit_with_success(link, types):
+    def script():
+        with connect_blocking(link.url, close_timeout_ms=50) as sensor:
+            sensor.transmit(types.count, 1)
+            sys.exit()
+
+    link.cut()
+    with pytest.raises(TransportError, match="unconfirmed messages: 1"):
+        await asyncio.to_thread(script)

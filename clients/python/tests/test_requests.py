@@ -71,3 +71,12 @@ async def test_a_responder_learns_of_a_refusal(server, types):
     async with connect(server.url, token=READ_TOKEN) as reader:
         with pytest.raises(RefusedError):
             await reader.answer(types.cool, str).ready()
+
+
+async def test_the_data_of_a_failure_does_not_change_silently(client, types):
+    def refuse(_):
+        raise AnswerError("tank is empty", data={"serial": 2**53 + 1})
+
+    client.answer(types.cool, refuse)
+    with pytest.raises(AnswerError, match="/serial: JavaScript rounds"):
+        await client.ask(types.cool, A)

@@ -2,14 +2,16 @@
 
 import json
 import math
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Any
 
 import pytest
+from brewery import Reading
 from pydantic import BaseModel, BeforeValidator, Field, PlainSerializer, SecretStr, create_model
 
-from plexo_connect import CodecError, Neuron
+from plexo_connect import CodecError, Neuron, Unit
 
 NAIVE = datetime.fromisoformat("2026-01-31T10:00:00.5")
 
@@ -28,6 +30,23 @@ class Point:
     x: float
 
 
+@dataclass
+class HighPoint(Point):
+    z: float
+
+
+class Fahrenheit(Reading):
+    value: Annotated[float, Unit("°F")]
+
+
+class LooseProbe(Probe, extra="allow"):
+    pass
+
+
+class Tree(BaseModel):
+    parts: list["Tree | Probe"]
+
+
 def neuron_of(annotation, default=..., **options):
     return Neuron("Sample", "dev", create_model("Sample", field=(annotation, default)), **options)
 
@@ -44,6 +63,13 @@ def neuron_of(annotation, default=..., **options):
         (datetime, NAIVE, "/field: the time has no time zone"),
         (dict[datetime, int], {NAIVE: 1}, "/field: the time has no time zone"),
         (Any, NAIVE, "/field: the time has no time zone"),
+        (Probe, NamedProbe(), "/field/name: Probe lacks"),
+        (Probe | None, LooseProbe(more=1), "/field/more: Probe lacks"),
+        (dict[str, Sequence[Probe]], {"a": [NamedProbe()]}, "/field/a/0/name: Probe lacks"),
+        (Tree, Tree(parts=[Tree(parts=[NamedProbe()])]), "/field/parts/0/parts/0/name"),
+        (Point, HighPoint(1, 2), "/field/z: Point lacks"),
+        (Reading, Fahrenheit(tank="A", value=68), "/field/value: Reading has another unit"),
+        (list[Probe], [Reading(tank="A", value=1)], "/field/0: it must be a Probe"),
         (float, "11.4", "/field: Input should be a valid number"),
         (Annotated[int, Field(le=5)], 6, "/field: Input should be less"),
     ],
@@ -60,6 +86,7 @@ def test_encode_refuses_with_the_field(annotation, value, message):
         (float, "NaN"),
         (float, str(2**53 + 1)),
         (float, str(10**400)),
+        (float, f" {2**53 + 1}"),
         (float, "1E999"),
         (float, '"11.4"'),
         (int, "true"),
@@ -95,6 +122,11 @@ def test_value_goes_there_and_back(annotation, value, sent):
     text = neuron.codec.encode(neuron.model(field=value))
     assert json.loads(text) == {"field": sent}
     assert neuron.codec.decode(text).field == value
+
+
+def test_subclass_that_loses_nothing_is_sent():
+    codec = Neuron("Probes", "dev", tuple[Probe, Probe | NamedProbe]).codec
+    assert codec.decode(codec.encode((LooseProbe(), NamedProbe()))) == (Probe(), NamedProbe())
 
 
 def test_large_float_of_javascript_is_read():

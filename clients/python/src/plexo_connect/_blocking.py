@@ -1,12 +1,14 @@
 """Publishing from a program without asyncio."""
 
 import asyncio
+import atexit
 from collections.abc import Coroutine, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from threading import Thread
 from typing import Any, Unpack
 
 from ._client import TIMEOUT_MS, Client, Options
+from ._keys import Key
 from .errors import TransportError
 from .types import Neuron, T
 
@@ -22,7 +24,7 @@ class BlockingClient:
         """Queue a message, also while disconnected."""
         _run(self._loop, self._client.transmit(neuron, value))
 
-    def withdraw(self, neuron: Neuron[Any], key: str | int = "") -> None:
+    def withdraw(self, neuron: Neuron[Any], key: Key | None = None) -> None:
         """Queue the removal of this client's kept value."""
         _run(self._loop, self._client.withdraw(neuron, key))
 
@@ -35,14 +37,16 @@ class BlockingClient:
 def connect_blocking(url: str, **options: Unpack[Options]) -> Iterator[BlockingClient]:
     """Return a client for `with`. A thread keeps it connected while the program blocks."""
     client = Client(url, **options)
-    with _loop_in_thread() as loop:
+    with ExitStack() as cleanup:
+        loop = cleanup.enter_context(_loop_in_thread())
         _run(loop, client.__aenter__())
+        cleanup.push(lambda kind, error, trace: _run(loop, client.__aexit__(kind, error, trace)))
+        # A program can end without leaving the block, as when the block is in a daemon thread.
+        atexit.register(cleanup.close)
         try:
             yield BlockingClient(client, loop)
-        except BaseException as error:
-            _run(loop, client.__aexit__(type(error), error, error.__traceback__))
-            raise
-        _run(loop, client.close())
+        finally:
+            atexit.unregister(cleanup.close)
 
 
 @contextmanager

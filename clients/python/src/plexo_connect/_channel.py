@@ -8,11 +8,13 @@ from copy import copy
 from typing import Any, Protocol
 from weakref import WeakKeyDictionary
 
-from ._lines import Header, format_line
+from ._lines import Header, format_line, now_ms
 from .errors import PlexoError, RefusedError, TransportError
 from .types import Neuron
 
 logger = logging.getLogger("plexo_connect")
+
+SILENCE_SECONDS_MAX = 20
 
 
 class Receiver(Protocol):
@@ -29,6 +31,7 @@ class Channel:
 
     def __init__(self) -> None:
         self.is_connected = False
+        self.heard_ms = 0
         self.problem = "the server has not responded"
         self.failure: PlexoError | None = TransportError('use the client in "async with"')
         self.message_bytes_max = 0
@@ -41,6 +44,10 @@ class Channel:
         self._changed = asyncio.Event()
         self._declarations: dict[bytes, tuple[int, bytes]] = {}
         self._type_ids: WeakKeyDictionary[Neuron[Any], dict[str | None, int]] = WeakKeyDictionary()
+
+    def is_silent(self) -> bool:
+        """After a suspend, or in a blocked event loop, this is known before the connection ends."""
+        return now_ms() - self.heard_ms > SILENCE_SECONDS_MAX * 1000
 
     def check_open(self) -> None:
         if self.failure is not None:

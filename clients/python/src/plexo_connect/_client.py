@@ -13,6 +13,7 @@ from websockets.uri import parse_uri
 
 from ._channel import Channel, logger
 from ._connection import Connection
+from ._keys import Key, key_text
 from ._outbox import Outbox
 from ._private_server import PrivateServer
 from ._requests import Responder, ask
@@ -67,6 +68,7 @@ class Client:
         self._close_timeout_ms = close_timeout_ms
         self._is_used = False
         self._is_closing = False
+        self._closed = asyncio.Event()
 
     async def __aenter__(self) -> Self:
         if self._is_used or self._is_closing:
@@ -83,12 +85,13 @@ class Client:
         return self
 
     async def __aexit__(self, _type: object, error: BaseException | None, _trace: object) -> None:
-        if error is None:
+        if error is None or (isinstance(error, SystemExit) and not error.code):
             await self.close()
             return
         # Ctrl-C must not wait for an absent server, and the block's own error must not be hidden.
+        may_wait = self.is_connected or isinstance(error, (Exception, SystemExit))
         try:
-            await self._close(self._close_timeout_ms if self.is_connected else 0)
+            await self._close(self._close_timeout_ms if may_wait else 0)
         except PlexoError as loss:
             logger.error("%s", loss)
 
@@ -110,11 +113,13 @@ class Client:
         payload = neuron.codec.encode(value).encode()
         await self._outbox.add(neuron, neuron.key_of(value), payload)
 
-    async def withdraw(self, neuron: Neuron[Any], key: str | int = "") -> None:
+    async def withdraw(self, neuron: Neuron[Any], key: Key | None = None) -> None:
         """Queue the removal of this client's kept value."""
         self._check_publishing(neuron)
         _check_kept(neuron)
-        await self._outbox.add(neuron, str(key), None)
+        if key is None and neuron.keep is not True:
+            raise ValueError(f"{neuron.topic} has a value for each {neuron.keep}; name the key")
+        await self._outbox.add(neuron, "" if key is None else key_text(key), None)
 
     async def flush(self, *, timeout_ms: float = TIMEOUT_MS) -> None:
         """Wait until the server has published all messages so far.
@@ -132,7 +137,7 @@ class Client:
         self,
         neuron: Neuron[T],
         *,
-        keys: Iterable[str | int] | None = None,
+        keys: Iterable[Key] | None = None,
         stale_after_ms: float | None = None,
     ) -> State[T]:
         """Follow the current values of a kept type."""
@@ -153,7 +158,7 @@ class Client:
         question: Question[Asked, Answered],
         handler: Callable[[Asked], Answered | Awaitable[Answered]],
         *,
-        keys: Iterable[str | int] | None = None,
+        keys: Iterable[Key] | None = None,
         concurrency: int | None = None,
         waiting_max: int | None = None,
     ) -> Responder:
@@ -173,8 +178,16 @@ class Client:
 
     async def _close(self, timeout_ms: float) -> None:
         if self._is_closing:
+            # The program must not end while another task is still flushing.
+            await self._closed.wait()
             return
         self._is_closing = True
+        try:
+            await self._flush_and_stop(timeout_ms)
+        finally:
+            self._closed.set()
+
+    async def _flush_and_stop(self, timeout_ms: float) -> None:
         try:
             await self._outbox.flush(timeout_ms)
             # The reply of a handler that has just returned needs two ticks to reach the socket.
@@ -231,7 +244,7 @@ def _check_kept(neuron: Neuron[Any]) -> None:
         raise ValueError(f"{neuron.topic} has no kept values; add keep to its Neuron")
 
 
-def _list_keys(keys: Iterable[str | int] | None) -> list[str] | None:
+def _list_keys(keys: Iterable[Key] | None) -> list[str] | None:
     if isinstance(keys, str):
         raise ValueError(f"keys must be a list, such as [{keys!r}]")
-    return None if keys is None else [str(key) for key in keys]
+    return None if keys is None else [key_text(key) for key in keys]

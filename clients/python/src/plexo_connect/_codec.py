@@ -4,8 +4,7 @@ import dataclasses
 import json
 import math
 import re
-from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable
 from datetime import datetime
 from decimal import Decimal
 from typing import Any, Generic, TypeVar
@@ -13,6 +12,8 @@ from typing import Any, Generic, TypeVar
 from pydantic import BaseModel, RootModel, TypeAdapter, ValidationError
 from pydantic_core import from_json
 
+from ._classes import ClassCheck
+from ._fields import FieldError, members_of
 from ._schema import INTEGER_MAX, describe
 from .errors import CodecError
 
@@ -20,9 +21,9 @@ T = TypeVar("T")
 
 # Walking a value in Python is slow, so these tests of its JSON decide whether that is necessary.
 # They look at the text's shape, in which every digit is 0, and may also match inside strings.
-_TO_SHAPE = bytes.maketrans(b"123456789E[,-", b"000000000e:::")
+_TO_SHAPE = bytes.maketrans(b"123456789E[,- \t\r\n", b"000000000e:::::::")
 _LONG_INTEGER = ":" + "0" * len(str(INTEGER_MAX))
-_find_naive_time = re.compile(r'0000:00:00(?:[Tt _]00:00(?::00(?:[.:]0+)?)?)?"').search
+_find_naive_time = re.compile(r'0000:00:00(?:[Tt:_]00:00(?::00(?:[.:]0+)?)?)?"').search
 
 
 def _shape_of(data: bytes) -> str:
@@ -43,6 +44,7 @@ class Codec(Generic[T]):
         self.schema_text = json.dumps(description.schema, ensure_ascii=False, allow_nan=False)
         self._model = model
         self._is_class = hasattr(model, "model_fields") or dataclasses.is_dataclass(model)
+        self._check_classes = ClassCheck(adapter.core_schema).check
         self._has_times = description.has_times
         # After a validator has seen the raw input, strict mode refuses text for a time or an enum.
         self._strict = None if description.converts_input else True
@@ -51,10 +53,12 @@ class Codec(Generic[T]):
 
     def encode(self, value: T) -> str:
         """Return the payload, or raise a `CodecError` that names the field."""
-        if self._is_class and type(value) is not self._model:
-            self._check_class(value)
+        if self._is_class and not isinstance(value, self._model):
+            expected, given = self._model.__name__, type(value).__name__
+            raise CodecError(f"value refused: it must be a {expected}, not a {given}")
         try:
             data = self._to_json(value, by_alias=True, round_trip=True, warnings=False)
+            self._check_classes(value)
             shape = _shape_of(data)
             if _LONG_INTEGER in shape:
                 _check_integers(from_json(data), "", _is_safe)
@@ -84,21 +88,9 @@ class Codec(Generic[T]):
             raise _refusal("payload", cause) from cause
         return value
 
-    def _check_class(self, value: object) -> None:
-        expected, given = self._model.__name__, type(value).__name__
-        if not isinstance(value, self._model):
-            raise CodecError(f"value refused: it must be a {expected}, not a {given}")
-        for name in getattr(type(value), "model_fields", ()):
-            if name not in getattr(self._model, "model_fields", ()):
-                raise CodecError(f"value refused at /{name}: {expected} lacks this field")
-
-
-class _FieldError(ValueError):
-    """Its arguments are a JSON pointer and a reason."""
-
 
 def _refusal(subject: str, cause: ValueError) -> CodecError:
-    if isinstance(cause, _FieldError):
+    if isinstance(cause, FieldError):
         pointer, reason = cause.args
     elif isinstance(cause, ValidationError):
         first = cause.errors()[0]
@@ -120,8 +112,8 @@ def _is_double(integer: int) -> bool:
 
 def _check_integers(data: object, pointer: str, fits: Callable[[int], bool]) -> None:
     if isinstance(data, int) and not fits(data):
-        raise _FieldError(pointer, "JavaScript rounds integers from 2^53 on; use a string")
-    for name, member in _members_of(data):
+        raise FieldError(pointer, "JavaScript rounds integers from 2^53 on; use a string")
+    for name, member in members_of(data):
         _check_integers(member, f"{pointer}/{name}", fits)
 
 
@@ -134,17 +126,17 @@ def _inspect(value: object, pointer: str) -> dict[Any, Any]:
         return {}
     if isinstance(value, float):
         if not math.isfinite(value):
-            raise _FieldError(pointer, f"JSON has no number {value}")
+            raise FieldError(pointer, f"JSON has no number {value}")
         return {}
     if isinstance(value, datetime):
         if value.utcoffset() is None:
-            raise _FieldError(pointer, "the time has no time zone; use datetime.now(UTC)")
+            raise FieldError(pointer, "the time has no time zone; use datetime.now(UTC)")
         return {}
     if isinstance(value, RootModel):
         return _inspect(value.root, pointer)
     given = value.model_fields_set if isinstance(value, BaseModel) else None
     unset: dict[Any, Any] = {}
-    for name, member in _members_of(value):
+    for name, member in members_of(value):
         if not isinstance(name, str):
             _inspect(name, pointer)
         if member is None and given is not None and name not in given:
@@ -152,15 +144,3 @@ def _inspect(value: object, pointer: str) -> dict[Any, Any]:
         elif inner := _inspect(member, f"{pointer}/{name}"):
             unset[name] = inner
     return unset
-
-
-def _members_of(value: object) -> Iterable[tuple[object, object]]:
-    if isinstance(value, BaseModel):
-        return (value.__dict__ | (value.model_extra or {})).items()
-    if isinstance(value, (list, tuple, set, frozenset, deque)):
-        return enumerate(value)
-    if isinstance(value, Mapping):
-        return value.items()
-    if dataclasses.is_dataclass(value):
-        return [(field.name, getattr(value, field.name)) for field in dataclasses.fields(value)]
-    return ()

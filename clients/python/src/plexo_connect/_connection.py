@@ -11,7 +11,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, WebSocketException
 from websockets.typing import Subprotocol
 
-from ._channel import Channel, logger
+from ._channel import SILENCE_SECONDS_MAX, Channel, logger
 from ._lines import Header, error_of, format_line, join_frames, now_ms, split_frame
 from ._outbox import Outbox
 from ._private_server import PrivateServer
@@ -20,7 +20,6 @@ from .errors import RefusedError, TransportError
 _SUBPROTOCOL = Subprotocol("plexo.client.v1")
 _CLOSE_REFUSED = 4403
 _FRAME_BYTES_MAX = 256 * 2**20
-_SILENCE_SECONDS_MAX = 20
 _CLOSE_SECONDS_MAX = 2
 _RETRY_SECONDS_MIN = 0.1
 _RETRY_SECONDS_MAX = 5.0
@@ -117,6 +116,7 @@ class Connection:
         while True:
             frame = await socket.recv(decode=False)
             self._silent_seconds = 0
+            self._channel.heard_ms = now_ms()
             for header, payload in split_frame(frame):
                 self._dispatch(header, payload)
 
@@ -128,7 +128,7 @@ class Connection:
 
     async def _watch(self, socket: ClientConnection) -> None:
         # Counting ticks keeps a blocked event loop from looking like a silent server.
-        while self._silent_seconds < _SILENCE_SECONDS_MAX:
+        while self._silent_seconds < SILENCE_SECONDS_MAX:
             await asyncio.sleep(1)
             self._silent_seconds += 1
         socket.transport.abort()

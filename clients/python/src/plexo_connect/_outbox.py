@@ -32,6 +32,15 @@ class _Change:
     size: int
 
 
+@dataclass(eq=False)
+class _Flush:
+    """Several tasks can flush at once. Each gets the first refusal up to its last change."""
+
+    last_seq: int
+    refusal: PlexoError | None
+    later_refusal: PlexoError | None = None
+
+
 class Outbox:
     def __init__(self, channel: Channel, bytes_max: int) -> None:
         self._channel = channel
@@ -44,6 +53,7 @@ class Outbox:
         # The server limits the kept values that it confirms.
         self._kept: dict[tuple[str, str], _Change] = {}
         self._refusal: PlexoError | None = None
+        self._flushes: set[_Flush] = set()
 
     async def add(self, neuron: Neuron[Any], key: str, payload: bytes | None) -> None:
         channel = self._channel
@@ -68,6 +78,8 @@ class Outbox:
 
     async def flush(self, timeout_ms: float) -> None:
         channel, last = self._channel, self._seq
+        flush = _Flush(last, self._refusal)
+        self._flushes.add(flush)
         try:
             async with asyncio.timeout(timeout_ms / 1000):
                 await channel.until(lambda: next(iter(self._unsettled), last + 1) > last)
@@ -75,9 +87,12 @@ class Outbox:
             problem = "the server is slow" if channel.is_connected else channel.problem
             message = f"unconfirmed messages: {len(self._unsettled)}; {problem}"
             raise TransportError(message) from None
-        refusal, self._refusal = self._refusal, None
-        if refusal is not None:
-            raise refusal
+        finally:
+            self._flushes.remove(flush)
+        if flush.refusal is not None:
+            if self._refusal is flush.refusal:
+                self._refusal = flush.later_refusal
+            raise flush.refusal
 
     def confirm(self, seq: int) -> None:
         while self._unsettled and next(iter(self._unsettled)) <= seq:
@@ -94,6 +109,11 @@ class Outbox:
             logger.error("a message of %s is refused: %s", change.neuron.topic, error)
             self._bytes -= change.size
             self._refusal = self._refusal or error
+            for flush in self._flushes:
+                if seq <= flush.last_seq:
+                    flush.refusal = flush.refusal or error
+                else:
+                    flush.later_refusal = flush.later_refusal or error
             self._channel.notify()
 
     def resume(self, confirmed_seq: int) -> None:

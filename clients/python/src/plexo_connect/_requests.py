@@ -5,15 +5,15 @@ from collections.abc import Callable
 from inspect import isawaitable
 from typing import Any
 
-from pydantic_core import to_json
-
 from ._channel import Channel, logger
+from ._codec import Codec
 from ._command import Command
 from ._lines import Header, format_line, now_ms
-from .errors import AnswerError, NoAnswerError, PlexoError, RefusedError
+from .errors import AnswerError, NoAnswerError, PlexoError
 from .types import Answered, Asked, Question
 
 _ERROR_CHARACTERS_MAX = 1000
+_ERROR_DATA = Codec(object)
 
 
 async def ask(
@@ -123,9 +123,9 @@ class Responder(Command):
         if isinstance(error, AnswerError):
             name, status = error.name, error.status
             try:
-                data = None if error.data is None else to_json(error.data)
+                data = None if error.data is None else _ERROR_DATA.encode(error.data).encode()
                 self._channel.check_size(data or b"")
-            except (ValueError, RefusedError) as cause:
+            except PlexoError as cause:
                 self._send_failure(call, cause)
                 return
         else:

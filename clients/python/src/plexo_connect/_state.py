@@ -6,6 +6,7 @@ from typing import Generic
 
 from ._channel import Channel, logger
 from ._command import Command
+from ._keys import Key, key_text
 from ._lines import Header, now_ms
 from .types import Neuron, T
 
@@ -31,6 +32,10 @@ class Entry(Generic[T]):
         return None if self._published_ms is None else now_ms() - self._published_ms
 
 
+def _as_lost(entry: Entry[T]) -> Entry[T]:
+    return replace(entry, stale=entry.stale or "connection-lost")
+
+
 class State(Command, Generic[T]):
     """`is_complete` is True if the last snapshot had the values of all publishers."""
 
@@ -52,17 +57,20 @@ class State(Command, Generic[T]):
         self._has_unreadable = False
         self._version = 0
 
-    def entry(self, key: str | int = "") -> Entry[T] | None:
+    def entry(self, key: Key = "") -> Entry[T] | None:
         """Return the key's entry, fresh or stale."""
-        return self._entries.get(str(key))
+        entry = self._entries.get(key_text(key))
+        return _as_lost(entry) if entry and self._channel.is_silent() else entry
 
-    def fresh(self, key: str | int = "") -> T | None:
+    def fresh(self, key: Key = "") -> T | None:
         """Return the key's value, or None if it is missing or stale."""
         entry = self.entry(key)
         return None if entry is None or entry.is_stale else entry.value
 
     def entries(self) -> dict[str, Entry[T]]:
         """Return a copy of all entries, by key."""
+        if self._channel.is_silent():
+            return {key: _as_lost(entry) for key, entry in self._entries.items()}
         return dict(self._entries)
 
     async def changes(self) -> AsyncIterator[dict[str, Entry[T]]]:
@@ -129,7 +137,7 @@ class State(Command, Generic[T]):
         self._unconfirmed = set(self._entries)
         self._has_unreadable = False
         for key, entry in self._entries.items():
-            self._entries[key] = replace(entry, stale=entry.stale or "connection-lost")
+            self._entries[key] = _as_lost(entry)
         self._changed()
 
     def _changed(self) -> None:

@@ -3,7 +3,6 @@
 import json
 import re
 from dataclasses import dataclass
-from decimal import Decimal
 from typing import Any, Generic, Literal, TypeVar
 
 from pydantic import GetJsonSchemaHandler
@@ -11,6 +10,7 @@ from pydantic.json_schema import JsonSchemaValue
 from pydantic_core import CoreSchema
 
 from ._codec import Codec
+from ._keys import key_text
 from .errors import CodecError
 
 T = TypeVar("T")
@@ -126,24 +126,16 @@ class _KeyField:
         if type(key) not in (str, int):
             data = json.loads(self._codec.encode(value))
             key = data.get(self.name) if isinstance(data, dict) else None
-        if isinstance(key, float):
-            return _as_javascript_prints(key)
-        if type(key) in (str, int):
-            return str(key)
-        raise CodecError(f"value refused at /{self.name}: a key must be a string or a number")
+        try:
+            return key_text(key)
+        except ValueError as error:
+            raise CodecError(f"value refused at /{self.name}: {error}") from None
 
 
 def _has_serializer(model: type[Any], annotations: list[object]) -> bool:
     decorators = model.__pydantic_decorators__
     is_annotated = any(hasattr(each, "when_used") for each in annotations)
     return is_annotated or bool(decorators.field_serializers or decorators.model_serializers)
-
-
-def _as_javascript_prints(number: float) -> str:
-    if number == 0:
-        return "0"
-    is_positional = 1e-6 <= abs(number) < 1e21
-    return format(Decimal(repr(number)), "f" if is_positional else "e").removesuffix(".0")
 
 
 def _topic_of(name: str, namespace: str) -> str:
