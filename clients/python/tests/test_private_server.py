@@ -71,6 +71,14 @@ async def test_nothing_is_confirmed_without_the_broker(link, types):
 
 
 @pytest.mark.usefixtures("child_pid")
+async def test_a_message_that_the_child_leaves_behind_is_an_error(types):
+    # A pair holds its messages until its peer comes.
+    with pytest.raises(TransportError, match=f"may be lost.*{types.heat.topic}"):
+        async with connect("pair://127.0.0.1:0?bind") as script:
+            await script.transmit(types.heat, A)
+
+
+@pytest.mark.usefixtures("child_pid")
 async def test_a_wrong_url_gives_the_commands_error():
     with pytest.raises(TransportError, match="mash"):
         async with connect("mash://"):

@@ -2,7 +2,7 @@
 
 import json
 import math
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Annotated, Any
@@ -160,6 +160,11 @@ def test_field_that_cannot_come_back_is_rejected(annotation, default):
 def test_number_key_is_printed_as_in_javascript(number, key):
     neuron = neuron_of(float, keep="field")
     assert neuron.key_of(neuron.model(field=number)) == key
+
+
+def test_iterable_is_rejected():
+    with pytest.raises(ValueError, match="use list"):
+        neuron_of(Iterable[float])
 
 
 def test_unknown_key_field_is_rejected():

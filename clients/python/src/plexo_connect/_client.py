@@ -201,8 +201,9 @@ class Client:
             try:
                 await asyncio.gather(*tasks, return_exceptions=True)
             finally:
-                if self._private is not None:
-                    await self._private.stop()
+                problem = await self._private.stop() if self._private else None
+        if problem and self._outbox.is_used:
+            raise TransportError(f"messages may be lost: {problem}")
 
     def _check_publishing(self, neuron: Neuron[Any]) -> None:
         self._channel.check_open()

@@ -55,6 +55,10 @@ class Outbox:
         self._refusal: PlexoError | None = None
         self._flushes: set[_Flush] = set()
 
+    @property
+    def is_used(self) -> bool:
+        return self._seq > 0
+
     async def add(self, neuron: Neuron[Any], key: str, payload: bytes | None) -> None:
         channel = self._channel
         size = len(payload or key) + _OVERHEAD_BYTES

@@ -69,9 +69,13 @@ class PrivateServer:
             await asyncio.sleep(0.1)
         raise TransportError(" ".join(["the transport is not open.", *self._last_output]))
 
-    async def stop(self) -> None:
-        self._process = None
+    async def stop(self) -> str | None:
+        """Return the problem if the server has failed, as it does after losing a message."""
+        process, self._process = self._process, None
         await self._cleanup.aclose()
+        if process is None or process.returncode == 0:
+            return None
+        return " ".join([f"plexo serve has ended with {process.returncode}.", *self._last_output])
 
     async def _spawn(self) -> str:
         self._last_output.clear()

@@ -48,6 +48,8 @@ class _Generator(GenerateJsonSchema):
         self.kinds.add(schema["type"])
         if "pattern" in schema:
             self.pattern_flags.add(getattr(schema["pattern"], "flags", re.UNICODE))
+        if schema["type"] == "generator":
+            raise ValueError("an Iterable can be read only once, so it cannot be checked; use list")
         if schema["type"] == "dataclass-field":
             _check_aliases(schema["name"], schema)
         elif schema["type"] in ("model-fields", "typed-dict"):

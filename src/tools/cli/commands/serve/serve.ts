@@ -21,6 +21,7 @@ import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./acc
 import type { ServeFlags } from "./flags.ts";
 import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
 import { Log } from "./log.ts";
+import { watchLosses } from "./losses.ts";
 import { Observer } from "./observer.ts";
 import { readSessions, writeSessions } from "./sessions.ts";
 import { attachStore } from "./store.ts";
@@ -49,6 +50,7 @@ export async function serve(
   const plexus = new Plexus({ name, kept: keptByBridge });
   const meshFinder = new MeshFinder(shell, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
+  const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
   let log: Log | undefined;
   let observer: Observer | undefined;
   let page: MountedConsole | undefined;
@@ -116,7 +118,6 @@ export async function serve(
         ...transports.map(({ opened }) => opened.then(() => store.findSubscribers())),
       ]),
     ]);
-    return exitCodes.done;
   } finally {
     meshFinder.stop();
     server.close();
@@ -133,6 +134,7 @@ export async function serve(
       if (flags.log && clients) await writeSessions(flags.log, clients.sessions.all, shell);
     }
   }
+  return hasLost?.() ? exitCodes.failed : exitCodes.done;
 }
 
 interface Observed {
