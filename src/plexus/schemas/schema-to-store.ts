@@ -2,13 +2,13 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { identityOf } from "../../core/schema-identity.ts";
-import type { ControlLoader } from "../control/loader.ts";
 import type { PlexusHost } from "../host.ts";
+import type { Control } from "../internals.ts";
 
 /** Returns undefined if the schema is withheld or unknown. */
 export function schemaToStore(
   host: PlexusHost,
-  control: ControlLoader,
+  control: Control,
   impulse: Impulse,
 ): SchemaText | Promise<SchemaText | undefined> | undefined {
   const isOwn = impulse.label === undefined || host.origin.isOriginOf(impulse.label);
