@@ -6,7 +6,7 @@ import type { IncomingMessage } from "node:http";
 import process from "node:process";
 import express from "express";
 import { Plexus } from "plexo";
-import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { ClientServer } from "plexo/client/server";
 import { Pour, Temperature } from "./types.ts";
 
 const [port = "8080", origin = "https://brewery.example"] = process.argv.slice(2);
@@ -54,7 +54,8 @@ app.post("/logout", (request, response) => {
 const server = app.listen(Number(port), "127.0.0.1");
 await once(server, "listening");
 
-const pages = new WebSocketServerGanglion<Login>({
+const plexus = new Plexus();
+const pages = new ClientServer<Login>(plexus, {
   server,
   path: "/plexo",
   origins: [origin],
@@ -63,11 +64,10 @@ const pages = new WebSocketServerGanglion<Login>({
     return user && { user, name: user.name, receive: [Temperature], send: [Pour] };
   },
 });
-const plexus = new Plexus({ ganglia: [pages] });
 await plexus.transmit(Temperature, { tank: "A", celsius: 11.4 });
 await plexus.answer(Pour, ({ beer }, call) => `a ${beer} for ${pages.userOf(call)?.name}`).ready;
 const stopped = once(process, "SIGINT");
-console.log(pages.url);
+console.log(`ws://127.0.0.1:${port}/plexo`);
 
 await stopped;
 await plexus.close();

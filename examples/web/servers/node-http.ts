@@ -3,17 +3,18 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import process from "node:process";
 import { Plexus } from "plexo";
-import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { ClientServer } from "plexo/client/server";
 import { Temperature } from "./types.ts";
 
+const [port = "8080"] = process.argv.slice(2);
+const plexus = new Plexus();
 const server = createServer((_, response) => response.end("the brewery"));
-const pages = new WebSocketServerGanglion({ server, path: "/plexo" });
-const plexus = new Plexus({ ganglia: [pages] });
+void new ClientServer(plexus, { server, path: "/plexo" });
 await plexus.transmit(Temperature, { tank: "A", celsius: 11.4 });
 
-await once(server.listen(Number(process.argv[2] ?? 8080), "127.0.0.1"), "listening");
+await once(server.listen(Number(port), "127.0.0.1"), "listening");
 const stopped = once(process, "SIGINT");
-console.log(pages.url);
+console.log(`ws://127.0.0.1:${port}/plexo`);
 
 await stopped;
 // The plexus closes first, because the HTTP server waits for the WebSocket connections.

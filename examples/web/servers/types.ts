@@ -5,9 +5,7 @@ import * as z from "zod";
 const brewery = new Namespace("dev.brewery");
 const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
 
-export const Temperature = new Neuron("Temperature", brewery, reading, {
-  keep: ({ tank }) => tank,
-});
+export const Temperature = new Neuron("Temperature", brewery, reading, { keep: "tank" });
 
 export const Pour = new Question(
   new Neuron("Pour", brewery, jsonCodec(z.object({ beer: z.string() }))),
