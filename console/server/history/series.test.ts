@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Pool } from "./pool.ts";
 import { Series } from "./series.ts";
 
@@ -91,4 +91,36 @@ test("a span begins with the point before it, and late points are sorted in", ()
     [30, 3],
     [40, 4],
   ]);
+});
+
+test("points in any order read as if they had arrived in time order", () => {
+  const lists = fc.array(fc.tuple(fc.nat(500), values), { maxLength: 1500, size: "max" });
+  fc.assert(
+    fc.property(lists, (points) => {
+      const { series } = seriesOf([]);
+      for (const [index, [timeMs, value]] of points.entries()) {
+        series.add(timeMs, value);
+        // This summarizes the blocks.
+        if (index % 100 === 0) read(series, 1000);
+      }
+      const sorted = seriesOf(points.toSorted(([one], [other]) => one - other)).series;
+      expect(series.pointCount).toBe(points.length);
+      expect(read(series, 1)).toEqual(read(sorted, 1));
+      expect(extremesOf(read(series, 250), 250)).toEqual(extremesOf(points, 250));
+    }),
+    { numRuns: 15 },
+  );
+});
+
+test.each([1, -1])("late points in steps of %i allocate memory only for themselves", (stepMs) => {
+  const share = new Pool(Infinity).join(() => {});
+  const series = new Series(share);
+  for (let timeMs = 0; timeMs < 10_000; timeMs += 1) series.add(timeMs, 0);
+  const charge = vi.spyOn(share, "charge");
+  for (let index = 0; index < 1000; index += 1) {
+    series.add(index * stepMs, index);
+    expect(series.valueAt(index * stepMs)).toBe(index);
+  }
+  const allocatedBytes = charge.mock.calls.reduce((sum, [bytes]) => sum + Math.max(0, bytes), 0);
+  expect(allocatedBytes).toBeLessThan(100 * 1000);
 });

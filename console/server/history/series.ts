@@ -14,13 +14,11 @@ const blockPointsMax = 256;
 /** Estimates of the JavaScript objects around the numbers. */
 const blockOverheadBytes = 280;
 const seriesOverheadBytes = 200;
-const lateMax = 4_096;
 
 /** Points with a summary, so that a plot need not read those that share an interval. */
 class Block {
   /** Times and values, alternating. */
   readonly data: Float64Array;
-  readonly firstMs: number;
   length = 0;
   /** The summary: indexes into `data`, of the times. Call `summarize` first. */
   minIndex = 0;
@@ -28,9 +26,16 @@ class Block {
   hasGap = false;
   #summarizedLength = 0;
 
-  constructor(pointCount: number, firstMs: number) {
+  constructor(pointCount: number) {
     this.data = new Float64Array(2 * pointCount);
-    this.firstMs = firstMs;
+  }
+
+  get firstMs(): number {
+    return this.timeAt(0);
+  }
+
+  get isFull(): boolean {
+    return this.length === this.data.length;
   }
 
   add(timeMs: number, value: number): void {
@@ -40,8 +45,29 @@ class Block {
     this.length = index + 2;
   }
 
+  /** Adds a point after those that are not later. */
+  insert(timeMs: number, value: number): void {
+    let index = this.length;
+    while (index > 0 && this.timeAt(index - 2) > timeMs) index -= 2;
+    this.data.copyWithin(index + 2, index, this.length);
+    this.data[index] = timeMs;
+    this.data[index + 1] = value;
+    this.#resize(this.length + 2);
+  }
+
+  /** Moves the points from an index on to an empty block. */
+  moveTo(other: Block, index: number): void {
+    other.data.set(this.data.subarray(index, this.length));
+    other.length = this.length - index;
+    this.#resize(index);
+  }
+
   removeLast(): void {
-    this.length -= 2;
+    this.#resize(this.length - 2);
+  }
+
+  #resize(length: number): void {
+    this.length = length;
     this.minIndex = this.maxIndex = this.#summarizedLength = 0;
     this.hasGap = false;
   }
@@ -82,8 +108,6 @@ export class Series {
   readonly #share: Share;
   #blocks: Block[] = [];
   #open: Block | undefined;
-  /** Points that were decoded after later ones. They are merged in before the next read. */
-  #late: Point[] | undefined;
   #lastMs = -Infinity;
   #pointCount = 0;
   #bytes = 0;
@@ -102,18 +126,12 @@ export class Series {
   add(timeMs: number, value: number): void {
     if (timeMs < this.firstMs) this.firstMs = timeMs;
     if (timeMs > this.lastMs && !Number.isNaN(value)) this.lastMs = timeMs;
-    if (timeMs < this.#lastMs) {
-      this.#late ??= [];
-      if (this.#late.push({ timeMs, value }) >= lateMax) this.#mergeLate();
-      return;
-    }
+    if (timeMs < this.#lastMs) return this.#insert(timeMs, value);
     let block = this.#open;
-    if (block === undefined || block.length === block.data.length) {
-      const pointCount = Math.min(blockPointsMax, Math.max(blockPointsMin, this.#pointCount));
-      block = new Block(pointCount, timeMs);
+    if (block === undefined || block.isFull) {
+      block = this.#allocate(this.#pointCount);
       this.#open = block;
       this.#blocks.push(block);
-      this.#charge(block.data.byteLength + blockOverheadBytes);
     }
     block.add(timeMs, value);
     this.#pointCount += 1;
@@ -123,7 +141,6 @@ export class Series {
   /** Removes the points after a time, and a gap that a stale value has begun at that time. */
   rewind(timeMs: number): void {
     if (this.#lastMs < timeMs) return;
-    this.#mergeLate();
     this.lastMs = Math.min(this.lastMs, timeMs);
     for (let block = this.#open; block !== undefined; block = this.#open) {
       this.#lastMs = block.timeAt(block.length - 2);
@@ -134,14 +151,13 @@ export class Series {
       if (block.length > 0) continue;
       this.#blocks.pop();
       this.#open = this.#blocks.at(-1);
-      this.#charge(-block.data.byteLength - blockOverheadBytes);
+      this.#free(block);
     }
     this.#lastMs = -Infinity;
   }
 
   /** Copies the points of a later series. */
   append(later: Series): void {
-    later.#mergeLate();
     // The gap of a killed sender may begin after the first value of its successor.
     if (this.#lastMs > later.firstMs) {
       for (const block of this.#clear()) this.#copy(block, later.firstMs);
@@ -154,7 +170,6 @@ export class Series {
 
   /** Returns the last point that is not later than `atMs`. */
   at(atMs: number): Point | undefined {
-    this.#mergeLate();
     const block = this.#blocks[countEarly(this.#blocks, ({ firstMs }) => firstMs <= atMs) - 1];
     if (block === undefined) return undefined;
     let index = block.length - 2;
@@ -168,7 +183,6 @@ export class Series {
   }
 
   lastValueAt(atMs: number): Point | undefined {
-    this.#mergeLate();
     const end = countEarly(this.#blocks, ({ firstMs }) => firstMs <= atMs);
     for (const block of this.#blocks.slice(Math.max(0, end - 2), end).reverse()) {
       for (let index = block.length - 2; index >= 0; index -= 2) {
@@ -184,7 +198,6 @@ export class Series {
    * @returns The number of stored points in the span.
    */
   read(span: { fromMs: number; toMs: number; widthMs: number }, sink: PointSink): number {
-    this.#mergeLate();
     const { fromMs, toMs, widthMs } = span;
     const before = this.at(fromMs);
     if (before !== undefined && before.timeMs < fromMs) sink(before.timeMs, before.value);
@@ -202,7 +215,6 @@ export class Series {
 
   /** Keeps the newest third of the points, and reduces the others to extremes. */
   thin(): void {
-    this.#mergeLate();
     const oldCount = Math.floor((this.#pointCount * 2) / 3);
     const blocks = this.#clear();
     let [index, splitMs] = [0, 0];
@@ -238,19 +250,42 @@ export class Series {
     }
   }
 
-  #mergeLate(): void {
-    const late = this.#late?.sort((one, other) => one.timeMs - other.timeMs).reverse();
-    if (late === undefined) return;
-    this.#late = undefined;
-    for (const block of this.#clear()) {
-      for (let at = 0; at < block.length; at += 2) {
-        for (let next = late.at(-1); next && next.timeMs < block.timeAt(at); next = late.at(-1)) {
-          this.add(next.timeMs, next.value);
-          late.pop();
-        }
-        this.add(block.timeAt(at), block.valueAt(at));
-      }
+  /** Adds a late point. Only the points of one block move, however long the series is. */
+  #insert(timeMs: number, value: number): void {
+    const at = Math.max(0, countEarly(this.#blocks, ({ firstMs }) => firstMs <= timeMs) - 1);
+    // "as": there is a later point.
+    const block = this.#blocks[at] as Block;
+    if (block.isFull) {
+      this.#makeRoom(block, at);
+      return this.#insert(timeMs, value);
     }
+    block.insert(timeMs, value);
+    this.#pointCount += 1;
+  }
+
+  /** Enlarges a full block, or splits it in half if it has the largest size. */
+  #makeRoom(block: Block, at: number): void {
+    const pointCount = block.length / 2;
+    const added = this.#allocate(2 * pointCount);
+    if (pointCount < blockPointsMax) {
+      block.moveTo(added, 0);
+      this.#blocks[at] = added;
+      this.#free(block);
+    } else {
+      block.moveTo(added, block.length / 2);
+      this.#blocks.splice(at + 1, 0, added);
+    }
+    this.#open = this.#blocks.at(-1);
+  }
+
+  #allocate(pointCount: number): Block {
+    const block = new Block(Math.min(blockPointsMax, Math.max(blockPointsMin, pointCount)));
+    this.#charge(block.data.byteLength + blockOverheadBytes);
+    return block;
+  }
+
+  #free(block: Block): void {
+    this.#charge(-block.data.byteLength - blockOverheadBytes);
   }
 
   #clear(): readonly Block[] {
