@@ -54,7 +54,8 @@ export class Member extends Plexus {
     this.#parent = parent;
     this.#isTrusted = isTrusted;
     // A broker that is down must not keep readings from the log and from other clients.
-    this.#patience = { ...parent.internals.host.patience, dropsInOutage: true };
+    // `dropsIfFull` is set in a copy for each message, and V8 adds a new member to a copy slowly.
+    this.#patience = { dropsIfFull: false, ...parent.internals.host.patience, dropsInOutage: true };
   }
 
   /** Constant, because each kept message reads it of every member. */

@@ -20,6 +20,12 @@ import type { Writer } from "./verdicts.ts";
 type Members = Pick<MessageHeader, "sender" | "key" | "sentAtMs" | "mismatch">;
 type Arrival = Members & Writer;
 
+/** The members of a line, and their encoding. */
+interface Header {
+  readonly members: Members & Pick<MessageHeader, "isBase64">;
+  readonly text: string;
+}
+
 export class MessageFeed {
   readonly audience: Audience<Subscriber> = new Audience();
   readonly inEffect: Promise<void>;
@@ -29,6 +35,7 @@ export class MessageFeed {
   /** By sender, the messages that wait for a schema. */
   readonly #held = new HeldActions();
   #last: { readonly label: Label; readonly sender: string } | undefined;
+  #lastHeader: Header | undefined;
 
   /** @param isTrusted Whether its readers get the requests and replies of others. */
   constructor(plexus: Plexus, options: FeedOptions, isTrusted: boolean) {
@@ -44,9 +51,17 @@ export class MessageFeed {
     this.inEffect = waitAtMost(inEffectMsMax, this.#subscription.ready);
   }
 
-  tailOf(payload: Uint8Array, { sender, key, sentAtMs }: Members, mismatch?: object): string {
+  tailOf(
+    payload: Uint8Array,
+    { sender, key, sentAtMs }: Members,
+    mismatch?: Members["mismatch"],
+  ): string {
     const { text, isBase64 } = payloadText(payload, this.#options.type.isJson);
-    return tailOf({ sender, key, sentAtMs, mismatch, isBase64 }, text);
+    const members = { sender, key, sentAtMs, mismatch, isBase64 };
+    // The messages of a burst usually differ only in their payloads.
+    if (this.#lastHeader === undefined || !areEqual(this.#lastHeader.members, members))
+      this.#lastHeader = { members, text: tailOf(members, "") };
+    return this.#lastHeader.text + text;
   }
 
   close(): void {
@@ -99,6 +114,16 @@ export class MessageFeed {
     this.#last = { label, sender: textOfOrigin(label) };
     return this.#last.sender;
   }
+}
+
+function areEqual(one: Header["members"], other: Header["members"]): boolean {
+  return (
+    one.sender === other.sender &&
+    one.key === other.key &&
+    one.sentAtMs === other.sentAtMs &&
+    one.mismatch === other.mismatch &&
+    one.isBase64 === other.isBase64
+  );
 }
 
 const unverifiedKey = new Error("its key cannot be verified, so clients with keys do not get it");
