@@ -29,6 +29,8 @@ interface Identity {
 
 const topicsMax = 10_000;
 const questionsMax = 1_024;
+/** Each `staleAfterMs` of a replica costs a timer, and work for every change. */
+const timeoutsMax = 256;
 
 /** Receives the messages for clients, and learns first that its parent closes. */
 class Subscriber extends Plexus {
@@ -125,8 +127,18 @@ export class Hub {
       const replica = this.replicaOf(options);
       if (replica === undefined)
         throw new Refusal("limit", "clients read this topic by too many other key fields", "type");
+      this.#checkTimeout(replica, options.type.topic, staleAfterMs);
       return new StateFeed(replica, options, staleAfterMs, nameOf);
     });
+  }
+
+  /** @throws {Refusal} */
+  #checkTimeout({ timeouts }: Replica, topic: string, staleAfterMs: number | undefined): void {
+    if (timeouts.size < timeoutsMax || timeouts.has(`${staleAfterMs}`)) return;
+    const declaredMs = this.declarations.get(topic)?.neuron.staleAfterMs;
+    if (staleAfterMs === undefined || staleAfterMs === declaredMs) return;
+    const text = `clients read this topic with ${timeoutsMax} other values of staleAfterMs`;
+    throw new Refusal("limit", text, "staleAfterMs");
   }
 
   /** See `Replicas.obtain`. */

@@ -7,6 +7,7 @@ import { becomesComplete } from "../http/late-completeness.ts";
 import { rawNeuron } from "../monitor/raw-neuron.ts";
 import { textDecoderOf } from "../schemas/payload-decoder.ts";
 import { type DeclaredType, keepOf } from "./declared-type.ts";
+import { Shared } from "./shared.ts";
 
 /** Each `keep` of a topic has its own replica, so that one reader's mistake affects no other. */
 const keepsMax = 8;
@@ -37,7 +38,7 @@ export class Replicas {
     const index =
       isReserved || replicas.length < keepsMax
         ? replicas.length
-        : replicas.findLastIndex(({ feedCount, isPinned }) => feedCount === 0 && !isPinned);
+        : replicas.findLastIndex(({ timeouts, isPinned }) => timeouts.size === 0 && !isPinned);
     if (index < 0) return undefined;
     replicas[index]?.close();
     const holder = obtain(this.#holders, index, () => {
@@ -59,7 +60,8 @@ export class Replicas {
 
 export class Replica {
   readonly keep: true | string;
-  feedCount = 0;
+  /** The different `staleAfterMs` of its open feeds, including undefined. */
+  readonly timeouts: Shared<number | undefined> = new Shared();
   isPinned = false;
   /** Replaces the readiness of its states, once a later check has found them complete. */
   lateReadiness: StateReadiness | undefined;

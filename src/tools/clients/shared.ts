@@ -15,6 +15,14 @@ export class Shared<T> {
     this.#close = close;
   }
 
+  get size(): number {
+    return this.#entries.size;
+  }
+
+  has(id: string): boolean {
+    return this.#entries.has(id);
+  }
+
   use(id: string, create: () => T): Share<T> {
     const entry = obtain(this.#entries, id, () => {
       const release = (): void => {

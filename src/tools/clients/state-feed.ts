@@ -41,6 +41,7 @@ export class StateFeed {
   readonly audience: Audience<StateReader> = new Audience();
   readonly source: StateSource<Uint8Array>;
   readonly #replica: Replica;
+  readonly #release: () => void;
   readonly #options: FeedOptions;
   readonly #nameOfClient: (sender: string) => string | undefined;
   /** The keys with a value whose schema is not known yet. */
@@ -60,7 +61,7 @@ export class StateFeed {
     this.#options = options;
     this.#nameOfClient = nameOfClient;
     this.source = replica.open(staleAfterMs).source;
-    replica.feedCount += 1;
+    this.#release = replica.timeouts.use(`${staleAfterMs}`, () => staleAfterMs).release;
     this.source.watch((key) => this.#changed(key));
     this.source.observe(() => this.#sendNames());
     options.verdicts.listeners.add(this.#judgeAgain);
@@ -108,7 +109,7 @@ export class StateFeed {
 
   close(): void {
     this.#options.verdicts.listeners.delete(this.#judgeAgain);
-    this.#replica.feedCount -= 1;
+    this.#release();
     this.source.close();
   }
 

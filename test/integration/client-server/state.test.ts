@@ -42,6 +42,22 @@ test("a payload keeps its digits, and one with a line break cannot inject a line
   ]);
 });
 
+test("clients can read a topic with 256 different staleAfterMs at a time", async () => {
+  const { connect } = await startServer();
+  const page = await connect();
+  const type = page.declare(Celsius);
+  const first = await page.state(type, { staleAfterMs: 1 });
+  for (let staleAfterMs = 2; staleAfterMs <= 256; staleAfterMs += 1)
+    page.start({ op: "state", type, staleAfterMs });
+  const open = (members: object) => page.command({ op: "state", type, ...members });
+  expect(await open({ staleAfterMs: 257 })).toMatchObject({ code: "limit", field: "staleAfterMs" });
+  page.send({ op: "end", id: first });
+  expect(await open({ staleAfterMs: 257 })).toMatchObject({ op: "ready" });
+  const other = page.declare(Celsius, { staleAfterMs: 2 });
+  expect(await open({ type: other })).toMatchObject({ op: "ready" });
+  expect(await open({})).toMatchObject({ op: "ready" });
+});
+
 test("a client is a node with its own name and schema, and a reader is none", async () => {
   const served = await startServer();
   const network = new Network(await remoteOf(served));
