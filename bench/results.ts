@@ -20,6 +20,7 @@ const runs = [
   "fleet restart-mqtt",
   "mqtt",
   "websocket",
+  "python-client",
   "console",
   "record",
   "history",

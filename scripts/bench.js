@@ -37,6 +37,7 @@ const others = {
     about: "a page in Chromium and up to 10,000 clients, beside Socket.IO and bare ws",
     needsRivals: true,
   },
+  "python-client": { about: "plexo_connect beside nats-py and pyplexo, all with pydantic" },
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
   history: { about: "exports of a log of 3 and of 30 days, beside DuckDB on Parquet (Linux)" },
@@ -72,7 +73,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       websocket, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       websocket, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

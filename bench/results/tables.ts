@@ -5,6 +5,7 @@ import { consoleTables } from "../console/table.ts";
 import { historyTitle } from "../history/table.ts";
 import { machine } from "../machine.ts";
 import { meshTables } from "../mesh/table.ts";
+import { pythonClientTitle } from "../python-client/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
@@ -117,6 +118,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       .join("\n\n"),
     record: read.text(recordTitle),
     history: read.text(historyTitle),
+    "python-client": read.text(pythonClientTitle),
     "catch-up": read.text(catchUpTitle),
     multicast: read.matrix("transport", {
       "64 B, 1 receiver": "Multicast, 1 receiver, 64 B",

@@ -19,6 +19,7 @@ import { setUpPackedProject } from "../set-up/packed-project.ts";
 import { setUpPaho } from "../set-up/paho.ts";
 import { run } from "../set-up/process.ts";
 import { setUpAlerting, setUpPrometheus } from "../set-up/prometheus.ts";
+import { setUpPythonClient } from "../set-up/python-client.ts";
 import { installShells } from "../set-up/shells.ts";
 
 declare module "vitest" {
@@ -39,11 +40,13 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "mqtt/routes.": setUpMicroPython,
   "nats/copied-request-headers.": () => Promise.all([setUpNatsPy(), setUpPaho()]),
   "outages/": setUpNamespaces,
+  "outages/brewery.": setUpPythonClient,
   "quickstart/changed-type.": setUpNamespaces,
   "tools/capnp.": setUpCapnpTool,
   "tools/completion.": installShells,
   "tools/generate-capnp.": setUpCapnpTool,
-  "tools/other-languages.": () => Promise.all([setUpOpenApi(), setUpMicroPython()]),
+  "tools/other-languages.": () =>
+    Promise.all([setUpOpenApi(), setUpMicroPython(), setUpPythonClient()]),
   "tools/prometheus.": setUpPrometheus,
 };
 
