@@ -123,6 +123,8 @@ export interface ProgramEvent extends Timed {
    * A silent program that returns has `joined` again.
    */
   readonly status: "running" | "joined" | "closed" | "silent";
+  /** @internal In send order: true if the recorder saw the program only later. Recordings do not store it. */
+  readonly isBackdated?: true | undefined;
 }
 
 /** Messages did not reach the monitor, or its consumer. */

@@ -11,7 +11,8 @@ const overlapMs = 10_000;
 type Id = string | undefined;
 
 interface Program {
-  readonly firstMs: number;
+  /** When the recorder first saw it; infinite while only its late readings are known. */
+  firstMs: number;
   /** The numbers of its first event, and of its last message that is no snapshot. */
   readonly firstAt: number;
   lastAt: number;
@@ -39,7 +40,10 @@ export class Catalog {
   add(event: MonitorEvent): boolean {
     this.#eventCount += 1;
     if (event.kind === "program") {
-      const program = this.#programOf(event.id, event.timeMs);
+      // A client has a new id after an outage, and its queued readings precede the end of its old id.
+      const seenMs = event.isBackdated ? Infinity : event.timeMs;
+      const program = this.#programOf(event.id, seenMs);
+      if (program.firstMs === Infinity) program.firstMs = seenMs;
       if (!(isGone(event) && program.event && isGone(program.event))) program.event = event;
       program.hasJoined ??= event.status === "joined";
     }

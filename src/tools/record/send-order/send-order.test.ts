@@ -166,3 +166,23 @@ test("a day of readings is in order, even if its second half was fetched first",
   const all = await shown(await logOf([live(0)], [live(86_400), ...late]));
   expect([all.length, all.findIndex((each, index) => each !== index)]).toEqual([86_401, -1]);
 }, 120_000);
+
+test.each([
+  ["a reconnected client continues its means", 15, ["probe"]],
+  ["a namesake that is seen beside it does not", 25, ["probe", "probe #2"]],
+])("with late readings, %s", async (_, endSecond, senders) => {
+  const events = [
+    running(0),
+    ...lives(0, 3),
+    { ...running(endSecond), status: "closed" },
+    { ...running(20), id: "b" },
+    ...range(3, 20).map((n) => queued(n, 20, { sender: "b" })),
+  ];
+  const recording = await openRecording(
+    await logOf(events.sort((one, other) => one.timeMs - other.timeMs)),
+  );
+  const path = `${await temporaryPath()}.csv`;
+  const { paths } = await exportTables(recording, { path, everyMs: 3_600_000 });
+  await recording.close();
+  expect((await readFile(paths[0], "utf8")).match(/probe[^"]*/g)).toEqual(senders);
+});

@@ -193,7 +193,8 @@ export class SendOrder {
   #introduce(source: Source, { topic, sender, schema }: MessageEvent, timeMs: number): void {
     const program = this.#unnamed.get(sender);
     this.#unnamed.delete(sender);
-    if (program !== undefined) this.#emit({ ...program, timeMs, status: "running" });
+    if (program !== undefined)
+      this.#emit({ ...program, timeMs, status: "running", isBackdated: true });
     if (source.isDescribed) return;
     source.isDescribed = true;
     const { kept, answerTopic } = this.#topics.get(topic) ?? {};
