@@ -8,9 +8,10 @@ import type { Counts } from "./installation.ts";
 /** The cells by heading. */
 type Row = Record<string, string>;
 /** The rows by type. */
-type Tables = Record<string, Row[]>;
+export type Tables = Record<string, Row[]>;
 
 const types = ["Kept", "Plain"];
+const celsius = "celsius (°C)";
 const minuteMs = 60_000;
 const timeErrorMsMax = 1_000;
 
@@ -40,13 +41,17 @@ function timeOf(row: Row): number {
 }
 
 /** Lists the numbers of each type and sensor that `isWrong` selects by their rows. */
-function findNumbers(tables: Tables, counts: Counts, isWrong: (rows: Row[]) => boolean): string[] {
+function findNumbers(
+  tables: Tables,
+  counts: Counts,
+  isWrong: (rows: Row[], type: string) => boolean,
+): string[] {
   return types.flatMap((type) =>
     Object.keys(counts).flatMap((room) => {
       const rowsByNumber = Array.from({ length: counts[room][type] }, (): Row[] => []);
       for (const row of tables[type])
         if (row.room === room) rowsByNumber[Number(row.number)]?.push(row);
-      const numbers = rowsByNumber.flatMap((rows, number) => (isWrong(rows) ? [number] : []));
+      const numbers = rowsByNumber.flatMap((rows, number) => (isWrong(rows, type) ? [number] : []));
       return numbers.length === 0 ? [] : [`${type} of ${room}: ${formatRanges(numbers)}`];
     }),
   );
@@ -66,9 +71,14 @@ export function repeatedReadings(tables: Tables, counts: Counts): string[] {
   return findNumbers(tables, counts, (rows) => rows.length > 1);
 }
 
-export function mistimedReadings(tables: Tables, counts: Counts): string[] {
+/** @param untimed How many of the first readings may have any time. */
+export function mistimedReadings(tables: Tables, counts: Counts, untimed: Counts): string[] {
   const isOnTime = (row: Row) => Math.abs(timeOf(row) - Number(row.trueMs)) <= timeErrorMsMax;
-  return findNumbers(tables, counts, (rows) => !rows.every(isOnTime));
+  const isTimed = (row: Row, type: string) =>
+    Number(row.number) >= (untimed[row.room]?.[type] ?? 0);
+  return findNumbers(tables, counts, (rows, type) =>
+    rows.some((row) => isTimed(row, type) && !isOnTime(row)),
+  );
 }
 
 export function reportedLosses(tables: Tables): string[] {
@@ -81,14 +91,14 @@ export function wrongMeans(readings: Tables, means: Tables): string[] {
   return types.flatMap((type) => {
     const [expected, actual] = [groupByMinute(readings[type]), groupByMinute(means[type])];
     return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((minute) => {
-      const values = (expected.get(minute) ?? []).map(({ celsius }) => Number(celsius));
+      const values = (expected.get(minute) ?? []).map((row) => Number(row[celsius]));
       const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
       const rows = actual.get(minute) ?? [];
       const isRight =
         rows.length === 1 &&
         Number(rows[0].messages) === values.length &&
-        Math.abs(Number(rows[0].celsius) - mean) < 1e-6;
-      const found = rows.map(({ celsius, messages }) => `${celsius} of ${messages}`).join(" and ");
+        Math.abs(Number(rows[0][celsius]) - mean) < 1e-6;
+      const found = rows.map((row) => `${row[celsius]} of ${row.messages}`).join(" and ");
       return isRight
         ? []
         : [`${type} of ${minute}: ${found || "no row"}, not ${mean} of ${values.length}`];
@@ -98,7 +108,7 @@ export function wrongMeans(readings: Tables, means: Tables): string[] {
 
 function groupByMinute(rows: readonly Row[]): Map<string, Row[]> {
   const groups = new Map<string, Row[]>();
-  for (const row of rows.filter(({ celsius }) => celsius !== "")) {
+  for (const row of rows.filter((each) => each[celsius] !== "")) {
     const start = new Date(Math.floor(timeOf(row) / minuteMs) * minuteMs);
     const name = `${row.room} at ${start.toISOString()}`;
     if (!groups.has(name)) groups.set(name, []);

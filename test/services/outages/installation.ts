@@ -29,7 +29,8 @@ interface KeptState {
 
 const clockErrorsMs = { cellar: 0, shed: -3_600_000 };
 const rooms = Object.keys(clockErrorsMs);
-const plexo = [process.execPath, resolve("dist/cli/main.js")];
+const currentMain = resolve("dist/cli/main.js");
+const plexo = [process.execPath, currentMain];
 
 export class Installation {
   readonly folder: string = mkdtempSync(join(tmpdir(), "plexo-outages-"));
@@ -55,21 +56,38 @@ export class Installation {
     });
   }
 
-  async startServe(...options: string[]): Promise<Program> {
+  get clientUrl(): string {
+    return `ws://${this.#site.lan.host("pi").address}:5590`;
+  }
+
+  startServe(...options: string[]): Promise<Program> {
+    return this.startServeOf(currentMain, ...options);
+  }
+
+  /** @param main The file of the command, which may belong to an earlier release. */
+  async startServeOf(main: string, ...options: string[]): Promise<Program> {
+    const command = [process.execPath, main, "serve", this.#urls.serve, "--host", "0.0.0.0"];
     const files = ["--log", "log.mcap", "--max-size", "1GB", "--token-file", "token"];
-    const serve = this.#start("pi", [...plexo, "serve", this.#urls.serve, ...files, ...options]);
+    const serve = this.start("pi", [...command, ...files, ...options]);
     await this.#prints(serve, "http://");
     return serve;
   }
 
-  startSensors(): void {
-    const sensor = [process.execPath, resolve("test/services/outages/sensor.js")];
-    for (const [room, errorMs] of Object.entries(clockErrorsMs)) {
-      this.#sensors.set(
-        room,
-        this.#start(room, [...sensor, room, this.#urls.sensor, `${errorMs}`]),
-      );
-    }
+  startSensor(room: keyof typeof clockErrorsMs): Program {
+    const command = [process.execPath, resolve("test/services/outages/sensor.js")];
+    const sensor = this.start(room, [
+      ...command,
+      room,
+      this.#urls.sensor,
+      `${clockErrorsMs[room]}`,
+    ]);
+    this.addSensor(room, sensor);
+    return sensor;
+  }
+
+  /** @param sensor A program that responds to commands as sensor.js does. */
+  addSensor(room: string, sensor: Program): void {
+    this.#sensors.set(room, sensor);
   }
 
   /** After `stop`, the sensors stay online but send no more readings. */
@@ -91,11 +109,11 @@ export class Installation {
     const curl = `curl -sS --noproxy "*" -H "Authorization: Bearer ${token}" 127.0.0.1:5590/state/dev.brewery.Kept.json`;
     const liveRooms = async () => {
       const { entries } = JSON.parse(await this.#site.sh("pi", curl)) as KeptState;
-      return rooms.filter((room) =>
+      return Object.keys(counts).filter((room) =>
         entries.some(({ key, value }) => key === room && value.number >= counts[room].Kept),
       );
     };
-    await this.#context.expect.poll(liveRooms, { interval: 500 }).toEqual(rooms);
+    await this.#context.expect.poll(liveRooms, { interval: 500 }).toEqual(Object.keys(counts));
   }
 
   /** Drops all packets between the sensors and the Pi. No host is notified. */
@@ -138,15 +156,15 @@ export class Installation {
       case "MQTT": {
         const { file, env } = await setUpMosquitto();
         writeFileSync(join(this.folder, "broker.conf"), "listener 1883\nallow_anonymous true\n");
-        await this.#prints(this.#start("pi", [file, "-c", "broker.conf"], env), "running");
+        await this.#prints(this.start("pi", [file, "-c", "broker.conf"], env), "running");
         return shared(`mqtt://${address}`);
       }
       case "NATS":
-        await this.#prints(this.#start("pi", [inject("natsServer")]), "Server is ready");
+        await this.#prints(this.start("pi", [inject("natsServer")]), "Server is ready");
         return shared(`nats://${address}`);
       case "a bridge": {
         const { serve } = await this.#openRoute("NATS");
-        this.#start("pi", [...plexo, "bridge", "mesh://", serve, "--topic", "dev.brewery.>"]);
+        this.start("pi", [...plexo, "bridge", "mesh://", serve, "--topic", "dev.brewery.>"]);
         return { sensor: "mesh://", serve };
       }
     }
@@ -156,7 +174,7 @@ export class Installation {
     await this.#context.expect.poll(() => program.stdout + program.stderr).toContain(text);
   }
 
-  #start(host: string, command: readonly string[], env = {}): Program {
+  start(host: string, command: readonly string[], env = {}): Program {
     const [file, ...args] = this.#site.lan.host(host).command(command as [string]);
     const child = spawn(file, args, {
       cwd: this.folder,

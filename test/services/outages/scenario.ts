@@ -7,9 +7,10 @@ import {
   mistimedReadings,
   repeatedReadings,
   reportedLosses,
+  type Tables,
   wrongMeans,
 } from "./exported.ts";
-import { Installation, type Route } from "./installation.ts";
+import { type Counts, Installation, type Route } from "./installation.ts";
 
 interface Durations {
   /** A short drop delays messages in their queues, and a long one ends the connections. */
@@ -30,7 +31,8 @@ export async function expectLogSurvivesOutages(
 ): Promise<void> {
   const installation = await Installation.open(context, route);
   let serve = await installation.startServe("--flush-every", "1m");
-  installation.startSensors();
+  installation.startSensor("cellar");
+  installation.startSensor("shed");
   await installation.receivesLive();
 
   for (const dropMs of durations.linkDropsMs) {
@@ -48,7 +50,11 @@ export async function expectLogSurvivesOutages(
   await serve.end("SIGKILL");
 
   await killWhileCatchingUp(context, installation);
-  await expectWholeLog(context, installation);
+  serve = await installation.startServe();
+  await installation.receivesLive();
+  const counts = await expectLogCatchesUp(context, installation);
+  await serve.end("SIGTERM");
+  await expectExactLog(context, installation, counts);
 }
 
 /** The link stalls in the middle of a large backlog, so that the kill cannot come too late. */
@@ -70,22 +76,36 @@ async function killWhileCatchingUp(
   await installation.removeQuota();
 }
 
-async function expectWholeLog({ expect }: TestContext, installation: Installation): Promise<void> {
+/** Stops the sensors' readings, and waits until the log has them all. */
+export async function expectLogCatchesUp(
+  { expect }: TestContext,
+  installation: Installation,
+): Promise<Counts> {
   const { folder } = installation;
-  const serve = await installation.startServe();
-  await installation.receivesLive();
   const counts = await installation.commandSensors("stop");
   await expect
     .poll(async () => missingReadings(await exportLog(folder), counts), exportPolling)
     .toEqual([]);
-  await serve.end("SIGTERM");
+  return counts;
+}
 
+/**
+ * @param untimed As for `mistimedReadings`.
+ * @returns The exported readings.
+ */
+export async function expectExactLog(
+  { expect }: TestContext,
+  { folder }: Installation,
+  counts: Counts,
+  untimed: Counts = {},
+): Promise<Tables> {
   const readings = await exportLog(folder);
   expect({
     missing: missingReadings(readings, counts),
     repeated: repeatedReadings(readings, counts),
-    mistimed: mistimedReadings(readings, counts),
+    mistimed: mistimedReadings(readings, counts, untimed),
     losses: reportedLosses(readings),
     wrongMeans: wrongMeans(readings, await exportLog(folder, "--every", "1m")),
   }).toEqual({ missing: [], repeated: [], mistimed: [], losses: [], wrongMeans: [] });
+  return readings;
 }

@@ -5,6 +5,7 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setImmediate as nextTick } from "node:timers/promises";
+import { reading } from "./reading.js";
 
 const [name, url, clockError] = process.argv.slice(2);
 const intervalMs = 200;
@@ -23,8 +24,8 @@ const { jsonCodec } = await import("plexo/json");
 const brewery = new Namespace("dev.brewery");
 const historyMs = 3_600_000;
 const neurons = {
-  Kept: new Neuron("Kept", brewery, jsonCodec(), { keep: "room", historyMs }),
-  Plain: new Neuron("Plain", brewery, jsonCodec(), { historyMs }),
+  Kept: new Neuron("Kept", brewery, jsonCodec(reading), { keep: "room", historyMs }),
+  Plain: new Neuron("Plain", brewery, jsonCodec(reading), { historyMs }),
 };
 const counts = { Kept: 0, Plain: 0 };
 const plexus = new Plexus({ name, ganglia: [await openGanglion(url)] });
@@ -33,8 +34,8 @@ const plexus = new Plexus({ name, ganglia: [await openGanglion(url)] });
 function send(type) {
   const trueMs = trueNow();
   const celsius = Number((20 + 5 * Math.sin((2 * Math.PI * trueMs) / wavePeriodMs)).toFixed(3));
-  const reading = { room: name, celsius, number: counts[type]++, trueMs };
-  plexus.transmit(neurons[type], reading).catch(console.error);
+  const value = { room: name, celsius, number: counts[type]++, trueMs };
+  plexus.transmit(neurons[type], value).catch(console.error);
 }
 
 async function sendBurst() {

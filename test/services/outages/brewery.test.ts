@@ -1,0 +1,81 @@
+/**
+ * A Python sensor in the cellar and a TypeScript sensor in the shed have a bad link to the server. A
+ * Python service answers a page, and a sensor in the attic sends °F.
+ */
+import { resolve } from "node:path";
+import process from "node:process";
+import { expect, test } from "vitest";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
+import { Installation, type Program } from "./installation.ts";
+import { expectExactLog, expectLogCatchesUp } from "./scenario.ts";
+
+const pathOf = (file: string) => resolve("test/services/outages/brewery", file);
+
+/** The rest of each complete line that begins with the label. */
+function printed({ stdout }: Program, label: string): string[] {
+  return stdout.match(new RegExp(`(?<=^${label}: ).*(?=\n)`, "gm")) ?? [];
+}
+
+test("a brewery in two languages survives an upgrade, a bad link, a wrong unit and dead sensors", {
+  timeout: 300_000,
+}, async (context) => {
+  const brewery = await Installation.open(context, "a mesh with a key");
+  const { python } = await setUpPythonClient();
+  const url = brewery.clientUrl;
+  const startPython = (host: string, file: string, ...args: string[]) =>
+    brewery.start(host, [python, "-Bu", pathOf(file), url, ...args], pythonClientEnv);
+
+  // Release 0.5 accepts no clients, so the Python sensor queues its readings until the upgrade.
+  const released = new ReleasedPackage("b96e2754");
+  context.onTestFinished(() => released.remove());
+  let serve = await brewery.startServeOf(released.file("cli/main"));
+  const shed = brewery.startSensor("shed");
+  const cellar = startPython("cellar", "sensor.py", "cellar", "11.5", "°C");
+  await brewery.receivesLive();
+  brewery.addSensor("cellar", cellar);
+  await serve.end("SIGTERM");
+  const beforeUpgrade = await brewery.commandSensors("count");
+  serve = await brewery.startServe();
+
+  const service = startPython("pi", "service.py");
+  const page = brewery.start("pi", [process.execPath, pathOf("page.js"), url]);
+  const readers = [service, page];
+  const expectFresh = (rooms: string) =>
+    expect
+      .poll(() => readers.map((reader) => printed(reader, "fresh").at(-1)))
+      .toEqual([rooms, rooms]);
+  await expectFresh("cellar shed");
+
+  await brewery.dropLink();
+  page.writeLine("A 2");
+  page.writeLine("B 7");
+  await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "NoAnswerError"]);
+  await expectFresh("");
+  await serve.end("SIGTERM");
+  await brewery.restoreLink();
+  serve = await brewery.startServe();
+  brewery.addSensor("attic", startPython("pi", "sensor.py", "attic", "68", "°F"));
+  await expect.poll(() => printed(page, "stale")).toContain("attic");
+  await expectFresh("cellar shed");
+  page.writeLine("A 9");
+  await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "NoAnswerError", "A 9"]);
+
+  const counts = await expectLogCatchesUp(context, brewery);
+  await cellar.end("SIGKILL");
+  await expectFresh("shed");
+  await shed.end("SIGKILL");
+  await expectFresh("");
+  await serve.end("SIGTERM");
+
+  expect(printed(service, "request")).toEqual(["A 2.0", "A 9.0"]);
+  for (const reader of readers) expect(printed(reader, "fresh").join()).not.toContain("attic");
+  // Release 0.5 logs a reading at its arrival, however late that is.
+  const readings = await expectExactLog(context, brewery, counts, { shed: beforeUpgrade.shed });
+  for (const rows of Object.values(readings)) {
+    const roomsIn = (unit: string) =>
+      new Set(rows.filter((row) => row[`celsius (${unit})`]).map(({ room }) => room));
+    expect(roomsIn("°C")).toEqual(new Set(["cellar", "shed"]));
+    expect(roomsIn("°F")).toEqual(new Set(["attic"]));
+  }
+});

@@ -1,0 +1,40 @@
+/**
+ * `node page.js URL`: the client of a page. It prints the rooms with a fresh reading and those with a
+ * stale one, and sends a request for each input line `TANK CELSIUS`.
+ */
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { Namespace, Neuron, Question } from "plexo";
+import { connect } from "plexo/client";
+import { jsonCodec } from "plexo/json";
+import * as z from "zod";
+import { celsius, reading } from "../reading.js";
+
+const brewery = new Namespace("dev.brewery");
+const target = jsonCodec(z.object({ tank: z.string(), celsius }));
+const Kept = new Neuron("Kept", brewery, jsonCodec(reading), { keep: "room" });
+const SetTarget = new Question(
+  new Neuron("SetTarget", brewery, target),
+  new Neuron("Target", brewery, target),
+  { key: "tank" },
+);
+
+const client = connect(process.argv[2], { token: readFileSync("token", "utf8").trim() });
+const freshRooms = new Set();
+client.state(Kept).on("change", ({ key, value, isStale }) => {
+  if (isStale) console.log(`stale: ${key}`);
+  if (isStale || value === undefined) freshRooms.delete(key);
+  else freshRooms.add(key);
+  console.log(`fresh: ${[...freshRooms].sort().join(" ")}`);
+});
+
+for await (const line of createInterface(process.stdin)) {
+  const [tank, wanted] = line.split(" ");
+  try {
+    const reply = await client.ask(SetTarget, { tank, celsius: Number(wanted) });
+    console.log(`reply: ${reply.tank} ${reply.celsius}`);
+  } catch (error) {
+    console.log(`reply: ${error.name}`);
+  }
+}
