@@ -1,4 +1,4 @@
-"""The intended differences between the gateway and its document. docs/other-languages.md states them."""
+"""The intended differences between the gateway and its document. docs/protocols/http.md states them."""
 
 import schemathesis
 

@@ -11,13 +11,16 @@ import { jsonSchemaCodec } from "plexo/json-schema";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { TestShell } from "../../support/cli/shell.ts";
+import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 import { setUpMicroPython } from "../../support/set-up/micropython.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
 import { setUpOpenApi } from "../../support/set-up/openapi.ts";
 import { run } from "../../support/set-up/process.ts";
+import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 
 const page = readFileSync("docs/other-languages.md", "utf8");
+const [pythonSensor, microPythonProbe] = page.match(/(?<=```python\n).*?(?=```)/gs);
 const orSkip = (setUp, skip) =>
   setUp().catch((error) => {
     if (error instanceof MissingPeer && !peersArePromised()) skip(error.message);
@@ -62,6 +65,22 @@ async function generateClient(document: string, skip) {
   return inPython;
 }
 
+test("the page's Python sensor reaches the cellar", async ({ skip }) => {
+  const { python } = await orSkip(setUpPythonClient, skip);
+  const pathOf = makeFolder();
+  const url = `mesh://languages-${process.pid}?interface=127.0.0.1`;
+  const cellar = new RunningProgram("examples/languages/cellar", [url]);
+  onTestFinished(() => cellar.kill());
+  const types = ["--types", resolve("build/examples/languages/types.js")];
+  const serve = await startServe([url, ...types, "--token-file", pathOf("admin.token")]);
+  await expect
+    .poll(() => serve.json("/state/dev.brewery.SetPoint.json/A"))
+    .toMatchObject({ isStale: false });
+  const script = pythonSensor.replace("ws://127.0.0.1:5590", serve.socketUrl);
+  await run(python, ["-Bc", script], { cwd: pathOf("."), env: pythonClientEnv });
+  await cellar.prints("tank A has 11.4 °C");
+});
+
 test("a generated Python client publishes, reads state and asks, with checked types", async ({
   skip,
 }) => {
@@ -71,7 +90,6 @@ test("a generated Python client publishes, reads state and asks, with checked ty
   const inPython = await generateClient(stdout, skip);
   const script = resolve("examples/languages/panel.py");
   const source = readFileSync(script, "utf8");
-  expect(source).toContain(/```python\n(.*?)```/s.exec(page)[1]);
   expect((await inPython(script, url)).trim().split("\n")).toEqual([
     expect.stringMatching(/^Receipt\(.*kept=True/),
     "set point: 9.5",
@@ -158,9 +176,9 @@ test("MicroPython publishes, and reads a set point that was sent before it start
 }) => {
   const { file, env } = await orSkip(setUpMicroPython, skip);
   const { url, cellar } = await openCellar();
-  const script = "examples/languages/probe.py";
-  expect(readFileSync(script, "utf8")).toContain([...page.matchAll(/```python\n(.*?)```/gs)][1][1]);
-  expect(await run(file, [script, url], { env })).toMatch(/^202 .*\nset point: 9.5/);
+  const snippet = ["-c", microPythonProbe.replace("http://127.0.0.1:8080", url)];
+  for (const args of [snippet, ["examples/languages/probe.py", url]])
+    expect(await run(file, args, { env })).toMatch(/^202 .*\nset point: 9.5/);
   await cellar.prints("tank B has 7.5 °C");
 });
 
