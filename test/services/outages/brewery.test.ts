@@ -41,8 +41,8 @@ test("a brewery in two languages survives an upgrade, a bad link, a wrong unit a
   const service = startPython("pi", "service.py");
   const page = brewery.start("pi", [process.execPath, pathOf("page.js"), url]);
   const readers = [service, page];
-  const expectFresh = (rooms: string) =>
-    expect
+  const expectFresh = async (rooms: string) =>
+    await expect
       .poll(() => readers.map((reader) => printed(reader, "fresh").at(-1)))
       .toEqual([rooms, rooms]);
   await expectFresh("cellar shed");

@@ -75,7 +75,7 @@ export function repeatedReadings(tables: Tables, counts: Counts): string[] {
 export function mistimedReadings(tables: Tables, counts: Counts, untimed: Counts): string[] {
   const isOnTime = (row: Row) => Math.abs(timeOf(row) - Number(row.trueMs)) <= timeErrorMsMax;
   const isTimed = (row: Row, type: string) =>
-    Number(row.number) >= (untimed[row.room]?.[type] ?? 0);
+    Number(row.number) >= (untimed[row["room"] ?? ""]?.[type] ?? 0);
   return findNumbers(tables, counts, (rows, type) =>
     rows.some((row) => isTimed(row, type) && !isOnTime(row)),
   );

@@ -21,6 +21,7 @@ const SetTarget = new Question(
 );
 
 const client = connect(process.argv[2], { token: readFileSync("token", "utf8").trim() });
+/** @type {Set<string>} */
 const freshRooms = new Set();
 client.state(Kept).on("change", ({ key, value, isStale }) => {
   if (isStale) console.log(`stale: ${key}`);
