@@ -51,7 +51,6 @@ import {
   inboxPrefixDefault,
   isControlSubject,
   isDiscoverySubject,
-  isUnstartedSubject,
   Subjects,
 } from "./nats/subjects.ts";
 import { TransportGanglion } from "./transport.ts";
@@ -442,7 +441,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const synapse = topic === undefined ? undefined : this.synapses.find(topic);
     if (synapse !== undefined) this.#control.messageRefused(synapse.topic);
     if (this.#dataPlane.refused(subject, cause)) return;
-    if (isDiscoverySubject(subject) || isUnstartedSubject(subject)) return;
+    if (isDiscoverySubject(subject)) return;
     if (this.#store?.denied(subject, cause) === true) return;
     if (isControlSubject(subject)) {
       const denied = this.#subjects.topicOfControl(subject);

@@ -427,11 +427,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   /** For its consumers. */
-  start(
-    consumer: StreamConsumer,
-    message: StoredMessage,
-    unstartedCount: number,
-  ): RunningJob | undefined {
+  start(consumer: StreamConsumer, message: StoredMessage): RunningJob | undefined {
     if (!this.#consumers.has(consumer)) {
       // The message was in flight when the last reactant ended.
       message.nak();
@@ -452,13 +448,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
         if (!this.#prefersOtherConsumer(consumer, synapse, message)) {
           const hasStateConsumer =
             this.#stateConsumers.get(synapse.topic)?.consumer.isRunning === true;
-          return this.#receiver.toHandlers(
-            synapse,
-            message,
-            consumer,
-            unstartedCount,
-            hasStateConsumer,
-          );
+          return this.#receiver.toHandlers(synapse, message, consumer, hasStateConsumer);
         }
       }
     } catch (cause) {
@@ -493,7 +483,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     consumers: readonly StreamConsumer[],
     lingerOver: Promise<void>,
   ): Promise<void> {
-    this.#receiver.inFlight.recall();
+    this.#receiver.inFlight.beginClosing();
     const all = [...consumers, ...this.#leaving];
     await Promise.race([Promise.all(all.map((consumer) => consumer.drain())), lingerOver]);
     await Promise.race([this.#receiver.inFlight.idle(), lingerOver]);

@@ -24,19 +24,6 @@ export function isDiscoverySubject(subject: string): boolean {
   return subject.startsWith("$SRV.");
 }
 
-/** It differs from the control prefix, because bridges subscribe to all control subjects. */
-const unstartedPrefix = "$plexo-jobs.";
-
-/** The subject on which the workers of a consumer publish the jobs that they return. */
-export function unstartedSubjectOf(stream: string, consumer: string): string {
-  return `${unstartedPrefix}${stream}.${consumer}`;
-}
-
-/** True for the subjects that `unstartedSubjectOf` returns, which a program can work without. */
-export function isUnstartedSubject(subject: string): boolean {
-  return subject.startsWith(unstartedPrefix);
-}
-
 export class Subjects {
   readonly #prefix: string;
   readonly #inbox: string;

@@ -1,5 +1,4 @@
 /** The jobs of a service: confirmation, one path, capacity, shutdown and dead letters. */
-import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
@@ -316,12 +315,12 @@ test("a worker with a slow handler holds no job that it cannot start", async () 
 });
 
 test.each(["hangs", "closes"])(
-  "the jobs that a worker has pulled ahead keep their attempts if it %s",
+  "the jobs that a worker has pulled ahead run elsewhere if it %s, even beyond attemptsMax",
   async (end) => {
     const { join, incidents, consumerOf } = await openShop();
     const service = {
       service: "billing",
-      attemptsMax: 2,
+      attemptsMax: 1,
       ackWaitMs: end === "hangs" ? 3_000 : 60_000,
     };
     const [api, first, second] = [await join(), await join(service), await join(service)];
@@ -329,14 +328,13 @@ test.each(["hangs", "closes"])(
     await store(api, numbers(200));
     await expect
       .poll(async () => (await consumerOf("billing"))?.num_ack_pending)
-      .toBeGreaterThan(10);
+      .toBeGreaterThan(1);
     await until("it hangs", () => first.statsOf(Order).delivered === 101);
     if (end === "closes") await first.close({ lingerMs: 2_000 });
-    const runs: string[] = [];
-    second.react(Order, (id, { delivery }) => void runs.push([id, delivery?.attempt].join("/")));
-    const expected = numbers(99).map((index) => `${101 + index}/1`);
-    if (end === "closes") expected.unshift("100/2");
-    await expect.poll(() => runs.toSorted()).toEqual(expected);
+    const runs: number[] = [];
+    second.react(Order, (id) => void runs.push(id));
+    const expected = numbers(200).slice(end === "closes" ? 100 : 101);
+    await expect.poll(() => runs.toSorted((a, b) => a - b)).toEqual(expected);
     if (end === "closes") {
       expect(incidents.map(({ message }) => message)).toEqual([
         expect.stringContaining("lingerMs"),
@@ -386,7 +384,7 @@ test.for([
   ["closes together with three others", 4, false, undefined],
   ["may use only the stream", 1, false, leastPermissions],
 ] as const)(
-  "a worker that %s returns its jobs without an attempt",
+  "a worker that %s leaves each job to run once",
   async ([, count, unsubscribes, permissions]) => {
     const { join, incidents } = await openShop(permissions);
     const api = await join();
@@ -405,72 +403,23 @@ test.for([
     await Promise.all(workers.map((worker) => worker.close({ lingerMs: 60_000 })));
     const next = await join({ service: "billing" });
     next.react(Order, (id, { delivery }) => void runs.push([id, delivery?.attempt].join("/")));
-    const expected = numbers(500).map((id) => `${id}/1`);
-    await expect.poll(() => runs.toSorted()).toEqual(expected.toSorted());
+    await expect
+      .poll(() => runs.map((run) => Number.parseInt(run, 10)).toSorted((a, b) => a - b))
+      .toEqual(numbers(500));
+    // Without its handler, a worker has to return the jobs that it has pulled.
+    const attempt = unsubscribes ? /\/[12]$/ : /\/1$/;
+    expect(runs.filter((run) => !attempt.test(run))).toEqual([]);
     expect(incidents).toEqual([]);
   },
 );
 
-test.each(["starts later", "keeps running"])(
-  "if a slow worker overwrites another's record of returned jobs, a worker that %s counts no attempt",
-  async (successor) => {
-    const { join, joinThroughRelay, consumerOf, incidents } = await openShop();
-    const service = { service: "billing", ackWaitMs: 600_000 };
-    const [slow, relay] = await joinThroughRelay(service);
-    const [api, quick, last] = [await join(), await join(service), await join(service)];
-    const attempts = new Map();
-    const [closing, overwritten] = [makeLatch(), makeLatch()];
-    let blockedCount = 0;
-    const work = (worker: Plexus, quickCount: number, gate: Promise<void>) => {
-      let runCount = 0;
-      return worker.react(Order, (id, { delivery }) => {
-        attempts.set(id, delivery?.attempt);
-        if (runCount++ !== quickCount) return undefined;
-        blockedCount += 1;
-        return gate;
-      }).ready;
-    };
-    const descriptionOf = async () => (await consumerOf("billing"))?.config.description;
-
-    // After its quick jobs, a worker has pulled further ones ahead.
-    await work(slow, 30, closing.opened);
-    await work(quick, 30, closing.opened);
-    if (successor === "keeps running") await work(last, 0, overwritten.opened);
-    const update = relay.holdFrom("; unstarted:");
-    await store(api, numbers(300));
-    await until("all are blocked", () => blockedCount === (successor === "starts later" ? 2 : 3));
-    const slowClosed = slow.close({ lingerMs: 60_000 });
-    const passUpdate = await update;
-    const quickClosed = quick.close({ lingerMs: 60_000 });
-    closing.open();
-    await quickClosed;
-    const recorded = await descriptionOf();
-    expect(recorded).toMatch(/unstarted: \d/);
-
-    if (successor === "starts later") {
-      passUpdate();
-      await slowClosed;
-      await work(last, 0, Promise.resolve());
-    } else {
-      const nextRead = relay.holdFrom("CONSUMER.INFO");
-      passUpdate();
-      const passRead = await nextRead;
-      overwritten.open();
-      // The server delivers the returned jobs before new ones.
-      await until("the newest job has run", () => attempts.has(299));
-      passRead();
-    }
-    await until("all jobs have run", () => attempts.size === 300);
-    expect([...attempts].filter(([, attempt]) => attempt !== 1)).toEqual([]);
-    expect(incidents).toEqual([]);
-  },
-);
-
-test("a closing worker receives and records the jobs of its last pull request", async () => {
+test("a closing worker runs the jobs of its last pull request", async () => {
   const { join, joinThroughRelay, consumerOf } = await openShop();
   const [worker, relay] = await joinThroughRelay({ service: "billing" });
   const stored = makeLatch();
-  await worker.react(Order, () => stored.opened).ready;
+  let runCount = 0;
+  await worker.react(Order, () => (runCount++, stored.opened)).ready;
+  const configBefore = (await consumerOf("billing"))?.config;
   await store(await join(), numbers(100));
   const pull = relay.holdFrom("CONSUMER.MSG.NEXT");
   stored.open();
@@ -481,31 +430,10 @@ test("a closing worker receives and records the jobs of its last pull request", 
   passPull();
   await closed;
   const { delivered, config } = await consumerOf("billing");
-  expect(config.description).toMatch(new RegExp(`unstarted: (2-)?${delivered.stream_seq}/1$`));
-});
-
-test("a busy worker forgets the returned jobs of a consumer that is recreated", async () => {
-  const { join, consumers, consumerOf, server } = await openShop();
-  const first = await join({ service: "billing" });
-  await first.react(Order, () => {}).ready;
-  await first.close();
-  const { name, config } = await consumerOf("billing");
-  await consumers.update("SHOP", name, { description: "plexo; unstarted: 2/1" });
-  const [worker, gate, attempts] = [await join({ service: "billing" }), makeLatch(), []];
-  await worker.react(Order, (_, { delivery }) => {
-    attempts.push(delivery?.attempt);
-    return gate.opened;
-  }).ready;
-  await store(await join(), numbers(2));
-  await until("it is busy", () => attempts.length === 1);
-  await consumers.delete("SHOP", name);
-  await consumers.add("SHOP", { ...config, deliver_policy: "by_start_sequence", opt_start_seq: 2 });
-  const other = await connect({ servers: server.address });
-  onTestFinished(() => other.close());
-  const pull = `$JS.API.CONSUMER.MSG.NEXT.SHOP.${name}`;
-  (await other.request(pull, "1", { noMux: true, timeout: 60_000 })).respond("-NAK");
-  gate.open();
-  await expect.poll(() => attempts).toEqual([1, 2]);
+  expect(delivered.consumer_seq).toBeGreaterThan(1);
+  expect(runCount).toBe(delivered.consumer_seq);
+  expect(config).toEqual(configBefore);
+  await expect.poll(() => consumerOf("billing")).toMatchObject({ num_ack_pending: 0 });
 });
 
 test("a worker without time to linger returns the jobs that it has pulled ahead", async () => {
@@ -515,7 +443,7 @@ test("a worker without time to linger returns the jobs that it has pulled ahead"
   await store(api, numbers(200));
   await until("it hangs", () => worker.statsOf(Order).delivered === 101);
   await worker.flush();
-  expect((await consumerOf("billing"))?.num_ack_pending).toBeGreaterThan(10);
+  expect((await consumerOf("billing"))?.num_ack_pending).toBeGreaterThan(1);
   await worker.close({ lingerMs: 0 });
   const ids = new Set();
   (await join({ service: "billing", ackWaitMs: 600_000 })).react(Order, (id) => void ids.add(id));

@@ -171,11 +171,11 @@ test.each([
     let jobCount = 200;
     await store(api, numbers(jobCount));
     await hanging.opened;
-    await expect.poll(async () => (await consumer()).num_ack_pending).toBeGreaterThan(10);
+    await expect.poll(async () => (await consumer()).num_ack_pending).toBeGreaterThan(1);
     const first = await startWorker(release, { inFlightMax: 400 });
     await expect.poll(consumer).toMatchObject({ num_pending: 0, num_ack_pending: 1 });
     const { description, max_ack_pending: inFlightMax } = (await consumer()).config;
-    expect(description).toMatch(/; unstarted: 102-\d+\/1/);
+    expect(description).toBe("plexo: shop.Order.json");
     expect(inFlightMax).toBe(400);
 
     const second = await startWorker(release, { inFlightMax: 50, ackWaitMs: 60_000 });

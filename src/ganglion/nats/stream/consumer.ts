@@ -32,15 +32,8 @@ export interface ConsumerOwner {
   readonly requestBytesMax: number;
   /** Returns a prefix of reply subjects that has not been used. */
   newInbox(): string;
-  /**
-   * Passes a message to its subscribers.
-   * @param unstartedCount How many earlier deliveries were no attempts.
-   */
-  start(
-    consumer: StreamConsumer,
-    message: StoredMessage,
-    unstartedCount: number,
-  ): RunningJob | undefined;
+  /** Passes a message to its subscribers. */
+  start(consumer: StreamConsumer, message: StoredMessage): RunningJob | undefined;
   /** Reports a failure that no caller can catch. */
   failed(what: string, cause: unknown): void;
   /** The server has lost the consumer, or even its stream, so the consumer has to restart. */
@@ -98,13 +91,11 @@ export class StreamConsumer {
     this.#intake = new Intake(link, options, {
       bytesMax: () => owner.requestBytesMax,
       newInbox: () => owner.newInbox(),
-      start: (message, unstartedCount) => {
+      start: (message) => {
         this.#schedulePoll();
-        return owner.start(this, message, unstartedCount);
+        return owner.start(this, message);
       },
       info: () => this.#check(),
-      describe: async (description) =>
-        this.#manager?.consumers.update(options.name, this.#name, { description }),
       failed: (what, cause) => owner.failed(`${target}: ${what}`, cause),
     });
     // The connection decides whether the process stays alive.
@@ -147,7 +138,7 @@ export class StreamConsumer {
     const isRecreated = this.#stream !== undefined && this.#stream.created !== stream.created;
     if (isRecreated) this.#position.restart();
     this.#stream = stream;
-    const info = await this.#ensure(manager);
+    await this.#ensure(manager);
     if (this.#isEnding) {
       await this.#deleteIfUnshared();
       return;
@@ -155,7 +146,7 @@ export class StreamConsumer {
     this.#isRunning = true;
     const { domain, name: streamName } = this.#options;
     const api = domain === undefined ? "$JS.API" : `$JS.${domain}.API`;
-    this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`, info);
+    this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`);
   }
 
   reconnected(): void {
@@ -168,7 +159,7 @@ export class StreamConsumer {
    * Creates the consumer on the server. An existing consumer keeps its position, and its limits are
    * updated from the options.
    */
-  async #ensure(manager: JetStreamManager): Promise<ConsumerInfo> {
+  async #ensure(manager: JetStreamManager): Promise<void> {
     const { name: stream } = this.#options;
     const known = await this.#find(manager);
     if (known === undefined) {
@@ -181,7 +172,6 @@ export class StreamConsumer {
       this.#info = isSame ? known : await manager.consumers.update(stream, this.#name, limits);
     }
     this.#position.update(this.#info);
-    return this.#info;
   }
 
   /** @throws {UsageError} (rejects) if another consumer has the name. */
@@ -301,8 +291,8 @@ export class StreamConsumer {
   }
 
   /**
-   * Stops pulling. Resolves when the messages in flight have arrived, and the unstarted jobs are
-   * returned. Messages being processed can still be acknowledged.
+   * Stops pulling. Resolves when the messages in flight have arrived, and all jobs have
+   * started. Messages being processed can still be acknowledged.
    */
   drain(): Promise<void> {
     this.#isEnding = true;
@@ -325,6 +315,7 @@ export class StreamConsumer {
 
   /** Ends the consumer permanently. Call it after the last ack. */
   async close(): Promise<void> {
+    this.#intake.pause();
     await this.drain();
     await this.#deleteIfUnshared();
   }

@@ -13,9 +13,9 @@ interface Scene {
   readonly come: (seq: number, timestampNanos: number, deliveryCount: number) => StoredMessage;
 }
 
-function setScene(service?: string): Scene {
+function setScene(service?: string, attemptsMax = 2): Scene {
   const work = new InFlight({
-    options: completeStreamOptions({ name: "BREWERY", service, ackWaitMs: 1_000, attemptsMax: 2 }),
+    options: completeStreamOptions({ name: "BREWERY", service, ackWaitMs: 1_000, attemptsMax }),
     subjects: new Subjects(undefined),
     provisioner: { retainDeadLetters: () => new Promise(() => {}) } as unknown as StreamProvisioner,
     publisher: {} as StreamPublisher,
@@ -63,4 +63,10 @@ test("a message with many deliveries is given up only if so many programs can ha
   expect(said).toEqual([]);
   expect(work.begin(come(3, longAgo, 5))).toBeUndefined();
   expect(said).toEqual(["none of 4 attempts has come to an end"]);
+});
+
+test("a job that workers have returned three times still runs, even with one attempt", () => {
+  const { work, said, come } = setScene("billing", 1);
+  expect(work.begin(come(1, 1_000, 4))?.attempt).toBe(4);
+  expect(said).toEqual([]);
 });

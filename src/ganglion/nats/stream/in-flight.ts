@@ -9,7 +9,7 @@ import { Alarm } from "../../../io/alarm.ts";
 import { systemClock, wallClockNs } from "../../../io/clock.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
-import { makeLatch } from "../../../util/waiting/latch.ts";
+import { type Latch, makeLatch } from "../../../util/waiting/latch.ts";
 import type { Subjects } from "../subjects.ts";
 import { deadLetterHeaders } from "./dead-letter.ts";
 import type { CompleteStreamOptions } from "./options.ts";
@@ -25,15 +25,20 @@ import type { StoredMessage } from "./stored-message.ts";
 const rememberedMax = 4_096;
 /** How many in-progress signals are sent per `ackWaitMs`. */
 export const signalsPerAckWait = 3;
-/**
- * After `attemptsMax` times this many deliveries, a message is abandoned, because it seems to crash
- * the programs that get it. The limit is higher than `attemptsMax` because a crash also counts
- * for the other messages of the program.
- */
-const deliveriesPerAttempt = 2;
 const nsPerMs = 1_000_000;
 /** Time before a message without a reactant is delivered again. */
 const returnDelayMs = 1_000;
+/** The same for a job that `close` has no time for. An open pull request could get it again. */
+export const abandonedDelayMs = 100;
+
+/**
+ * After this many deliveries, a message is abandoned, because it seems to crash the programs that
+ * get it. The limit is higher than `attemptsMax` because a crash or a hung handler also counts for
+ * the other messages of the program.
+ */
+export function deliveriesMaxOf(attemptsMax: number): number {
+  return Math.max(4, 2 * attemptsMax);
+}
 
 export interface InFlightParts {
   readonly options: CompleteStreamOptions;
@@ -71,7 +76,7 @@ export class InFlight {
   #isClosing = false;
   /** How many messages in flight only wait for `close` to NAK them. */
   #returnedCount = 0;
-  readonly #idle = makeLatch();
+  #idle: Latch | undefined;
 
   constructor(parts: InFlightParts) {
     this.#parts = parts;
@@ -86,33 +91,30 @@ export class InFlight {
 
   /**
    * Starts tracking a message.
-   * @param unstartedCount How many earlier deliveries were no attempts.
    * @returns Its receipt; undefined if it must not be processed.
    */
-  begin(message: StoredMessage, unstartedCount = 0): PendingAck | undefined {
+  begin(message: StoredMessage): PendingAck | undefined {
     if (this.#processed.get(message.seq) === message.info.timestampNanos) {
       message.ack();
       return undefined;
     }
     const key = keyOf(message);
     if (this.#pending.has(key)) return undefined;
-    const { consumer } = message.info;
-    const startCount = message.info.deliveryCount - unstartedCount;
-    const attempt = this.#countAttempt(key, startCount);
+    const { consumer, deliveryCount } = message.info;
+    const attempt = this.#countAttempt(key, deliveryCount);
     const pending = new PendingAck(message, attempt, (ended, outcome) => this.#end(ended, outcome));
-    pending.isRecalled = this.#isClosing && this.#isShared;
     this.#pending.set(key, pending);
     // The server stops delivering at the limit, and counts the messages of a crashed program too.
     const isDue = attempt > 1 || this.#pending.size >= this.#parts.options.inFlightMax / 4;
-    if (this.#isShared) pending.deferral = isDue ? "due" : "allowed";
+    if (this.#isShared) pending.deferral = isDue || this.#isClosing ? "due" : "allowed";
     if (this.#pending.size === 1) this.#scheduleProgress();
-    if (!this.#seemsToCrash(message, startCount)) return pending;
+    if (!this.#seemsToCrash(message, deliveryCount)) return pending;
     // The programs that had this message have crashed. They also had the following messages, which
     // have as many deliveries without being tried. So abandon only the first message, and try the
     // others. If one of those causes the crashes, it will be the first next time.
     if (this.#blamed.has(consumer)) return pending;
     this.#blamed.add(consumer);
-    pending.failed(new Error(`none of ${startCount - 1} attempts has come to an end`));
+    pending.failed(new Error(`none of ${deliveryCount - 1} attempts has come to an end`));
     pending.release();
     return undefined;
   }
@@ -120,24 +122,24 @@ export class InFlight {
   /**
    * Whether the message was delivered so often without an outcome that it seems to crash programs.
    */
-  #seemsToCrash({ info }: StoredMessage, startCount: number): boolean {
+  #seemsToCrash({ info }: StoredMessage, deliveryCount: number): boolean {
     // Without a service, no other program has had the message.
-    if (!this.#isShared || startCount === 1) return false;
+    if (!this.#isShared || deliveryCount === 1) return false;
     const { attemptsMax, ackWaitMs } = this.#parts.options;
     // The server notices a crash after `ackWaitMs`. Version 2.9 also counts deliveries that it
     // never sent, many in quick succession.
     const ageMs = (Number(wallClockNs()) - info.timestampNanos) / nsPerMs;
-    const crashCountMax = Math.min(startCount - 1, Math.floor(ageMs / ackWaitMs));
-    return crashCountMax >= attemptsMax * deliveriesPerAttempt;
+    const crashCountMax = Math.min(deliveryCount - 1, Math.floor(ageMs / ackWaitMs));
+    return crashCountMax >= deliveriesMaxOf(attemptsMax);
   }
 
-  #countAttempt(key: string, startCount: number): number {
+  #countAttempt(key: string, deliveryCount: number): number {
     const count = (this.#attempts.get(key) ?? 0) + 1;
     this.#attempts.delete(key);
     this.#attempts.set(key, count);
     evictOldest(this.#attempts, rememberedMax);
     // Only the server's count covers other programs, but it includes deliveries that never arrived.
-    return this.#isShared ? Math.max(count, startCount) : count;
+    return this.#isShared ? Math.max(count, deliveryCount) : count;
   }
 
   /** True if other programs of the service can process the messages that this program returns. */
@@ -145,26 +147,21 @@ export class InFlight {
     return this.#parts.options.service !== undefined;
   }
 
-  /**
-   * Starts no further message that another program can process. One that has reached the handlers
-   * is finished here, because some of them may already have run it.
-   */
-  recall(): void {
+  /** From now on, no ack is deferred, and a message without a reactant waits for `close`. */
+  beginClosing(): void {
     this.#isClosing = true;
-    for (const each of this.#pending.values()) {
-      each.isRecalled = this.#isShared && !each.isStarted;
-      each.hurry?.();
-    }
+    for (const each of this.#pending.values()) each.hurry?.();
   }
 
-  /** Resolves when no message is being processed. Call it after `recall`. */
+  /** Resolves when no message is being processed. Call it after the last one has begun. */
   idle(): Promise<void> {
+    this.#idle ??= makeLatch();
     this.#checkIdle();
     return this.#idle.opened;
   }
 
   #checkIdle(): void {
-    if (this.#isClosing && this.#pending.size === this.#returnedCount) this.#idle.open();
+    if (this.#pending.size === this.#returnedCount) this.#idle?.open();
   }
 
   /**
@@ -175,7 +172,7 @@ export class InFlight {
     const runningCount = Math.max(0, this.#pending.size - this.#returnedCount);
     for (const pending of this.#pending.values()) {
       pending.isRecalled = this.#isShared;
-      pending.message.nak();
+      pending.message.nak(pending.hasEnded ? undefined : abandonedDelayMs);
     }
     this.#pending.clear();
     this.#progressAlarm.set(undefined);

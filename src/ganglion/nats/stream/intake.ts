@@ -1,30 +1,29 @@
 /**
  * Takes in the messages of one consumer. Without a service, it passes them on as they come. In a
- * service, it pulls jobs by the handlers' capacity, and returns those that it cannot start to the other
- * workers.
+ * service, it pulls jobs by the handlers' capacity, and runs them, also while it stops. The server
+ * counts each delivery as an attempt, so a job goes back only if its handler hangs or has ended.
  */
 import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
 import type { NatsLink } from "../link.ts";
-import { signalsPerAckWait } from "./in-flight.ts";
+import { abandonedDelayMs, deliveriesMaxOf, signalsPerAckWait } from "./in-flight.ts";
 import { JobQueue, type RunningJob } from "./job-queue.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { Puller } from "./puller.ts";
 import type { StoredMessage } from "./stored-message.ts";
-import { UnstartedRecord, type UnstartedRecordOwner } from "./unstarted-record.ts";
 
 /** A job that has waited this long for a slot goes back, if the service has another worker. */
 const waitMsMax = 1_000;
-const abandonedDelayMs = 100;
 
 /** What an intake needs from its consumer. */
-export interface IntakeOwner extends UnstartedRecordOwner {
+export interface IntakeOwner {
+  /** Asks the server. Undefined if it does not reply, or has lost the consumer. */
+  info(): Promise<ConsumerInfo | undefined>;
   bytesMax(): number;
   /** Returns a prefix of reply subjects that has not been used. */
   newInbox(): string;
-  /** @param unstartedCount How many earlier deliveries were no attempts. */
-  start(message: StoredMessage, unstartedCount: number): RunningJob | undefined;
+  start(message: StoredMessage): RunningJob | undefined;
   failed(what: string, cause: unknown): void;
 }
 
@@ -40,19 +39,15 @@ export class Intake {
   #subject: string | undefined;
   #puller: Puller | undefined;
   #lastDeliverySequence = 0;
-  readonly #unstarted: UnstartedRecord;
   #returning: Promise<void> | undefined;
-  /** The unstarted jobs that go back as soon as they are recorded. */
-  #taken: StoredMessage[] = [];
 
   constructor(link: NatsLink, options: CompleteStreamOptions, owner: IntakeOwner) {
     this.#link = link;
     this.#options = options;
     this.#owner = owner;
-    this.#unstarted = new UnstartedRecord(link, owner);
     if (options.service !== undefined) {
       this.#jobs = new JobQueue(options.inFlightMax, {
-        start: (job) => owner.start(job, this.#unstarted.countBefore(job.info)),
+        start: (job) => owner.start(job),
         roomGrew: () => this.#puller?.pull(),
       });
     }
@@ -64,20 +59,15 @@ export class Intake {
    * Begins to pull, also again after the server has lost the consumer.
    * @param subject That of the consumer's pull requests.
    */
-  start(subject: string, info: ConsumerInfo): void {
+  start(subject: string): void {
     this.#subject = subject;
-    if (this.#jobs !== undefined) this.#unstarted.start(info);
-    this.#startPuller(subject);
-  }
-
-  #startPuller(subject: string): void {
     void this.#puller?.stop();
     const [jobs, { inFlightMax }] = [this.#jobs, this.#options];
     this.#puller = new Puller(this.#link, subject, this.#owner.newInbox(), {
       // Without a service, the server's limit on unacknowledged messages is this program's own.
       room: () => jobs?.room ?? inFlightMax,
       batchSize: () => jobs?.batchSize ?? 1,
-      finishes: () => this.#mayGetJobsFromAfar,
+      finishes: () => jobs !== undefined,
       bytesMax: () => this.#owner.bytesMax(),
       arrived: (message) => this.#arrived(message),
       unserved: () => void this.#owner.info(),
@@ -90,38 +80,42 @@ export class Intake {
     this.#puller?.reconnected();
   }
 
-  /** Stops for good. Resolves when no message is on its way, and the unstarted jobs are returned. */
-  async stop(): Promise<void> {
-    this.#subject = undefined;
+  /** Starts no further job, because the subscription has ended. `stop` returns the waiting ones. */
+  pause(): void {
     this.#jobs?.pause();
-    this.#waitAlarm.set(undefined);
-    await this.#returning;
-    await this.#returnWaiting();
-    this.#unstarted.stop();
   }
 
-  /** Returns the unstarted jobs at once, because `stop` has no more time. Each counts an attempt. */
+  /** Stops for good. Resolves when no message is on its way, and no job waits. */
+  async stop(): Promise<void> {
+    this.#subject = undefined;
+    // The server counts a delivery even if the end of the subscription overtakes it.
+    if (this.#jobs?.isPaused === false) await this.#puller?.finishUnlessQuiet();
+    await this.#returning;
+    await this.#endPulls();
+    await this.#jobs?.started();
+    for (const job of this.#jobs?.takeWaiting() ?? []) job.nak();
+    this.#waitAlarm.set(undefined);
+  }
+
+  /** Returns the waiting jobs at once, because `stop` has no more time. */
   abandon(): void {
-    for (const job of [...this.#taken.splice(0), ...(this.#jobs?.takeWaiting() ?? [])]) {
-      // Until then, nats-server before 2.10.14 could assign it to an ended pull request.
-      job.nak(abandonedDelayMs);
-    }
+    this.pause();
+    void this.#puller?.stop();
+    for (const job of this.#jobs?.takeWaiting() ?? []) job.nak(abandonedDelayMs);
   }
 
   #arrived(message: StoredMessage): void {
-    const { deliveryCount, deliverySequence } = message.info;
-    this.#lastDeliverySequence = deliverySequence;
+    this.#lastDeliverySequence = message.info.deliverySequence;
     if (this.#jobs === undefined) {
-      this.#owner.start(message, 0);
+      this.#owner.start(message);
       return;
     }
-    this.#jobs.add(message, deliveryCount > 1 ? this.#unstarted.read() : undefined);
+    this.#jobs.add(message);
     if (!this.#isWatchingWaiting) this.#watchWaiting();
   }
 
   #watchWaiting(): void {
-    this.#isWatchingWaiting =
-      this.#subject !== undefined && this.#jobs?.waitingSinceMs !== undefined;
+    this.#isWatchingWaiting = this.#jobs?.waitingSinceMs !== undefined;
     if (!this.#isWatchingWaiting) return;
     const delayMs = Math.min(waitMsMax / 2, this.#options.ackWaitMs / signalsPerAckWait);
     this.#waitAlarm.set(systemClock.nowMs() + delayMs);
@@ -140,13 +134,18 @@ export class Intake {
 
   /** The only worker of a service keeps its jobs, and so their order. */
   async #returnToOthers(): Promise<void> {
+    // After its last delivery, the next worker would make a dead letter of a job without running it.
+    const deliveriesMax = deliveriesMaxOf(this.#options.attemptsMax);
+    const mayReturn = (job: StoredMessage): boolean => job.info.deliveryCount < deliveriesMax;
+    if (this.#jobs?.waiting.some(mayReturn) !== true) return;
     const info = await this.#owner.info();
-    if (info === undefined || this.#jobs?.waitingSinceMs === undefined) return;
+    if (info === undefined || this.#jobs.waitingSinceMs === undefined) return;
     const hasIdleOther = info.num_waiting > (this.#puller?.openCount ?? 0);
     const hasBusyOther = info.delivered.consumer_seq > this.#lastDeliverySequence;
     if (!hasIdleOther && !hasBusyOther) return;
-    await this.#returnWaiting();
-    if (this.#subject !== undefined) this.#startPuller(this.#subject);
+    await this.#endPulls();
+    for (const job of this.#jobs.takeWaiting(mayReturn)) job.nak();
+    if (this.#subject !== undefined) this.start(this.#subject);
   }
 
   /** True if another server than the connected one may deliver jobs. */
@@ -156,27 +155,14 @@ export class Intake {
     return isInCluster || !hasJetStream || this.#options.domain !== undefined;
   }
 
-  async #hasBacklog(): Promise<boolean> {
-    const info = await this.#owner.info();
-    if (info === undefined) return false;
-    return info.num_pending > 0 && info.num_ack_pending < (info.config.max_ack_pending ?? 0);
-  }
-
-  async #returnWaiting(): Promise<void> {
+  async #endPulls(): Promise<void> {
     const puller = this.#puller;
-    this.#puller = undefined;
-    if (this.#mayGetJobsFromAfar) await puller?.finish();
-    else if (this.#jobs !== undefined) await puller?.settle(() => this.#hasBacklog());
-    await puller?.stop();
-    if (this.#jobs === undefined) return;
-    this.#taken = [...this.#jobs.takeWaiting()];
-    const deliveries = this.#taken.map((job) => job.info);
-    await this.#unstarted.add(deliveries).catch((cause: unknown) => {
-      this.#owner.failed(
-        `${this.#taken.length} returned jobs will count one attempt too many`,
-        cause,
-      );
-    });
-    for (const job of this.#taken.splice(0)) job.nak();
+    if (puller === undefined) return;
+    if (this.#mayGetJobsFromAfar) await puller.finish();
+    await puller.stop();
+    // This request makes the server drop the ended pull requests. Otherwise nats-server before
+    // 2.10.14 assigns a returned job to one of them, and redelivers it only after `ackWaitMs`.
+    if (this.#jobs !== undefined && puller.openCount > 0) await this.#owner.info();
+    if (this.#puller === puller) this.#puller = undefined;
   }
 }

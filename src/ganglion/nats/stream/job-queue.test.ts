@@ -43,8 +43,9 @@ test("a worker asks for one job, and then for as many as its handler has slots",
 
 test.each([
   [500, 0],
-  [50, 5],
-  [0.1, 250],
+  [20, 0],
+  [2, 5],
+  [0.01, 250],
 ])("with jobs of %d ms, it pulls %i ahead", async (durationMs, aheadCount) => {
   const { queue, run } = setScene(1);
   await run(400, durationMs);
@@ -58,14 +59,11 @@ test("after one slow job, it pulls none ahead", async () => {
   expect(queue.room).toBe(1);
 });
 
-test("a job that is being prepared keeps its place", async () => {
+test("`started` resolves when the last waiting job has a slot", async () => {
   const { queue, started, finish } = setScene(1);
-  const prepared = makeLatch();
-  queue.add("redelivered", prepared.opened);
-  queue.add("new");
-  expect(started).toEqual([]);
-  prepared.open();
-  await prepared.opened;
+  for (const job of ["a", "b", "c"]) queue.add(job);
+  const startedThen = queue.started().then(() => [...started]);
   await finish(1);
-  expect(started).toEqual(["redelivered", "new"]);
+  await finish(1);
+  expect(await startedThen).toEqual(["a", "b", "c"]);
 });

@@ -6,7 +6,9 @@
 import { systemClock } from "../../../io/clock.ts";
 
 /** The jobs that are pulled ahead should start within this time. It hides the round trip of a pull. */
-const aheadMs = 250;
+const aheadMs = 10;
+/** After a longer job, none is pulled ahead, because all slots may stay busy for that long. */
+const quickMsMax = 100;
 
 /** A job whose handlers have not all finished at once. */
 export interface RunningJob {
@@ -26,7 +28,6 @@ export interface JobQueueOwner<Job> {
 interface Waiting<Job> {
   readonly job: Job;
   readonly sinceMs: number;
-  isReady: boolean;
 }
 
 export class JobQueue<Job> {
@@ -39,6 +40,8 @@ export class JobQueue<Job> {
   /** How many jobs may wait. It grows by one with each quick job, and a slow one takes it back. */
   #aheadCount = 0;
   #isPaused = false;
+  /** Ends the wait of `started`. */
+  #started: (() => void) | undefined;
 
   /** @param countMax How many unfinished jobs the whole service may have. */
   constructor(countMax: number, owner: JobQueueOwner<Job>) {
@@ -66,35 +69,46 @@ export class JobQueue<Job> {
     return this.#waiting[0]?.sinceMs;
   }
 
-  /** @param prepared If given, this job and the following ones start after it has resolved. */
-  add(job: Job, prepared?: Promise<void>): void {
-    const waiting = { job, sinceMs: systemClock.nowMs(), isReady: prepared === undefined };
-    this.#waiting.push(waiting);
-    void prepared?.then(() => {
-      waiting.isReady = true;
-      this.#continue();
-    });
+  get isPaused(): boolean {
+    return this.#isPaused;
+  }
+
+  add(job: Job): void {
+    this.#waiting.push({ job, sinceMs: systemClock.nowMs() });
     this.#startJobs();
   }
 
-  /** Removes the waiting jobs, oldest first, and pulls no more ahead until quick jobs justify it. */
-  takeWaiting(): readonly Job[] {
-    const jobs = this.waiting;
-    this.#waiting = [];
+  /** Removes waiting jobs, oldest first, and pulls no more ahead until quick jobs justify it. */
+  takeWaiting(isTaken: (job: Job) => boolean = () => true): readonly Job[] {
+    const jobs = this.waiting.filter(isTaken);
+    this.#waiting = this.#waiting.filter(({ job }) => !isTaken(job));
     this.#aheadCount = 0;
+    this.#checkStarted();
     return jobs;
   }
 
   /** Starts no further job. */
   pause(): void {
     this.#isPaused = true;
+    this.#checkStarted();
+  }
+
+  /** Resolves when no job waits, or the queue is paused. Call it once, after the last `add`. */
+  started(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#started = resolve;
+      this.#checkStarted();
+    });
+  }
+
+  #checkStarted(): void {
+    if (this.#isPaused || this.#waiting.length === 0) this.#started?.();
   }
 
   #startJobs(): void {
     while (!this.#isPaused && this.#runningCount < this.#slotCount) {
-      const next = this.#waiting[0];
-      if (next?.isReady !== true) return;
-      this.#waiting.shift();
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
       const startedMs = systemClock.nowMs();
       const running = this.#owner.start(next.job);
       if (running === undefined) this.#measure(startedMs);
@@ -114,12 +128,13 @@ export class JobQueue<Job> {
 
   #continue(): void {
     this.#startJobs();
+    this.#checkStarted();
     this.#owner.roomGrew();
   }
 
   #measure(startedMs: number): void {
     const durationMs = systemClock.nowMs() - startedMs;
-    const startable = durationMs > aheadMs ? 0 : (this.#slotCount * aheadMs) / durationMs;
+    const startable = durationMs > quickMsMax ? 0 : (this.#slotCount * aheadMs) / durationMs;
     // One worker leaves at least half of the service's limit to the others.
     this.#aheadCount = Math.floor(Math.min(this.#aheadCount + 1, startable, this.#countMax / 2));
   }

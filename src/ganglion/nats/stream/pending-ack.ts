@@ -45,11 +45,6 @@ export class PendingAck implements Receipt {
     this.#report = report;
   }
 
-  /** True once the handlers have got the message. */
-  get isStarted(): boolean {
-    return this.concurrency !== undefined;
-  }
-
   get hasEnded(): boolean {
     return this.#holders === 0;
   }

@@ -8,6 +8,7 @@
  */
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { makeLatch } from "../../../util/waiting/latch.ts";
 import { headerIn, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink, NatsSubscription } from "../link.ts";
 import { StoredMessage } from "./stored-message.ts";
@@ -25,8 +26,8 @@ const shortPullMs = 1_000;
 const graceMs = 1_000;
 /** The pause after a request that the server could not serve. */
 const retryMs = 250;
-/** How long `settle` waits for requests that the server should serve, but may have lost. */
-const settleMsMax = 500;
+/** The connected server has nothing for a request if it sends nothing for this long. */
+const quietMs = 25;
 const utf8 = new TextEncoder();
 
 export interface PullerOwner {
@@ -69,8 +70,9 @@ export class Puller {
   readonly #lanes: readonly Lane[];
   #pullCount = 0;
   #isStopped = false;
-  /** Ends the wait of `finish`. */
-  #finished: (() => void) | undefined;
+  #arrivedCount = 0;
+  /** Opens when the last request has ended. */
+  readonly #finished = makeLatch();
   /** True if the next message exceeds the bytes of any request, as after `max_payload` was lowered. */
   #isNextTooLong = false;
 
@@ -93,7 +95,7 @@ export class Puller {
 
   /** Requests as many messages as the owner has room for. */
   pull(): void {
-    if (this.#finished !== undefined && this.openCount === 0) this.#finished();
+    if (this.#isStopped && this.openCount === 0) this.#finished.open();
     if (this.#isStopped || !this.#link.isConnected) return;
     for (const lane of this.#lanes) {
       if (lane.remaining > 0 || lane.isPausing) continue;
@@ -115,26 +117,22 @@ export class Puller {
   finish(): Promise<void> {
     this.#isStopped = true;
     if (this.openCount === 0 || !this.#link.isConnected) return Promise.resolve();
-    return new Promise((resolve) => (this.#finished = resolve));
+    return this.#finished.opened;
   }
 
-  /**
-   * Makes no further request. Resolves when the connected server has sent what it has for the open
-   * ones, without waiting for them to expire. It counts a delivery even if `stop` overtakes it.
-   * @param hasBacklog Asks the server whether it can deliver further messages.
-   */
-  async settle(hasBacklog: () => Promise<boolean>): Promise<void> {
-    this.#isStopped = true;
-    const endMs = systemClock.nowMs() + settleMsMax;
-    while (this.openCount > 0 && systemClock.nowMs() < endMs) {
-      if (!(await hasBacklog())) break;
+  /** Like `finish`, but also resolves when the connected server has nothing more to deliver. */
+  finishUnlessQuiet(): Promise<void> {
+    return Promise.race([this.finish(), this.#quiet()]);
+  }
+
+  async #quiet(): Promise<void> {
+    let seenCount: number | undefined;
+    while (this.openCount > 0 && seenCount !== this.#arrivedCount) {
+      seenCount = this.#arrivedCount;
+      // The time counts from when the server has the requests.
+      await this.#link.flushed().catch(() => {});
+      await new Promise<void>((resolve) => systemClock.startTimer(quietMs, resolve));
     }
-    if (this.openCount === 0 || !this.#link.isConnected) return;
-    // The server rejects this incomplete request through the queue of its deliveries, so the reply
-    // comes after them. A PONG could overtake them.
-    await this.#link.connection
-      ?.request(this.#subject, "{", { timeout: settleMsMax })
-      .catch(() => {});
   }
 
   /**
@@ -143,6 +141,7 @@ export class Puller {
    */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#finished.open();
     for (const { alarm } of this.#lanes) alarm.set(undefined);
     const ends = this.#lanes.map(({ subscription }) => this.#link.unsubscribe(subscription));
     // While disconnected, no reply would come.
@@ -188,6 +187,7 @@ export class Puller {
   #receive(lane: Lane, message: ReceivedMessage): void {
     const { reply } = message;
     if (reply) {
+      this.#arrivedCount += 1;
       lane.remaining = Math.max(0, lane.remaining - 1);
       this.#owner.arrived(new StoredMessage(message, reply, this.#link));
     } else if (lane.remaining > 0 && message.subject === lane.reply) {

@@ -98,7 +98,6 @@ export class StreamReceiver {
 
   /**
    * Delivers a message from the consumer of a subscription.
-   * @param unstartedCount How many earlier deliveries were no attempts.
    * @param hasStateConsumer True if the states of the topic get their own copy.
    * @throws {PeerError} if the id is invalid.
    */
@@ -106,7 +105,6 @@ export class StreamReceiver {
     synapse: NatsSynapse,
     message: StoredMessage,
     consumer: StreamConsumer,
-    unstartedCount: number,
     hasStateConsumer: boolean,
   ): RunningJob | undefined {
     const { topic, topicHash } = synapse;
@@ -120,14 +118,14 @@ export class StreamReceiver {
       message.ack();
       return undefined;
     }
-    const receipt = this.inFlight.begin(message, unstartedCount);
+    const receipt = this.inFlight.begin(message);
     if (receipt === undefined) {
       synapse.backlog.pauseUntil(this.#flushed());
       return undefined;
     }
     // After a redelivery, the previous program may have crashed on this message or on the next one.
     // To tell which, the server gets the ack or NAK of this message before another takes its slot.
-    const isRedelivered = service !== undefined && message.info.deliveryCount - unstartedCount > 1;
+    const isRedelivered = service !== undefined && message.info.deliveryCount > 1;
     const confirmed = isRedelivered ? receipt.ended().then(() => this.#flushed()) : undefined;
     const [isReplayed, isBacklog] = [consumer.isReplay(message), consumer.isBacklog(message)];
     // The states' own consumer has only what came later.
