@@ -52,7 +52,7 @@ export {
   type StateReadiness,
   type StateSnapshot,
 } from "./core/state.ts";
-export type { Counts, Histogram, RequestStats, Stats } from "./core/stats.ts";
+export type { BacklogStats, Counts, Histogram, RequestStats, Stats } from "./core/stats.ts";
 export type { Subscription } from "./core/subscription.ts";
 export type { Talk } from "./core/talk.ts";
 export type { TopicPattern } from "./core/topic.ts";

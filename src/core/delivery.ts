@@ -17,6 +17,8 @@ export interface Delivery {
   readonly storedAt?: Date;
   /** For a dead letter: why its reactants failed. */
   readonly cause: string | undefined;
+  /** For a dead letter: the service that has given up on the job. */
+  readonly service?: string | undefined;
 }
 
 /**

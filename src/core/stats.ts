@@ -1,5 +1,6 @@
 /** The message and request counters that `stats()` returns. */
 import type { NoAnswerReason } from "../util/errors.ts";
+import { hasNodeTransports } from "../util/node-transports.ts";
 import type { DropReason } from "./incident.ts";
 
 /** Counts since the ganglion was created. */
@@ -31,6 +32,20 @@ export interface Stats extends Counts {
   readonly topics: Readonly<Record<string, Counts>>;
   /** Counts of `ask` and `answer`, by request topic. Absent if a plexus uses neither. */
   readonly requests?: Readonly<Record<string, RequestStats>>;
+  /** One for each subscription of a NATS service. Absent without any, and while disconnected. */
+  readonly backlogs?: readonly BacklogStats[];
+}
+
+/** The unfinished jobs of one subscription, over all workers of its service. Updated every 10 s. */
+export interface BacklogStats {
+  readonly stream: string;
+  readonly service: string;
+  /** The subscription's topic or pattern, with the prefix. */
+  readonly subject: string;
+  /** Jobs that no worker has received yet. */
+  readonly waiting: number;
+  /** Jobs that are running, or wait for a retry. */
+  readonly unacked: number;
 }
 
 /** Counts of one request type. */
@@ -163,6 +178,10 @@ export function sumOf(all: readonly Stats[]): Stats {
     }
   }
   const sum = { ...addUp(all), topics: Object.fromEntries(topics) };
+  if (hasNodeTransports) {
+    const backlogs = all.flatMap((each) => each.backlogs ?? []);
+    if (backlogs.length > 0) Object.assign(sum, { backlogs });
+  }
   const requests = all.flatMap((each) => (each.requests ? [each.requests] : []));
   return requests.length === 0
     ? sum

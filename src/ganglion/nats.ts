@@ -17,11 +17,12 @@ import type { Requests } from "../core/native-requests.ts";
 import type { Neuron } from "../core/neuron.ts";
 import type { Patience } from "../core/queue.ts";
 import { identityOf } from "../core/schema-identity.ts";
+import type { Stats } from "../core/stats.ts";
 import type { Talk } from "../core/talk.ts";
-import { checkTopicPart, type TopicPattern } from "../core/topic.ts";
+import { checkTopicPart, matches, type TopicPattern } from "../core/topic.ts";
 import { isCopy } from "../protocol/requests/call-mark.ts";
 import { checkOptions } from "../util/checks/options.ts";
-import { checkCount } from "../util/checks/ranges.ts";
+import { checkCount, checkRange } from "../util/checks/ranges.ts";
 import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -45,6 +46,7 @@ import { type NatsOptions, natsOptionTable } from "./nats/options.ts";
 import { ReplyInbox } from "./nats/reply-inbox.ts";
 import { NatsService } from "./nats/service.ts";
 import { headOf } from "./nats/short-message-writer.ts";
+import { DeadLetterRetries } from "./nats/stream/dead-letter-retries.ts";
 import { completeStreamOptions } from "./nats/stream/options.ts";
 import { StreamDataPlane } from "./nats/stream-data-plane.ts";
 import {
@@ -91,6 +93,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #core: CoreDataPlane | undefined;
   readonly #refusals = new Refusals();
   readonly #store: BucketStore | undefined;
+  /** Undefined without a service. */
+  readonly #retries: DeadLetterRetries | undefined;
   readonly #setup: ConnectionSetup;
   /** True after the first connection, or the first failed attempt. */
   #hasAttempted = false;
@@ -136,6 +140,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       failed: (what, cause) => this.#failed(what, cause),
     });
     this.#store = this.#makeStore(options, queueBytesMax);
+    this.#retries = this.#makeRetries(options);
     this.#control = this.#makeControl(options);
     this.#replies = new ReplyInbox(this.#link, inboxPrefix);
     this.#calls = new NatsCallCarrier({
@@ -226,6 +231,23 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     });
   }
 
+  #makeRetries({ stream }: NatsOptions): DeadLetterRetries | undefined {
+    const dataPlane = this.#stream;
+    if (stream?.service === undefined || dataPlane === undefined) return undefined;
+    return new DeadLetterRetries({
+      stream: stream.name,
+      service: stream.service,
+      subjects: this.#subjects,
+      manager: () => this.#untilSubscribedOrClosing().then(() => dataPlane.manager),
+      synapseFor: (topic) => {
+        const subject = this.#subjects.of(topic);
+        if (!dataPlane.backlogs.some((each) => matches(each.subject, subject))) return undefined;
+        const synapse = this.#synapseFor(topic);
+        return typeof synapse === "string" ? undefined : synapse;
+      },
+    });
+  }
+
   #makeControl({ protectedState }: NatsOptions): BrokeredControl {
     return new BrokeredControl(controlMediumOf(this.#link, this.#subjects), {
       isOpening: () => !this.#hasAttempted,
@@ -250,6 +272,30 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   /** `HOST:PORT` of the connected server; undefined while disconnected. */
   get server(): string | undefined {
     return this.#link.isConnected ? this.#link.connection?.getServer() : undefined;
+  }
+
+  /**
+   * Runs the dead letters of this service again, one at a time, with the handlers of this worker. No
+   * other service or subscriber gets the jobs. Call it in one worker, after it has subscribed.
+   * @param sequence The `delivery.sequence` of a single letter. Default: all letters.
+   * @returns How many letters are `done`, and deleted from the stream, and how many stay there
+   *   because their job has `failed` again or has no handler here.
+   * @throws {UsageError} (rejects) without a service, or if the letter is another service's.
+   * @throws {TransportError} (rejects) if a letter cannot be read or deleted.
+   * @throws {ClosedError} (rejects) if the ganglion is closed first.
+   */
+  async retryDeadLetters(sequence?: number): Promise<{ done: number; failed: number }> {
+    if (sequence !== undefined) checkRange("sequence", sequence, 1, Number.MAX_SAFE_INTEGER);
+    if (this.#retries === undefined) {
+      throw new UsageError("retryDeadLetters needs a stream and a service; call it in a worker");
+    }
+    return await this.#retries.retry(sequence);
+  }
+
+  override stats(): Stats {
+    const isCurrent = this.#link.isConnected && !this.isClosing;
+    const backlogs = this.#stream?.backlogs ?? [];
+    return isCurrent && backlogs.length > 0 ? { ...super.stats(), backlogs } : super.stats();
   }
 
   /**
@@ -392,7 +438,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal */
   protected override jobCount(): number {
-    return this.#stream?.jobCount ?? 0;
+    return (this.#stream?.jobCount ?? 0) + (this.#retries?.jobCount ?? 0);
   }
 
   /** @internal */
@@ -572,7 +618,10 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal */
   protected override drain(endsMs: number): Wait {
-    return this.#dataPlane.drain(handlersEndMs(endsMs), () => this.#outbox.passed());
+    return joinWaits(
+      this.#dataPlane.drain(handlersEndMs(endsMs), () => this.#outbox.passed()),
+      this.#retries?.drain(handlersEndMs(endsMs)),
+    );
   }
 
   protected override async shut(endsMs: number): Promise<void> {

@@ -2,7 +2,7 @@
 
 import type { Ganglion } from "../core/ganglion.ts";
 import type { DropReason } from "../core/incident.ts";
-import type { Counts, Histogram, RequestStats } from "../core/stats.ts";
+import type { BacklogStats, Counts, Histogram, RequestStats } from "../core/stats.ts";
 import { hasFunctions, wrongArgument } from "../util/checks/arguments.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { checkCount } from "../util/checks/ranges.ts";
@@ -51,6 +51,7 @@ export function openMetrics(
     textOf("plexo_topics", "gauge", topicsHelp, [[{}, topics.length]]),
     ...familiesOf("plexo_topic", listed),
     ...requestFamiliesOf(Object.entries(stats.requests ?? {}).slice(0, listedTopicsMax)),
+    ...backlogFamiliesOf(stats.backlogs ?? []),
     "# EOF\n",
   ].join("");
 }
@@ -117,6 +118,26 @@ function familiesOf(prefix: string, all: readonly Counted[]): readonly string[] 
   });
   const name = `${prefix}_dropped_messages`;
   return [...families, textOf(name, "counter", "Messages dropped, by reason", dropped)];
+}
+
+/** The metrics of NATS services; none without a service. */
+function backlogFamiliesOf(all: readonly BacklogStats[]): readonly string[] {
+  if (all.length === 0) return [];
+  // Two transports may work for one service, and a series must not appear twice.
+  const unique = new Map(
+    all.map((each) => [`${each.stream} ${each.service} ${each.subject}`, each]),
+  );
+  const gauge = (field: "waiting" | "unacked", help: string): string => {
+    const samples = Array.from(unique.values(), (backlog): Sample => {
+      const { stream, service, subject } = backlog;
+      return [{ stream, service, subject }, backlog[field]];
+    });
+    return textOf(`plexo_${field}_jobs`, "gauge", help, samples);
+  };
+  return [
+    gauge("waiting", "Jobs that no worker of the service has received yet"),
+    gauge("unacked", "Jobs of the service that are running, or wait for a retry"),
+  ];
 }
 
 /** The metrics of `ask` and `answer`; none if the plexus uses neither. */

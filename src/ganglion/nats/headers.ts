@@ -38,6 +38,8 @@ const expectedStreamHeaderName = "Nats-Expected-Stream";
 const noStream = ".";
 /** Only a dead letter has this header. */
 export const attemptsHeaderName = "Plexo-Attempts";
+/** On a dead letter: the `Nats-Msg-Id` of its job. */
+export const jobIdHeaderName = "Plexo-Job-Id";
 const slabBytes = 256 * idBlockByteCount;
 
 /** Writes header blocks. Most contain only an id, and need no string or headers object. */
@@ -144,19 +146,40 @@ export function deliveryOf(
   storedAt: Date,
   topicHash: number,
 ): Delivery {
-  const id = headers?.get("Nats-Msg-Id") ?? "";
   const hasCopiedHeaders = isCopied(headers, topicHash);
-  // A client that copied the headers may have set its own id.
-  const hasOwnId =
-    id !== "" && !(hasCopiedHeaders && /^(?:[0-9a-f]{32}|dead-letter|key)\./.test(id));
   const cause = hasCopiedHeaders ? "" : headerIn(headers, "Plexo-Cause");
   return {
-    messageId: hasOwnId ? id : `${info.stream}.${info.streamSequence}`,
+    messageId: ownIdIn(headers, hasCopiedHeaders) || `${info.stream}.${info.streamSequence}`,
     attempt: info.deliveryCount,
     sequence: info.streamSequence,
     storedAt,
     cause: cause === "" ? undefined : cause,
+    service: hasCopiedHeaders ? undefined : letterOriginOf(headers)?.service,
   };
+}
+
+/** The `Nats-Msg-Id`; "" if there is none, or if it is that of another message. */
+export function ownIdIn(headers: MsgHdrs | undefined, hasCopiedHeaders: boolean): string {
+  const id = headers?.get("Nats-Msg-Id") ?? "";
+  // A client that copied the headers may have set its own id.
+  return hasCopiedHeaders && /^(?:[0-9a-f]{32}|dead-letter|key)\./.test(id) ? "" : id;
+}
+
+/** The service that has given up on a job, and the job's sequence number. */
+export interface LetterOrigin {
+  readonly service: string;
+  readonly jobSequence: number;
+}
+
+/**
+ * Reads a dead letter's id, `dead-letter.STREAM.SEQUENCE.SERVICE`. Undefined for another message, and
+ * for the letter of a program without a service, which has its own 16 digits there.
+ */
+export function letterOriginOf(headers: MsgHdrs | undefined): LetterOrigin | undefined {
+  const match = /^dead-letter\.[^.]+\.(\d+)\.([^.]+)/.exec(headers?.get("Nats-Msg-Id") ?? "");
+  const service = match?.[2];
+  if (service === undefined || /^[0-9a-f]{16}$/.test(service)) return undefined;
+  return { service, jobSequence: Number(match?.[1]) };
 }
 
 /** The part of a message that is needed to read its headers. */

@@ -13,6 +13,7 @@ import type { Impulse } from "../../core/impulse.ts";
 import { Origin } from "../../core/impulse-id.ts";
 import { closeWithin } from "../../core/linger.ts";
 import type { Patience } from "../../core/queue.ts";
+import type { BacklogStats } from "../../core/stats.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
 import { BackOff } from "../../io/back-off.ts";
@@ -184,6 +185,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     // A new service would miss a job of its own that is stored before its consumer exists.
     if (this.#untried.size > 0) return false;
     return this.manager !== undefined && this.#link.isWritable && this.#publisher.hasRoom;
+  }
+
+  /** One for each subscription of the service. */
+  get backlogs(): BacklogStats[] {
+    return [...this.#consumers].flatMap(({ backlog }) => backlog ?? []);
   }
 
   /** How many jobs of the service are running in this program. */

@@ -40,6 +40,7 @@ Each message is printed as one line, a JSON object with these members in order:
             sender gives none
   sentAt    when it was sent, if the sender adds timestamps
   storedAt  when it was stored, if it comes from a NATS stream
+  letter    for a dead letter from a stream: its service, cause and sequence
   key       the key of a kept value, if its sender provides it
   stale     for a kept value that is already stale: its reason and since when;
             sender and senderName follow, and isStored if only a server has it

@@ -1,5 +1,6 @@
 /** What a `Monitor` reports. Recordings store the same events. */
 
+import type { Delivery } from "../../core/delivery.ts";
 import type { StaleReason } from "../../core/state.ts";
 import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
 
@@ -53,6 +54,8 @@ export interface MessageEvent extends Timed {
    */
   readonly schema?: SchemaText | undefined;
   // Recordings do not store the remaining members.
+  /** @internal Of a dead letter from a NATS stream. */
+  readonly deadLetter?: Pick<Delivery, "service" | "cause" | "sequence"> | undefined;
   /** @internal In send order: true if its sender's next message came late, so that no outage ends this value. */
   readonly isContinued?: true | undefined;
   /** @internal True if a stream waits until the log has it. No queue drops such a message. */

@@ -416,7 +416,7 @@ export class Monitor implements AsyncDisposable {
   }
 
   #received(impulse: Impulse, patternIndex: number): Wait {
-    const { topic, label, call, key, sentNeuron, receipt, sentAtMs, heldAtMs } = impulse;
+    const { topic, label, call, key, sentNeuron, receipt, sentAtMs, heldAtMs, delivery } = impulse;
     const record = this.#topics.obtain(topic);
     if (record.patternIndex !== patternIndex) return undefined;
     if (record.needsSchema && this.#directory === undefined && this.#closing === undefined) {
@@ -435,7 +435,7 @@ export class Monitor implements AsyncDisposable {
     if (sequence !== undefined && key !== undefined) sequence.isKept = true;
     const isNew = kept?.isOvertaken(impulse, sender) !== true;
     const deferredMs = receipt && this.#log?.deferAck(receipt);
-    const storedAtMs = deferredMs ?? impulse.delivery?.storedAt?.getTime();
+    const storedAtMs = deferredMs ?? delivery?.storedAt?.getTime();
     // A stream's backlog may follow a snapshot, and its redeliveries follow newer messages.
     const isPast =
       deferredMs !== undefined && (!isNew || kept?.isReplaced(impulse, sender) === true);
@@ -469,6 +469,9 @@ export class Monitor implements AsyncDisposable {
       // Last, because V8 adds the members after a spread slowly.
       ...(heldAtMs !== undefined && { ageMs: systemClock.nowMs() - heldAtMs }),
     };
+    if ((delivery?.service ?? delivery?.cause) !== undefined) {
+      Object.assign(event, { deadLetter: delivery });
+    }
     if (heldAtMs === undefined) this.#ages?.addMessage(event);
     if (deferredMs === undefined) this.#schemas.reportMessage(event);
     else

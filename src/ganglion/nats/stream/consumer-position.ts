@@ -9,7 +9,7 @@ import type { StartPolicy } from "./options.ts";
 
 type PositionInfo = Pick<
   ConsumerInfo,
-  "ack_floor" | "delivered" | "num_ack_pending" | "created" | "config"
+  "ack_floor" | "delivered" | "num_pending" | "num_ack_pending" | "created" | "config"
 >;
 
 export class ConsumerPosition {
@@ -18,6 +18,11 @@ export class ConsumerPosition {
    * All messages before this sequence number are processed; undefined until the server reports it.
    */
   #next: number | undefined;
+
+  /** The server's latest report. */
+  get info(): PositionInfo | undefined {
+    return this.#info;
+  }
 
   /** Updates the position from the server's consumer info. */
   update(info: PositionInfo): void {

@@ -5,6 +5,7 @@
  * made of the service and the topic. Without a service, each ganglion has its own.
  */
 import type { ConsumerConfig, ConsumerInfo, JetStreamManager } from "@nats-io/jetstream";
+import type { BacklogStats } from "../../../core/stats.ts";
 import type { TopicPattern } from "../../../core/topic.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
@@ -111,6 +112,15 @@ export class StreamConsumer {
     return this.#isRunning;
   }
 
+  /** As the server last reported it; undefined without a service. */
+  get backlog(): BacklogStats | undefined {
+    const { name: stream, service } = this.#options;
+    const { info } = this.#position;
+    if (service === undefined || info === undefined) return undefined;
+    const { num_pending: waiting, num_ack_pending: unacked } = info;
+    return { stream, service, subject: this.subject, waiting, unacked };
+  }
+
   get isEnding(): boolean {
     return this.#isEnding;
   }
@@ -144,6 +154,7 @@ export class StreamConsumer {
       return;
     }
     this.#isRunning = true;
+    this.#schedulePoll();
     const { domain, name: streamName } = this.#options;
     const api = domain === undefined ? "$JS.API" : `$JS.${domain}.API`;
     this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`);
@@ -215,6 +226,8 @@ export class StreamConsumer {
 
   async #pollPosition(): Promise<void> {
     this.#isPollDue = false;
+    // A service's backlog also grows while no job arrives here.
+    if (this.#options.service !== undefined) this.#schedulePoll();
     if (!this.#isEnding) await this.#check();
   }
 

@@ -16,7 +16,9 @@ import {
   attemptsHeaderName,
   headerIn,
   isCopied,
+  jobIdHeaderName,
   listIn,
+  ownIdIn,
   type ReceivedMessage,
 } from "../headers.ts";
 
@@ -31,7 +33,7 @@ export interface DeadLetterInfo {
   readonly letterTopic: string;
   readonly cause: string;
   readonly attempts: number;
-  /** Lets the stream deduplicate the dead letter. */
+  /** Lets the stream deduplicate the dead letter, and names its service: see `letterOriginOf`. */
   readonly id: string;
 }
 
@@ -58,6 +60,7 @@ export function deadLetterHeaders(
   // On one line, because a line feed would begin another header.
   add("Plexo-Cause", cut(onOneLine(cause), Math.min(causeBytesMax, causeRoom)));
   add(schemaHeaderName, headerIn(own, schemaHeaderName));
+  add(jobIdHeaderName, ownIdIn(headers, own === undefined));
   add(sentAtHeaderName, headerIn(own, sentAtHeaderName));
   add("traceparent", headerIn(headers, "traceparent"));
   add("tracestate", listIn(headers, "tracestate"));

@@ -14,7 +14,7 @@ export function messageAsJson(event: MessageEvent, decoder?: Decoder): string {
   // A topic that a pattern matched may contain any characters.
   const topicText = onOneLine(JSON.stringify(topic));
   const payloadMembers = printPayload(codecNameOf(topic), event.payload, decoder);
-  return `{"time":"${new Date(event.timeMs).toISOString()}","topic":${topicText},${idMember}${times}${keptMembers(event)}${orderMember(event)}${payloadMembers}}`;
+  return `{"time":"${new Date(event.timeMs).toISOString()}","topic":${topicText},${idMember}${times}${letterMember(event)}${keptMembers(event)}${orderMember(event)}${payloadMembers}}`;
 }
 
 export function statusAsJson(status: StatusEvent): string {
@@ -68,6 +68,12 @@ function keptMembers({ key, stale, isStored, sender, senderName }: MessageEvent)
   const staleness = { reason: stale.reason, since: new Date(stale.sinceMs) };
   const text = JSON.stringify({ key, stale: staleness, isStored, sender, senderName });
   return `${onOneLine(text.slice(1, -1))},`;
+}
+
+function letterMember({ deadLetter }: MessageEvent): string {
+  if (deadLetter === undefined) return "";
+  const { service, cause, sequence } = deadLetter;
+  return `"letter":${onOneLine(JSON.stringify({ service, cause, sequence }))},`;
 }
 
 function orderMember({ olderThan }: MessageEvent): string {

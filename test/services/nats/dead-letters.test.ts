@@ -1,0 +1,135 @@
+/** What an operator does with a service: find its dead letters, retry them, and watch its backlog. */
+import { ClosedError, Namespace, Neuron, PermanentError, Plexus, UsageError } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { openMetrics } from "plexo/metrics";
+import { NatsGanglion, type NatsStreamOptions } from "plexo/nats";
+import { expect, onTestFinished, test } from "vitest";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
+import { TestShell } from "../../support/cli/shell.ts";
+import { manage } from "./brewery.ts";
+import { startServer } from "./server.ts";
+
+const Order = new Neuron("Order", new Namespace("shop"), jsonCodec());
+const Invoice = new Neuron("Invoice", new Namespace("shop"), jsonCodec());
+
+function decline(): never {
+  throw new PermanentError("declined");
+}
+
+async function openShop(keeps: NatsStreamOptions["keeps"] = "limits") {
+  const server = await startServer({ jetstream: true });
+  const { streams } = await manage(server.address);
+  const join = async (service?: string, hasStream = true) => {
+    const stream = hasStream ? { name: "SHOP", service, keeps } : undefined;
+    const nats = new NatsGanglion({ servers: [server.address], prefix: "eu", stream });
+    const plexus = new Plexus({ ganglia: [nats] });
+    plexus.on("incident", () => {});
+    onTestFinished(() => plexus.close({ lingerMs: 100 }));
+    await nats.opened;
+    return { nats, plexus };
+  };
+  const countOf = async (subject: string) =>
+    (await streams.info("SHOP", { subjects_filter: subject })).state.subjects?.[subject] ?? 0;
+  const api = await join();
+  const order = async (...ids: number[]) => {
+    for (const id of ids) await api.plexus.transmit(Order, id, { confirm: true });
+  };
+  const letterCount = () => countOf(`eu.dead-letter.SHOP.${Order.name}`);
+  return { server, api, join, order, countOf, letterCount };
+}
+
+test.each(["limits", "interest"] as const)(
+  "with %s retention, a retried letter runs once, and only in its service",
+  async (keeps) => {
+    const { join, order, letterCount } = await openShop(keeps);
+    const [billing, shipping] = [await join("billing"), await join("shipping")];
+    const seen = { shipping: [] as unknown[], core: [] as unknown[] };
+    const runs: [id: unknown, attempt?: number, messageId?: string][] = [];
+    let declined: unknown[] = [1, 2];
+    await billing.plexus.react(Order, (id, { delivery }) => {
+      runs.push([id, delivery?.attempt, delivery?.messageId]);
+      if (declined.includes(id)) decline();
+    }).ready;
+    await shipping.plexus.react(Order, (id) => {
+      seen.shipping.push(id);
+      if (id === 1) decline();
+    }).ready;
+    await (await join(undefined, false)).plexus.react(Order, (id) => void seen.core.push(id)).ready;
+    await order(1, 2);
+    await expect.poll(letterCount).toBe(3);
+
+    declined = [2];
+    expect(await Promise.all([1, 2].map(() => billing.nats.retryDeadLetters()))).toEqual([
+      { done: 1, failed: 1 },
+      { done: 0, failed: 1 },
+    ]);
+    const [first, second] = runs.map(([id, , messageId]) => [id, 2, messageId]);
+    expect(runs.slice(2)).toEqual([first, second, second]);
+    expect(await letterCount()).toBe(2);
+    await order(3);
+    await expect.poll(() => seen).toEqual({ shipping: [1, 2, 3], core: [1, 2, 3] });
+  },
+);
+
+test("plexo echo shows a letter's service, its cause, and the number that retries it alone", async () => {
+  const { server, api, join, order, letterCount } = await openShop();
+  const { plexus, nats } = await join("billing");
+  const failing = plexus.react(Order, decline);
+  await failing.ready;
+  await order(1, 2);
+  await expect.poll(letterCount).toBe(2);
+  const via = `nats://${server.address}?stream=SHOP&prefix=eu&from=all`;
+  const echo = await new TestShell().run("echo", "dead-letter.>", "--count", "1", "--via", via);
+  const { letter } = JSON.parse(echo.stdout);
+  expect(letter).toEqual({ service: "billing", cause: "declined", sequence: expect.any(Number) });
+
+  await expect(api.nats.retryDeadLetters()).rejects.toThrow(UsageError);
+  await expect(nats.retryDeadLetters(0)).rejects.toThrow(UsageError);
+  await expect((await join("shipping")).nats.retryDeadLetters(letter.sequence)).rejects.toThrow(
+    "belongs to billing, not to shipping",
+  );
+  failing.unsubscribe();
+  expect(await nats.retryDeadLetters()).toEqual({ done: 0, failed: 2 });
+  const billed: unknown[] = [];
+  plexus.react(Order, (id) => void billed.push(id));
+  expect(await nats.retryDeadLetters(letter.sequence)).toEqual({ done: 1, failed: 0 });
+  expect(await nats.retryDeadLetters(letter.sequence)).toEqual({ done: 0, failed: 0 });
+  expect(billed).toEqual([1]);
+});
+
+test("close finishes the letter that is running, and leaves the others", async () => {
+  const { join, order, countOf, letterCount } = await openShop();
+  const { plexus, nats } = await join("billing");
+  const [started, closing] = [makeLatch(), makeLatch()];
+  await plexus.react(Order, async (id, { delivery }) => {
+    if (delivery?.attempt === 1) decline();
+    started.open();
+    await closing.opened;
+    await plexus.transmit(Invoice, id);
+  }).ready;
+  await order(1, 2);
+  await expect.poll(letterCount).toBe(2);
+  const outcome = nats.retryDeadLetters().catch((cause: unknown) => cause);
+  await started.opened;
+  const closed = plexus.close({ lingerMs: 30_000 });
+  expect(await letterCount()).toBe(2);
+  closing.open();
+  await closed;
+  expect(await outcome).toBeInstanceOf(ClosedError);
+  expect([await countOf(`eu.${Invoice.name}`), await letterCount()]).toEqual([1, 1]);
+});
+
+test("the metrics show the backlog behind a hung handler, but none without a server", async () => {
+  const { server, api, join, order } = await openShop();
+  const { plexus } = await join("billing");
+  await plexus.react(Order, () => new Promise(() => {})).ready;
+  await order(1, 2, 3, 4);
+  const labels = '{stream="SHOP",service="billing",subject="eu.shop.Order.json"}';
+  const samples = () => openMetrics(plexus).match(/^plexo_\w+_jobs.*/gm);
+  await expect
+    .poll(samples)
+    .toEqual([`plexo_waiting_jobs${labels} 3`, `plexo_unacked_jobs${labels} 1`]);
+  expect(api.plexus.stats().backlogs).toBeUndefined();
+  await server.stop("SIGKILL");
+  await expect.poll(samples).toBeNull();
+});
