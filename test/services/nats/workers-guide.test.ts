@@ -35,7 +35,7 @@ test("the guide's API stores an order once, its worker bills it, and a bad one i
   const [billing, alerts] = [start("billing.mjs"), start("dead-letters.mjs")];
   await expect
     .poll(() => alerts.output)
-    .toMatch(/^dead-letter.SHOP.shop.Order.json the amount is negative .*order-18/);
+    .toMatch(/^dead-letter.SHOP.shop.Order.json billing the amount is negative .*order-18/);
   billing.child.kill("SIGTERM");
   expect(await billing.ended).toEqual([0, null]);
   expect(billing.output).toBe("billing order-17, attempt 1\nbilling order-18, attempt 1\n");
