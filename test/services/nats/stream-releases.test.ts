@@ -328,3 +328,28 @@ describe.each([
     await expect.poll(lateValues).toEqual([undefined, 1]);
   });
 });
+
+test("the jobs that a worker of 0.5 has returned run, even with attemptsMax 1", async () => {
+  const { join, consumersOf, untilAcked } = await openShop();
+  const service = { service: "billing", attemptsMax: 1 };
+  const [old, next] = [await join("0.5", service), await join("current", service)];
+  const [hanging, gate] = [makeLatch(), makeLatch()];
+  await old.plexus.react(old.Order, (id) => {
+    if (id !== 50) return undefined;
+    hanging.open();
+    return gate.opened;
+  }).ready;
+  await store(await join("current"), numbers(100));
+  await hanging.opened;
+  const closed = old.plexus.close({ lingerMs: 60_000 });
+  await expect
+    .poll(async () => (await consumersOf("billing"))[0].config.description)
+    .toContain("unstarted: 52");
+  gate.open();
+  await closed;
+  const runs: number[] = [];
+  await next.plexus.react(next.Order, (id) => void runs.push(id as number)).ready;
+  await untilAcked("billing");
+  expect(runs.toSorted((a, b) => a - b)).toEqual(numbers(100).slice(51));
+  expect(next.incidents).toEqual([]);
+});
