@@ -1,55 +1,78 @@
 /**
  * `npm run bench -- workers`: a JetStream worker that publishes one result for each job, beside nats.js
- * with the same guarantee. With `--quick` the runs are short, and their results are not saved.
+ * with the same guarantee and as many jobs held, and beside plexo 0.5. With `--quick` there is one
+ * round, and its results are not saved. `--publish` also replaces the table in bench/RESULTS.md.
  */
 import process from "node:process";
+import { pathToFileURL } from "node:url";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { NatsCluster } from "../test/support/nats-cluster.ts";
 import { NatsServer } from "../test/support/nats-server.ts";
+import { ReleasedPackage } from "../test/support/released-package.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
 import { machine } from "./machine.ts";
 import type { Section } from "./report.ts";
-import { tell } from "./results-file.ts";
+import { ResultReader } from "./results/reader.ts";
+import { publishTable, savedResults, tell } from "./results-file.ts";
 import { processesSideBySide } from "./side-by-side.ts";
 import { npmVersion } from "./versions.ts";
 import { nodeEntrant } from "./wire/entrant.ts";
 import { runEnds } from "./wire/run-ends.ts";
 import type { Job } from "./workers/job.ts";
+import { type WorkerCase, workerCases, workersTable, workerTitleOf } from "./workers/table.ts";
+
+/** plexo pulls the jobs of this time ahead, up to a limit. */
+const aheadMs = 10;
+const aheadCountMax = 250;
 
 const isQuick = process.argv.includes("--quick");
-const rounds = isQuick ? 1 : 5;
+const rounds = isQuick ? 1 : 3;
 const { file, version } = await setUpNatsServer();
 await using server = await NatsServer.start(file, { jetstream: true });
 await using cluster = await NatsCluster.start((options) => NatsServer.start(file, options));
 let streamCount = 0;
 
-const sections: Section[] = [];
-for (const { where, port, replicas } of [
-  { where: "one server", port: server.port, replicas: 1 },
-  { where: "a cluster of three", port: cluster.port, replicas: 3 },
-]) {
-  for (const concurrency of [1, 100]) {
-    const orders = (concurrency === 1 ? 4_000 : 16_000) / (replicas === 1 ? 1 : 2);
-    const load = { port, concurrency, orders, warmUp: orders / 2 };
-    const rivals = ["nats.js", "nats.js, with ids", "plexo"].map((name) => ({
-      name,
-      run: () => measure(name, replicas, load),
-    }));
-    sections.push({
-      title: `JetStream, worker, ${where}, concurrency ${concurrency}`,
-      how: `Made by \`npm run bench -- workers\` on ${machine}, ${rounds} rounds, nats.js ${npmVersion("@nats-io/transport-node")} and nats-server ${version}. The worker acks each order of a backlog after the stream has confirmed its invoice.`,
-      unit: "jobs/s",
-      higherIsBetter: true,
-      figures: await processesSideBySide(rivals, rounds),
-      targets: [
-        { ours: "plexo", rival: "nats.js", ratio: 0.9 },
-        { ours: "plexo", rival: "nats.js, with ids" },
-      ],
-    });
-  }
+const release = new ReleasedPackage("b96e2754");
+try {
+  for (const each of workerCases) await tell([await compare(each)], { keeps: !isQuick });
+} finally {
+  release.remove();
 }
-await tell(sections, { keeps: !isQuick });
+if (process.argv.includes("--publish"))
+  await publishTable("workers", workersTable(new ResultReader(await savedResults())));
+
+async function compare(workerCase: WorkerCase): Promise<Section> {
+  const { replicas, ...work } = workerCase;
+  const { port } = replicas === 1 ? server : cluster;
+  const load = { ...work, port, warmUp: work.orders / 2 };
+  const modules = ["index", "codec/json", "ganglion/nats"].map(
+    (name) => pathToFileURL(release.file(name)).href,
+  );
+  // plexo runs first in each round, because its rate decides how many jobs nats.js may hold.
+  let aheadCount = 0;
+  const runPlexo = async (): Promise<number> => {
+    const rate = await measure("plexo", replicas, load);
+    aheadCount = Math.min(aheadCountMax, Math.floor((rate * aheadMs) / 1_000));
+    return rate;
+  };
+  const rivals = [
+    { name: "plexo", run: runPlexo },
+    { name: "nats.js", run: () => measure("nats.js", replicas, { ...load, aheadCount }) },
+    { name: "plexo 0.5", run: () => measure("plexo", replicas, { ...load, modules }) },
+  ];
+  return {
+    title: workerTitleOf(workerCase),
+    how: `Made by \`npm run bench -- workers\` on ${machine}, ${rounds} rounds, nats.js ${npmVersion("@nats-io/transport-node")} and nats-server ${version}. The worker acks each order of a backlog after the stream has confirmed its invoice.`,
+    unit: "jobs/s",
+    higherIsBetter: true,
+    figures: await processesSideBySide(rivals, rounds),
+    targets: [
+      { ours: "plexo", rival: "nats.js", ratio: 0.9 },
+      { ours: "plexo", rival: "plexo 0.5" },
+    ],
+  };
+}
 
 /** Fills a new stream with orders, and lets a worker process them. Resolves with the jobs per second. */
 async function measure(
@@ -69,7 +92,7 @@ async function measure(
   for (let first = 0; first < count; first += 1_000) {
     const publish = (_: unknown, index: number): Promise<unknown> =>
       client.publish(`${name}.shop.Order.json`, JSON.stringify({ id: first + index }));
-    await Promise.all(Array.from({ length: 1_000 }, publish));
+    await Promise.all(Array.from({ length: Math.min(1_000, count - first) }, publish));
   }
   const job: Job = { ...load, port: leader?.port ?? load.port, role: "worker", name };
   const entrant = nodeEntrant(new URL("./workers/end.js", import.meta.url), rival, count);

@@ -10,6 +10,7 @@ import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { npmVersion } from "../versions.ts";
 import { clientsTable, webSocketTable } from "../websocket/table.ts";
+import { workersTable } from "../workers/table.ts";
 import { type Comparison, ResultReader } from "./reader.ts";
 
 const oneWay = "TCP pair, one way, 64 B";
@@ -100,12 +101,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "one server": "JetStream, order, one server",
       "a cluster of three": "JetStream, order, a cluster of three",
     }),
-    workers: read.matrix("worker", {
-      "one server, concurrency 1": "JetStream, worker, one server, concurrency 1",
-      "one server, 100": "JetStream, worker, one server, concurrency 100",
-      "cluster, 1": "JetStream, worker, a cluster of three, concurrency 1",
-      "cluster, 100": "JetStream, worker, a cluster of three, concurrency 100",
-    }),
+    workers: workersTable(read),
     mqtt: read.matrix("client", {
       "QoS 0": "MQTT, one way, 64 B, QoS 0",
       "QoS 1": "MQTT, one way, 64 B, QoS 1",

@@ -5,8 +5,7 @@ import { rivalAndJob } from "../wire/rival-and-job.ts";
 import type { Job, WorkerRival } from "./job.ts";
 
 const { rival, job } = await rivalAndJob<WorkerRival, Job>({
-  "nats.js": async () => (await import("./nats.ts")).natsWorker(false),
-  "nats.js, with ids": async () => (await import("./nats.ts")).natsWorker(true),
+  "nats.js": async () => (await import("./nats.ts")).natsWorker,
   plexo: async () => (await import("./plexo.ts")).plexoWorker,
 });
 let doneCount = 0;

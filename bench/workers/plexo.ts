@@ -1,18 +1,28 @@
 /** plexo: a service with its default options. */
-import { Namespace, Neuron, Plexus } from "plexo";
-import { jsonCodec } from "plexo/json";
-import { NatsGanglion } from "plexo/nats";
+import { setTimeout as sleep } from "node:timers/promises";
+import type * as core from "plexo";
+import type * as json from "plexo/json";
+import type * as nats from "plexo/nats";
 import type { WorkerRival } from "./job.ts";
 
-const shop = new Namespace("shop");
-const Order = new Neuron("Order", shop, jsonCodec<{ id: number }>());
-const Invoice = new Neuron("Invoice", shop, jsonCodec<{ id: number; cents: number }>());
+type Library = typeof core & typeof json & typeof nats;
 
-export const plexoWorker: WorkerRival = async ({ port, name, concurrency }, done) => {
+export const plexoWorker: WorkerRival = async (job, done) => {
+  const { port, name, concurrency, handlerMs } = job;
+  const { modules = ["plexo", "plexo/json", "plexo/nats"] } = job;
+  const loaded: object[] = await Promise.all(modules.map((module) => import(module)));
+  // "as": each measured version has these names.
+  const library = Object.assign({}, ...loaded) as Library;
+  const { jsonCodec, Namespace, NatsGanglion, Neuron, Plexus } = library;
+
+  const shop = new Namespace("shop");
+  const Order = new Neuron("Order", shop, jsonCodec<{ id: number }>());
+  const Invoice = new Neuron("Invoice", shop, jsonCodec<{ id: number; cents: number }>());
   const stream = { name, service: "billing", from: "all" } as const;
   const ganglion = new NatsGanglion({ servers: [`127.0.0.1:${port}`], prefix: name, stream });
   const plexus = new Plexus({ ganglia: [ganglion] });
   const work = async ({ id }: { id: number }): Promise<void> => {
+    if (handlerMs > 0) await sleep(handlerMs);
     await plexus.transmit(Invoice, { id, cents: 100 });
     done();
   };
