@@ -36,6 +36,28 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
   });
   afterEach(() => network.close().finally(() => vi.useRealTimers()));
 
+  test("a job and its result arrive once for each topic and idempotency key", async () => {
+    const [jobs, results] = [[], []];
+    cellar.react(Temperature, ({ tank }) => {
+      jobs.push(tank);
+      return cellar.transmit(Cooling, { tank, isOn: true }, { idempotencyKey: tank });
+    });
+    office.react(Cooling, ({ tank }) => void results.push(tank));
+    const publish = (plexus, value) =>
+      plexus.transmit(Temperature, value, { confirm: true, idempotencyKey: value.tank });
+    await expect(publish(office, invalid)).rejects.toThrow(CodecError);
+    await publish(office, warm);
+    await publish(cellar, warm);
+    await publish(office, { ...warm, tank: "B" });
+    await network.settle();
+    expect({ jobs, results }).toEqual({ jobs: ["A", "B"], results: ["A", "B"] });
+    if (!vi.isFakeTimers()) return;
+    await vi.advanceTimersByTimeAsync(121_000);
+    await publish(office, warm);
+    await network.settle();
+    expect(jobs).toEqual(["A", "B", "A"]);
+  });
+
   test("messages, states and requests cross programs", async () => {
     startThermostat(cellar);
     const cooling = office.state(Cooling);

@@ -3,11 +3,15 @@
 import type { Impulse } from "../core/impulse.ts";
 import type { AskOptions, Question } from "../core/question.ts";
 import type { Patience } from "../core/queue.ts";
+import { systemClock } from "../io/clock.ts";
 import { afterMicrotasks, areTimersFake, nextTask } from "../io/fake-timers.ts";
 import { Plexus, type PlexusOptions } from "../plexus/plexus.ts";
 import type { PlexusSynapse } from "../plexus/plexus-synapse.ts";
 import { ClosedError } from "../util/errors.ts";
 import type { Wait } from "../util/waiting/wait.ts";
+
+/** The default of a NATS stream. */
+const duplicateWindowMs = 120_000;
 
 /**
  * Connects the programs of one test, without sockets. It works with real and with fake timers.
@@ -22,7 +26,8 @@ import type { Wait } from "../util/waiting/wait.ts";
  * ```
  */
 export class TestNetwork implements AsyncDisposable {
-  readonly #hub = new TestPlexus({ name: "test network" });
+  readonly #keys = new IdempotencyKeys();
+  readonly #hub = new TestPlexus({ name: "test network" }, this.#keys);
   readonly #members: Plexus[] = [];
   /** The first failure since the last one was thrown. Later ones are often its consequences. */
   #failure: { readonly cause: unknown } | undefined;
@@ -43,7 +48,7 @@ export class TestNetwork implements AsyncDisposable {
    */
   async join(options: PlexusOptions = {}): Promise<Plexus> {
     if (this.#closing !== undefined) throw new ClosedError("the test network was closed");
-    const plexus = new TestPlexus(options);
+    const plexus = new TestPlexus(options, this.#keys);
     this.#hub.infuse(plexus);
     this.#members.push(plexus);
     // An import takes real time, which a test with fake timers could not wait for.
@@ -94,7 +99,38 @@ function closePlexus(plexus: Plexus): Promise<void> {
   return Promise.race([plexus.close({ lingerMs: 0 }), nextTask()]);
 }
 
+/** Detects repeated messages, as a stream does. */
+class IdempotencyKeys {
+  /** By topic and key, the oldest first. */
+  readonly #expiriesMs = new Map<string, number>();
+
+  /** @returns False if the topic has had the key within the duplicate window. */
+  add(topic: string, key: string): boolean {
+    const nowMs = systemClock.nowMs();
+    for (const [id, expiryMs] of this.#expiriesMs) {
+      if (expiryMs > nowMs) break;
+      this.#expiriesMs.delete(id);
+    }
+    const id = `${topic} ${key}`;
+    if (this.#expiriesMs.has(id)) return false;
+    this.#expiriesMs.set(id, nowMs + duplicateWindowMs);
+    return true;
+  }
+}
+
 class TestPlexus extends Plexus {
+  readonly #keys: IdempotencyKeys;
+
+  constructor(options: PlexusOptions, keys: IdempotencyKeys) {
+    super(options);
+    this.#keys = keys;
+  }
+
+  /** The network stands in for a stream, so that `confirm` and `idempotencyKey` are accepted. */
+  protected override reachesStream(): boolean {
+    return true;
+  }
+
   override preload(): Promise<void> {
     return super.preload();
   }
@@ -112,6 +148,13 @@ class TestPlexus extends Plexus {
   /** Encodes each message, so that an invalid value fails as it does on a real transport. */
   protected override conduct(synapse: PlexusSynapse, impulse: Impulse, patience: Patience): Wait {
     synapse.encode(impulse);
+    if (this.#isRepeat(synapse.topic, patience)) return undefined;
     return super.conduct(synapse, impulse, patience);
+  }
+
+  #isRepeat(topic: string, { idempotencyKey }: Patience): boolean {
+    // A real stream decides for itself.
+    if (idempotencyKey === undefined || super.reachesStream(topic)) return false;
+    return !this.#keys.add(topic, idempotencyKey);
   }
 }
