@@ -1,8 +1,9 @@
 /** Whether the client library still has what plexo uses of its inside; without it, all works, but less well. */
-import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import {
+  discardSocket,
+  excusePings,
   holdProcess,
   interceptParser,
   rawSenderOf,
@@ -31,18 +32,21 @@ test("a connection can send and read raw bytes, and need not keep the process al
   expect(protocol.transport.socket).toBeDefined();
 });
 
-test("a consumer has its subscription, and a timer that need not keep the process alive", async () => {
-  const server = await startServer({ jetstream: true });
-  const connection = await connect({ servers: server.address });
+test("a connection counts the bytes that it has read, and its socket can be discarded", async () => {
+  const server = await startServer();
+  const connection = await connect({ servers: server.address, reconnect: false });
   onTestFinished(() => connection.close());
-  const manager = await jetstreamManager(connection);
-  await manager.streams.add({ name: "S", subjects: ["a"] });
-  await manager.consumers.add("S", { durable_name: "C", ack_policy: "explicit" });
-  const consumer = await manager.jetstream().consumers.get("S", "C");
-  const messages = await consumer.consume({ callback: () => {} });
-  expect(messages).toMatchObject({
-    monitor: { timer: { unref: expect.any(Function) } },
-    sub: { drain: expect.any(Function) },
-  });
-  await messages.close();
+  const { protocol } = connection as unknown as {
+    protocol: {
+      transport: { socket: { destroyed: boolean } };
+      heartbeats: { pendings: unknown[] };
+    };
+  };
+  const { pendings } = protocol.heartbeats;
+  pendings.push("first", "second");
+  excusePings(connection, (readBytes) => readBytes > 0);
+  expect(pendings.splice(0)).toEqual(["first"]);
+  const { socket } = protocol.transport;
+  discardSocket(connection);
+  await expect.poll(() => socket.destroyed, { timeout: 10_000 }).toBe(true);
 });
