@@ -54,6 +54,8 @@ export class TypeRequester implements RequestOwner {
   /** The `steadyDelayMs` of that request. */
   #steadyDelayMs = 0;
   #nativeReplyMs: number | undefined;
+  /** See `NativeServices`. */
+  #silentSinceMs: number | undefined;
   /** The subscription to all replies, which only `match` and notes need. */
   #subscribed: Promise<void> | undefined;
   /** True once old responders are known to subscribe to the requests. */
@@ -225,7 +227,14 @@ export class TypeRequester implements RequestOwner {
     // A broker would deliver a native request to a responder for other keys.
     const skipsServices = request.collector.isProxied || this.#selection.links.length > 0;
     const inboxes = skipsServices ? [] : await this.#openInboxes(this.#inboxes());
-    const opened = { openedMs: systemClock.nowMs(), hasInbox: inboxes.length > 0 };
+    let opened: Omit<NativeServices, "repliedMs"> = {
+      openedMs: systemClock.nowMs(),
+      hasInbox: inboxes.length > 0,
+    };
+    if (hasNodeTransports && host.requests(asked.name).some((each) => !each.repliesToMessages)) {
+      this.#silentSinceMs ??= opened.openedMs;
+      opened = { ...opened, silentSinceMs: this.#silentSinceMs };
+    }
     const services = (): NativeServices => ({ ...opened, repliedMs: this.#nativeReplyMs });
     const step = await this.#selection.decideWith(request, services);
     if (request.isOver) return;

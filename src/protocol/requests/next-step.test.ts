@@ -42,6 +42,8 @@ const rows: [string, object, Step, Step?][] = [
   ["other keys, just collected on a broker", { offers: { mayLackKey: true, completedMs: 0 } }, wait(2_000), native],
   ["the same with a short timeout", { offers: { mayLackKey: true, completedMs: 0 }, endsMs: 600 }, wait(300), native],
   ["other keys, collected long ago", { offers: { mayLackKey: true } }, native],
+  ["a stream, and a responder that may be paused", { services: { ...noBroker, silentSinceMs: 0 } }, wait(5_000), nobody],
+  ["a stream, and a long silence", { services: { ...noBroker, silentSinceMs: -5_000 } }, nobody],
   ["no connection", { isDisconnected: true }, wait(10_000)],
   ["no connection, with match", { isDisconnected: true, isMatched: true }, native],
   ["another reply type", { offers: { hasOtherReplyType: true } }, { kind: "fail", reason: "other-reply-type" }],

@@ -14,6 +14,8 @@ const lateKeysMs = 2_000;
 const recentMs = 5_000;
 /** On a broker, a native service may take over, so the wait for a restart leaves it this much time. */
 const nativeReplyMs = 3_000;
+/** An unknown responder may pause about as long as a known one, before it counts as absent. */
+const pauseMsMax = 5_000;
 
 export interface Search {
   readonly startedMs: number;
@@ -73,6 +75,11 @@ export interface NativeServices {
   readonly hasInbox: boolean;
   /** When a native request of this type last got a reply. */
   readonly repliedMs: number | undefined;
+  /**
+   * Set if a stream rules out native requests, so that only silence shows that there is no responder:
+   * when a request of this type first found none.
+   */
+  readonly silentSinceMs?: number | undefined;
 }
 
 export type Step =
@@ -136,6 +143,10 @@ function nativeStep(search: Search, services: NativeServices, nowMs: number): St
   const { startedMs, endsMs, offers, loss, calledMs = Number.NEGATIVE_INFINITY } = search;
   const { openedMs, hasInbox, repliedMs } = services;
   if (search.isMatched) return { kind: "native" };
+  if (hasNodeTransports && !hasInbox && services.silentSinceMs !== undefined) {
+    const pauseEndsMs = Math.min(endsMs, services.silentSinceMs + pauseMsMax);
+    if (nowMs < pauseEndsMs) return { kind: "wait", untilMs: pauseEndsMs };
+  }
   if (!hasNodeTransports || !hasInbox) return { kind: "fail", reason: "nobody" };
   const isRestarting = loss !== undefined && nowMs < loss.atMs + restartMsMax;
   // An earlier native reply may have come from the responder that has left.
