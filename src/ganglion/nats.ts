@@ -34,6 +34,7 @@ import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
 import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
+import { streamListSubject } from "./nats/captured-requests.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
 import { ConnectionSetup } from "./nats/connection-setup.ts";
 import { controlMediumOf } from "./nats/control-medium.ts";
@@ -142,7 +143,11 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#store = this.#makeStore(options, queueBytesMax);
     this.#retries = this.#makeRetries(options);
     this.#control = this.#makeControl(options);
-    this.#replies = new ReplyInbox(this.#link, inboxPrefix);
+    this.#replies = new ReplyInbox(
+      this.#link,
+      (what, cause) => this.#failed(what, cause),
+      inboxPrefix,
+    );
     this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
       link: this.#link,
@@ -487,7 +492,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const synapse = topic === undefined ? undefined : this.synapses.find(topic);
     if (synapse !== undefined) this.#control.messageRefused(synapse.topic);
     if (this.#dataPlane.refused(subject, cause)) return;
-    if (isDiscoverySubject(subject)) return;
+    if (isDiscoverySubject(subject) || subject === streamListSubject) return;
     if (this.#store?.denied(subject, cause) === true) return;
     if (isControlSubject(subject)) {
       const denied = this.#subjects.topicOfControl(subject);
@@ -677,7 +682,7 @@ function requestsOf({
   hasStream,
 }: RequestsParts): Requests {
   // A stream acknowledges each request, and the client would mistake that ack for the reply.
-  const service = hasStream ? undefined : new NatsService(link, subjects);
+  const service = hasStream ? undefined : new NatsService(link, subjects, replies);
   const hearAll = (topic: string): (() => void) => dataPlane.hearAll?.(topic) ?? ((): void => {});
   return {
     repliesToMessages: !hasStream,

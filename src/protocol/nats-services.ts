@@ -67,13 +67,13 @@ function statsOf({ requestCount, errorCount, lastError, processingMs }: Endpoint
 /** The members of a stream's acknowledgement. Source: NATS JetStream API, "PubAck". */
 const pubAckMembers = new Set(["stream", "seq", "duplicate", "domain", "val", "batch", "count"]);
 
-/** Whether the bytes are a JetStream acknowledgement of a stored message, and thus not a reply. */
-export function isPubAck(reply: Uint8Array): boolean {
-  if (reply.length > pubAckBytesMax) return false;
+/** The name of the stream, if the bytes are its ack of a stored message, and thus not a reply. */
+export function streamOfPubAck(reply: Uint8Array): string | undefined {
+  if (reply.length > pubAckBytesMax) return undefined;
   const members = objectIn(reply);
   const { stream, seq } = members;
-  if (typeof stream !== "string" || typeof seq !== "number") return false;
-  return Object.keys(members).every((name) => pubAckMembers.has(name));
+  if (typeof stream !== "string" || typeof seq !== "number") return undefined;
+  return Object.keys(members).every((name) => pubAckMembers.has(name)) ? stream : undefined;
 }
 
 const pubAckBytesMax = 1_024;

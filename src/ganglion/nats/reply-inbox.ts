@@ -5,10 +5,10 @@ import type { ReplyHandler } from "../../core/native-requests.ts";
 import {
   errorCodeHeaderName,
   errorHeaderName,
-  isPubAck,
   refusalHeaderName,
+  streamOfPubAck,
 } from "../../protocol/nats-services.ts";
-import { UsageError } from "../../util/errors.ts";
+import { TransportError, UsageError } from "../../util/errors.ts";
 import { type Marks, schemaIdOfReply } from "../brokered/marks.ts";
 import { HeaderWriter, headerIn, publishOptionsOf, type ReceivedMessage } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
@@ -16,6 +16,13 @@ import { inboxPrefixDefault } from "./subjects.ts";
 
 /** The server's status if a request has no subscriber. Source: NATS ADR-35, "No responders". */
 const noRespondersCode = 503;
+const reportedCapturesMax = 100;
+
+interface AwaitedReply {
+  /** The topic or subject of the request. */
+  readonly target: string;
+  readonly handler: ReplyHandler;
+}
 
 export class ReplyInbox {
   readonly #link: NatsLink;
@@ -23,13 +30,20 @@ export class ReplyInbox {
   #subscription: NatsSubscription | undefined;
   #count = 0;
   /** The reply handlers, by the last token of the reply subject. */
-  readonly #handlers = new Map<string, ReplyHandler>();
+  readonly #handlers = new Map<string, AwaitedReply>();
   /** The reply subjects of messages that are about to be sent. */
   readonly #expected = new Map<string, string>();
   /** Resolves when the server has processed the inbox subscription on the current connection. */
   #confirmed: Promise<void> | undefined;
+  readonly #reportedCaptures = new Set<string>();
+  readonly #failed: (what: string, cause: unknown) => void;
 
-  constructor(link: NatsLink, inboxPrefix: string = inboxPrefixDefault) {
+  constructor(
+    link: NatsLink,
+    failed: (what: string, cause: unknown) => void,
+    inboxPrefix: string = inboxPrefixDefault,
+  ) {
+    this.#failed = failed;
     this.#link = link;
     this.#inbox = `${inboxPrefix}.${new Origin().text}`;
   }
@@ -56,7 +70,7 @@ export class ReplyInbox {
 
   expect(topic: string, number: number, handler: ReplyHandler): () => void {
     const key = `${number} ${topic}`;
-    const name = this.#add(handler);
+    const name = this.#add({ target: topic, handler });
     this.#expected.set(key, `${this.#inbox}.${name}`);
     return () => {
       this.#expected.delete(key);
@@ -82,16 +96,29 @@ export class ReplyInbox {
         { details: { subject, byteCount, bytesMax } },
       );
     }
-    const name = this.#add(handler);
+    const name = this.#add({ target: subject, handler });
     const options = publishOptionsOf(headers, `${this.#inbox}.${name}`);
     this.#link.publishUncounted(subject, payload, options);
     return () => void this.#handlers.delete(name);
   }
 
-  #add(handler: ReplyHandler): string {
+  /** Reports, once for each topic or subject, that a stream stores and acks its native requests. */
+  reportCapture(stream: string, target: string): void {
+    const reported = this.#reportedCaptures;
+    if (reported.has(target) || reported.size === reportedCapturesMax) return;
+    reported.add(target);
+    const cause = new TransportError(
+      "other NATS clients get its ack instead of the reply, and a request without a responder " +
+        "times out; give requests a namespace that no stream captures",
+      { details: { stream } },
+    );
+    this.#failed(`the stream ${stream} captures the requests of ${target}`, cause);
+  }
+
+  #add(awaited: AwaitedReply): string {
     this.#subscribe();
     const name = `${++this.#count}`;
-    this.#handlers.set(name, handler);
+    this.#handlers.set(name, awaited);
     return name;
   }
 
@@ -103,8 +130,11 @@ export class ReplyInbox {
       isOptional: true,
       callback: (error, message) => {
         if (error !== null) return;
-        const handler = this.#handlers.get(message.subject.slice(this.#inbox.length + 1));
-        if (handler !== undefined) deliver(message, handler);
+        const awaited = this.#handlers.get(message.subject.slice(this.#inbox.length + 1));
+        if (awaited === undefined) return;
+        const stream = streamOfPubAck(message.data);
+        if (stream === undefined) deliver(message, awaited.handler);
+        else this.reportCapture(stream, awaited.target);
       },
     };
     this.#link.subscribe(this.#subscription);
@@ -124,7 +154,7 @@ function deliver({ data, headers }: ReceivedMessage, handler: ReplyHandler): voi
       data,
       refusal: refusal === "busy" || refusal === "handed-back" ? refusal : undefined,
     });
-  } else if (!isPubAck(data)) {
+  } else {
     const schemaId = schemaIdOfReply((name) => headerIn(headers, name));
     handler.replied(data, schemaId);
   }

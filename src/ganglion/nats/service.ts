@@ -19,6 +19,7 @@ import { PeerError } from "../../util/errors.ts";
 import { version } from "../../util/version.ts";
 import type { Membership } from "../brokered/direct/direct-requests.ts";
 import { callHeaderName } from "../brokered/marks.ts";
+import { checkCapture } from "./captured-requests.ts";
 import {
   arrivalOf,
   HeaderWriter,
@@ -27,6 +28,7 @@ import {
   type ReceivedMessage,
 } from "./headers.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
+import type { ReplyInbox } from "./reply-inbox.ts";
 import type { Subjects } from "./subjects.ts";
 
 const utf8 = new TextEncoder();
@@ -41,13 +43,15 @@ const failedStatus = 500;
 export class NatsService {
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
+  readonly #replies: ReplyInbox;
   readonly #endpoints = new Map<string, () => Endpoint>();
   readonly #identity: Omit<Service, "endpoints" | "plexusName">;
   #plexusName: string | undefined;
   /** The service discovery subscriptions; empty while there is no endpoint. */
   #discovery: readonly NatsSubscription[] = [];
 
-  constructor(link: NatsLink, subjects: Subjects) {
+  constructor(link: NatsLink, subjects: Subjects, replies: ReplyInbox) {
+    this.#replies = replies;
     this.#link = link;
     this.#subjects = subjects;
     this.#identity = {
@@ -65,12 +69,19 @@ export class NatsService {
   ): () => Promise<void> {
     const subject = this.#subjects.of(topic);
     const topicHash = topicHashOf(topic);
+    let isCaptureChecked = false;
     const subscription = this.#subscribe(subject, serviceQueueGroup, (message, respond) => {
       membership?.receive(headerIn(message.headers, callHeaderName), () =>
         arrivalOf(message, topicHash, respond !== undefined),
       );
       const request = respond && requestOf(message, topicHash, respond);
-      if (request !== undefined) endpoint.take(request);
+      if (request === undefined) return;
+      // A plexo requester recognises the ack of a stream, and reports it itself.
+      if (!isCaptureChecked && request.label === undefined && this.#link.hasJetStream) {
+        isCaptureChecked = true;
+        checkCapture(this.#replies, subject);
+      }
+      endpoint.take(request);
     });
     if (this.#endpoints.size === 0) this.#discovery = this.#subscribeToDiscovery();
     const name = topic.replaceAll(/[^\w-]/g, "-");

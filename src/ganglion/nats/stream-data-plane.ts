@@ -88,7 +88,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   /** The consumers of the service before the end of their first attempt to start. */
   readonly #untried = new Set<StreamConsumer>();
   readonly #copies: CallCopies;
-  readonly confirmations: Confirmations = new Confirmations();
+  readonly confirmations: Confirmations = new Confirmations(() => this.#publisher.obstacle);
   readonly subscribeState: SubscribeState | undefined;
   readonly #inbox: string;
   #inboxCount = 0;

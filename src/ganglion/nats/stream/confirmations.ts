@@ -24,6 +24,12 @@ const forwardingConcurrency = Number.POSITIVE_INFINITY;
 
 export class Confirmations {
   readonly #expected = new Map<Impulse, Expectation>();
+  readonly #obstacle: () => Error | undefined;
+
+  /** @param obstacle Returns the cause of a timeout, if it is known. */
+  constructor(obstacle: () => Error | undefined) {
+    this.#obstacle = obstacle;
+  }
 
   /**
    * Call it before the message is queued.
@@ -84,7 +90,7 @@ export class Confirmations {
     return new Promise((resolve, reject) => {
       const timedOut = (): void => {
         const what = `the stream has not confirmed a message of ${topic} within ${timeoutMs} ms`;
-        reject(unconfirmedError(`${what}; it may still be stored`, topic));
+        reject(unconfirmedError(`${what}; it may still be stored`, topic, this.#obstacle()));
       };
       const hasLimit = timeoutMs < Number.POSITIVE_INFINITY;
       const timer = hasLimit ? systemClock.startTimer(timeoutMs, timedOut) : undefined;

@@ -38,6 +38,12 @@ const tryPauses = { retryMinMs: 10, retryMaxMs: 500 };
 /** The part of a topic that marks messages whose reactants failed too often. */
 export const deadLetterPart = "dead-letter";
 
+/** The messages that a stream retains until a consumer has acked them. */
+export interface Backlog {
+  readonly consumer: string;
+  readonly count: number;
+}
+
 export class StreamProvisioner {
   readonly #options: CompleteStreamOptions;
   readonly #subjects: Subjects;
@@ -227,6 +233,33 @@ export class StreamProvisioner {
       this.#awaitedSubjects.add(subject);
       return true;
     }
+  }
+
+  /** The largest first. Empty if acks free no space, or if this user may not list consumers. */
+  async findBacklogs(): Promise<Backlog[]> {
+    if (this.#state.retention === "limits") return [];
+    const backlogs: Backlog[] = [];
+    try {
+      for await (const info of this.#manager?.consumers.list(this.#options.name) ?? []) {
+        const count = info.num_pending + info.num_ack_pending;
+        if (count > 0) backlogs.push({ consumer: info.name, count });
+      }
+    } catch {
+      return [];
+    }
+    return backlogs.sort((one, other) => other.count - one.count);
+  }
+
+  /**
+   * The subjects that programs with another prefix have given the stream. Empty if plexo did not
+   * create the stream, because its owner has then chosen to share it.
+   */
+  get subjectsOfOtherPrefixes(): readonly string[] {
+    if (!this.#isOwn) return [];
+    const { all } = this.#subjects;
+    if (all !== undefined) return this.#captured.filter((each) => !covers(all, each));
+    // A program without a prefix creates the stream with the subject of its dead letters.
+    return this.captures(this.#deadLetters) ? [] : this.#captured;
   }
 
   /** Adds a subject once for all concurrent callers. */

@@ -14,6 +14,7 @@ import { CountWaiters } from "../../../util/waiting/count-waiters.ts";
 import { publishOptionsOf, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink } from "../link.ts";
 import { BlockedQueues } from "./blocked-queues.ts";
+import { FullStream } from "./full-stream.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { OrderedQueue, type Queued } from "./ordered-queue.ts";
 import type { StreamProvisioner } from "./provisioner.ts";
@@ -62,6 +63,7 @@ export class StreamPublisher {
   /** The non-empty queues, by subject. */
   readonly #queues = new Map<string, OrderedQueue<UnackedMessage>>();
   readonly #blocked: BlockedQueues<UnackedMessage>;
+  readonly #full: FullStream;
   /** The subjects that send nothing until the server has said whether a consumer waits for them. */
   readonly #inDoubt = new Set<string>();
   /** True if the stream has unexpectedly refused a message on this connection. */
@@ -72,6 +74,7 @@ export class StreamPublisher {
 
   constructor(parts: PublisherParts) {
     this.#parts = parts;
+    this.#full = new FullStream(parts.provisioner, parts.failed);
     this.#blocked = new BlockedQueues<UnackedMessage>({
       link: parts.link,
       provisioner: parts.provisioner,
@@ -99,6 +102,11 @@ export class StreamPublisher {
   get hasRoom(): boolean {
     const isBelowLimits = this.#unacked.size < unackedMax && this.#bytes < this.#parts.bytesMax;
     return isBelowLimits && this.#blocked.isEmpty;
+  }
+
+  /** Why the stream confirms no message now, if that is known. */
+  get obstacle(): Error | undefined {
+    return this.#full.error;
   }
 
   /** Whether only one message per topic may be in flight. */
@@ -132,6 +140,18 @@ export class StreamPublisher {
     } else {
       this.#sendQueued(queue);
     }
+    if (number === 1) this.#warnIfShared();
+  }
+
+  #warnIfShared(): void {
+    const { identity, subjectsOfOtherPrefixes: subjects } = this.#parts.provisioner;
+    if (subjects.length === 0) return;
+    const cause = new TransportError(
+      `it captures ${subjects.join(", ")} within the same limits, so the messages of one prefix can ` +
+        "evict or block those of another; give each prefix its own stream name",
+      { details: { stream: identity.name, subjects } },
+    );
+    this.#parts.failed(`programs with different prefixes share the stream ${identity.name}`, cause);
   }
 
   /**
@@ -233,6 +253,7 @@ export class StreamPublisher {
         this.#finish(sent, result.cause);
         return;
       case "not-now":
+        if (result.isFull) void this.#full.refused(result.why);
         if (sent.queue.hold() && sent.isIndependent !== true) this.#forceStrict(result.why);
         this.#blocked.add(sent.queue);
         return;
@@ -273,6 +294,7 @@ export class StreamPublisher {
     queue.remove(sent, cause === undefined);
     if (queue.isEmpty) this.#queues.delete(queue.subject);
     this.#blocked.settled(queue);
+    this.#full.settled();
     sent.settled(cause);
     if (this.#flushing.hasWaiters) this.#notifyFlushed();
   }
