@@ -29,6 +29,10 @@ export interface Delivery {
 export interface Receipt {
   /** True if the message is being returned to the server. No further reactant may start on it. */
   readonly isRecalled: boolean;
+  /** @internal True if another program may get the next attempt. */
+  readonly isShared?: boolean;
+  /** @internal Set if overlapping subscriptions each get their own copy of the message. */
+  readonly pairing?: Pairing | undefined;
   /** @param concurrency How many messages the holder can process at once, if it has a limit. */
   hold(concurrency?: number): void;
   release(): void;
@@ -44,6 +48,16 @@ export interface Receipt {
    * @param isPermanent True if another attempt cannot succeed. A `PermanentError` says so too.
    */
   failed(cause: unknown, isPermanent?: boolean): void;
+}
+
+/** Which subscribers get one of several copies of a job. */
+export interface Pairing {
+  /** True for the copy that is forwarded, and that subscribers without a copy of their own get. */
+  readonly isMain: boolean;
+  /** True if the copy is no duplicate, even if its id has been seen. */
+  readonly mayRepeatId: boolean;
+  /** @param pattern The subscriber's; undefined if it has subscribed to the topic. */
+  isFor(pattern: string | undefined): boolean;
 }
 
 /**

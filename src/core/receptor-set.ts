@@ -2,6 +2,7 @@
 
 import type { Codec } from "../codec/codec.ts";
 import { systemClock } from "../io/clock.ts";
+import { hasNodeTransports } from "../util/node-transports.ts";
 import { HeldActions } from "../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { noRoomError, roles } from "./delivery.ts";
@@ -100,6 +101,15 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   /** Like `transduce`, for a message that may have an audience because it has been at a transport. */
   transduceToAudience(impulse: Impulse, patience?: Patience): Wait {
     const { audience } = impulse;
+    if (hasNodeTransports && impulse.receipt?.pairing !== undefined) {
+      const { pairing } = impulse.receipt;
+      if (this.hasReceptors || !pairing.isMain) impulse.claim();
+      const paired = this.receptors.filter(
+        ({ role, pattern }) =>
+          (audience === 0 || (role & audience) !== 0) && pairing.isFor(pattern),
+      );
+      return this.transduceToAll(impulse, patience, paired);
+    }
     const { sole } = this;
     if (audience === 0 || (sole !== undefined && (sole.role & audience) !== 0)) {
       return this.transduce(impulse, patience);
@@ -128,6 +138,9 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       if (neuron === undefined) input = impulse.bytes;
       else input = check === undefined ? impulse.valueBy(neuron) : check.read(neuron, impulse);
     } catch (cause) {
+      // Another worker may have the sender's schema, so the failure is not permanent.
+      if (hasNodeTransports && check !== undefined && impulse.receipt?.isShared === true)
+        impulse.receipt.failed(cause, false);
       if (!this.#unreadable?.has(original)) this.unreadable(impulse, cause);
       if (this.#several !== undefined) (this.#unreadable ??= new WeakSet()).add(original);
       receptor.missed?.(impulse, cause);

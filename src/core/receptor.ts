@@ -75,6 +75,8 @@ export class Receptor {
   /** How many of the promises that the reactant returned have settled. */
   settledCount = 0;
   role: Role = roles.handler;
+  /** Undefined if it has subscribed to one topic. */
+  pattern: string | undefined;
   /** The messages that wait for the comparison of a schema, before they are decoded. */
   held: HeldActions | undefined;
 

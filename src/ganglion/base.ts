@@ -208,6 +208,7 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     }
     this.checkOpen();
     checkPattern(target);
+    receptor.pattern = target;
     return this.#subscriptions.addPattern(target, receptor, signal);
   }
 

@@ -55,6 +55,7 @@ export interface NatsStreamOptions {
    * Where a new consumer starts, that is, for a new service or without one: with `new` messages
    * (the default), with `all` stored ones, with the `last` message of each type, at a time such as
    * `2026-12-18T19:00:00Z`, or at a sequence number such as `4711`.
+   * Without this option, a type that a service adds starts at the time when the service began.
    */
   readonly from?: NatsStart | undefined;
   /** Processing attempts before a message becomes a dead letter. Default: 5. */
@@ -66,7 +67,10 @@ export interface NatsStreamOptions {
    * 30,000.
    */
   readonly ackWaitMs?: number | undefined;
-  /** Maximum number of delivered but unacknowledged messages per type or pattern. Default: 500. */
+  /**
+   * Maximum number of unacknowledged messages per type or pattern, including those that wait for a
+   * retry. Default: 500; for a service 100,000, of which one worker holds at most 500.
+   */
   readonly inFlightMax?: number | undefined;
   /**
    * The order in which the stream stores this ganglion's messages. `strict`: a message is sent only

@@ -35,6 +35,9 @@ export const consumerNotFound = 10_014;
 export const wrongLastSequence = 10_071;
 export const bytesMaxRequired = 10_113;
 
+/** Source: `JSConsumerMaxPendingAckExcessErrF`. */
+export const ackPendingExceeded = 10_121;
+
 const storeFailed = 10_077;
 /** The account, the server or the cluster has no room for a stream, a consumer or a message. */
 const limitCodes: ReadonlySet<unknown> = new Set([10_002, 10_005, 10_023, 10_026, 10_028, 10_047]);
@@ -45,7 +48,8 @@ const startJetStream =
   "start the server with -js, and allow JetStream to the account; if another server has the stream, " +
   "name its domain";
 const moreStorage = "give the server or the account more storage, or lower the stream's limit";
-const shareService = "let the programs that share its messages use one service";
+const shareService =
+  "let the programs that share its messages use one service, and remove the consumer of a replaced subscription";
 const smallerMessage = "send it in parts, or raise the limit of the stream";
 
 const missingJetStream = transient("server", startJetStream);
@@ -85,7 +89,7 @@ const known: ReadonlyMap<unknown, ErrorClassification> = new Map([
   [10_109, permanent("server", "use another stream")],
   [bytesMaxRequired, permanent("program", "set bytesMax, which this account demands")],
   [10_120, permanent("server", "give the account a limit for this number of replicas")],
-  [10_121, permanent("program", "set a smaller inFlightMax")],
+  [ackPendingExceeded, permanent("program", "set a smaller inFlightMax")],
   [10_122, permanent("program", "set a smaller bytesMax")],
 ]);
 

@@ -37,6 +37,7 @@ import { CallCopies } from "./stream/call-copies.ts";
 import { Confirmations } from "./stream/confirmations.ts";
 import { type ConsumerOwner, StreamConsumer } from "./stream/consumer.ts";
 import { consumerNameOf } from "./stream/consumer-name.ts";
+import { ConsumerPairing } from "./stream/consumer-pairing.ts";
 import type { RunningJob } from "./stream/job-queue.ts";
 import type { CompleteStreamOptions } from "./stream/options.ts";
 import { StreamProvisioner } from "./stream/provisioner.ts";
@@ -87,6 +88,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   >();
   /** The consumers of the service before the end of their first attempt to start. */
   readonly #untried = new Set<StreamConsumer>();
+  readonly #pairing = new ConsumerPairing();
   readonly #copies: CallCopies;
   readonly confirmations: Confirmations = new Confirmations(() => this.#publisher.obstacle);
   readonly subscribeState: SubscribeState | undefined;
@@ -143,7 +145,10 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     // Each consumer keeps its own position in the stream, so none can replace another.
     this.#subscriptions = new MinimalSubscriptions(
       (target) => this.#addConsumer(target),
-      (consumer) => this.#removeConsumer(consumer),
+      (consumer) => {
+        this.#pairing.delete(consumer.target);
+        this.#removeConsumer(consumer);
+      },
       () => false,
     );
   }
@@ -267,6 +272,12 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   refused(subject: string, cause: unknown): boolean {
+    // The consumer that has asked reports this, if it matters.
+    if (
+      /^\$JS\..*\.(CONSUMER\.LIST|STREAM\.MSG\.GET)\./.test(subject) &&
+      subject.endsWith(`.${this.#options.name}`)
+    )
+      return true;
     return this.#publisher.refused(subject, cause);
   }
 
@@ -290,6 +301,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     const options = {
       ...this.#options,
       service: undefined,
+      ackPendingMax: this.#options.inFlightMax,
       start: { deliver_policy: "new" },
     } as const;
     // The states of nested plexuses share one consumer.
@@ -325,6 +337,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       name: consumerNameOf(owner, subject),
       legacyName: subject === target ? undefined : consumerNameOf(owner, target),
       options,
+      subjects: this.#subjects,
       link: this.#link,
       owner: this,
     });
@@ -350,6 +363,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
 
   /** Does nothing before the first connection, which starts all consumers. */
   #start(consumer: StreamConsumer): void {
+    if (consumer.isShared) this.#pairing.add(consumer.target);
     const { manager } = this;
     if (manager === undefined) return;
     const starting = this.#startWithRetries(consumer, manager).finally(() => {
@@ -378,6 +392,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
         const what = `${consumer.target} cannot be consumed from the stream ${this.#options.name}`;
         if (!consumer.isEnding) this.#owner.failed(what, cause);
         if (!classifyError(cause).isTransient) {
+          if (consumer.isShared && !consumer.isEnding) this.#pairing.delete(consumer.target);
           this.#refused.set(consumer, new TransportError(explain(what, cause), { cause }));
           return;
         }
@@ -421,6 +436,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   /** For its consumers. */
+  isSubscribed(target: TopicPattern): boolean {
+    return this.#pairing.has(target);
+  }
+
+  /** For its consumers. */
   newInbox(): string {
     this.#inboxCount += 1;
     return `${this.#inbox}.pull-${this.#inboxCount}`;
@@ -451,10 +471,14 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     try {
       if (typeof synapse === "object") {
         if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message);
-        if (!this.#prefersOtherConsumer(consumer, synapse, message)) {
+        const isMain = !this.#prefersOtherConsumer(consumer, synapse, message);
+        // A work queue has one copy of each job, for all subscribers.
+        const isPaired = consumer.isShared && this.#provisioner.state.retention !== "workqueue";
+        if (isPaired ? !consumer.isDone(message) : isMain) {
+          const pairing = isPaired ? this.#pairing.of(consumer.target, synapse, isMain) : undefined;
           const hasStateConsumer =
             this.#stateConsumers.get(synapse.topic)?.consumer.isRunning === true;
-          return this.#receiver.toHandlers(synapse, message, consumer, hasStateConsumer);
+          return this.#receiver.toHandlers(synapse, message, consumer, hasStateConsumer, pairing);
         }
       }
     } catch (cause) {

@@ -42,6 +42,8 @@ export class MessageFeed {
     this.#plexus = plexus;
     this.#options = options;
     const receive = (payload: Uint8Array, impulse: Impulse): void => {
+      // A server that logs as a service has passed these messages before the feed began.
+      if (impulse.isBacklog && impulse.receipt?.pairing !== undefined) return;
       if (isTrusted || !(isOfCall(impulse.call) || impulse.isRequest))
         this.#receive(payload, impulse);
     };

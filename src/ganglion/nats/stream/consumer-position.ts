@@ -47,6 +47,9 @@ export class ConsumerPosition {
     }
     if (this.#info === undefined) return undefined;
     const { config, created } = this.#info;
+    const { deliver_policy, opt_start_seq, opt_start_time } = config;
+    if (opt_start_seq !== undefined) return { deliver_policy, opt_start_seq };
+    if (opt_start_time !== undefined) return { deliver_policy, opt_start_time };
     // Redeliver too much rather than too little: newer messages may have followed what was the last
     // message of a type.
     return config.deliver_policy === "new"

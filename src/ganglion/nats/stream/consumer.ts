@@ -9,13 +9,21 @@ import type { BacklogStats } from "../../../core/stats.ts";
 import type { TopicPattern } from "../../../core/topic.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { UsageError } from "../../../util/errors.ts";
+import { TransportError, UsageError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
-import { consumerNotFound, isServerError, streamNotFound } from "../server-errors.ts";
+import {
+  classifyError,
+  consumerNotFound,
+  isServerError,
+  streamNotFound,
+} from "../server-errors.ts";
+import type { Subjects } from "../subjects.ts";
+import { isAtLimit, withLimits } from "./consumer-limits.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import { Intake } from "./intake.ts";
 import type { RunningJob } from "./job-queue.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
+import { hasJobs, ServiceHistory } from "./service-history.ts";
 import type { StoredMessage } from "./stored-message.ts";
 import { isConsumerOf, type StreamState } from "./validation.ts";
 
@@ -35,6 +43,8 @@ export interface ConsumerOwner {
   newInbox(): string;
   /** Passes a message to its subscribers. */
   start(consumer: StreamConsumer, message: StoredMessage): RunningJob | undefined;
+  /** Whether this worker has a consumer of its service for a topic or pattern. */
+  isSubscribed(target: TopicPattern): boolean;
   /** Reports a failure that no caller can catch. */
   failed(what: string, cause: unknown): void;
   /** The server has lost the consumer, or even its stream, so the consumer has to restart. */
@@ -51,6 +61,7 @@ export interface ConsumerParts {
   /** Its name in plexo 0.1, if different. An existing consumer with that name stays in use. */
   readonly legacyName: string | undefined;
   readonly options: CompleteStreamOptions;
+  readonly subjects: Subjects;
   readonly link: NatsLink;
   readonly owner: ConsumerOwner;
 }
@@ -64,6 +75,7 @@ export class StreamConsumer {
   #filter = "";
   readonly #options: CompleteStreamOptions;
   readonly #owner: ConsumerOwner;
+  readonly #subjects: Subjects;
   readonly #link: NatsLink;
   readonly #intake: Intake;
   #manager: JetStreamManager | undefined;
@@ -79,8 +91,19 @@ export class StreamConsumer {
   #stream: StreamState | undefined;
   readonly #pollAlarm = new Alarm(systemClock, () => void this.#pollPosition());
   #isPollDue = false;
+  #history: ServiceHistory | undefined;
+  #hasReportedLimit = false;
 
-  constructor({ target, subject, name, legacyName, options, link, owner }: ConsumerParts) {
+  constructor({
+    target,
+    subject,
+    name,
+    legacyName,
+    options,
+    subjects,
+    link,
+    owner,
+  }: ConsumerParts) {
     this.target = target;
     this.subject = subject;
     this.#ownName = name;
@@ -88,6 +111,7 @@ export class StreamConsumer {
     this.#legacyName = legacyName;
     this.#options = options;
     this.#owner = owner;
+    this.#subjects = subjects;
     this.#link = link;
     this.#intake = new Intake(link, options, {
       bytesMax: () => owner.requestBytesMax,
@@ -106,6 +130,11 @@ export class StreamConsumer {
   /** The consumer's name on the server. */
   get name(): string {
     return this.#name;
+  }
+
+  /** True if it belongs to a service. */
+  get isShared(): boolean {
+    return this.#options.service !== undefined;
   }
 
   get isRunning(): boolean {
@@ -171,18 +200,71 @@ export class StreamConsumer {
    * updated from the options.
    */
   async #ensure(manager: JetStreamManager): Promise<void> {
-    const { name: stream } = this.#options;
     const known = await this.#find(manager);
-    if (known === undefined) {
-      this.#info = await manager.consumers.add(stream, this.#config());
-    } else {
-      const limits = this.#limits();
-      const isSame =
-        known.config.ack_wait === limits.ack_wait &&
-        known.config.max_ack_pending === limits.max_ack_pending;
-      this.#info = isSame ? known : await manager.consumers.update(stream, this.#name, limits);
+    const isNew = known === undefined && this.#position.start === undefined;
+    const needsHistory = known === undefined || hasJobs(known);
+    this.#history = needsHistory ? await this.#readHistory(manager, isNew) : undefined;
+    const info = await (known === undefined ? this.#create(manager) : this.#update(manager, known));
+    this.#info = info;
+    this.#position.update(info);
+    for (const warning of this.#history?.warnings(info, isNew) ?? []) {
+      const what = `${this.target} overlaps another subscription of its service`;
+      this.#owner.failed(what, new TransportError(warning));
     }
-    this.#position.update(this.#info);
+  }
+
+  async #readHistory(
+    manager: JetStreamManager,
+    isNew: boolean,
+  ): Promise<ServiceHistory | undefined> {
+    const { service } = this.#options;
+    // A work queue holds exactly the unfinished jobs.
+    if (service === undefined || this.#stream?.retention === "workqueue") return undefined;
+    try {
+      return await ServiceHistory.read({
+        manager,
+        options: this.#options,
+        service,
+        subjects: this.#subjects,
+        target: this.target,
+        isSubscribed: (target) => this.#owner.isSubscribed(target),
+      });
+    } catch (cause) {
+      if (classifyError(cause).isTransient) throw cause;
+      const what = `${this.target} may skip or repeat earlier jobs, because the consumers of its service cannot be listed`;
+      if (isNew) this.#owner.failed(what, cause);
+      return undefined;
+    }
+  }
+
+  async #create(manager: JetStreamManager): Promise<ConsumerInfo> {
+    const { name: stream, service } = this.#options;
+    const config = { ...this.#config(), ...(await this.#startPolicy()) };
+    try {
+      return await withLimits(this.#options, (limits) =>
+        manager.consumers.add(stream, { ...config, ...limits }),
+      );
+    } catch (cause) {
+      // Another worker may have created it meanwhile, with another start.
+      const known = service === undefined ? undefined : await this.#find(manager);
+      if (known === undefined) throw cause;
+      return this.#update(manager, known);
+    }
+  }
+
+  #update(manager: JetStreamManager, known: ConsumerInfo): Promise<ConsumerInfo> {
+    const { name: stream, inFlightMax } = this.#options;
+    const { ack_wait: ackWait, max_ack_pending: ackPendingMax } = known.config;
+    return withLimits(this.#options, async (limits) => {
+      const hasAckWait = ackWait === limits.ack_wait;
+      if (hasAckWait && ackPendingMax === limits.max_ack_pending) return known;
+      return manager.consumers.update(stream, this.#name, limits).catch((cause: unknown) => {
+        // A user who may not change consumers can still use one that has the limits of plexo 0.5.
+        const isUsable = hasAckWait && ackPendingMax === inFlightMax;
+        if (!isUsable || classifyError(cause).isTransient) throw cause;
+        return known;
+      });
+    });
   }
 
   /** @throws {UsageError} (rejects) if another consumer has the name. */
@@ -221,14 +303,36 @@ export class StreamConsumer {
   #schedulePoll(): void {
     if (this.#isPollDue || this.#isEnding) return;
     this.#isPollDue = true;
-    this.#pollAlarm.set(systemClock.nowMs() + pollMs);
+    this.#pollAlarm.set(systemClock.nowMs() + Math.min(pollMs, this.#options.ackWaitMs));
   }
 
   async #pollPosition(): Promise<void> {
     this.#isPollDue = false;
     // A service's backlog also grows while no job arrives here.
-    if (this.#options.service !== undefined) this.#schedulePoll();
-    if (!this.#isEnding) await this.#check();
+    if (this.isShared) this.#schedulePoll();
+    const info = this.#isEnding ? undefined : await this.#check();
+    if (info === undefined || !this.isShared) return;
+    if (info.num_pending === 0) this.#hasReportedLimit = false;
+    if (!isAtLimit(info)) return;
+    // The limit delays nothing while all workers are busy.
+    if (info.num_waiting > 0 && !this.#hasReportedLimit) await this.#limitReached(info);
+  }
+
+  async #limitReached({ config, num_pending: waitingCount }: ConsumerInfo): Promise<void> {
+    const { name: stream, inFlightMax, ackPendingMax } = this.#options;
+    // A worker of plexo 0.5 sets its own default when it starts.
+    if (config.max_ack_pending === inFlightMax && ackPendingMax > inFlightMax) {
+      const raised = await this.#manager?.consumers
+        .update(stream, this.#name, { max_ack_pending: ackPendingMax })
+        .catch(() => undefined);
+      if (raised !== undefined) return;
+    }
+    this.#hasReportedLimit = true;
+    const cause = new TransportError(
+      `the service has reached its limit of ${config.max_ack_pending} jobs that run or wait for a ` +
+        "retry; raise inFlightMax (max_ack_pending)",
+    );
+    this.#owner.failed(`jobs of ${this.target} cannot start (${waitingCount})`, cause);
   }
 
   /**
@@ -280,9 +384,9 @@ export class StreamConsumer {
     return info.deliverySequence <= delivered.consumer_seq + waiting + unacknowledged;
   }
 
-  #limits(): Pick<ConsumerConfig, "ack_wait" | "max_ack_pending"> {
-    const { ackWaitMs, inFlightMax } = this.#options;
-    return { ack_wait: ackWaitMs * nsPerMs, max_ack_pending: inFlightMax };
+  /** True if the service has finished the job under a subscription that this one replaces. */
+  isDone(message: StoredMessage): boolean {
+    return this.#info !== undefined && this.#history?.isDone(message, this.#info) === true;
   }
 
   #config(): Partial<ConsumerConfig> {
@@ -291,16 +395,14 @@ export class StreamConsumer {
       durable_name: this.#name,
       description: `plexo: ${this.target}`,
       ack_policy: "explicit",
-      ...this.#limits(),
-      ...this.#startPolicy(),
       filter_subject: this.#filter,
       ...(service === undefined ? { inactive_threshold: inactiveMsMax * nsPerMs } : {}),
     };
   }
 
-  #startPolicy(): StartPolicy {
+  async #startPolicy(): Promise<StartPolicy> {
     if (this.#stream?.retention === "workqueue") return { deliver_policy: "all" };
-    return this.#position.start ?? this.#options.start;
+    return this.#position.start ?? (await this.#history?.start()) ?? this.#options.start;
   }
 
   /**
@@ -322,7 +424,7 @@ export class StreamConsumer {
 
   /** Deletes the consumer if it belongs to this ganglion alone. */
   async #deleteIfUnshared(): Promise<void> {
-    if (this.#options.service !== undefined) return;
+    if (this.isShared) return;
     await this.#manager?.consumers.delete(this.#options.name, this.#name).catch(() => {});
   }
 

@@ -60,11 +60,8 @@ export class InFlight {
   readonly #parts: InFlightParts;
   /** Messages being processed, by `keyOf`. After an outage, the server redelivers them. */
   readonly #pending = new Map<string, PendingAck>();
-  /**
-   * The timestamp of each processed message, by sequence number. A recreated stream reuses the
-   * numbers, with other timestamps.
-   */
-  readonly #processed = new Map<number, number>();
+  /** The processed messages, by `keyOf`. */
+  readonly #processed = new Set<string>();
   /**
    * The local attempts for each unprocessed message, by `keyOf`. The server's count restarts at 1
    * if it loses the consumer.
@@ -94,15 +91,16 @@ export class InFlight {
    * @returns Its receipt; undefined if it must not be processed.
    */
   begin(message: StoredMessage): PendingAck | undefined {
-    if (this.#processed.get(message.seq) === message.info.timestampNanos) {
+    const key = this.#keyOf(message);
+    if (this.#processed.has(key)) {
       message.ack();
       return undefined;
     }
-    const key = keyOf(message);
     if (this.#pending.has(key)) return undefined;
     const { consumer, deliveryCount } = message.info;
     const attempt = this.#countAttempt(key, deliveryCount);
     const pending = new PendingAck(message, attempt, (ended, outcome) => this.#end(ended, outcome));
+    pending.isShared = this.#isShared;
     this.#pending.set(key, pending);
     // The server stops delivering at the limit, and counts the messages of a crashed program too.
     const isDue = attempt > 1 || this.#pending.size >= this.#parts.options.inFlightMax / 4;
@@ -213,9 +211,9 @@ export class InFlight {
     const { message } = pending;
     message.ack();
     this.#done(pending);
-    this.#attempts.delete(keyOf(message));
-    this.#processed.set(message.seq, message.info.timestampNanos);
-    evictOldest(this.#processed, rememberedMax);
+    const key = this.#keyOf(message);
+    this.#attempts.delete(key);
+    evictOldest(this.#processed.add(key), rememberedMax);
   }
 
   /** Publishes the dead letter of a message, and acks the message once the letter is stored. */
@@ -239,7 +237,7 @@ export class InFlight {
       return;
     }
     // After `close`, another program gets the message.
-    if (!this.#pending.has(keyOf(message))) return;
+    if (!this.#pending.has(this.#keyOf(message))) return;
     const { name, service = id } = options;
     const letterTopic = `${deadLetterPart}.${name}.${topic}`;
     const subject = subjects.of(letterTopic);
@@ -275,7 +273,7 @@ export class InFlight {
   }
 
   #done(pending: PendingAck): void {
-    this.#pending.delete(keyOf(pending.message));
+    this.#pending.delete(this.#keyOf(pending.message));
     this.#checkIdle();
   }
 
@@ -298,9 +296,12 @@ export class InFlight {
     }
     this.#scheduleProgress();
   }
-}
 
-/** The key includes the timestamp, because a recreated stream restarts at sequence number 1. */
-function keyOf({ seq, info }: StoredMessage): string {
-  return `${seq} ${info.timestampNanos}`;
+  /**
+   * The key includes the timestamp, because a recreated stream restarts at sequence number 1. In a
+   * service, each consumer's copy is a job of its own.
+   */
+  #keyOf({ seq, info }: StoredMessage): string {
+    return `${seq} ${info.timestampNanos} ${this.#isShared ? info.consumer : ""}`;
+  }
 }

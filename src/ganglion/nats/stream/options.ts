@@ -18,10 +18,14 @@ export interface CompleteStreamOptions {
   readonly domain: string | undefined;
   readonly service: string | undefined;
   readonly start: StartPolicy;
+  readonly isStartGiven: boolean;
   readonly attemptsMax: number;
   readonly retryDelaysMs: readonly number[];
   readonly ackWaitMs: number;
+  /** How many messages of a consumer this program may hold. */
   readonly inFlightMax: number;
+  /** How many may be unacknowledged in all programs, including those that wait for a retry. */
+  readonly ackPendingMax: number;
   /** Undefined if the stream decides. */
   readonly order: NatsStreamOptions["order"];
   /** The stream creation options that the user gave. "No limit" is encoded as the server does. */
@@ -35,6 +39,7 @@ const attemptsMaxDefault = 5;
 const retryDelaysMsDefault = [1_000, 5_000, 30_000, 120_000];
 const ackWaitMsDefault = 30_000;
 const inFlightMaxDefault = 500;
+const serviceAckPendingMaxDefault = 100_000;
 
 /** @throws {UsageError} */
 export function completeStreamOptions(options: NatsStreamOptions): CompleteStreamOptions {
@@ -59,10 +64,13 @@ export function completeStreamOptions(options: NatsStreamOptions): CompleteStrea
     domain,
     service,
     start: startOf(options.from ?? "new"),
+    isStartGiven: options.from !== undefined,
     attemptsMax: checkCount("attemptsMax", options.attemptsMax ?? attemptsMaxDefault),
     retryDelaysMs,
     ackWaitMs: checkFinite("ackWaitMs", ackWaitMs),
     inFlightMax: checkFinite("inFlightMax", inFlightMax),
+    ackPendingMax:
+      service === undefined ? inFlightMax : (options.inFlightMax ?? serviceAckPendingMaxDefault),
     order,
     given: {
       bytesMax: bytesMax === Number.POSITIVE_INFINITY ? -1 : bytesMax,

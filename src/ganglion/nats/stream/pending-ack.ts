@@ -1,5 +1,5 @@
 /** Collects the reactants' results for one stream message, which decide between ack and NAK. */
-import type { Receipt } from "../../../core/delivery.ts";
+import type { Pairing, Receipt } from "../../../core/delivery.ts";
 import { ClosedError, PermanentError } from "../../../util/errors.ts";
 import { type Latch, makeLatch } from "../../../util/waiting/latch.ts";
 import type { StoredMessage } from "./stored-message.ts";
@@ -17,6 +17,8 @@ export class PendingAck implements Receipt {
   /** The number of this processing attempt, starting at 1. */
   readonly attempt: number;
   isRecalled = false;
+  isShared = false;
+  pairing: Pairing | undefined;
   /** The highest concurrency of its holders; undefined while none has given one. */
   concurrency: number | undefined;
   /** How often the server has been told that it is in progress. */

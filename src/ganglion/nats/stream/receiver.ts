@@ -2,7 +2,12 @@
  * Passes the messages of a stream to the subscribers that are meant to get them. A stream also delivers
  * the messages that this program has sent, which some of its subscribers have already got.
  */
-import { audiences, type Delivery, describeDelivery } from "../../../core/delivery.ts";
+import {
+  audiences,
+  type Delivery,
+  describeDelivery,
+  type Pairing,
+} from "../../../core/delivery.ts";
 import type { Impulse } from "../../../core/impulse.ts";
 import type { Label } from "../../../core/impulse-id.ts";
 import { dropIncident } from "../../../core/incident.ts";
@@ -106,6 +111,7 @@ export class StreamReceiver {
     message: StoredMessage,
     consumer: StreamConsumer,
     hasStateConsumer: boolean,
+    pairing: Pairing | undefined,
   ): RunningJob | undefined {
     const { topic, topicHash } = synapse;
     const { bytes, label: id, notes } = arrivalOf(message, topicHash);
@@ -123,6 +129,7 @@ export class StreamReceiver {
       synapse.backlog.pauseUntil(this.#flushed());
       return undefined;
     }
+    receipt.pairing = pairing;
     // After a redelivery, the previous program may have crashed on this message or on the next one.
     // To tell which, the server gets the ack or NAK of this message before another takes its slot.
     const isRedelivered = service !== undefined && message.info.deliveryCount > 1;
@@ -141,7 +148,7 @@ export class StreamReceiver {
         isReplayed,
         isBacklog,
         audience: isOwn ? audiences.returned : isShare ? audiences.share : undefined,
-        staysInProcess: isOwn,
+        staysInProcess: isOwn || pairing?.isMain === false,
         ...notes,
       },
     });

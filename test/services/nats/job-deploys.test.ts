@@ -1,0 +1,171 @@
+/** The jobs of a service whose subscriptions or types change, or that has many failures. */
+import { expect, onTestFinished, test } from "vitest";
+import * as z from "zod";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
+import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
+import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
+import { manage } from "./brewery.ts";
+import { startServer } from "./server.ts";
+
+type Options = Partial<NatsStreamOptions>;
+const shop = new Namespace("shop");
+const Order = new Neuron("Order", shop, jsonCodec());
+const Refund = new Neuron("Refund", shop, jsonCodec());
+
+async function openShop(common: Options = {}, configuration = "") {
+  const server = await startServer({ jetstream: true, configuration });
+  const { consumers } = await manage(server.address);
+  const incidents: string[] = [];
+  const join = async (options: Options) => {
+    const stream = { name: "SHOP", retryDelaysMs: [600_000], ...common, ...options };
+    const ganglion = new NatsGanglion({ servers: [server.address], stream });
+    const plexus = new Plexus({ ganglia: [ganglion] });
+    plexus.on("incident", ({ message }) => incidents.push(message));
+    onTestFinished(() => plexus.close({ lingerMs: 100 }));
+    await ganglion.opened;
+    return plexus;
+  };
+  const api = await join({});
+  const store = (type: typeof Order, ...ids: number[]) =>
+    Promise.all(ids.map((id) => api.transmit(type, id, { confirm: true, timeoutMs: 60_000 })));
+  const startWorker = (options: Options = {}) => join({ service: "billing", ...options });
+  return { api, consumers, incidents, store, startWorker };
+}
+
+/** Returns the ids that the handler has seen. A negative one fails. */
+async function take(worker: Plexus, target: string): Promise<number[]> {
+  const ids: number[] = [];
+  await worker.reactRaw(target, (payload) => {
+    const id = Number(new TextDecoder().decode(payload));
+    ids.push(id);
+    if (id < 0) throw new Error("the provider is down");
+  }).ready;
+  return ids;
+}
+
+const becomes = (ids: unknown[], expected: unknown[]) => expect.poll(() => ids).toEqual(expected);
+
+test.each([
+  [undefined, [2, 4]],
+  ["new", [4]],
+  ["all", [1, 2, 4]],
+] as const)("an added type starts with its service, or at from: %s", async (from, expected) => {
+  const { store, startWorker, incidents } = await openShop();
+  await take(await startWorker({ service: "billing_shop" }), Order.name);
+  await store(Refund, 1);
+  const orders = await take(await startWorker(), Order.name);
+  await store(Refund, 2);
+  await store(Order, 3);
+  await becomes(orders, [3]);
+  const refunds = await take(await startWorker({ from }), Refund.name);
+  await store(Refund, 4);
+  await becomes(refunds, [...expected]);
+  expect(incidents).toEqual([]);
+});
+
+test.each<[string, string, Options]>([
+  [Order.name, "shop.>", {}],
+  [Order.name, "shop.>", { from: "all" }],
+  [Order.name, "shop.>", { from: "new" }],
+  [Order.name, "shop.>", { keeps: "interest" }],
+  ["shop.>", Order.name, { keeps: "interest" }],
+  ["*.Order.*", Order.name, { from: "all" }],
+])("a change from %s to %s continues with the unfinished jobs: %o", async (was, is, options) => {
+  const { store, startWorker, incidents } = await openShop(options);
+  const old = await startWorker();
+  const before = await take(old, was);
+  await store(Order, 1, -2);
+  await becomes(before, [1, -2]);
+  await old.close();
+  await store(Order, 3);
+  const next = await startWorker();
+  await becomes(await take(next, is), [-2, 3]);
+  expect(incidents).toContainEqual(expect.stringMatching(/continues after.*consumer rm SHOP/));
+  await next.close();
+  // A rollback finds its old consumer.
+  await becomes(await take(await startWorker(), was), [3]);
+  expect(incidents.at(-1)).toContain(`the subscription to ${is} has already run`);
+});
+
+test.each([
+  ["shop.>", Order.name],
+  [Order.name, "shop.>"],
+  ["shop.>", "shop.Order.*"],
+])("each job reaches both %s and the later %s once", async (first, second) => {
+  const { store, startWorker } = await openShop();
+  const old = await startWorker();
+  await Promise.all([take(old, first), take(old, second)]);
+  await old.close();
+  await store(Order, 1, 2);
+  const worker = await startWorker();
+  const early = await take(worker, first);
+  await becomes(early, [1, 2]);
+  const late = await take(worker, second);
+  await store(Order, 3);
+  await worker.transmit(Order, 4);
+  for (const ids of [late, early]) await becomes(ids, [1, 2, 3, 4]);
+});
+
+test("a user who may not list consumers works, and is warned once", async () => {
+  const user =
+    '{ user: a, password: a, permissions: { publish: { deny: "$JS.API.CONSUMER.LIST.>" } } }';
+  const configuration = `authorization { users: [${user}] }\nno_auth_user: a`;
+  const { store, startWorker, incidents } = await openShop({}, configuration);
+  const old = await startWorker();
+  await take(old, Order.name);
+  await old.close();
+  await store(Order, 1);
+  await becomes(await take(await startWorker(), Order.name), [1]);
+  expect(incidents).toEqual([expect.stringContaining("may skip or repeat")]);
+});
+
+test("jobs that wait for a retry stop no others, also after 0.5 has set its limit", async () => {
+  const { store, startWorker, consumers } = await openShop();
+  const ids = await take(await startWorker({ ackWaitMs: 1_000 }), Order.name);
+  const [consumer] = await consumers.list("SHOP").next();
+  expect(consumer?.config.max_ack_pending).toBe(100_000);
+  await consumers.update("SHOP", consumer?.name ?? "", { max_ack_pending: 500 });
+  await store(Order, ...numbers(510).map(() => -1), 1);
+  await expect.poll(() => ids).toContain(1);
+});
+
+test("an inFlightMax that stops the service is reported", async () => {
+  const { store, startWorker, incidents } = await openShop();
+  const ids = await take(await startWorker({ inFlightMax: 2, ackWaitMs: 500 }), Order.name);
+  await store(Order, -1, -2, 3);
+  await expect.poll(() => incidents).toContainEqual(expect.stringContaining("limit of 2 jobs"));
+  expect(ids).not.toContain(3);
+});
+
+test("a service works on a server that does not allow the default limit", async () => {
+  const { store, startWorker, incidents } = await openShop(
+    {},
+    "jetstream { limits { max_ack_pending: 1000 } }",
+  );
+  const ids = await take(await startWorker(), Order.name);
+  await store(Order, 1);
+  await becomes(ids, [1]);
+  expect(incidents).toEqual([]);
+});
+
+test.each([{}, { mismatch: "strict" }] as const)(
+  "a job that an old worker cannot read waits for a new one: %o",
+  async (options) => {
+    const { api, startWorker, incidents } = await openShop({
+      retryDelaysMs: [50],
+      attemptsMax: 10_000,
+    });
+    const Old = new Neuron("Pay", shop, jsonCodec(z.enum(["card"])), options);
+    const New = new Neuron("Pay", shop, jsonCodec(z.enum(["card", "bank"])));
+    const old = await startWorker();
+    await old.react(Old, () => {}).ready;
+    await api.transmit(New, "bank");
+    await expect.poll(() => old.stats().decodeErrors).toBeGreaterThan(0);
+    await old.close();
+    const ways: string[] = [];
+    (await startWorker()).react(New, (way) => void ways.push(way));
+    await becomes(ways, ["bank"]);
+    expect(incidents.join()).not.toContain("dead");
+  },
+);
