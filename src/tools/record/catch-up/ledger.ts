@@ -111,7 +111,9 @@ export class Ledger {
       this.#log(source, event, sequence);
       const holes = source.coverage.limit(hasHistory ? gapsMax.withHistory : gapsMax.without);
       if (hasHistory && holes !== undefined) this.#report(source, holes);
-      return event;
+      // A snapshot has overtaken it, so it is history, and readers put it before the newer value.
+      const isOvertaken = isReplaced && event.role === "message" && event.storedAtMs === undefined;
+      return isOvertaken ? { ...event, isFetched: true, ageMs: event.ageMs ?? 0 } : event;
     }
     if (event.isFetched || (given.role !== "snapshot" && (!isKept || isReplaced))) return undefined;
     // The state still needs the value: a fetched message has not set it, and a restart has cleared it.

@@ -10,6 +10,7 @@ import {
   writeChunks,
 } from "../../../../test/support/recording-files.ts";
 import { Plexus } from "../../../plexus/plexus.ts";
+import { Ledger } from "../catch-up/ledger.ts";
 import { exportTables } from "../export/export-tables.ts";
 import { partPath } from "../file/part-names.ts";
 import { openRecording } from "../file/recording.ts";
@@ -70,6 +71,21 @@ test.each([
   ]);
   expect(await shown(path)).toEqual(range(0, 30));
   expect(await shown(path, { fromMs: at(7.5), toMs: at(10) })).toEqual(["7 at 7.5", 8, 9, 10]);
+});
+
+test("a snapshot that overtakes two live readings doubles neither", async () => {
+  const ledger = new Ledger({ nowMs: () => 0, timeMs: () => at(3), uptimeOf() {}, lost() {} });
+  ledger.restore({ sinceMs: at(0), sources: [] });
+  ledger.describe(reading, "a", 60_000);
+  const arrived = [
+    live(0),
+    queued(2, 2.25, { role: "snapshot" }),
+    live(1, { timeMs: at(2.5) }),
+    live(2, { timeMs: at(2.75) }),
+    live(3),
+  ];
+  const path = await logOf(arrived.map((event) => ledger.admit(event)));
+  expect(await shown(path)).toEqual([0, "1 at 2", 2, 3]);
 });
 
 test("a hole that remains is stale, and has its loss, also after a repair", async () => {
