@@ -45,7 +45,9 @@ export async function serve(
   const started = new Promise<RequestListener>((resolve) => (start = resolve));
   // First, so that a second copy ends before it doubles any command.
   const { server, origin } = await listenHttp({ host, port, cert, key }, (request, response) => {
-    void started.then((route) => route(request, response));
+    // An upgrade that arrives here can no longer become a WebSocket, so its client must try again.
+    if (request.headers.upgrade?.toLowerCase() === "websocket") response.writeHead(503).end();
+    else void started.then((route) => route(request, response));
   });
   const plexus = new Plexus({ name, kept: keptByBridge });
   const meshFinder = new MeshFinder(shell, { quiet, hasUrlArguments: true });
