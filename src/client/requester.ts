@@ -10,6 +10,9 @@ import { type Connection, errorOf } from "./connection.ts";
 import { limitWait } from "./limit-wait.ts";
 import { asReceived, decode, encode } from "./payload.ts";
 
+/** The server runs the same timeout, and only it knows whether a handler may have started. */
+const reasonDelayMs = 1_000;
+
 export function ask<Answered>(
   connection: Connection,
   question: Question<unknown, Answered>,
@@ -69,10 +72,15 @@ export function ask<Answered>(
       },
       close: reject,
     });
-    const endWait = limitWait(timeoutMs, signal, () => {
+    const giveUp = (): void => {
       isOver = true;
       connection.send({ op: "end", id });
       reject(signal?.reason ?? noAnswer("timed-out", "the request has timed out"));
+    };
+    let endWait = limitWait(timeoutMs, signal, () => {
+      if (!isWritten || signal?.aborted) return giveUp();
+      endWait();
+      endWait = limitWait(reasonDelayMs, signal, giveUp);
     });
     cleanUp = () => {
       endWait();

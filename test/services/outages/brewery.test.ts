@@ -50,7 +50,7 @@ test("a brewery in two languages survives an upgrade, a bad link, a wrong unit a
   await brewery.dropLink();
   page.writeLine("A 2");
   page.writeLine("B 7");
-  await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "NoAnswerError"]);
+  await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "nobody"]);
   await expectFresh("");
   await serve.end("SIGTERM");
   await brewery.restoreLink();
@@ -59,7 +59,7 @@ test("a brewery in two languages survives an upgrade, a bad link, a wrong unit a
   await expect.poll(() => printed(page, "stale")).toContain("attic");
   await expectFresh("cellar shed");
   page.writeLine("A 9");
-  await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "NoAnswerError", "A 9"]);
+  await expect.poll(() => printed(page, "reply")).toEqual(["A 4", "nobody", "A 9"]);
 
   const counts = await expectLogCatchesUp(context, brewery);
   await cellar.end("SIGKILL");

@@ -14,6 +14,8 @@ from .types import Answered, Asked, Question
 
 _ERROR_CHARACTERS_MAX = 1000
 _ERROR_DATA = Codec(object)
+# The server runs the same timeout, and only it knows whether a handler may have started.
+_REASON_DELAY_MS = 1000
 
 
 async def ask(
@@ -24,13 +26,15 @@ async def ask(
     request_id = next(channel.ids)
     request = None
     try:
-        async with asyncio.timeout(timeout_ms / 1000):
+        async with asyncio.timeout(timeout_ms / 1000) as limit:
             await channel.until(lambda: channel.is_connected)
             channel.check_size(payload)
             channel.receivers[request_id] = request = _Request()
             types = _declare(channel, question)
             left_ms = max(1, deadline_ms - now_ms())
             channel.send(format_line("ask", payload, id=request_id, timeoutMs=left_ms, **types))
+            wait_s = (left_ms + _REASON_DELAY_MS) / 1000
+            limit.reschedule(asyncio.get_running_loop().time() + wait_s)
             outcome = await request.outcome
             channel.receivers.pop(request_id, None)
     except TimeoutError:

@@ -36,6 +36,6 @@ for await (const line of createInterface(process.stdin)) {
     const reply = await client.ask(SetTarget, { tank, celsius: Number(wanted) });
     console.log(`reply: ${reply.tank} ${reply.celsius}`);
   } catch (error) {
-    console.log(`reply: ${error.name}`);
+    console.log(`reply: ${error.reason}`);
   }
 }
