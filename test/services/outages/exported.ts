@@ -87,9 +87,16 @@ export function reportedLosses(tables: Tables): string[] {
 }
 
 /** A reading at the edge of a minute may fall on either side, so its exported time decides. */
-export function wrongMeans(readings: Tables, means: Tables): string[] {
+export function wrongMeans(readings: Tables, means: Tables, untimed: Counts): string[] {
   return types.flatMap((type) => {
-    const [expected, actual] = [groupByMinute(readings[type]), groupByMinute(means[type])];
+    // Release 0.5 logs a reading that it has missed as a snapshot, which counts in no mean.
+    const isOld = (row: Row) => Number(row.number) < (untimed[row["room"] ?? ""]?.[type] ?? 0);
+    const expected = groupByMinute(
+      readings[type].filter((row) => !isOld(row) || row["note"] !== "snapshot"),
+    );
+    const actual = groupByMinute(
+      means[type].filter((row) => !isOld(row) || Number(row.messages) > 0),
+    );
     return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((minute) => {
       const values = (expected.get(minute) ?? []).map((row) => Number(row[celsius]));
       const mean = values.reduce((sum, value) => sum + value, 0) / values.length;

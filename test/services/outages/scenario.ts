@@ -105,7 +105,7 @@ export async function expectExactLog(
     repeated: repeatedReadings(readings, counts),
     mistimed: mistimedReadings(readings, counts, untimed),
     losses: reportedLosses(readings),
-    wrongMeans: wrongMeans(readings, await exportLog(folder, "--every", "1m")),
+    wrongMeans: wrongMeans(readings, await exportLog(folder, "--every", "1m"), untimed),
   }).toEqual({ missing: [], repeated: [], mistimed: [], losses: [], wrongMeans: [] });
   return readings;
 }
