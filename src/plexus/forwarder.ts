@@ -48,6 +48,8 @@ export class Forwarder {
       taken = true;
       const { external } = attached.ganglion;
       if (external) {
+        // Another copy of the job is forwarded, so this one must not use up an id.
+        if (hasNodeTransports && impulse.receipt?.pairing?.isMain === false) continue;
         if (loopCheck?.mayForwardTo(attached.network) === false) {
           synapse.dropped("loop");
           continue;

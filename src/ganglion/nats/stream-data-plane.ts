@@ -436,6 +436,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   /** For its consumers. */
+  hasState(topic: string): boolean {
+    return this.#stateConsumers.has(topic);
+  }
+
+  /** For its consumers. */
   isSubscribed(target: TopicPattern): boolean {
     return this.#pairing.has(target);
   }
@@ -471,11 +476,13 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     try {
       if (typeof synapse === "object") {
         if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message);
-        const isMain = !this.#prefersOtherConsumer(consumer, synapse, message);
+        const isPreferred = !this.#prefersOtherConsumer(consumer, synapse, message);
         // A work queue has one copy of each job, for all subscribers.
         const isPaired = consumer.isShared && this.#provisioner.state.retention !== "workqueue";
-        if (isPaired ? !consumer.isDone(message) : isMain) {
-          const pairing = isPaired ? this.#pairing.of(consumer.target, synapse, isMain) : undefined;
+        if (isPaired ? !consumer.isDone(message) : isPreferred) {
+          const pairing = isPaired
+            ? this.#pairing.of(consumer.target, synapse, isPreferred)
+            : undefined;
           const hasStateConsumer =
             this.#stateConsumers.get(synapse.topic)?.consumer.isRunning === true;
           return this.#receiver.toHandlers(synapse, message, consumer, hasStateConsumer, pairing);

@@ -5,6 +5,7 @@
  */
 import type { Pairing } from "../../../core/delivery.ts";
 import { isPattern, matches, type TopicPattern } from "../../../core/topic.ts";
+import { covers } from "../../brokered/minimal-subscriptions.ts";
 import type { NatsSynapse } from "../data-plane.ts";
 
 export class ConsumerPairing {
@@ -28,16 +29,27 @@ export class ConsumerPairing {
     return this.#targets.has(target);
   }
 
-  /** For a copy from the consumer of `target`. Undefined if it is the only copy. */
-  of(target: TopicPattern, synapse: NatsSynapse, isMain: boolean): Pairing | undefined {
-    if (isMain && !this.#checked.has(synapse)) this.#checked.set(synapse, target);
+  /**
+   * For a copy from the consumer of `target`. Undefined if it is the only copy.
+   * @param isPreferred True unless a more specific consumer has the job too.
+   */
+  of(target: TopicPattern, synapse: NatsSynapse, isPreferred: boolean): Pairing | undefined {
+    if (isPreferred && !this.#checked.has(synapse)) this.#checked.set(synapse, target);
     const mayRepeatId = this.#checked.get(synapse) !== target;
-    if (isMain && !mayRepeatId && !this.#hasOther(target, synapse.topic)) return undefined;
+    if (!mayRepeatId && !this.#hasOther(target, synapse.topic)) return undefined;
+    // The narrower subscriptions of a bridge come and go, so the widest one forwards.
+    const isMain = target === this.#widestFor(synapse.topic);
     return {
       isMain,
       mayRepeatId,
       isFor: (wanted = synapse.topic) => (this.has(wanted) ? wanted === target : isMain),
     };
+  }
+
+  #widestFor(topic: string): TopicPattern {
+    return [...this.#patterns]
+      .sort()
+      .reduce((widest, pattern) => (covers(pattern, widest) ? pattern : widest), topic);
   }
 
   #hasOther(target: TopicPattern, topic: string): boolean {

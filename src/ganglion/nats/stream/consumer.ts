@@ -45,6 +45,7 @@ export interface ConsumerOwner {
   start(consumer: StreamConsumer, message: StoredMessage): RunningJob | undefined;
   /** Whether this worker has a consumer of its service for a topic or pattern. */
   isSubscribed(target: TopicPattern): boolean;
+  hasState(topic: string): boolean;
   /** Reports a failure that no caller can catch. */
   failed(what: string, cause: unknown): void;
   /** The server has lost the consumer, or even its stream, so the consumer has to restart. */
@@ -207,7 +208,8 @@ export class StreamConsumer {
     const info = await (known === undefined ? this.#create(manager) : this.#update(manager, known));
     this.#info = info;
     this.#position.update(info);
-    for (const warning of this.#history?.warnings(info, isNew) ?? []) {
+    const hasState = this.#owner.hasState(this.target);
+    for (const warning of this.#history?.warnings(info, isNew, hasState) ?? []) {
       const what = `${this.target} overlaps another subscription of its service`;
       this.#owner.failed(what, new TransportError(warning));
     }

@@ -128,9 +128,13 @@ export class ServiceHistory {
     );
   }
 
-  /** What may be skipped or repeated, one text for each overlapping consumer. */
-  warnings(own: ConsumerInfo, isNew: boolean): string[] {
+  /**
+   * What may be skipped or repeated, one text for each overlapping consumer.
+   * @param hasState True if the subscription feeds a state, as a logger has for each kept topic.
+   */
+  warnings(own: ConsumerInfo, isNew: boolean, hasState: boolean): string[] {
     return this.#overlapping.flatMap(({ info, target, isUsedHere }) => {
+      if (isUsedHere && (!isNew || hasState)) return [];
       const remedy = `when no worker uses it, run: nats consumer rm ${info.stream_name} ${info.name}`;
       if (isNew && !isUsedHere) {
         return (
@@ -140,7 +144,7 @@ export class ServiceHistory {
       }
       const hasAcked = info.delivered.consumer_seq > info.num_ack_pending;
       const isAhead = own.num_pending > 0 && info.delivered.stream_seq > own.delivered.stream_seq;
-      if (!hasAcked || !isAhead || (isUsedHere && !isNew)) return [];
+      if (!hasAcked || !isAhead) return [];
       return `it may get jobs that the subscription to ${target} has already run; ${remedy}`;
     });
   }
