@@ -52,6 +52,13 @@ test.each([
   expect(queue.room).toBe(1 + aheadCount);
 });
 
+test("after one delayed job, it still pulls ahead", async () => {
+  const { queue, run } = setScene(1);
+  await run(100, 1);
+  await run(1, 9);
+  expect(queue.room).toBe(1 + 5);
+});
+
 test("after one slow job, it pulls none ahead", async () => {
   const { queue, run } = setScene(1);
   await run(100, 1);

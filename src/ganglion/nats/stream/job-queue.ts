@@ -9,6 +9,8 @@ import { systemClock } from "../../../io/clock.ts";
 const aheadMs = 10;
 /** After a longer job, none is pulled ahead, because all slots may stay busy for that long. */
 const quickMsMax = 100;
+/** The weight of the last job in the mean duration. One delayed job should not shrink the pulls. */
+const lastJobWeight = 1 / 8;
 
 /** A job whose handlers have not all finished at once. */
 export interface RunningJob {
@@ -39,6 +41,8 @@ export class JobQueue<Job> {
   #runningCount = 0;
   /** How many jobs may wait. It grows by one with each quick job, and a slow one takes it back. */
   #aheadCount = 0;
+  /** The moving average of the durations of quick jobs. */
+  #meanMs: number | undefined;
   #isPaused = false;
   /** Ends the wait of `started`. */
   #started: (() => void) | undefined;
@@ -134,7 +138,13 @@ export class JobQueue<Job> {
 
   #measure(startedMs: number): void {
     const durationMs = systemClock.nowMs() - startedMs;
-    const startable = durationMs > quickMsMax ? 0 : (this.#slotCount * aheadMs) / durationMs;
+    if (durationMs > quickMsMax) {
+      this.#aheadCount = 0;
+      return;
+    }
+    this.#meanMs ??= durationMs;
+    this.#meanMs += lastJobWeight * (durationMs - this.#meanMs);
+    const startable = (this.#slotCount * aheadMs) / this.#meanMs;
     // One worker leaves at least half of the service's limit to the others.
     this.#aheadCount = Math.floor(Math.min(this.#aheadCount + 1, startable, this.#countMax / 2));
   }
