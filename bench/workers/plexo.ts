@@ -10,7 +10,7 @@ type Library = typeof core & typeof json & typeof nats;
 export const plexoWorker: WorkerRival = async (job, done) => {
   const { port, name, concurrency, handlerMs } = job;
   const { modules = ["plexo", "plexo/json", "plexo/nats"] } = job;
-  const loaded: object[] = await Promise.all(modules.map((module) => import(module)));
+  const loaded: unknown[] = await Promise.all(modules.map((module) => import(module)));
   // "as": each measured version has these names.
   const library = Object.assign({}, ...loaded) as Library;
   const { jsonCodec, Namespace, NatsGanglion, Neuron, Plexus } = library;
