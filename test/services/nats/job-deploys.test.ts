@@ -44,7 +44,9 @@ async function take(worker: Plexus, target: string): Promise<number[]> {
   return ids;
 }
 
-const becomes = (ids: unknown[], expected: unknown[]) => expect.poll(() => ids).toEqual(expected);
+async function becomes(ids: unknown[], expected: unknown[]): Promise<void> {
+  await expect.poll(() => ids).toEqual(expected);
+}
 
 test.each([
   [undefined, [2, 4]],
@@ -104,7 +106,7 @@ test.each([
   const late = await take(worker, second);
   await store(Order, 3);
   await worker.transmit(Order, 4);
-  for (const ids of [late, early]) await becomes(ids, [1, 2, 3, 4]);
+  for (const ids of [late, early]) await expect.poll(() => ids).toEqual([1, 2, 3, 4]);
 });
 
 test("a user who may not list consumers works, and is warned once", async () => {
