@@ -206,7 +206,8 @@ export const releaseStages = [
   })),
   {
     name: "workers",
-    proves: "no confirmed order is lost while workers and servers of a NATS cluster fail",
+    proves:
+      "no confirmed order is lost in deploys, or while workers and servers of a NATS cluster fail",
     command: `TEST_SEED=${seed} ${vitest} --project release test/release/workers/`,
     minutesMax: 20,
   },
