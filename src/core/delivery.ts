@@ -52,6 +52,8 @@ export interface Receipt {
 
 /** Which subscribers get one of several copies of a job. */
 export interface Pairing {
+  /** The topic or pattern whose copy this is. */
+  readonly target: string;
   /** True for the copy that is forwarded, and that subscribers without a copy of their own get. */
   readonly isMain: boolean;
   /** True if the copy is no duplicate, even if its id has been seen. */

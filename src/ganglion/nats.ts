@@ -19,7 +19,7 @@ import type { Patience } from "../core/queue.ts";
 import { identityOf } from "../core/schema-identity.ts";
 import type { Stats } from "../core/stats.ts";
 import type { Talk } from "../core/talk.ts";
-import { checkTopicPart, matches, type TopicPattern } from "../core/topic.ts";
+import { checkTopicPart, type TopicPattern } from "../core/topic.ts";
 import { isCopy } from "../protocol/requests/call-mark.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { checkCount, checkRange } from "../util/checks/ranges.ts";
@@ -244,12 +244,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       service: stream.service,
       subjects: this.#subjects,
       manager: () => this.#untilSubscribedOrClosing().then(() => dataPlane.manager),
-      synapseFor: (topic) => {
-        const subject = this.#subjects.of(topic);
-        if (!dataPlane.backlogs.some((each) => matches(each.subject, subject))) return undefined;
-        const synapse = this.#synapseFor(topic);
-        return typeof synapse === "string" ? undefined : synapse;
-      },
+      targets: () => dataPlane.backlogs.map(({ subject }) => this.#subjects.topicOf(subject)),
+      synapseFor: (topic) => this.#synapseFor(topic),
     });
   }
 

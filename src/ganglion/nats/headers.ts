@@ -169,17 +169,21 @@ export function ownIdIn(headers: MsgHdrs | undefined, hasCopiedHeaders: boolean)
 export interface LetterOrigin {
   readonly service: string;
   readonly jobSequence: number;
+  /** If subscriptions of the service overlap: the topic or pattern of the one that has failed. */
+  readonly target: string | undefined;
 }
 
 /**
- * Reads a dead letter's id, `dead-letter.STREAM.SEQUENCE.SERVICE`. Undefined for another message, and
- * for the letter of a program without a service, which has its own 16 digits there.
+ * Reads a dead letter's id, `dead-letter.STREAM.SEQUENCE.SERVICE[.TARGET]`. Undefined for another
+ * message, and for the letter of a program without a service, which has its own 16 digits there.
  */
 export function letterOriginOf(headers: MsgHdrs | undefined): LetterOrigin | undefined {
-  const match = /^dead-letter\.[^.]+\.(\d+)\.([^.]+)/.exec(headers?.get("Nats-Msg-Id") ?? "");
+  const match = /^dead-letter\.[^.]+\.(\d+)\.([^.]+)(?:\.(.+))?/.exec(
+    headers?.get("Nats-Msg-Id") ?? "",
+  );
   const service = match?.[2];
   if (service === undefined || /^[0-9a-f]{16}$/.test(service)) return undefined;
-  return { service, jobSequence: Number(match?.[1]) };
+  return { service, jobSequence: Number(match?.[1]), target: match?.[3] };
 }
 
 /** The part of a message that is needed to read its headers. */

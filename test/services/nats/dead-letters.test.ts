@@ -2,7 +2,7 @@
 import { ClosedError, Namespace, Neuron, PermanentError, Plexus, UsageError } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { openMetrics } from "plexo/metrics";
-import { NatsGanglion, type NatsStreamOptions } from "plexo/nats";
+import { type Delivery, NatsGanglion, type NatsStreamOptions } from "plexo/nats";
 import { expect, onTestFinished, test } from "vitest";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { TestShell } from "../../support/cli/shell.ts";
@@ -16,11 +16,11 @@ function decline(): never {
   throw new PermanentError("declined");
 }
 
-async function openShop(keeps: NatsStreamOptions["keeps"] = "limits") {
+async function openShop(keeps: NatsStreamOptions["keeps"] = "limits", ackWaitMs?: number) {
   const server = await startServer({ jetstream: true });
   const { streams } = await manage(server.address);
   const join = async (service?: string, hasStream = true) => {
-    const stream = hasStream ? { name: "SHOP", service, keeps } : undefined;
+    const stream = hasStream ? { name: "SHOP", service, keeps, ackWaitMs } : undefined;
     const nats = new NatsGanglion({ servers: [server.address], prefix: "eu", stream });
     const plexus = new Plexus({ ganglia: [nats] });
     plexus.on("incident", () => {});
@@ -97,6 +97,27 @@ test("plexo echo shows a letter's service, its cause, and the number that retrie
   expect(billed).toEqual([1]);
 });
 
+test("of overlapping subscriptions, only the one that has failed gets the retry", async () => {
+  const { join, order, letterCount } = await openShop();
+  const { plexus, nats } = await join("billing");
+  const retried: string[] = [];
+  const handlerOf =
+    (name: string) =>
+    (_: unknown, { delivery }: { delivery?: Delivery }) => {
+      if (delivery?.attempt === 1) decline();
+      retried.push(name);
+    };
+  const billing = plexus.react(Order, handlerOf("billing"));
+  await Promise.all([billing.ready, plexus.reactRaw("shop.>", handlerOf("logger")).ready]);
+  await order(1);
+  await expect.poll(letterCount).toBe(2);
+  billing.unsubscribe();
+  expect(await nats.retryDeadLetters()).toEqual({ done: 1, failed: 1 });
+  plexus.react(Order, handlerOf("billing"));
+  expect(await nats.retryDeadLetters()).toEqual({ done: 1, failed: 0 });
+  expect(retried).toEqual(["logger", "billing"]);
+});
+
 test("close finishes the letter that is running, and leaves the others", async () => {
   const { join, order, countOf, letterCount } = await openShop();
   const { plexus, nats } = await join("billing");
@@ -120,7 +141,7 @@ test("close finishes the letter that is running, and leaves the others", async (
 });
 
 test("the metrics show the backlog behind a hung handler, but none without a server", async () => {
-  const { server, api, join, order } = await openShop();
+  const { server, api, join, order } = await openShop("limits", 3_000);
   const { plexus } = await join("billing");
   await plexus.react(Order, () => new Promise(() => {})).ready;
   await order(1, 2, 3, 4);

@@ -40,6 +40,7 @@ export class ConsumerPairing {
     // The narrower subscriptions of a bridge come and go, so the widest one forwards.
     const isMain = target === this.#widestFor(synapse.topic);
     return {
+      target,
       isMain,
       mayRepeatId,
       isFor: (wanted = synapse.topic) => (this.has(wanted) ? wanted === target : isMain),

@@ -6,12 +6,13 @@
  * handlers have finished, so a crash loses no job.
  */
 import type { JetStreamManager, StoredMsg } from "@nats-io/jetstream";
-import { audiences, type Receipt } from "../../../core/delivery.ts";
+import { audiences, type Pairing, type Receipt } from "../../../core/delivery.ts";
 import { closeWithin } from "../../../core/linger.ts";
+import { matches } from "../../../core/topic.ts";
 import { topicHashOf } from "../../../protocol/nats-headers.ts";
 import { ClosedError, PlexoError, TransportError, UsageError } from "../../../util/errors.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
-import type { NatsSynapse } from "../data-plane.ts";
+import type { DataPlaneOwner } from "../data-plane.ts";
 import {
   arrivalOf,
   attemptsHeaderName,
@@ -32,8 +33,9 @@ export interface RetriesParts {
   readonly subjects: Subjects;
   /** Resolves when the subscriptions are in effect; with undefined if the ganglion closes first. */
   readonly manager: () => Promise<JetStreamManager | undefined>;
-  /** Undefined if this worker takes no jobs of the topic. */
-  readonly synapseFor: (topic: string) => NatsSynapse | undefined;
+  /** The topics and patterns whose jobs this worker takes. */
+  readonly targets: () => readonly string[];
+  readonly synapseFor: DataPlaneOwner["synapseFor"];
 }
 
 export class DeadLetterRetries {
@@ -114,11 +116,18 @@ export class DeadLetterRetries {
   }
 
   /** Resolves with true if the handlers have finished the job. They report their own failures. */
-  async #run(letter: StoredMsg, { jobSequence }: LetterOrigin): Promise<boolean> {
+  async #run(letter: StoredMsg, { jobSequence, target }: LetterOrigin): Promise<boolean> {
     const { stream, subjects, synapseFor } = this.#parts;
     const { subject, data, header: headers } = letter;
-    const synapse = synapseFor(subject.slice(this.#prefix.length));
-    if (synapse === undefined) return false;
+    const topic = subject.slice(this.#prefix.length);
+    const targets = this.#parts.targets().filter((each) => matches(each, topic));
+    if (!targets.some((each) => target === undefined || each === target)) return false;
+    const synapse = synapseFor(topic);
+    if (typeof synapse === "string") return false;
+    // The other subscriptions have had their own copies of the job.
+    const isFor = (wanted = topic): boolean => wanted === target || !targets.includes(wanted);
+    const pairing =
+      target === undefined ? undefined : { target, isMain: true, mayRepeatId: true, isFor };
     const { notes } = arrivalOf({ subject, data, headers }, topicHashOf(subjects.topicOf(subject)));
     const delivery = {
       messageId: headerIn(headers, jobIdHeaderName) || `${stream}.${jobSequence}`,
@@ -129,7 +138,7 @@ export class DeadLetterRetries {
     };
     this.jobCount = 1;
     const isDone = await new Promise<boolean>((resolve) => {
-      const job = { delivery, receipt: receiptOf(resolve), audience: audiences.share };
+      const job = { delivery, receipt: receiptOf(pairing, resolve), audience: audiences.share };
       synapse.backlog.take({ bytes: data, label: undefined, notes: { ...notes, ...job } });
     });
     this.jobCount = 0;
@@ -151,11 +160,12 @@ function closedError(): ClosedError {
   return new ClosedError("the ganglion was closed; the remaining dead letters stay in the stream");
 }
 
-function receiptOf(ended: (isDone: boolean) => void): Receipt {
+function receiptOf(pairing: Pairing | undefined, ended: (isDone: boolean) => void): Receipt {
   let holderCount = 1;
   let isDone = true;
   return {
     isRecalled: false,
+    pairing,
     hold: () => {
       holderCount += 1;
     },

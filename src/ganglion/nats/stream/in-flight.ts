@@ -241,12 +241,13 @@ export class InFlight {
     const { name, service = id } = options;
     const letterTopic = `${deadLetterPart}.${name}.${topic}`;
     const subject = subjects.of(letterTopic);
+    const owner = pending.pairing === undefined ? service : `${service}.${pending.pairing.target}`;
     const info = {
       topic,
       letterTopic,
       cause: reasonOf(cause),
       attempts: attempt,
-      id: `${deadLetterPart}.${name}.${message.seq}.${service}`,
+      id: `${deadLetterPart}.${name}.${message.seq}.${owner}`,
     };
     const room = this.#parts.messageBytesMax(subject) - message.data.length;
     publisher.send({
