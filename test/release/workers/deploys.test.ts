@@ -40,11 +40,28 @@ test.each(firstVersions)(
       worker = await site.deploy(build);
       await store();
       await expect.poll(() => site.done(), { message: build.name }).toEqual(ids);
+      // The operator removes the replaced consumers, as the incidents and the guide say.
+      for (const name of new Set(worker.incidents.join(" ").match(/(?<=consumer rm SHOP )\S+/g))) {
+        await site.manager.consumers.delete("SHOP", name);
+      }
     }
     await worker.stop();
     expect(await site.done()).toEqual(ids);
   },
 );
+
+test("a rollback to a consumer that was left behind skips no job, and warns of the repeats", async () => {
+  const site = await Site.open();
+  await (await site.deploy({ name: "first", ...orders })).stop();
+  const widened = await site.deploy({ name: "widened", subscriptions: ["shop.>"] });
+  const ids = await site.store("Order", 50);
+  await expect.poll(() => site.done()).toEqual(ids);
+  await widened.stop();
+  ids.push(...(await site.store("Order", 50)));
+  const { incidents } = await site.deploy({ name: "rolled back", ...orders });
+  expect(incidents.join()).toContain("shop.> has already run");
+  await expect.poll(async () => [...new Set(await site.done())]).toEqual(ids);
+});
 
 test("a logger that subscribes first takes no waiting order from its handler", async () => {
   const site = await Site.open();
