@@ -13,7 +13,7 @@
  * another topic, to propagate a trace; the hash lets a receiver detect that. plexo 0.2 sends no
  * hash. Only a message of a type with a schema has the third header.
  *
- * These headers are nearly always the whole block, which then has one of three lengths and is written and
+ * In a plain message, these headers are the whole block, which then has one of three lengths and is written and
  * read without creating a string. Source: NATS ADR-4, "NATS Message Headers": a version line, lines
  * of name, colon and value, and an empty line.
  */
@@ -28,9 +28,12 @@ export const idHeaderName = "Plexo-Id";
 export const topicHashHeaderName = "Plexo-Topic-Hash";
 export const schemaHeaderName = "Plexo-Schema";
 
+/** The first line of a block without a status. */
+export const versionLine = "NATS/1.0\r\n";
+
 const digitCount = 2 * impulseIdByteCount;
 const hashDigitCount = 8;
-const idLines = `NATS/1.0\r\n${idHeaderName}: ${"0".repeat(digitCount)}\r\n`;
+const idLines = `${versionLine}${idHeaderName}: ${"0".repeat(digitCount)}\r\n`;
 const bareTemplate = encodeUtf8(`${idLines}\r\n`);
 const hashLines = `${idLines}${topicHashHeaderName}: ${topicHashTextOf(0)}\r\n`;
 const template = encodeUtf8(`${hashLines}\r\n`);
@@ -61,9 +64,15 @@ export function topicHashTextOf(topicHash: number): string {
   return (topicHash >>> 0).toString(16).padStart(hashDigitCount, "0");
 }
 
+/** Whether `text` equals `topicHashTextOf(topicHash)`, which is slower. */
+export function isTextOfHash(text: string, topicHash: number): boolean {
+  return text.length === hashDigitCount && wordIn(text, 0, hashDigitCount) === topicHash >>> 0;
+}
+
 /**
  * Writes a block with an id, the hash of its topic and perhaps a schema id at `offset`. The caller makes sure that there
  * is room.
+ * @param lines Further headers in ASCII, each with its CRLF. They precede the id.
  * @throws {UsageError} if a part of the id is out of its range.
  */
 export function writeIdBlock(
@@ -72,16 +81,22 @@ export function writeIdBlock(
   id: Label,
   topicHash: number,
   schema?: IdOnlyFields,
+  lines = "",
 ): void {
   checkId(id);
   const { originHigh, originLow, sequence, hops } = id;
-  const at = offset + digitsAt;
-  target.set(cachedTailOf(topicHash | 0, schema).block, offset);
+  const at = offset + lines.length + digitsAt;
+  target.set(cachedTailOf(topicHash | 0, schema).block, offset + lines.length);
+  if (lines !== "") writeAscii(target, offset, versionLine + lines);
   writeDigits(target, at, 8, originHigh);
   writeDigits(target, at + 8, 8, originLow);
   writeDigits(target, at + 16, 8, sequence / highUnit);
   writeDigits(target, at + 24, 8, sequence);
   writeDigits(target, at + 32, 2, hops);
+}
+
+function writeAscii(target: Uint8Array, offset: number, text: string): void {
+  for (let index = 0; index < text.length; index++) target[offset + index] = text.charCodeAt(index);
 }
 
 /** A received id, with the hash of the topic for which it is valid. */
@@ -222,21 +237,30 @@ export function idTextOf(id: Label): string {
 
 /** @throws {PeerError} if the value is not an id. */
 export function idFromText(text: string): Label {
-  const block = bareTemplate.slice();
-  for (let index = 0; index < digitCount; index++) {
-    block[digitsAt + index] = text.charCodeAt(index) & 0xff;
-  }
-  const isWhole = /^[0-9a-f]*$/.test(text) && text.length === digitCount;
-  const id = isWhole ? readIdBlock(block, 0, block.length) : undefined;
-  if (id !== undefined) {
-    const { originHigh, originLow, sequence, hops } = id;
-    return { originHigh, originLow, sequence, hops };
+  if (text.length === digitCount) {
+    const [high, low] = [wordIn(text, 0, 8), wordIn(text, 8, 8)];
+    const [sequenceHigh, sequenceLow] = [wordIn(text, 16, 8), wordIn(text, 24, 8)];
+    const hops = wordIn(text, 32, 2);
+    const sequence = sequenceOf(sequenceHigh, sequenceLow);
+    const id = { originHigh: high | 0, originLow: low | 0, sequence, hops };
+    if (Math.min(high, low, sequenceHigh, sequenceLow, hops) >= 0 && isId(id)) return id;
   }
   throw new PeerError(
     `${idHeaderName} of ${text.length} characters is not an impulse id: expected ${digitCount} digits, ` +
       "an origin that is not 0, and a sequence of at most 2^53-1",
     { details: { header: idHeaderName, length: text.length } },
   );
+}
+
+/** Reads digits as an unsigned number; -1 if there is another character. */
+function wordIn(text: string, start: number, count: number): number {
+  let word = 0;
+  for (let at = start; at < start + count; at++) {
+    const value = values[text.charCodeAt(at)] ?? -1;
+    if (value < 0) return -1;
+    word = (word << 4) | value;
+  }
+  return word >>> 0;
 }
 
 /** Writes the lowest bits of `word`, four for each digit. */

@@ -83,9 +83,25 @@ export interface Arrival {
   readonly confirmed?: Promise<void> | undefined;
 }
 
+/** The value of a header, or the values of a repeated one. */
+type HeaderValue = string | readonly string[] | undefined;
+
+/** The headers of a received message, by name. */
+export type HeaderFields = Readonly<Record<string, HeaderValue>>;
+
+export const noFields: HeaderFields = {};
+
+export function firstOf(value: HeaderValue): string | undefined {
+  return typeof value === "object" ? value[0] : value;
+}
+
+/** Repeated headers form one list. Sources: W3C Trace Context, 3.3, and W3C Baggage. */
+function listOf(value: HeaderValue): string | undefined {
+  return typeof value === "object" ? value.join(",") : value;
+}
+
 /**
  * Reads a message's headers.
- * @param valuesOf Returns all values of a header.
  * @param isCopied True if a client copied the headers from a message of another topic. Only the
  *   trace context is used then.
  * @param isRequest True if the sender expects a reply.
@@ -93,28 +109,27 @@ export interface Arrival {
  */
 export function readArrival(
   bytes: Uint8Array,
-  valuesOf: (name: string) => readonly string[],
+  fields: HeaderFields,
   isCopied: boolean,
   isRequest: boolean,
 ): Arrival {
-  const own = (name: string): string | undefined => (isCopied ? undefined : valuesOf(name)[0]);
-  const text = own(idHeaderName) ?? "";
-  // Repeated headers form one list. Sources: W3C Trace Context, 3.3, and W3C Baggage.
+  const own = isCopied ? noFields : fields;
+  const text = firstOf(own[idHeaderName]) ?? "";
   const trace = traceContextOf(
-    valuesOf("traceparent")[0],
-    valuesOf("tracestate").join(","),
-    valuesOf("baggage").join(","),
+    firstOf(fields["traceparent"]),
+    listOf(fields["tracestate"]),
+    listOf(fields["baggage"]),
   );
-  const sentAtMs = sentAtFrom(own(sentAtHeaderName) ?? "");
-  const call = callFrom(own(callHeaderName) ?? "");
+  const sentAtMs = sentAtFrom(firstOf(own[sentAtHeaderName]) ?? "");
+  const call = callFrom(firstOf(own[callHeaderName]));
   // An empty header is the empty key.
-  const key = keyFrom(own(keyHeaderName));
-  const staleAfterMs = integerFrom(own(staleAfterHeaderName) ?? "");
-  const version = integerFrom(own(versionHeaderName) ?? "");
-  const schemaText = own(schemaHeaderName);
+  const key = keyFrom(firstOf(own[keyHeaderName]));
+  const staleAfterMs = integerFrom(firstOf(own[staleAfterHeaderName]));
+  const version = integerFrom(firstOf(own[versionHeaderName]));
+  const schemaText = firstOf(own[schemaHeaderName]);
   const onlyId = isSchemaId(schemaText) ? idFieldsOf(schemaText) : undefined;
   const schemaId = onlyId?.schemaId;
-  const record = onlyId && own(schemaRecordHeaderName);
+  const record = onlyId && firstOf(own[schemaRecordHeaderName]);
   const schemaRecord = record !== undefined && /^[ -~]+$/.test(record) ? record : undefined;
   const isPlain =
     (trace ?? sentAtMs ?? call ?? key ?? staleAfterMs ?? version ?? schemaRecord) === undefined &&
@@ -148,9 +163,7 @@ export function schemaIdOfReply(headerOf: HeaderOf): string | undefined {
  * hash. A message that has such headers and expects no reply has copied them.
  */
 export function isOfSubjectRequest(headerOf: HeaderOf): boolean {
-  return (
-    !headerOf(idHeaderName) && callFrom(headerOf(callHeaderName) ?? "")?.[0] === callRoles.open
-  );
+  return !headerOf(idHeaderName) && callFrom(headerOf(callHeaderName))?.[0] === callRoles.open;
 }
 
 const hexPairs = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, "0"));
@@ -162,8 +175,8 @@ function hexOf(bytes: Uint8Array): string {
 }
 
 /** Reads the call mark; undefined if the text is empty or not hexadecimal. */
-function callFrom(text: string): Uint8Array | undefined {
-  if (text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
+function callFrom(text: string | undefined): Uint8Array | undefined {
+  if (!text || text.length % 2 !== 0 || !/^[0-9a-f]+$/.test(text)) return undefined;
   const digitAt = (index: number): number => {
     const code = text.charCodeAt(index);
     return code < 0x61 ? code - 0x30 : code - 0x57;
@@ -179,11 +192,29 @@ const keyHeaderName = "Plexo-Key";
 const staleAfterHeaderName = "Plexo-Stale-After-Ms";
 const versionHeaderName = "Plexo-Version";
 
+/** The id, the topic hash, and all that `headersOf` writes. */
+export const headerNames: readonly string[] = [
+  idHeaderName,
+  topicHashHeaderName,
+  "traceparent",
+  "tracestate",
+  "baggage",
+  sentAtHeaderName,
+  callHeaderName,
+  keyHeaderName,
+  staleAfterHeaderName,
+  versionHeaderName,
+  schemaHeaderName,
+  schemaRecordHeaderName,
+  clientHeaderName,
+];
+
 /** See `Impulse.key`. */
 const keyLengthMax = 256;
 
 /** Percent-encodes a key. A lone surrogate becomes U+FFFD, as on other transports. */
 function keyText(key: string): string {
+  if (/^[\w.-]*$/.test(key)) return key;
   return encodeURIComponent(key.replace(/\p{Surrogate}/gu, "\uFFFD"));
 }
 
@@ -199,7 +230,13 @@ function keyFrom(text: string | undefined): string | undefined {
 }
 
 /** Undefined unless the text is a positive integer. */
-function integerFrom(text: string): number | undefined {
-  const number = /^[1-9]\d*$/.test(text) ? Number(text) : Number.NaN;
-  return Number.isSafeInteger(number) ? number : undefined;
+function integerFrom(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  let number = 0;
+  for (let at = 0; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - 0x30;
+    if (digit < (at === 0 ? 1 : 0) || digit > 9) return undefined;
+    number = number * 10 + digit;
+  }
+  return number > 0 && Number.isSafeInteger(number) ? number : undefined;
 }

@@ -6,13 +6,22 @@ export const sentAtHeaderName = "Plexo-Sent-At";
 // after 9999 have six digits in `toISOString`.
 const timePattern = /^(\d{4}|\+\d{6})-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
+// Both conversions are slow, and the messages of a burst share their millisecond.
+let lastWritten = { sentAtMs: Number.NaN, text: "" };
+let lastRead = lastWritten;
+
 /** @param sentAtMs Milliseconds since 1970. */
 export function sentAtText(sentAtMs: number): string {
-  return new Date(sentAtMs).toISOString();
+  if (lastWritten.sentAtMs !== sentAtMs) {
+    lastWritten = { sentAtMs, text: new Date(sentAtMs).toISOString() };
+  }
+  return lastWritten.text;
 }
 
 /** Undefined if the text is not a time, or is before 1970, which other transports cannot carry. */
 export function sentAtFrom(text: string): number | undefined {
-  const sentAtMs = timePattern.test(text) ? Date.parse(text) : Number.NaN;
-  return sentAtMs >= 0 ? sentAtMs : undefined;
+  if (lastRead.text !== text) {
+    lastRead = { sentAtMs: timePattern.test(text) ? Date.parse(text) : Number.NaN, text };
+  }
+  return lastRead.sentAtMs >= 0 ? lastRead.sentAtMs : undefined;
 }

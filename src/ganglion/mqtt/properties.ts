@@ -4,9 +4,11 @@ import { utf8Length } from "../../io/node-buffer.ts";
 import { idHeaderName, idTextOf, topicHashHeaderName } from "../../protocol/nats-headers.ts";
 import {
   type Arrival,
+  firstOf,
   headersOf,
   isOfSubjectRequest,
   type Marks,
+  noFields,
   readArrival,
 } from "../brokered/marks.ts";
 
@@ -68,8 +70,7 @@ export function overheadOf(topic: string, properties: Properties | undefined): n
 
 /** The first value of a user property. */
 export function propertyIn({ properties }: MqttMessage, name: string): string | undefined {
-  const value = properties?.userProperties?.[name];
-  return typeof value === "string" ? value : value?.[0];
+  return firstOf(properties?.userProperties?.[name]);
 }
 
 /** Node-RED repeats the response topic in its replies, which are no requests. */
@@ -89,15 +90,10 @@ export function bytesOf({ payload }: MqttMessage): Uint8Array {
   return new Uint8Array(payload.buffer, payload.byteOffset, payload.length);
 }
 
-const none: readonly string[] = [];
-
 /** @throws {PeerError} if the message's id is invalid. */
 export function arrivalOf(message: MqttMessage, hashText: string): Arrival {
-  const valuesOf = (name: string): readonly string[] => {
-    const value = message.properties?.userProperties?.[name] ?? none;
-    return typeof value === "string" ? [value] : value;
-  };
-  return readArrival(bytesOf(message), valuesOf, isCopied(message, hashText), isRequest(message));
+  const fields = message.properties?.userProperties ?? noFields;
+  return readArrival(bytesOf(message), fields, isCopied(message, hashText), isRequest(message));
 }
 
 export function isEqual({ topic, payload }: MqttMessage, other: MqttMessage): boolean {

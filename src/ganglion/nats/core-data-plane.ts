@@ -13,19 +13,18 @@ import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { afterMicrotasks } from "../../io/after-microtasks.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
-import { IdOnlyFields } from "../../protocol/schema-id.ts";
 import { PeerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { GroupMember, stateCopyOf } from "../brokered/group-member.ts";
-import { type Arrival, clientHeaderName, type Marks } from "../brokered/marks.ts";
+import { type Arrival, clientHeaderName, firstOf, type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
 import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import {
   arrivalOf,
+  fieldsIn,
   HeaderWriter,
-  headerIn,
-  isCopied,
+  hasCopiedFields,
   marksByteCount,
   publishOptionsOf,
   type ReceivedMessage,
@@ -127,9 +126,8 @@ export class CoreDataPlane implements DataPlane {
     const marks = isDelivered ? this.#withClient(givenMarks, bytes.length) : givenMarks;
     const hasRoom =
       bytes.length + idBlockByteCount + marksByteCount(marks) <= this.#link.messageBytesMax;
-    const onlyId = marks instanceof IdOnlyFields ? marks : undefined;
-    const isPlain = label !== undefined && marks === onlyId && reply === undefined;
-    if (isPlain && hasRoom && this.#link.publishShort(synapse, label, bytes, onlyId)) return;
+    const mayBeShort = hasRoom && label !== undefined && reply === undefined;
+    if (mayBeShort && this.#link.publishShort(synapse, label, bytes, marks)) return;
     const { subject, topicHash } = synapse;
     const headers = this.#writer.write({
       label,
@@ -208,6 +206,7 @@ export class CoreDataPlane implements DataPlane {
       subject,
       queue,
       isOptional,
+      takesShortMessages: true,
       callback: (error, message) => {
         // The link reports errors.
         if (error !== null) return;
@@ -265,8 +264,9 @@ export class CoreDataPlane implements DataPlane {
     return subscription.isEnding === true || this.#subscriptions.isFirst(subscription, synapse);
   }
 
-  #isEcho({ topicHash }: NatsSynapse, { headers }: ReceivedMessage): boolean {
-    return headerIn(headers, clientHeaderName) === this.client && !isCopied(headers, topicHash);
+  #isEcho({ topicHash }: NatsSynapse, message: ReceivedMessage): boolean {
+    const fields = fieldsIn(message);
+    return firstOf(fields[clientHeaderName]) === this.client && !hasCopiedFields(fields, topicHash);
   }
 
   /** The server gives a message to one subscription of the group, and to each one outside it. */

@@ -53,7 +53,11 @@ export class CoveredSubscriptions<S extends Coverable> {
     return (error, message) => {
       callback(error, message);
       // Control messages have no id, and reading a subject is slow.
-      if (error === null && message.id === undefined && subscription === this.#cover)
+      if (
+        error === null &&
+        (message.id ?? message.fields) === undefined &&
+        subscription === this.#cover
+      )
         this.#share(message);
     };
   }

@@ -8,18 +8,25 @@ import {
   idBlockByteCount,
   idHeaderName,
   idTextOf,
+  isTextOfHash,
   schemaLineByteCount,
   topicHashHeaderName,
   topicHashTextOf,
+  versionLine,
   writeIdBlock,
 } from "../../protocol/nats-headers.ts";
 import { isCopy } from "../../protocol/requests/call-mark.ts";
 import { IdOnlyFields } from "../../protocol/schema-id.ts";
+import { PeerError } from "../../util/errors.ts";
 import {
   type Arrival,
+  firstOf,
+  type HeaderFields,
+  headerNames,
   headersOf,
   isOfSubjectRequest,
   type Marks,
+  noFields,
   readArrival,
   withoutKeptMarks,
 } from "../brokered/marks.ts";
@@ -93,28 +100,34 @@ interface Headers {
 }
 
 function textOf({ label, topicHash, marks, messageId, line }: Headers): string {
-  const lines = ["NATS/1.0"];
-  if (messageId !== undefined) lines.push(`Nats-Msg-Id: ${messageId}`);
-  if (line !== undefined) lines.push(line);
-  if (marks !== undefined) lines.push(...linesOf(marks));
-  if (label !== undefined) lines.push(`${idHeaderName}: ${idTextOf(label)}`);
+  let text = versionLine;
+  if (messageId !== undefined) text += `Nats-Msg-Id: ${messageId}\r\n`;
+  if (line !== undefined) text += `${line}\r\n`;
+  if (marks !== undefined) text += linesOf(marks);
+  if (label !== undefined) text += `${idHeaderName}: ${idTextOf(label)}\r\n`;
   if (label !== undefined && topicHash !== undefined) {
-    lines.push(`${topicHashHeaderName}: ${topicHashTextOf(topicHash)}`);
+    text += `${topicHashHeaderName}: ${topicHashTextOf(topicHash)}\r\n`;
   }
-  return `${lines.join("\r\n")}\r\n\r\n`;
+  return `${text}\r\n`;
 }
 
-function linesOf(marks: Marks): string[] {
-  const lines = headersOf(marks).map(([name, value]) => `${name}: ${value}`);
-  if (isCopy(marks.call)) lines.push(`${expectedStreamHeaderName}: ${noStream}`);
+/** The lines of a message are measured several times before they are written. */
+let last: { readonly marks: Marks; readonly lines: string } | undefined;
+
+/** The optional headers in ASCII, each with its CRLF. */
+export function linesOf(marks: Marks): string {
+  if (last?.marks === marks) return last.lines;
+  let lines = "";
+  for (const header of headersOf(marks)) lines += `${header[0]}: ${header[1]}\r\n`;
+  if (isCopy(marks.call)) lines += `${expectedStreamHeaderName}: ${noStream}\r\n`;
+  last = { marks, lines };
   return lines;
 }
 
 /** The length of the optional headers in bytes, including their names. */
 export function marksByteCount(marks: Marks | undefined): number {
   if (marks instanceof IdOnlyFields) return schemaLineByteCount;
-  // The lines are ASCII, and each ends with CRLF.
-  return marks === undefined ? 0 : linesOf(marks).reduce((sum, { length }) => sum + length + 2, 0);
+  return marks === undefined ? 0 : linesOf(marks).length;
 }
 
 /**
@@ -207,8 +220,42 @@ export interface ReceivedMessage extends WithHeaders {
   readonly data: Uint8Array;
   /** The subject on which the sender expects a reply. */
   readonly reply?: string;
-  /** Set by `ShortMessageParser`, in which case there are no headers. */
-  readonly id?: BoundId;
+  /** Set by `ShortMessageParser` for a plain message, in place of `headers`. */
+  readonly id?: BoundId | undefined;
+  /** Set by `ShortMessageParser` for any other message with an id, in place of `headers`. */
+  readonly fields?: HeaderFields | undefined;
+}
+
+const fieldNames = new Map<string, string>();
+for (const name of [...headerNames, attemptsHeaderName]) {
+  fieldNames.set(name, name).set(name.toLowerCase(), name);
+}
+
+/** plexo's spelling of a header's name; undefined if it does not read that header from `fieldsIn`. */
+export function fieldNameOf(name: string): string | undefined {
+  return fieldNames.get(name) ?? fieldNames.get(name.toLowerCase());
+}
+
+/** @throws {PeerError} if the headers are malformed. */
+export function fieldsIn(message: ReceivedMessage): HeaderFields {
+  if (message.fields !== undefined) return message.fields;
+  const headers = parsedHeadersOf(message);
+  if (headers === undefined) return noFields;
+  const fields: Record<string, readonly string[]> = {};
+  for (const [given, values] of headers) {
+    const name = fieldNameOf(given);
+    if (name !== undefined) fields[name] = fields[name]?.concat(values) ?? values;
+  }
+  return fields;
+}
+
+/** The client library parses the headers when they are first read. */
+function parsedHeadersOf(message: ReceivedMessage): MsgHdrs | undefined {
+  try {
+    return message.headers;
+  } catch (cause) {
+    throw new PeerError("the headers of a NATS message are malformed", { cause });
+  }
 }
 
 /** What the client library calls `Match.IgnoreCase`. */
@@ -234,34 +281,39 @@ export function listIn(headers: MsgHdrs | undefined, name: "tracestate" | "bagga
 
 /** Whether a client copied plexo's headers from a message of another topic. */
 export function isCopied(headers: MsgHdrs | undefined, topicHash: number): boolean {
-  const text = headerIn(headers, topicHashHeaderName);
-  return text !== "" && text !== topicHashTextOf(topicHash);
+  return isOtherHash(headerIn(headers, topicHashHeaderName), topicHash);
+}
+
+/** Like `isCopied`. */
+export function hasCopiedFields(fields: HeaderFields, topicHash: number): boolean {
+  return isOtherHash(firstOf(fields[topicHashHeaderName]) ?? "", topicHash);
+}
+
+function isOtherHash(text: string, topicHash: number): boolean {
+  return text !== "" && !isTextOfHash(text, topicHash);
 }
 
 /**
  * Reads a message. If its headers were copied from another topic, only the trace context is used.
  * @param topicHash The hash of the topic on which the message arrived.
  * @param isRequest True if the sender expects a reply.
- * @throws {PeerError} if its id is invalid.
+ * @throws {PeerError} if its headers are malformed, or its id is invalid.
  */
-export function arrivalOf(
-  { data: bytes, id, headers, reply }: ReceivedMessage,
-  topicHash: number,
-  isRequest = false,
-): Arrival {
+export function arrivalOf(message: ReceivedMessage, topicHash: number, isRequest = false): Arrival {
+  const { data: bytes, id } = message;
   if (id !== undefined) {
     const isOfTopic = id.topicHash === undefined || id.topicHash === topicHash;
     if (isOfTopic) return { bytes, label: arrivedLabel(id), notes: id.schema };
   }
-  if (id !== undefined || headers === undefined) {
+  const fields = fieldsIn(message);
+  if (fields === noFields) {
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
-  const valuesOf = (name: string): string[] => headers.values(name, anyCase);
   // A stream does not store the reply subject, so there `reply` is undefined, and a request keeps its mark.
   const hasCopiedHeaders =
-    isCopied(headers, topicHash) ||
-    (reply === "" && isOfSubjectRequest((name) => headerIn(headers, name)));
-  const arrival = readArrival(bytes, valuesOf, hasCopiedHeaders, isRequest);
+    hasCopiedFields(fields, topicHash) ||
+    (message.reply === "" && isOfSubjectRequest((name) => firstOf(fields[name])));
+  const arrival = readArrival(bytes, fields, hasCopiedHeaders, isRequest);
   // A dead letter of plexo 0.4 or earlier has the id of its original, and would pass for a duplicate.
-  return headers.has(attemptsHeaderName) ? { ...arrival, label: undefined } : arrival;
+  return fields[attemptsHeaderName] === undefined ? arrival : { ...arrival, label: undefined };
 }

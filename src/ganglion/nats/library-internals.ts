@@ -19,6 +19,13 @@ interface Handle {
 /** Receives the messages of a subscription. */
 type Callback = (error: null, message: ReceivedMessage) => void;
 
+const takesShortMessages = Symbol("takes short messages");
+
+interface SubscriptionInternals {
+  readonly callback?: Callback;
+  [takesShortMessages]?: boolean;
+}
+
 interface ConnectionInternals {
   readonly protocol?: {
     readonly transport?: {
@@ -29,7 +36,7 @@ interface ConnectionInternals {
     readonly heartbeats?: { readonly timer?: Handle; pendings?: unknown[] };
     readonly parser?: { readonly state?: number; parse(received: Buffer): void };
     readonly subscriptions?: {
-      get(subscription: number): { readonly callback?: Callback } | undefined;
+      get(subscription: number): SubscriptionInternals | undefined;
     };
     readonly connected?: boolean;
     flushPending?: () => void;
@@ -87,8 +94,16 @@ export interface LibraryParser {
   parse(received: Buffer): void;
   /** True if the parser is between two messages. */
   isBetweenMessages(): boolean;
-  /** The callback of a subscription; undefined once the subscription has ended. */
+  /** The callback of a subscription; undefined without `allowShortMessages`, or once it has ended. */
   callbackOf(subscription: number): Callback | undefined;
+}
+
+/**
+ * Lets the custom parser deliver to a subscription. All others, such as the library's own, need the
+ * library's message objects.
+ */
+export function allowShortMessages(subscription: object): void {
+  (subscription as SubscriptionInternals)[takesShortMessages] = true;
 }
 
 /** Puts a custom parser in front of the library's on the current connection, if possible. */
@@ -101,7 +116,10 @@ export function interceptParser(
   const reader = readerOn({
     parse: parser.parse.bind(parser),
     isBetweenMessages: () => parser.state === 0,
-    callbackOf: (subscription) => subscriptions.get(subscription)?.callback,
+    callbackOf: (id) => {
+      const subscription = subscriptions.get(id);
+      return subscription?.[takesShortMessages] ? subscription.callback : undefined;
+    },
   });
   parser.parse = (received) => reader.read(received);
 }

@@ -14,17 +14,23 @@ import type {
 import type { Label } from "../../core/impulse-id.ts";
 import { systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
-import type { IdOnlyFields } from "../../protocol/schema-id.ts";
 import { ClosedError, TransportError } from "../../util/errors.ts";
+import type { Marks } from "../brokered/marks.ts";
 import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { SendWindow } from "../brokered/send-window.ts";
 import { connectError } from "./connect-error.ts";
 import { type Coverable, CoveredSubscriptions } from "./covered-subscriptions.ts";
-import { discardSocket, excusePings, holdProcess, rawSenderOf } from "./library-internals.ts";
+import {
+  allowShortMessages,
+  discardSocket,
+  excusePings,
+  holdProcess,
+  rawSenderOf,
+} from "./library-internals.ts";
 import type { NatsLibrary } from "./load-library.ts";
 import { parsePermissionViolation } from "./permission-violation.ts";
 import { explain, isAuthRejection } from "./server-errors.ts";
-import { ShortMessageWriter, type ShortTopic, shortByteCountMax } from "./short-message-writer.ts";
+import { ShortMessageWriter, type ShortTopic } from "./short-message-writer.ts";
 import { isControlSubject, isDiscoverySubject } from "./subjects.ts";
 
 export interface NatsLinkOptions {
@@ -59,6 +65,8 @@ export interface NatsLinkOwner {
 export interface NatsSubscription extends Coverable {
   /** True if the program works without the subscription, so a denial is not reported. */
   readonly isOptional?: boolean;
+  /** True if the callback reads headers only through `arrivalOf` and `fieldsIn`. */
+  readonly takesShortMessages?: boolean;
   /** Called if the server denies the subscription. */
   readonly denied?: (cause: Error) => void;
   /** True while the subscription drains: it is no longer wanted, but still accepts messages. */
@@ -304,18 +312,18 @@ export class NatsLink {
   }
 
   /**
-   * Sends a message whose only header is its id. Call it only while `isWritable`.
+   * Sends a message that has an id and no reply subject. Call it only while `isWritable`.
    * @returns False if the message is too long for this fast path, and was not sent.
    */
   publishShort(
     topic: ShortTopic,
     label: Label,
     payload: Uint8Array,
-    schema?: IdOnlyFields,
+    marks: Marks | undefined,
   ): boolean {
-    if (this.#shortWriter === undefined || payload.length > shortByteCountMax) return false;
-    this.#window.add(this.#shortWriter.write(topic, label, payload, schema));
-    return true;
+    const byteCount = this.#shortWriter?.write(topic, label, payload, marks) ?? 0;
+    if (byteCount > 0) this.#window.add(byteCount);
+    return byteCount > 0;
   }
 
   /**
@@ -421,5 +429,6 @@ export class NatsLink {
     const callback = this.#covered.subscribed(subscription);
     const options = queue === undefined ? { callback } : { callback, queue };
     subscription.current = connection.subscribe(subject, options);
+    if (subscription.takesShortMessages) allowShortMessages(subscription.current);
   }
 }

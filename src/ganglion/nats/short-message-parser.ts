@@ -3,12 +3,20 @@
  *
  * For each message, the library allocates a view of every word in the first line, and more views
  * for the rest. That dominates the cost of a short message. This parser handles messages that
- * arrived whole and have only an id header, and leaves all others to the library. Source: NATS
- * client protocol, "HMSG": subject, subscription id, header length, length of headers and payload,
- * CRLF; then headers, payload and CRLF.
+ * arrived whole, have an id among their headers and no reply subject. It leaves all others to the
+ * library.
+ *
+ * Source: NATS client protocol, "HMSG": subject, subscription id, header length, length of headers
+ * and payload, CRLF; then headers, payload and CRLF.
  */
-import { type BoundId, readIdBlock } from "../../protocol/nats-headers.ts";
-import type { ReceivedMessage } from "./headers.ts";
+import {
+  type BoundId,
+  idHeaderName,
+  readIdBlock,
+  versionLine,
+} from "../../protocol/nats-headers.ts";
+import type { HeaderFields } from "../brokered/marks.ts";
+import { fieldNameOf, type ReceivedMessage } from "./headers.ts";
 import type { LibraryParser } from "./library-internals.ts";
 
 const utf8 = new TextDecoder();
@@ -21,7 +29,11 @@ const lineFeed = 0x0a;
 /**
  * The library needs at most this many lines to finish a short message. A long one may need more.
  */
-const linesMax = 8;
+const linesMax = 24;
+
+const blockBytesMax = 8 * 1024;
+/** A header block without a status, in printable ASCII. Source: NATS ADR-4. */
+const regularBlock = /^NATS\/1\.0\r\n(?:[!-9;-~]+:[ -~]*\r\n)+\r\n$/;
 
 export class ShortMessageParser {
   readonly #library: LibraryParser;
@@ -40,7 +52,7 @@ export class ShortMessageParser {
     let end = this.#finishPartial(received);
     while (end < received.length) {
       const start = end;
-      end = this.#readMessage(start);
+      end = this.#readMessage(received, start);
       if (end > start) continue;
       this.#library.parse(received.subarray(start));
       return;
@@ -63,7 +75,7 @@ export class ShortMessageParser {
   }
 
   /** Reads the message at `start`. @returns Its end, or `start` if the library has to read it. */
-  #readMessage(start: number): number {
+  #readMessage(received: Buffer, start: number): number {
     const chunk = this.#chunk;
     for (let index = 0; index < opcode.length; index++) {
       if (chunk[start + index] !== opcode[index]) return start;
@@ -82,12 +94,14 @@ export class ShortMessageParser {
     const payloadEnd = headersAt + byteCount;
     const end = payloadEnd + 2;
     if (payloadEnd < payloadAt || end > chunk.length) return start;
-    const id = readIdBlock(chunk, headersAt, headersByteCount);
     const callback = this.#library.callbackOf(subscription);
-    if (id === undefined || callback === undefined) return start;
+    if (callback === undefined || headersByteCount > blockBytesMax) return start;
+    const id = readIdBlock(chunk, headersAt, headersByteCount);
+    const fields = id ? undefined : readFields(received.toString("latin1", headersAt, payloadAt));
+    if (id === undefined && !fields?.[idHeaderName]) return start;
     const { buffer, byteOffset } = chunk;
     const payload = new Uint8Array(buffer, byteOffset + payloadAt, payloadEnd - payloadAt);
-    callback(null, new ShortMessage(payload, id, chunk, subjectAt));
+    callback(null, new ShortMessage(payload, id, fields, chunk, subjectAt));
     return end;
   }
 
@@ -109,15 +123,39 @@ export class ShortMessageParser {
   }
 }
 
+/** Undefined if the block is irregular, or repeats a header that plexo reads. */
+function readFields(block: string): HeaderFields | undefined {
+  if (!regularBlock.test(block)) return undefined;
+  const fields: Record<string, string> = {};
+  for (let at = versionLine.length; at < block.length - 2; ) {
+    const colonAt = block.indexOf(":", at);
+    const end = block.indexOf("\r", colonAt);
+    const name = fieldNameOf(block.slice(at, colonAt));
+    at = end + 2;
+    if (name === undefined) continue;
+    if (fields[name] !== undefined) return undefined;
+    fields[name] = block.slice(colonAt + 1, end).trim();
+  }
+  return fields;
+}
+
 class ShortMessage implements ReceivedMessage {
   readonly data: Uint8Array;
-  readonly id: BoundId;
+  readonly id: BoundId | undefined;
+  readonly fields: HeaderFields | undefined;
   readonly #chunk: Uint8Array;
   readonly #subjectAt: number;
 
-  constructor(data: Uint8Array, id: BoundId, chunk: Uint8Array, subjectAt: number) {
+  constructor(
+    data: Uint8Array,
+    id: BoundId | undefined,
+    fields: HeaderFields | undefined,
+    chunk: Uint8Array,
+    subjectAt: number,
+  ) {
     this.data = data;
     this.id = id;
+    this.fields = fields;
     this.#chunk = chunk;
     this.#subjectAt = subjectAt;
   }

@@ -28,6 +28,23 @@ test.each([0, 1, 13, 14, 913, 914, 8_192])(
   },
 );
 
+test.each([0, 1, 2_000])("optional headers precede the id (a key of %d bytes)", (byteCount) => {
+  const { messages, sent } = wired();
+  const key = "k".repeat(byteCount);
+  messages.write(topic, label, Uint8Array.of(0x78), { key, version: 7 });
+  messages.flush();
+  const block = headers.replace("Plexo-Id", `Plexo-Key: ${key}\r\nPlexo-Version: 7\r\nPlexo-Id`);
+  expect(sent.join("")).toBe(`HPUB a.B.json ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
+});
+
+test("a message that is too long with its headers is not written", () => {
+  const { messages, sent } = wired();
+  const marks = { schemaRecord: "x".repeat(2_000) };
+  expect(messages.write(topic, label, new Uint8Array(8_000), marks)).toBe(0);
+  messages.flush();
+  expect(sent).toEqual([]);
+});
+
 test("messages written in one tick are sent together, and never after the close", async () => {
   const { messages, sent } = wired();
   const write = (text: string): unknown =>

@@ -7,15 +7,13 @@
  */
 import type { Label } from "../../core/impulse-id.ts";
 import { allocate, SendBuffer } from "../../io/send-buffer.ts";
-import {
-  idBlockByteCount,
-  schemaLineByteCount,
-  writeIdBlock,
-} from "../../protocol/nats-headers.ts";
-import type { IdOnlyFields } from "../../protocol/schema-id.ts";
+import { idBlockByteCount, writeIdBlock } from "../../protocol/nats-headers.ts";
+import { IdOnlyFields } from "../../protocol/schema-id.ts";
+import type { Marks } from "../brokered/marks.ts";
+import { linesOf, marksByteCount } from "./headers.ts";
 
-/** Longer payloads gain nothing over the client library. */
-export const shortByteCountMax: number = 8 * 1024;
+/** With more bytes of headers and payload, a message gains nothing over the client library. */
+const shortByteCountMax = 9_000;
 
 const utf8 = new TextEncoder();
 const space = 0x20;
@@ -59,15 +57,16 @@ export class ShortMessageWriter {
     );
   }
 
-  /** Writes a message. @returns How many bytes it takes. */
+  /** Writes a message. @returns How many bytes it takes; 0 if it is too long, and was not written. */
   write(
     { wire: head, topicHash }: ShortTopic,
     label: Label,
     payload: Uint8Array,
-    schema?: IdOnlyFields,
+    marks?: Marks,
   ): number {
-    const headersByteCount = idBlockByteCount + (schema === undefined ? 0 : schemaLineByteCount);
+    const headersByteCount = idBlockByteCount + marksByteCount(marks);
     const length = headersByteCount + payload.length;
+    if (length > shortByteCountMax) return 0;
     const lineByteCount =
       head.length + digitCountOf(headersByteCount) + 1 + digitCountOf(length) + 2;
     const byteCount = lineByteCount + length + 2;
@@ -79,7 +78,8 @@ export class ShortMessageWriter {
     at = writeNumber(chunk, at, length);
     chunk[at++] = carriageReturn;
     chunk[at++] = lineFeed;
-    writeIdBlock(chunk, at, label, topicHash, schema);
+    if (marks instanceof IdOnlyFields) writeIdBlock(chunk, at, label, topicHash, marks);
+    else writeIdBlock(chunk, at, label, topicHash, undefined, marks && linesOf(marks));
     at += headersByteCount;
     chunk.set(payload, at);
     at += payload.length;

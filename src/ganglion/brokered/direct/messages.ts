@@ -79,7 +79,7 @@ function readRelayed(reader: ByteReader): Arrival {
   const bytes = reader.block();
   const headers = new Map<string, string[]>();
   while (!reader.isAtEnd) headers.set(reader.text(), [reader.text()]);
-  return readArrival(bytes, (name) => headers.get(name) ?? [], false, false);
+  return readArrival(bytes, Object.fromEntries(headers), false, false);
 }
 
 const paths = ["topic", "invited", "direct"] as const;

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { readArrival } from "../marks.ts";
 import { RelayFilter } from "./relay-filter.ts";
 
-const message = readArrival(Uint8Array.of(1), () => [], false, false);
+const message = readArrival(Uint8Array.of(1), {}, false, false);
 
 test.each([
   ["drops the topic's copy right after a relay", "relay", 1, "topic", false],
