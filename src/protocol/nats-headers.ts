@@ -72,7 +72,7 @@ export function isTextOfHash(text: string, topicHash: number): boolean {
 /**
  * Writes a block with an id, the hash of its topic and perhaps a schema id at `offset`. The caller makes sure that there
  * is room.
- * @param lines Further headers in ASCII, each with its CRLF. They precede the id.
+ * @param others Further headers, which precede the id.
  * @throws {UsageError} if a part of the id is out of its range.
  */
 export function writeIdBlock(
@@ -81,13 +81,15 @@ export function writeIdBlock(
   id: Label,
   topicHash: number,
   schema?: IdOnlyFields,
-  lines = "",
+  others?: HeaderList,
 ): void {
   checkId(id);
   const { originHigh, originLow, sequence, hops } = id;
-  const at = offset + lines.length + digitsAt;
-  target.set(cachedTailOf(topicHash | 0, schema).block, offset + lines.length);
-  if (lines !== "") writeAscii(target, offset, versionLine + lines);
+  // The other headers overwrite the version line of the shifted block.
+  const shifted = others === undefined ? offset : offset + linesByteCount(others);
+  target.set(cachedTailOf(topicHash | 0, schema).block, shifted);
+  if (others !== undefined) writeLines(target, offset, others);
+  const at = shifted + digitsAt;
   writeDigits(target, at, 8, originHigh);
   writeDigits(target, at + 8, 8, originLow);
   writeDigits(target, at + 16, 8, sequence / highUnit);
@@ -95,8 +97,31 @@ export function writeIdBlock(
   writeDigits(target, at + 32, 2, hops);
 }
 
-function writeAscii(target: Uint8Array, offset: number, text: string): void {
-  for (let index = 0; index < text.length; index++) target[offset + index] = text.charCodeAt(index);
+/** Names and values, in ASCII. */
+export type HeaderList = readonly (readonly [string, string])[];
+
+export function linesByteCount(headers: HeaderList): number {
+  let byteCount = 0;
+  for (const header of headers) byteCount += header[0].length + header[1].length + ": \r\n".length;
+  return byteCount;
+}
+
+/** Writes the start of a block. */
+function writeLines(target: Uint8Array, offset: number, headers: HeaderList): void {
+  let at = writeAscii(target, offset, versionLine);
+  for (const header of headers) {
+    at = writeAscii(target, at, header[0]);
+    at = writeAscii(target, at, ": ");
+    at = writeAscii(target, at, header[1]);
+    at = writeAscii(target, at, "\r\n");
+  }
+}
+
+/** @returns The position after the text. */
+function writeAscii(target: Uint8Array, offset: number, text: string): number {
+  const { length } = text;
+  for (let index = 0; index < length; index++) target[offset + index] = text.charCodeAt(index);
+  return offset + length;
 }
 
 /** A received id, with the hash of the topic for which it is valid. */
@@ -116,8 +141,41 @@ export function readIdBlock(
   offset: number,
   byteCount: number,
 ): BoundId | undefined {
+  return readId(source, offset, byteCount, 0);
+}
+
+/** Like `readIdBlock`, for a block in which other headers precede the id and the hash. It does not check those. */
+export function readFinalId(
+  source: Uint8Array,
+  offset: number,
+  byteCount: number,
+): BoundId | undefined {
+  for (const length of finalLengths) {
+    if (length >= byteCount) continue;
+    const id = readId(source, offset + byteCount - length, length, versionLine.length);
+    if (id !== undefined) return id;
+  }
+  return undefined;
+}
+
+const finalLengths = [schemaTemplate.length, template.length];
+
+/** How many bytes at the end of a block `readFinalId` has read. */
+export function finalByteCountOf({ schema }: BoundId): number {
+  return (schema === undefined ? template : schemaTemplate).length - versionLine.length;
+}
+
+/** @param start The bytes of the block before this position are ignored. */
+function readId(
+  source: Uint8Array,
+  offset: number,
+  byteCount: number,
+  start: number,
+): BoundId | undefined {
+  if (offset < 0 || offset + byteCount > source.length || byteCount < digitsAt) return undefined;
+  if (!hasBytes(source, offset, bareTail.view, start, digitsAt)) return undefined;
   const tail = readTail(source, offset, byteCount);
-  if (tail === undefined || !hasBytes(source, offset, tail.view, 0, digitsAt)) return undefined;
+  if (tail === undefined) return undefined;
   const at = offset + digitsAt;
   if (!hasDigits(source, at, digitCount)) return undefined;
   const sequenceHigh = readDigits(source, at + 16, 8) >>> 0;
@@ -168,7 +226,6 @@ const bareTail = tailOf(undefined, undefined);
 
 /** Undefined unless the block ends as one of the three forms does. */
 function readTail(source: Uint8Array, offset: number, byteCount: number): Tail | undefined {
-  if (offset < 0 || offset + byteCount > source.length) return undefined;
   const hasSchema = byteCount === schemaTemplate.length;
   let tail = bareTail;
   if (hasSchema || byteCount === idBlockByteCount) {

@@ -266,7 +266,10 @@ export class CoreDataPlane implements DataPlane {
 
   #isEcho({ topicHash }: NatsSynapse, message: ReceivedMessage): boolean {
     const fields = fieldsIn(message);
-    return firstOf(fields[clientHeaderName]) === this.client && !hasCopiedFields(fields, topicHash);
+    return (
+      firstOf(fields[clientHeaderName]) === this.client &&
+      !hasCopiedFields(message, fields, topicHash)
+    );
   }
 
   /** The server gives a message to one subscription of the group, and to each one outside it. */

@@ -5,10 +5,12 @@ import { arrivedLabel, type Label } from "../../core/impulse-id.ts";
 import {
   type BoundId,
   bareIdBlockByteCount,
+  type HeaderList,
   idBlockByteCount,
   idHeaderName,
   idTextOf,
   isTextOfHash,
+  linesByteCount,
   schemaLineByteCount,
   topicHashHeaderName,
   topicHashTextOf,
@@ -103,7 +105,7 @@ function textOf({ label, topicHash, marks, messageId, line }: Headers): string {
   let text = versionLine;
   if (messageId !== undefined) text += `Nats-Msg-Id: ${messageId}\r\n`;
   if (line !== undefined) text += `${line}\r\n`;
-  if (marks !== undefined) text += linesOf(marks);
+  for (const [name, value] of marks ? headerListOf(marks) : []) text += `${name}: ${value}\r\n`;
   if (label !== undefined) text += `${idHeaderName}: ${idTextOf(label)}\r\n`;
   if (label !== undefined && topicHash !== undefined) {
     text += `${topicHashHeaderName}: ${topicHashTextOf(topicHash)}\r\n`;
@@ -111,23 +113,21 @@ function textOf({ label, topicHash, marks, messageId, line }: Headers): string {
   return `${text}\r\n`;
 }
 
-/** The lines of a message are measured several times before they are written. */
-let last: { readonly marks: Marks; readonly lines: string } | undefined;
+/** The headers of a message are measured several times before they are written. */
+let last: { readonly marks: Marks; readonly headers: HeaderList } | undefined;
 
-/** The optional headers in ASCII, each with its CRLF. */
-export function linesOf(marks: Marks): string {
-  if (last?.marks === marks) return last.lines;
-  let lines = "";
-  for (const header of headersOf(marks)) lines += `${header[0]}: ${header[1]}\r\n`;
-  if (isCopy(marks.call)) lines += `${expectedStreamHeaderName}: ${noStream}\r\n`;
-  last = { marks, lines };
-  return lines;
+export function headerListOf(marks: Marks): HeaderList {
+  if (last?.marks === marks) return last.headers;
+  const headers = headersOf(marks);
+  if (isCopy(marks.call)) headers.push([expectedStreamHeaderName, noStream]);
+  last = { marks, headers };
+  return headers;
 }
 
 /** The length of the optional headers in bytes, including their names. */
 export function marksByteCount(marks: Marks | undefined): number {
   if (marks instanceof IdOnlyFields) return schemaLineByteCount;
-  return marks === undefined ? 0 : linesOf(marks).length;
+  return marks === undefined ? 0 : linesByteCount(headerListOf(marks));
 }
 
 /**
@@ -220,9 +220,9 @@ export interface ReceivedMessage extends WithHeaders {
   readonly data: Uint8Array;
   /** The subject on which the sender expects a reply. */
   readonly reply?: string;
-  /** Set by `ShortMessageParser` for a plain message, in place of `headers`. */
+  /** Set by `ShortMessageParser` if the headers end with the id, as those of plexo do. */
   readonly id?: BoundId | undefined;
-  /** Set by `ShortMessageParser` for any other message with an id, in place of `headers`. */
+  /** Set by `ShortMessageParser` if there are other headers. It never sets `headers`. */
   readonly fields?: HeaderFields | undefined;
 }
 
@@ -285,7 +285,12 @@ export function isCopied(headers: MsgHdrs | undefined, topicHash: number): boole
 }
 
 /** Like `isCopied`. */
-export function hasCopiedFields(fields: HeaderFields, topicHash: number): boolean {
+export function hasCopiedFields(
+  { id }: ReceivedMessage,
+  fields: HeaderFields,
+  topicHash: number,
+): boolean {
+  if (id !== undefined) return id.topicHash !== undefined && id.topicHash !== topicHash;
   return isOtherHash(firstOf(fields[topicHashHeaderName]) ?? "", topicHash);
 }
 
@@ -301,19 +306,18 @@ function isOtherHash(text: string, topicHash: number): boolean {
  */
 export function arrivalOf(message: ReceivedMessage, topicHash: number, isRequest = false): Arrival {
   const { data: bytes, id } = message;
-  if (id !== undefined) {
-    const isOfTopic = id.topicHash === undefined || id.topicHash === topicHash;
-    if (isOfTopic) return { bytes, label: arrivedLabel(id), notes: id.schema };
-  }
   const fields = fieldsIn(message);
+  const isOfOtherTopic = hasCopiedFields(message, fields, topicHash);
+  const label = id === undefined || isOfOtherTopic ? undefined : arrivedLabel(id);
   if (fields === noFields) {
+    if (label !== undefined) return { bytes, label, notes: id?.schema };
     return { bytes, label: undefined, notes: isRequest ? { isRequest } : undefined };
   }
   // A stream does not store the reply subject, so there `reply` is undefined, and a request keeps its mark.
   const hasCopiedHeaders =
-    hasCopiedFields(fields, topicHash) ||
-    (message.reply === "" && isOfSubjectRequest((name) => firstOf(fields[name])));
+    isOfOtherTopic || (message.reply === "" && isOfSubjectRequest((name) => firstOf(fields[name])));
   const arrival = readArrival(bytes, fields, hasCopiedHeaders, isRequest);
   // A dead letter of plexo 0.4 or earlier has the id of its original, and would pass for a duplicate.
-  return fields[attemptsHeaderName] === undefined ? arrival : { ...arrival, label: undefined };
+  const isLetter = fields[attemptsHeaderName] !== undefined;
+  return { bytes, label: isLetter ? undefined : (label ?? arrival.label), notes: arrival.notes };
 }

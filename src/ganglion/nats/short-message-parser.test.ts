@@ -150,8 +150,18 @@ function blocks(): fc.Arbitrary<string> {
     "no colon",
     ": no name",
   );
+  const [idLine = "", hashLine = ""] = lines.slice(-2);
+  const endings = fc.constantFrom<string[]>(
+    [idLine, hashLine],
+    [idLine, hashLine, "Plexo-Schema: fedcba9876543210"],
+    [idLine, "Plexo-Topic-Hash: 0000002b"],
+  );
+  const usual = fc.oneof(
+    fc.shuffledSubarray(lines, { minLength: 6 }),
+    fc.tuple(fc.subarray(lines.slice(0, -2)), endings).map((parts) => parts.flat()),
+  );
   const whole = fc
-    .tuple(fc.array(unusual, { maxLength: 2 }), fc.shuffledSubarray(lines, { minLength: 6 }))
+    .tuple(fc.array(unusual, { maxLength: 2 }), usual)
     .map((parts) => ["NATS/1.0", ...parts.flat(), "", ""].join("\r\n"));
   const damage = fc.constantFrom(
     "",

@@ -11,8 +11,12 @@
  */
 import {
   type BoundId,
+  finalByteCountOf,
   idHeaderName,
+  readFinalId,
   readIdBlock,
+  schemaHeaderName,
+  topicHashHeaderName,
   versionLine,
 } from "../../protocol/nats-headers.ts";
 import type { HeaderFields } from "../brokered/marks.ts";
@@ -32,8 +36,8 @@ const lineFeed = 0x0a;
 const linesMax = 24;
 
 const blockBytesMax = 8 * 1024;
-/** A header block without a status, in printable ASCII. Source: NATS ADR-4. */
-const regularBlock = /^NATS\/1\.0\r\n(?:[!-9;-~]+:[ -~]*\r\n)+\r\n$/;
+/** The lines of a header block without a status, in printable ASCII. Source: NATS ADR-4. */
+const regularLines = /^NATS\/1\.0\r\n(?:[!-9;-~]+:[ -~]*\r\n)+$/;
 
 export class ShortMessageParser {
   readonly #library: LibraryParser;
@@ -96,9 +100,16 @@ export class ShortMessageParser {
     if (payloadEnd < payloadAt || end > chunk.length) return start;
     const callback = this.#library.callbackOf(subscription);
     if (callback === undefined || headersByteCount > blockBytesMax) return start;
-    const id = readIdBlock(chunk, headersAt, headersByteCount);
-    const fields = id ? undefined : readFields(received.toString("latin1", headersAt, payloadAt));
-    if (id === undefined && !fields?.[idHeaderName]) return start;
+    let id = readIdBlock(chunk, headersAt, headersByteCount);
+    let fields: HeaderFields | undefined;
+    if (id === undefined) {
+      if (chunk[payloadAt - 2] !== carriageReturn || chunk[payloadAt - 1] !== lineFeed)
+        return start;
+      id = readFinalId(chunk, headersAt, headersByteCount);
+      const linesEnd = payloadAt - (id === undefined ? 2 : finalByteCountOf(id));
+      fields = readFields(received.toString("latin1", headersAt, linesEnd), id);
+      if (fields === undefined) return start;
+    }
     const { buffer, byteOffset } = chunk;
     const payload = new Uint8Array(buffer, byteOffset + payloadAt, payloadEnd - payloadAt);
     callback(null, new ShortMessage(payload, id, fields, chunk, subjectAt));
@@ -123,20 +134,25 @@ export class ShortMessageParser {
   }
 }
 
-/** Undefined if the block is irregular, or repeats a header that plexo reads. */
-function readFields(block: string): HeaderFields | undefined {
-  if (!regularBlock.test(block)) return undefined;
-  const fields: Record<string, string> = {};
-  for (let at = versionLine.length; at < block.length - 2; ) {
-    const colonAt = block.indexOf(":", at);
-    const end = block.indexOf("\r", colonAt);
-    const name = fieldNameOf(block.slice(at, colonAt));
+/**
+ * @param id What follows the lines in their block, if anything.
+ * @returns Undefined if the block is irregular, has no id, or repeats a header that plexo reads.
+ */
+function readFields(lines: string, id: BoundId | undefined): HeaderFields | undefined {
+  if (!regularLines.test(lines)) return undefined;
+  const fields: Record<string, string | undefined> = {};
+  fields[schemaHeaderName] = id?.schema?.schemaId;
+  for (let at = versionLine.length; at < lines.length; ) {
+    const colonAt = lines.indexOf(":", at);
+    const end = lines.indexOf("\r", colonAt);
+    const name = fieldNameOf(lines.slice(at, colonAt));
     at = end + 2;
     if (name === undefined) continue;
     if (fields[name] !== undefined) return undefined;
-    fields[name] = block.slice(colonAt + 1, end).trim();
+    fields[name] = lines.slice(colonAt + 1, end).trim();
   }
-  return fields;
+  if (id === undefined) return fields[idHeaderName] ? fields : undefined;
+  return (fields[idHeaderName] ?? fields[topicHashHeaderName]) === undefined ? fields : undefined;
 }
 
 class ShortMessage implements ReceivedMessage {

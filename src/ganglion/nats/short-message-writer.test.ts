@@ -31,9 +31,15 @@ test.each([0, 1, 13, 14, 913, 914, 8_192])(
 test.each([0, 1, 2_000])("optional headers precede the id (a key of %d bytes)", (byteCount) => {
   const { messages, sent } = wired();
   const key = "k".repeat(byteCount);
-  messages.write(topic, label, Uint8Array.of(0x78), { key, version: 7 });
+  messages.write(topic, label, Uint8Array.of(0x78), {
+    key,
+    version: 7,
+    schemaId: "0123456789abcdef",
+  });
   messages.flush();
-  const block = headers.replace("Plexo-Id", `Plexo-Key: ${key}\r\nPlexo-Version: 7\r\nPlexo-Id`);
+  const block = headers
+    .replace("Plexo-Id", `Plexo-Key: ${key}\r\nPlexo-Version: 7\r\nPlexo-Id`)
+    .replace("\r\n\r\n", "\r\nPlexo-Schema: 0123456789abcdef\r\n\r\n");
   expect(sent.join("")).toBe(`HPUB a.B.json ${block.length} ${block.length + 1}\r\n${block}x\r\n`);
 });
 

@@ -7,10 +7,10 @@
  */
 import type { Label } from "../../core/impulse-id.ts";
 import { allocate, SendBuffer } from "../../io/send-buffer.ts";
-import { idBlockByteCount, writeIdBlock } from "../../protocol/nats-headers.ts";
-import { IdOnlyFields } from "../../protocol/schema-id.ts";
+import { idBlockByteCount, schemaHeaderName, writeIdBlock } from "../../protocol/nats-headers.ts";
+import { IdOnlyFields, idFieldsOf } from "../../protocol/schema-id.ts";
 import type { Marks } from "../brokered/marks.ts";
-import { linesOf, marksByteCount } from "./headers.ts";
+import { headerListOf, marksByteCount } from "./headers.ts";
 
 /** With more bytes of headers and payload, a message gains nothing over the client library. */
 const shortByteCountMax = 9_000;
@@ -78,8 +78,13 @@ export class ShortMessageWriter {
     at = writeNumber(chunk, at, length);
     chunk[at++] = carriageReturn;
     chunk[at++] = lineFeed;
-    if (marks instanceof IdOnlyFields) writeIdBlock(chunk, at, label, topicHash, marks);
-    else writeIdBlock(chunk, at, label, topicHash, undefined, marks && linesOf(marks));
+    if (marks === undefined || marks instanceof IdOnlyFields) {
+      writeIdBlock(chunk, at, label, topicHash, marks);
+    } else {
+      const schema = marks.schemaId === undefined ? undefined : idFieldsOf(marks.schemaId);
+      const others = headerListOf(marks).filter((header) => header[0] !== schemaHeaderName);
+      writeIdBlock(chunk, at, label, topicHash, schema, others);
+    }
     at += headersByteCount;
     chunk.set(payload, at);
     at += payload.length;
