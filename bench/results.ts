@@ -19,6 +19,7 @@ const runs = [
   "fleet restart",
   "fleet restart-mqtt",
   "mqtt",
+  "validated",
   "websocket",
   "python-client",
   "console",

@@ -33,6 +33,7 @@ const others = {
   workers: { about: "a JetStream worker that publishes a result for each job, beside nats.js" },
   fleet: { about: "what nats-server delivers to 10, 100 and 1,000 programs, beside nats.js" },
   mqtt: { about: "mosquitto with plexo and with MQTT.js alone" },
+  validated: { about: "a kept, validated message on each transport, beside nats.js and MQTT.js" },
   websocket: {
     about: "a page in Chromium and up to 10,000 clients, beside Socket.IO and bare ws",
     needsRivals: true,
@@ -73,7 +74,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       workers, websocket, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       workers, validated, websocket, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

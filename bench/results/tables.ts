@@ -8,6 +8,7 @@ import { meshTables } from "../mesh/table.ts";
 import { pythonClientTitle } from "../python-client/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
+import { validatedTable } from "../validated/table.ts";
 import { npmVersion } from "../versions.ts";
 import { clientsTable, webSocketTable } from "../websocket/table.ts";
 import { workersTable } from "../workers/table.ts";
@@ -106,6 +107,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       "QoS 0": "MQTT, one way, 64 B, QoS 0",
       "QoS 1": "MQTT, one way, 64 B, QoS 1",
     }),
+    validated: validatedTable(read),
     clients: clientsTable(read),
     websocket: webSocketTable(read),
     console: consoleTables(read),
