@@ -17,6 +17,7 @@ import type { BacklogStats } from "../../core/stats.ts";
 import { Registration, type Subscription } from "../../core/subscription.ts";
 import { matches, type TopicPattern } from "../../core/topic.ts";
 import { BackOff } from "../../io/back-off.ts";
+import { systemClock } from "../../io/clock.ts";
 import { isCopy } from "../../protocol/requests/call-mark.ts";
 import { ClosedError, PeerError, TransportError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -66,6 +67,8 @@ const pullBytesMax = 4 * 1024 * 1024;
 const subjectsByteCountMax = 2_048;
 /** The maximum delay between attempts to start a consumer. */
 const startRetryMsMax = 1_000;
+/** A worker has made the subscriptions of a deploy this long after its first one took effect. */
+const startUpMs = 60_000;
 
 export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #options: CompleteStreamOptions;
@@ -100,6 +103,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #refused = new Map<StreamConsumer, TransportError>();
   readonly #writer = new HeaderWriter();
   #consumerCount = 0;
+  #startUpEndMs: number | undefined;
   /** Whether `#warnIfNoConsumers` has run on this connection. */
   #hasCheckedConsumers = false;
   #connection: NatsConnection | undefined;
@@ -336,6 +340,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       subject,
       name: consumerNameOf(owner, subject),
       legacyName: subject === target ? undefined : consumerNameOf(owner, target),
+      isLate: this.#startUpEndMs !== undefined && systemClock.nowMs() > this.#startUpEndMs,
       options,
       subjects: this.#subjects,
       link: this.#link,
@@ -385,6 +390,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
           if (this.#isForState(consumer) && this.#provisioner.state.retention === "workqueue")
             return;
           await consumer.start(manager, filter, this.#provisioner.state);
+          if (consumer.isShared) this.#startUpEndMs ??= systemClock.nowMs() + startUpMs;
           return;
         }
       } catch (cause) {

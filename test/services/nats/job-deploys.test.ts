@@ -1,9 +1,11 @@
 /** The jobs of a service whose subscriptions or types change, or that has many failures. */
-import { expect, onTestFinished, test } from "vitest";
+import { headers } from "@nats-io/transport-node";
+import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { manage } from "./brewery.ts";
 import { startServer } from "./server.ts";
@@ -15,7 +17,8 @@ const Refund = new Neuron("Refund", shop, jsonCodec());
 
 async function openShop(common: Options = {}, configuration = "") {
   const server = await startServer({ jetstream: true, configuration });
-  const { consumers } = await manage(server.address);
+  const manager = await manage(server.address);
+  const { consumers } = manager;
   const incidents: string[] = [];
   const join = async (options: Options) => {
     const stream = { name: "SHOP", retryDelaysMs: [600_000], ...common, ...options };
@@ -30,7 +33,7 @@ async function openShop(common: Options = {}, configuration = "") {
   const store = (type: typeof Order, ...ids: number[]) =>
     Promise.all(ids.map((id) => api.transmit(type, id, { confirm: true, timeoutMs: 60_000 })));
   const startWorker = (options: Options = {}) => join({ service: "billing", ...options });
-  return { api, consumers, incidents, store, startWorker };
+  return { api, manager, consumers, incidents, store, startWorker };
 }
 
 /** Returns the ids that the handler has seen. A negative one fails. */
@@ -109,6 +112,64 @@ test.each([
   for (const ids of [late, early]) await expect.poll(() => ids).toEqual([1, 2, 3, 4]);
 });
 
+test("a subscription at run time gets no old jobs, and reports them", async () => {
+  const { store, startWorker, incidents } = await openShop();
+  const worker = await startWorker();
+  await take(worker, Order.name);
+  await store(Refund, 1);
+  const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(systemClock.nowMs() + 61_000);
+  const taking = Promise.all([take(worker, Refund.name), take(worker, "shop.Unused.*")]);
+  clock.mockRestore();
+  const [refunds] = await taking;
+  await store(Refund, 2);
+  await becomes(refunds, [2]);
+  expect(incidents).toEqual([expect.stringContaining(`${Refund.name} may skip jobs`)]);
+});
+
+test("a restart with the same overlapping subscriptions reports nothing", async () => {
+  const { store, startWorker, incidents } = await openShop();
+  const old = await startWorker();
+  await Promise.all([take(old, "shop.>"), take(old, Order.name)]);
+  await old.close();
+  // One consumer gets ahead of the other.
+  await store(Order, 1);
+  const other = await startWorker();
+  await becomes(await take(other, Order.name), [1]);
+  await other.close();
+  const worker = await startWorker();
+  const logged = await take(worker, "shop.>");
+  await take(worker, Order.name);
+  await becomes(logged, [1]);
+  expect(incidents).toEqual([]);
+});
+
+test.each(["before", "after"])(
+  "overlaps are reported if 0.5 sets its limit %s the start",
+  async (when) => {
+    const { store, startWorker, consumers, incidents } = await openShop({ ackWaitMs: 500 });
+    const subscribe = (worker: Plexus) =>
+      Promise.all([take(worker, "shop.>"), take(worker, Order.name)]);
+    const first = await startWorker();
+    await subscribe(first);
+    if (when === "before") await first.close();
+    await store(Order, -1);
+    for (const { name } of await consumers.list("SHOP").next())
+      await consumers.update("SHOP", name, { max_ack_pending: 500 });
+    if (when === "before") await subscribe(await startWorker());
+    await expect.poll(() => incidents.join()).toContain(`miss or repeat jobs of ${Order.name}`);
+  },
+);
+
+test("an interest stream confirms no job after its only, temporary, subscriber has left", async () => {
+  const { store, startWorker, consumers } = await openShop({ keeps: "interest" });
+  const viewer = await startWorker({ service: undefined });
+  await take(viewer, Order.name);
+  await store(Order, 1);
+  await viewer.close();
+  await expect.poll(() => consumers.list("SHOP").next()).toEqual([]);
+  await expect(store(Order, 2)).rejects.toThrow("none has subscribed");
+});
+
 test("a user who may not list consumers works, and is warned once", async () => {
   const user =
     '{ user: a, password: a, permissions: { publish: { deny: "$JS.API.CONSUMER.LIST.>" } } }';
@@ -123,13 +184,14 @@ test("a user who may not list consumers works, and is warned once", async () => 
 });
 
 test("jobs that wait for a retry stop no others, also after 0.5 has set its limit", async () => {
-  const { store, startWorker, consumers } = await openShop();
+  const { store, startWorker, consumers, incidents } = await openShop();
   const ids = await take(await startWorker({ ackWaitMs: 1_000 }), Order.name);
   const [consumer] = await consumers.list("SHOP").next();
   expect(consumer?.config.max_ack_pending).toBe(100_000);
   await consumers.update("SHOP", consumer?.name ?? "", { max_ack_pending: 500 });
   await store(Order, ...numbers(510).map(() => -1), 1);
   await expect.poll(() => ids).toContain(1);
+  await expect.poll(() => incidents.join()).toContain("to keep a limit, set inFlightMax");
 });
 
 test("an inFlightMax that stops the service is reported", async () => {
@@ -171,3 +233,18 @@ test.each([{}, { mismatch: "strict" }] as const)(
     expect(incidents.join()).not.toContain("dead");
   },
 );
+
+test("a job that is refused for a missing schema is retried", async () => {
+  const { manager, startWorker, incidents } = await openShop({
+    retryDelaysMs: [0],
+    attemptsMax: 2,
+  });
+  const Pay = new Neuron("Pay", shop, jsonCodec(z.number()), { mismatch: "strict" });
+  await (await startWorker()).react(Pay, () => {}).ready;
+  const unknown = headers();
+  unknown.set("Plexo-Schema", "0123456789abcdef");
+  await manager.jetstream().publish(Pay.name, "1", { headers: unknown });
+  await expect
+    .poll(() => incidents)
+    .toContainEqual(expect.stringMatching(/not available.*attempt 2/));
+});

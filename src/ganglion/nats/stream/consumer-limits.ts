@@ -24,6 +24,15 @@ export async function withLimits(
   }
 }
 
+/**
+ * True if the consumer has the limit that a worker of plexo 0.5 sets when it starts, and this worker
+ * wants a higher one. Nothing else shows such a worker.
+ */
+export function hasOldLimit({ config }: ConsumerInfo, options: CompleteStreamOptions): boolean {
+  const { inFlightMax, ackPendingMax } = options;
+  return config.max_ack_pending === inFlightMax && ackPendingMax > inFlightMax;
+}
+
 /** True if jobs wait in the stream because too many are unacknowledged. */
 export function isAtLimit(info: ConsumerInfo): boolean {
   const { max_ack_pending: limit = -1 } = info.config;

@@ -18,7 +18,7 @@ import {
   streamNotFound,
 } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
-import { isAtLimit, withLimits } from "./consumer-limits.ts";
+import { hasOldLimit, isAtLimit, withLimits } from "./consumer-limits.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import { Intake } from "./intake.ts";
 import type { RunningJob } from "./job-queue.ts";
@@ -35,6 +35,8 @@ const inactiveMsMax = 300_000;
  * consumer, messages processed since the last poll may be delivered again to another program.
  */
 const pollMs = 10_000;
+/** The time for a starting worker to make an overlapping subscription, before its lack is reported. */
+const overlapWaitMs = 1_000;
 
 export interface ConsumerOwner {
   /** How many bytes a consumer may request at once. */
@@ -61,6 +63,8 @@ export interface ConsumerParts {
   readonly name: string;
   /** Its name in plexo 0.1, if different. An existing consumer with that name stays in use. */
   readonly legacyName: string | undefined;
+  /** See `ServiceHistory`. */
+  readonly isLate: boolean;
   readonly options: CompleteStreamOptions;
   readonly subjects: Subjects;
   readonly link: NatsLink;
@@ -73,6 +77,7 @@ export class StreamConsumer {
   readonly #ownName: string;
   #name: string;
   readonly #legacyName: string | undefined;
+  readonly #isLate: boolean;
   #filter = "";
   readonly #options: CompleteStreamOptions;
   readonly #owner: ConsumerOwner;
@@ -94,12 +99,15 @@ export class StreamConsumer {
   #isPollDue = false;
   #history: ServiceHistory | undefined;
   #hasReportedLimit = false;
+  /** As last seen. */
+  #hasOldLimit = false;
 
   constructor({
     target,
     subject,
     name,
     legacyName,
+    isLate,
     options,
     subjects,
     link,
@@ -110,6 +118,7 @@ export class StreamConsumer {
     this.#ownName = name;
     this.#name = name;
     this.#legacyName = legacyName;
+    this.#isLate = isLate;
     this.#options = options;
     this.#owner = owner;
     this.#subjects = subjects;
@@ -178,13 +187,22 @@ export class StreamConsumer {
     const isRecreated = this.#stream !== undefined && this.#stream.created !== stream.created;
     if (isRecreated) this.#position.restart();
     this.#stream = stream;
-    await this.#ensure(manager);
+    const { info, isNew } = await this.#ensure(manager);
     if (this.#isEnding) {
       await this.#deleteIfUnshared();
       return;
     }
     this.#isRunning = true;
     this.#schedulePoll();
+    const warnings = (): string[] =>
+      this.#history?.warnings(info, isNew, this.#owner.hasState(this.target)) ?? [];
+    if (isNew || warnings().length === 0) this.#beginPulling(warnings());
+    else void this.pause(overlapWaitMs).then(() => this.#beginPulling(warnings()));
+  }
+
+  #beginPulling(warnings: readonly string[]): void {
+    if (this.#isEnding) return;
+    this.#reportOverlaps(warnings);
     const { domain, name: streamName } = this.#options;
     const api = domain === undefined ? "$JS.API" : `$JS.${domain}.API`;
     this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`);
@@ -200,19 +218,31 @@ export class StreamConsumer {
    * Creates the consumer on the server. An existing consumer keeps its position, and its limits are
    * updated from the options.
    */
-  async #ensure(manager: JetStreamManager): Promise<void> {
+  async #ensure(manager: JetStreamManager): Promise<{ info: ConsumerInfo; isNew: boolean }> {
     const known = await this.#find(manager);
     const isNew = known === undefined && this.#position.start === undefined;
-    const needsHistory = known === undefined || hasJobs(known);
+    const hadOldLimit = known !== undefined && hasOldLimit(known, this.#options);
+    const needsHistory = known === undefined || hasJobs(known) || hadOldLimit;
     this.#history = needsHistory ? await this.#readHistory(manager, isNew) : undefined;
     const info = await (known === undefined ? this.#create(manager) : this.#update(manager, known));
     this.#info = info;
     this.#position.update(info);
-    const hasState = this.#owner.hasState(this.target);
-    for (const warning of this.#history?.warnings(info, isNew, hasState) ?? []) {
-      const what = `${this.target} overlaps another subscription of its service`;
-      this.#owner.failed(what, new TransportError(warning));
+    this.#hasOldLimit = hasOldLimit(info, this.#options);
+    // A limit that cannot be raised says nothing about the other workers.
+    if (hadOldLimit && !this.#hasOldLimit)
+      this.#reportOverlaps(this.#history?.upgradeWarnings(known));
+    if (isNew && (await this.#history?.skipsAsLate()) === true) {
+      const cause = new TransportError(
+        "the worker has subscribed long after its start; set from to new or all",
+      );
+      this.#owner.failed(`${this.target} may skip jobs that are already stored`, cause);
     }
+    return { info, isNew };
+  }
+
+  #reportOverlaps(warnings: readonly string[] = []): void {
+    const what = `${this.target} overlaps another subscription of its service`;
+    for (const warning of warnings) this.#owner.failed(what, new TransportError(warning));
   }
 
   async #readHistory(
@@ -229,6 +259,7 @@ export class StreamConsumer {
         service,
         subjects: this.#subjects,
         target: this.target,
+        isLate: this.#isLate,
         isSubscribed: (target) => this.#owner.isSubscribed(target),
       });
     } catch (cause) {
@@ -314,20 +345,34 @@ export class StreamConsumer {
     if (this.isShared) this.#schedulePoll();
     const info = this.#isEnding ? undefined : await this.#check();
     if (info === undefined || !this.isShared) return;
+    await this.#checkForOldWorker(info);
     if (info.num_pending === 0) this.#hasReportedLimit = false;
     if (!isAtLimit(info)) return;
     // The limit delays nothing while all workers are busy.
     if (info.num_waiting > 0 && !this.#hasReportedLimit) await this.#limitReached(info);
   }
 
+  async #checkForOldWorker(info: ConsumerInfo): Promise<void> {
+    const hadOldLimit = this.#hasOldLimit;
+    this.#hasOldLimit = hasOldLimit(info, this.#options);
+    if (hadOldLimit || !this.#hasOldLimit || this.#manager === undefined) return;
+    const history = await this.#readHistory(this.#manager, false).catch(() => this.#history);
+    this.#reportOverlaps(history?.upgradeWarnings(info));
+  }
+
   async #limitReached({ config, num_pending: waitingCount }: ConsumerInfo): Promise<void> {
     const { name: stream, inFlightMax, ackPendingMax } = this.#options;
-    // A worker of plexo 0.5 sets its own default when it starts.
-    if (config.max_ack_pending === inFlightMax && ackPendingMax > inFlightMax) {
+    if (this.#hasOldLimit) {
       const raised = await this.#manager?.consumers
         .update(stream, this.#name, { max_ack_pending: ackPendingMax })
         .catch(() => undefined);
-      if (raised !== undefined) return;
+      if (raised !== undefined) {
+        const cause = new TransportError(
+          `${inFlightMax}, the default of plexo 0.5, had stopped the service; to keep a limit, set inFlightMax`,
+        );
+        this.#owner.failed(`max_ack_pending of ${this.#name} is raised to ${ackPendingMax}`, cause);
+        return;
+      }
     }
     this.#hasReportedLimit = true;
     const cause = new TransportError(

@@ -226,11 +226,12 @@ export class StreamProvisioner {
         if (!filters.some((filter) => covers(filter, subject))) continue;
         hasInterest = true;
         // Any other consumer ends with its program.
-        if (config.durable_name !== undefined) this.#awaitedSubjects.add(subject);
+        if (config.durable_name !== undefined && !config.inactive_threshold)
+          this.#awaitedSubjects.add(subject);
       }
       return hasInterest;
-    } catch {
-      this.#awaitedSubjects.add(subject);
+    } catch (cause) {
+      if (!classifyError(cause).isTransient) this.#awaitedSubjects.add(subject);
       return true;
     }
   }

@@ -7,7 +7,7 @@
  * `warnings` names what the guess can skip or repeat.
  */
 import type { ConsumerInfo, JetStreamManager } from "@nats-io/jetstream";
-import { matches, type TopicPattern } from "../../../core/topic.ts";
+import { isPattern, matches, type TopicPattern } from "../../../core/topic.ts";
 import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, isServerError } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
@@ -38,12 +38,15 @@ interface HistoryParts {
   readonly service: string;
   readonly subjects: Subjects;
   readonly target: TopicPattern;
+  /** True if the worker has subscribed long after its start, so not because of a deploy. */
+  readonly isLate: boolean;
   readonly isSubscribed: (target: TopicPattern) => boolean;
 }
 
 export class ServiceHistory {
   readonly #parts: HistoryParts;
-  readonly #siblings: readonly Sibling[];
+  /** When the service first started; undefined if it has no other consumer. */
+  readonly #beginning: string | undefined;
   readonly #overlapping: readonly Sibling[];
   /** The predecessors that have all topics of the subscription, the most advanced first. */
   readonly #wider: readonly Sibling[];
@@ -62,7 +65,7 @@ export class ServiceHistory {
 
   private constructor(parts: HistoryParts, siblings: readonly Sibling[]) {
     this.#parts = parts;
-    this.#siblings = siblings;
+    this.#beginning = earliestOf(siblings.map(({ info }) => beginningOf(info)));
     this.#overlapping = siblings.filter(({ target }) => overlaps(target, parts.target));
     const predecessors = this.#overlapping.filter(({ isUsedHere }) => !isUsedHere);
     this.#wider = predecessors
@@ -75,12 +78,11 @@ export class ServiceHistory {
   async start(): Promise<StartPolicy> {
     if (this.#wider[0] !== undefined) return this.#wider[0].next;
     const { start, isStartGiven } = this.#parts.options;
-    if (this.#siblings.length === 0) return start;
+    if (this.#beginning === undefined) return start;
     const unfinished = this.#overlapping.filter(({ info }) => hasJobs(info));
-    if (!isStartGiven) {
+    if (!isStartGiven && !this.#parts.isLate) {
       // A position says nothing about other topics: it runs past their jobs.
-      const beginnings = this.#siblings.map(({ info }) => beginningOf(info));
-      return this.#earliest([...beginnings, ...unfinished.map(({ next }) => next)]);
+      return this.#earliest([fromTime(this.#beginning), ...unfinished.map(({ next }) => next)]);
     }
     const isLast = start.deliver_policy === "last_per_subject";
     const positions = [...this.#narrower, ...(isLast ? [] : unfinished)].map(({ next }) => next);
@@ -94,11 +96,9 @@ export class ServiceHistory {
     if (starts.some((each) => each.deliver_policy === "all")) return fromAll;
     const seq = Math.min(...starts.flatMap((each) => each.opt_start_seq ?? []));
     const bySequence: StartPolicy = { deliver_policy: "by_start_sequence", opt_start_seq: seq };
-    const [time] = starts
-      .flatMap((each) => each.opt_start_time ?? [])
-      .sort((first, second) => Date.parse(first) - Date.parse(second));
+    const time = earliestOf(starts.flatMap((each) => each.opt_start_time ?? []));
     if (time === undefined) return bySequence;
-    const byTime: StartPolicy = { deliver_policy: "by_start_time", opt_start_time: time };
+    const byTime = fromTime(time);
     if (seq === Number.POSITIVE_INFINITY) return byTime;
     const storedAtMs = await this.#storedAtMs(seq);
     if (storedAtMs === undefined) return fromAll;
@@ -118,6 +118,20 @@ export class ServiceHistory {
     }
   }
 
+  /** Whether `start` may leave out stored jobs, only because the subscription is late. */
+  async skipsAsLate(): Promise<boolean> {
+    const { manager, options, subjects, target, isLate } = this.#parts;
+    if (!isLate || options.isStartGiven || this.#beginning === undefined) return false;
+    if (this.#overlapping.some((each) => covers(each.target, target))) return false;
+    try {
+      const query = { last_by_subj: subjects.of(target) };
+      const last = await manager.streams.getMessage(options.name, query);
+      return last !== null && last.time.getTime() >= Date.parse(this.#beginning);
+    } catch (cause) {
+      return !isServerError(cause, messageNotFound);
+    }
+  }
+
   /** Whether a predecessor has acked a job that was stored before the consumer `own` existed. */
   isDone({ seq, subject, storedAtMs }: StoredMessage, own: ConsumerInfo): boolean {
     return this.#narrower.some(
@@ -133,7 +147,9 @@ export class ServiceHistory {
    * @param hasState True if the subscription feeds a state, as a logger has for each kept topic.
    */
   warnings(own: ConsumerInfo, isNew: boolean, hasState: boolean): string[] {
-    return this.#overlapping.flatMap(({ info, target, isUsedHere }) => {
+    return this.#overlapping.flatMap(({ info, target, isUsedHere: wasUsedHere }) => {
+      // The start of a new consumer is already decided.
+      const isUsedHere = isNew ? wasUsedHere : this.#parts.isSubscribed(target);
       if (isUsedHere && (!isNew || hasState)) return [];
       const remedy = `when no worker uses it, run: nats consumer rm ${info.stream_name} ${info.name}`;
       if (isNew && !isUsedHere) {
@@ -147,6 +163,21 @@ export class ServiceHistory {
       if (!hasAcked || !isAhead) return [];
       return `it may get jobs that the subscription to ${target} has already run; ${remedy}`;
     });
+  }
+
+  /**
+   * For a consumer that plexo 0.5 has used. That version runs all handlers with one copy of a job,
+   * and acks the copies of other patterns unread.
+   */
+  upgradeWarnings(own: ConsumerInfo): string[] {
+    if (!isPattern(this.#parts.target)) return [];
+    return this.#overlapping
+      .filter(({ info }) => own.num_waiting > 0 || hasJobs(own) || hasJobs(info))
+      .map(
+        ({ target }) =>
+          `its handlers may miss or repeat jobs of ${target} that are stored before the last ` +
+          "worker of plexo 0.5 or earlier stops",
+      );
   }
 }
 
@@ -174,6 +205,14 @@ function siblingOf(info: ConsumerInfo, parts: HistoryParts): Sibling | undefined
 }
 
 /** A consumer that began with its service passes that time on, also after the older ones are removed. */
-function beginningOf({ config, created }: ConsumerInfo): StartPolicy {
-  return { deliver_policy: "by_start_time", opt_start_time: config.opt_start_time ?? created };
+function beginningOf({ config, created }: ConsumerInfo): string {
+  return config.opt_start_time ?? created;
+}
+
+function earliestOf(times: string[]): string | undefined {
+  return times.sort((first, second) => Date.parse(first) - Date.parse(second))[0];
+}
+
+function fromTime(time: string): StartPolicy {
+  return { deliver_policy: "by_start_time", opt_start_time: time };
 }
