@@ -59,7 +59,7 @@ test("a rollback to a consumer that was left behind skips no job, and warns of t
   await widened.stop();
   ids.push(...(await site.store("Order", 50)));
   const { incidents } = await site.deploy({ name: "rolled back", ...orders });
-  expect(incidents.join()).toContain("shop.> has already run");
+  await expect.poll(() => incidents.join()).toContain("shop.> has already run");
   await expect.poll(async () => [...new Set(await site.done())]).toEqual(ids);
 });
 
