@@ -182,7 +182,7 @@ export function ownIdIn(headers: MsgHdrs | undefined, hasCopiedHeaders: boolean)
 export interface LetterOrigin {
   readonly service: string;
   readonly jobSequence: number;
-  /** If subscriptions of the service overlap: the topic or pattern of the one that has failed. */
+  /** The pattern of the subscription that has failed. Undefined for a topic, and from plexo 0.5. */
   readonly target: string | undefined;
 }
 

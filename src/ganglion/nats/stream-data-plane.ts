@@ -476,7 +476,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       ? this.#owner.synapseFor(this.#subjects.topicOf(subject))
       : "unclaimed";
     if (synapse === "topic-limit") {
-      this.#receiver.refuse(message, noRoomError(synapse));
+      this.#receiver.refuse(message, consumer.target, noRoomError(synapse));
       return undefined;
     }
     try {

@@ -154,3 +154,26 @@ test("the metrics show the backlog behind a hung handler, but none without a ser
   await server.stop("SIGKILL");
   await expect.poll(samples).toBeNull();
 });
+
+test.each([
+  [Order.name, "shop.>"],
+  ["shop.>", Order.name],
+])("a letter of %s goes to %s only after its consumer is removed", async (failing, other) => {
+  const { server, join, order, letterCount } = await openShop();
+  const [first, second] = [await join("billing"), await join("billing")];
+  let runCount = 0;
+  await first.plexus.reactRaw(failing, decline).ready;
+  const { consumers } = await manage(server.address);
+  const [{ name }] = await consumers.list("SHOP").next();
+  await second.plexus.reactRaw(other, () => void (runCount += 1)).ready;
+  await order(1);
+  await expect.poll(async () => [runCount, await letterCount()]).toEqual([1, 1]);
+
+  expect(await second.nats.retryDeadLetters()).toEqual({ done: 0, failed: 1 });
+  expect([runCount, await letterCount()]).toEqual([1, 1]);
+
+  await first.plexus.close();
+  await consumers.delete("SHOP", name);
+  expect(await second.nats.retryDeadLetters()).toEqual({ done: 1, failed: 0 });
+  expect([runCount, await letterCount()]).toEqual([2, 0]);
+});

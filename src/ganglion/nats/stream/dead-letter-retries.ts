@@ -21,9 +21,11 @@ import {
   type LetterOrigin,
   letterOriginOf,
 } from "../headers.ts";
-import { explain } from "../server-errors.ts";
+import { consumerNotFound, explain, isServerError } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
+import { consumerNameOf } from "./consumer-name.ts";
 import { deadLetterPart } from "./provisioner.ts";
+import { isConsumerOf } from "./validation.ts";
 
 type Streams = JetStreamManager["streams"];
 
@@ -77,8 +79,9 @@ export class DeadLetterRetries {
 
   async #retry(sequence: number | undefined): Promise<{ done: number; failed: number }> {
     const { stream, service } = this.#parts;
-    const streams = (await this.#parts.manager())?.streams;
-    if (streams === undefined || this.#isClosing) throw closedError();
+    const manager = await this.#parts.manager();
+    if (manager === undefined || this.#isClosing) throw closedError();
+    const { streams } = manager;
     const { config, state } = await streams.info(stream);
     if (config.deny_delete) {
       throw new UsageError(
@@ -91,7 +94,7 @@ export class DeadLetterRetries {
       if (this.#isClosing) throw closedError();
       const origin = letterOriginOf(letter.header);
       if (origin?.service === service) {
-        const isDone = await this.#run(letter, origin);
+        const isDone = await this.#run(manager, letter, origin);
         if (isDone) await this.#delete(streams, letter.seq);
         counts[isDone ? "done" : "failed"] += 1;
       } else if (sequence !== undefined) {
@@ -116,18 +119,24 @@ export class DeadLetterRetries {
   }
 
   /** Resolves with true if the handlers have finished the job. They report their own failures. */
-  async #run(letter: StoredMsg, { jobSequence, target }: LetterOrigin): Promise<boolean> {
+  async #run(manager: JetStreamManager, letter: StoredMsg, origin: LetterOrigin): Promise<boolean> {
     const { stream, subjects, synapseFor } = this.#parts;
     const { subject, data, header: headers } = letter;
     const topic = subject.slice(this.#prefix.length);
     const targets = this.#parts.targets().filter((each) => matches(each, topic));
-    if (!targets.some((each) => target === undefined || each === target)) return false;
+    if (targets.length === 0) return false;
+    const { jobSequence, target = topic } = origin;
+    const isSubscribed = targets.includes(target);
+    // Other subscriptions inherit a letter only when the one that has failed is retired.
+    if (!isSubscribed && (await this.#hasConsumer(manager, target))) return false;
     const synapse = synapseFor(topic);
     if (typeof synapse === "string") return false;
     // The other subscriptions have had their own copies of the job.
     const isFor = (wanted = topic): boolean => wanted === target || !targets.includes(wanted);
+    // plexo 0.5 writes no job id, and has one letter for all subscriptions.
+    const isForOne = origin.target !== undefined || headerIn(headers, jobIdHeaderName) !== "";
     const pairing =
-      target === undefined ? undefined : { target, isMain: true, mayRepeatId: true, isFor };
+      isSubscribed && isForOne ? { target, isMain: true, mayRepeatId: true, isFor } : undefined;
     const { notes } = arrivalOf({ subject, data, headers }, topicHashOf(subjects.topicOf(subject)));
     const delivery = {
       messageId: headerIn(headers, jobIdHeaderName) || `${stream}.${jobSequence}`,
@@ -143,6 +152,20 @@ export class DeadLetterRetries {
     });
     this.jobCount = 0;
     return isDone;
+  }
+
+  async #hasConsumer({ consumers }: JetStreamManager, target: string): Promise<boolean> {
+    const { stream, service, subjects } = this.#parts;
+    const subject = subjects.of(target);
+    for (const named of new Set([subject, target])) {
+      try {
+        const { config } = await consumers.info(stream, consumerNameOf(service, named));
+        if (isConsumerOf(config, subject)) return true;
+      } catch (cause) {
+        if (!isServerError(cause, consumerNotFound)) throw cause;
+      }
+    }
+    return false;
   }
 
   async #delete(streams: Streams, seq: number): Promise<void> {

@@ -88,9 +88,10 @@ export class InFlight {
 
   /**
    * Starts tracking a message.
+   * @param target The topic or pattern of its consumer.
    * @returns Its receipt; undefined if it must not be processed.
    */
-  begin(message: StoredMessage): PendingAck | undefined {
+  begin(message: StoredMessage, target: string): PendingAck | undefined {
     const key = this.#keyOf(message);
     if (this.#processed.has(key)) {
       message.ack();
@@ -99,7 +100,9 @@ export class InFlight {
     if (this.#pending.has(key)) return undefined;
     const { consumer, deliveryCount } = message.info;
     const attempt = this.#countAttempt(key, deliveryCount);
-    const pending = new PendingAck(message, attempt, (ended, outcome) => this.#end(ended, outcome));
+    const pending = new PendingAck(message, attempt, (ended, outcome) =>
+      this.#end(ended, outcome, target),
+    );
     pending.isShared = this.#isShared;
     this.#pending.set(key, pending);
     // The server stops delivering at the limit, and counts the messages of a crashed program too.
@@ -177,7 +180,7 @@ export class InFlight {
     return runningCount;
   }
 
-  #end(pending: PendingAck, outcome: Outcome): void {
+  #end(pending: PendingAck, outcome: Outcome, target: string): void {
     const { message } = pending;
     switch (outcome.kind) {
       case "taken":
@@ -193,7 +196,7 @@ export class InFlight {
         break;
       case "failed":
         if (outcome.isPermanent || pending.attempt >= this.#parts.options.attemptsMax) {
-          void this.#deadLetter(pending, outcome.cause);
+          void this.#deadLetter(pending, outcome.cause, target);
           return;
         }
         message.nak(this.#retryDelayMs(pending));
@@ -217,7 +220,7 @@ export class InFlight {
   }
 
   /** Publishes the dead letter of a message, and acks the message once the letter is stored. */
-  async #deadLetter(pending: PendingAck, cause: unknown): Promise<void> {
+  async #deadLetter(pending: PendingAck, cause: unknown, target: string): Promise<void> {
     const { options, subjects, provisioner, publisher, id, gaveUp, failed } = this.#parts;
     const { message, attempt } = pending;
     const topic = subjects.topicOf(message.subject);
@@ -241,7 +244,7 @@ export class InFlight {
     const { name, service = id } = options;
     const letterTopic = `${deadLetterPart}.${name}.${topic}`;
     const subject = subjects.of(letterTopic);
-    const owner = pending.pairing === undefined ? service : `${service}.${pending.pairing.target}`;
+    const owner = this.#isShared && target !== topic ? `${service}.${target}` : service;
     const info = {
       topic,
       letterTopic,

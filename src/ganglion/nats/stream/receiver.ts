@@ -73,8 +73,8 @@ export class StreamReceiver {
   }
 
   /** Asks the server to redeliver a message that cannot be processed here. */
-  refuse(message: StoredMessage, cause: PlexoError): void {
-    const receipt = this.inFlight.begin(message);
+  refuse(message: StoredMessage, target: string, cause: PlexoError): void {
+    const receipt = this.inFlight.begin(message, target);
     receipt?.failed(cause);
     receipt?.release();
   }
@@ -124,7 +124,7 @@ export class StreamReceiver {
       message.ack();
       return undefined;
     }
-    const receipt = this.inFlight.begin(message);
+    const receipt = this.inFlight.begin(message, consumer.target);
     if (receipt === undefined) {
       synapse.backlog.pauseUntil(this.#flushed());
       return undefined;

@@ -161,7 +161,8 @@ export class ServiceHistory {
       const hasAcked = info.delivered.consumer_seq > info.num_ack_pending;
       const isAhead = own.num_pending > 0 && info.delivered.stream_seq > own.delivered.stream_seq;
       if (!hasAcked || !isAhead) return [];
-      return `it may get jobs that the subscription to ${target} has already run; ${remedy}`;
+      const warning = `it may get jobs that the subscription to ${target} has already run`;
+      return isUsedHere ? warning : `${warning}; ${remedy}`;
     });
   }
 
