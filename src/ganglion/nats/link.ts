@@ -426,7 +426,15 @@ export class NatsLink {
 
   #subscribeOn(subscription: NatsSubscription, connection: NatsConnection): void {
     const { subject, queue } = subscription;
-    const callback = this.#covered.subscribed(subscription);
+    const receive = this.#covered.subscribed(subscription);
+    const callback: typeof receive = (error, message) => {
+      try {
+        receive(error, message);
+      } catch (cause) {
+        // The library throws when malformed headers are read, which would end its read loop.
+        this.#owner.failed(`a message to ${subject} cannot be read`, cause);
+      }
+    };
     const options = queue === undefined ? { callback } : { callback, queue };
     subscription.current = connection.subscribe(subject, options);
     if (subscription.takesShortMessages) allowShortMessages(subscription.current);

@@ -106,3 +106,14 @@ test("a new worker's request waits for a responder that has missed the search fo
   responder.answer(Pay, (request) => request);
   expect(await reply).toBe("first");
 });
+
+test("a job with a malformed header name stops no worker", async () => {
+  const server = await startServer({ jetstream: true });
+  const got = await countsOf(await join(server, { service: "billing" }));
+  const bare = await connectBare({ servers: [server.address] });
+  onTestFinished(() => bare.close());
+  const headers = { encode: () => Buffer.from("NATS/1.0\r\nMy Key: 1\r\n\r\n") };
+  bare.publish(countNeuron.name, countNeuron.codec.encode(1), { headers });
+  bare.publish(countNeuron.name, countNeuron.codec.encode(2));
+  await expect.poll(() => got).toEqual([1, 2]);
+});

@@ -34,10 +34,14 @@ export class StoredMessage {
   readonly #reply: string;
   readonly #link: NatsLink;
 
-  constructor({ subject, data, headers }: ReceivedMessage, reply: string, link: NatsLink) {
-    this.subject = subject;
-    this.data = data;
-    this.headers = headers;
+  constructor(message: ReceivedMessage, reply: string, link: NatsLink) {
+    this.subject = message.subject;
+    this.data = message.data;
+    try {
+      this.headers = message.headers;
+    } catch {
+      // Only a non-plexo client writes malformed headers. Its job runs like one that has none.
+    }
     this.#reply = reply;
     this.#link = link;
     const parts = reply.split(".");
