@@ -1,6 +1,7 @@
 /**
  * `npm run bench -- history`: exports the hourly means and the last hour of a log of 3 days and of 30,
- * beside DuckDB on Parquet. With `--quick` it takes only 3 days, and the result is not saved.
+ * beside DuckDB on Parquet, and plots each log in Chromium.
+ * With `--quick` it takes only 3 days, and the result is not saved.
  * `--publish` also replaces the table in bench/RESULTS.md.
  */
 import { mkdtemp, rm } from "node:fs/promises";

@@ -34,7 +34,7 @@ async function measureLog(path: string): Promise<readonly Row[]> {
   const server = await RunningConsole.startWith(path);
   try {
     await until(async () => {
-      const { pointCount } = await server.call("plot", { ...query, spanMs: dayMs, bucketCount: 2 });
+      const { pointCount } = await server.call("plot", { ...query, spanMs: dayMs });
       return pointCount >= sensorCount * (dayMs / 10_000 - 1);
     }, 600_000);
     const dayCpuMs = server.cpuMs;

@@ -1,12 +1,14 @@
-/** Measures the size of one log and the cost of its exports, each in a new process. */
+/** Measures the size of one log and the cost of its exports and its plot, each in a new process. */
 import assert from "node:assert/strict";
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
-import { openRecording } from "plexo/record";
+import { openRecording, type RecordingInfo } from "plexo/record";
+import { launch } from "../../test/services/browsers/launch.ts";
 import { run } from "../../test/support/set-up/process.ts";
-import { makeLog } from "./make-log.ts";
+import { RunningConsole } from "../console/running-console.ts";
+import { logTopic, makeLog, sensorCount } from "./make-log.ts";
 
 /** Of plexo and of DuckDB. */
 export type Pair = readonly [number, number];
@@ -18,6 +20,7 @@ export interface Figures {
   readonly meansMs: Pair;
   readonly meansMiB: Pair;
   readonly lastHourMs: Pair;
+  readonly plot: { readonly wallMs: number; readonly cpuMs: number; readonly mebibytes: number };
 }
 
 const plexo = fileURLToPath(new URL("./cli/main.js", import.meta.resolve("plexo")));
@@ -51,7 +54,42 @@ export async function measure(folder: string, days: number, python: string): Pro
     meansMs: [means[0].cpuMs, means[1].cpuMs],
     meansMiB: [means[0].mebibytes, means[1].mebibytes],
     lastHourMs: [hour[0].cpuMs, hour[1].cpuMs],
+    plot: await measurePlot(path, recording.info),
   };
+}
+
+/** A script that notes the first frame after the page has received every line without a hole. */
+function watcherOf({ firstMs, lastMs }: RecordingInfo): string {
+  return `globalThis.wholePlotAtMs = new Promise((resolve) => {
+    const isWhole = ({ times }) => times && [...times, ${lastMs}].every(
+      (timeMs, at) => timeMs - (times[at - 1] ?? ${firstMs}) < ${(lastMs - firstMs) / 100},
+    );
+    const { json } = Response.prototype;
+    Response.prototype.json = async function () {
+      const results = await json.call(this);
+      if (results.some(({ output }) => output?.lines?.filter(isWhole).length === ${sensorCount})) {
+        requestAnimationFrame(() => setTimeout(() => resolve(Date.now())));
+      }
+      return results;
+    };
+  })`;
+}
+
+/** Opens the page as soon as the console prints its URL, and waits until it has drawn the whole log. */
+async function measurePlot(path: string, info: RecordingInfo): Promise<Figures["plot"]> {
+  const { browser, close } = await launch("chromium");
+  try {
+    const page = await browser.newPage();
+    await page.setViewport({ width: 1_600, height: 900 });
+    await page.evaluateOnNewDocument(watcherOf(info));
+    using server = await RunningConsole.startWith(path);
+    const startMs = Date.now();
+    await page.goto(server.urlOf({ topic: logTopic, span: "all" }));
+    const wallMs = Number(await page.evaluate("wholePlotAtMs")) - startMs;
+    return { wallMs, cpuMs: server.cpuMs, mebibytes: server.peakResidentBytes / 2 ** 20 };
+  } finally {
+    await close();
+  }
 }
 
 async function usageOf(

@@ -37,13 +37,28 @@ export interface Span {
   readonly toMs: number;
 }
 
+/** What to read of a span. */
+interface Detail {
+  /** Default: all. */
+  readonly topic?: string | undefined;
+  /** The widest buckets of which the extremes are enough. Default: 0, which reads all messages. */
+  readonly rollupMs?: number;
+}
+
 /** The number of messages that can be read in about a second. */
 export const quickCount = 250_000;
 /** A log of so few messages is read in one pass. */
 const smallCount = 10_000;
 /** The least distance between two times of a recording that are told apart. */
 const tickMs = 0.0005;
-const excerptsMax = 3;
+/** A page may plot many types, so more than `countMin` excerpts stay while they fit a share of the memory. */
+const excerpts = { countMin: 3, countMax: 32, share: 0.15 };
+/** A log is loaded from rollups if its plot then still has this many buckets. */
+const bucketsMin = 500;
+/** The buckets of a recording's finest rollup. */
+export const rollupMsMin = 900_000;
+/** How many of the last messages are loaded in full detail if the rest comes from rollups. */
+const recentCount = 15_000;
 /** A logger may flush rarely. The waits for it double, and add up to 17 minutes. */
 const seamTriesMax = 10;
 /** Of cut files, and of warnings. */
@@ -68,7 +83,7 @@ export class RecordingLoader {
   readonly #problems: Set<string>;
   readonly #clockNote: string | undefined;
   /** The most recently used is last. */
-  #excerpts: (Span & { readonly topic: string | undefined; readonly eras: Eras })[] = [];
+  #excerpts: (Span & Required<Detail> & { readonly eras: Eras })[] = [];
   #lastExcerpt: Promise<unknown> = Promise.resolve();
   #recording: Recording;
   /** The span that a page has last plotted. It is loaded before the rest. */
@@ -100,7 +115,12 @@ export class RecordingLoader {
       isLate ? latestMs : endMs,
     );
     this.span = { fromMs: Math.min(toMs, span.fromMs ?? (toMs < firstMs ? 0 : firstMs)), toMs };
-    const quickMs = ((endMs - firstMs) * quickCount) / messageCount;
+    const rollupMs = (toMs - this.span.fromMs) / bucketsMin;
+    const isRolledUp =
+      rollupMs >= rollupMsMin &&
+      messageCount > quickCount &&
+      messageCount - (recording.rolledUpCount ?? 0) <= quickCount;
+    const quickMs = ((endMs - firstMs) * (isRolledUp ? recentCount : quickCount)) / messageCount;
     const recentMs = messageCount <= smallCount ? Infinity : Math.max(1, Math.min(dayMs, quickMs));
     const isDetailed = messageCount <= quickCount || toMs - recentMs <= this.span.fromMs;
     const isWhole = seam === undefined && isDetailed;
@@ -109,8 +129,10 @@ export class RecordingLoader {
       new Store({ bytesMax, shares: { messages: 0.02, series: 0.12 }, isSummary: true }),
     );
     this.seam = new Eras(this.recent.store);
+    // Each further span would cut a part, whose rollup is then of no use.
+    const spans = spansOf(this.span, recentMs, isRolledUp ? 2 : Infinity);
     this.#ended = Promise.all([
-      this.#reporting(this.#load(recentMs, isDetailed ? this.recent : this.older)).finally(
+      this.#reporting(this.#load(spans, isDetailed ? this.recent : this.older, rollupMs)).finally(
         () => (this.#share = undefined),
       ),
       seam && span.toMs === undefined && this.#reporting(this.#closeSeam(seam)),
@@ -135,6 +157,7 @@ export class RecordingLoader {
   async *batches(
     { fromMs, toMs }: Span,
     topics?: readonly string[],
+    rollupMs = 0,
   ): AsyncGenerator<readonly MonitorEvent[]> {
     const recording = this.#recording;
     const { firstMs, periods } = recording.info;
@@ -142,32 +165,41 @@ export class RecordingLoader {
     const seam = this.#seam;
     const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
     const options = { fromMs: isStart ? undefined : fromMs, toMs, topics, bySendTime: true };
-    for await (const batch of recording.batches(options)) {
+    const accepts = (widthMs: number): boolean => widthMs <= rollupMs;
+    const rollups = { accepts, hasExtremes: true };
+    for await (const batch of recording.batches({ ...options, rollups })) {
       yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
     }
   }
 
   /**
-   * Reads a span again, in full detail; undefined if the log no longer has it.
+   * Reads a span again, in more detail; undefined if the log no longer has it.
    * @param padMs Read in addition on both sides, since the next query is likely to be near.
    */
-  excerpt(wanted: Span, padMs: number, topic?: string): Promise<readonly History[] | undefined> {
+  excerpt(
+    wanted: Span,
+    padMs: number,
+    { topic, rollupMs = 0 }: Detail = {},
+  ): Promise<readonly History[] | undefined> {
     const read = async (): Promise<readonly History[] | undefined> => {
       const { fromMs, toMs } = this.#within(wanted, 0);
       if (fromMs > toMs) return undefined;
       let found = this.#excerpts.find(
-        (each) => each.fromMs <= fromMs && each.toMs >= toMs && each.topic === topic,
+        (each) =>
+          each.fromMs <= fromMs &&
+          each.toMs >= toMs &&
+          each.topic === topic &&
+          each.rollupMs <= rollupMs,
       );
       if (found === undefined) {
         const eras = this.#erasWith({ messages: topic === undefined ? 0.03 : 0.005, series: 0.05 });
         const span = this.#within(wanted, padMs);
         // The summary in memory has what a logger has deleted since.
-        const isWhole = await this.#read(span, eras, topic).catch(() => false);
-        found = { ...span, topic, eras: isWhole ? eras : this.#erasWith(undefined) };
+        const isWhole = await this.#read(span, eras, { topic, rollupMs }).catch(() => false);
+        found = { ...span, topic, rollupMs, eras: isWhole ? eras : this.#erasWith(undefined) };
       }
-      this.#excerpts = [...this.#excerpts.filter((each) => each !== found), found].slice(
-        -excerptsMax,
-      );
+      this.#excerpts = [...this.#excerpts.filter((each) => each !== found), found];
+      while (this.#hasTooManyExcerpts) this.#excerpts.shift();
       const filled = found.eras.all.filter(({ lastMs }) => lastMs !== undefined);
       return filled.length > 0 ? filled : undefined;
     };
@@ -181,6 +213,13 @@ export class RecordingLoader {
     this.#stop.abort();
     await Promise.all([this.#ended, this.#lastExcerpt]);
     if (this.#recording !== this.#options.recording) await this.#recording.close();
+  }
+
+  get #hasTooManyExcerpts(): boolean {
+    const { length } = this.#excerpts;
+    if (length <= excerpts.countMin) return false;
+    const bytes = this.#excerpts.reduce((sum, { eras }) => sum + eras.current.bytes, 0);
+    return length > excerpts.countMax || bytes > excerpts.share * this.bytesMax;
   }
 
   #within(wanted: Span, padMs: number): Span {
@@ -200,16 +239,16 @@ export class RecordingLoader {
   }
 
   /** @param rest Gets all but the newest span. */
-  async #load(recentMs: number, rest: Eras): Promise<void> {
+  async #load(pending: Span[], rest: Eras, rollupMs: number): Promise<void> {
     const { fromMs: firstMs, toMs: lastMs } = this.span;
-    const pending = spansOf(this.span, recentMs);
     const isVisible = ({ fromMs, toMs }: Span): boolean =>
       this.visible !== undefined && fromMs <= this.visible.toMs && toMs >= this.visible.fromMs;
     let doneMs = 0;
     for (let span = pending[0]; span; span = pending.find(isVisible) ?? pending[0]) {
       const { fromMs, toMs } = span;
       pending.splice(pending.indexOf(span), 1);
-      await this.#read(span, toMs === lastMs ? this.recent : rest, undefined, (timeMs) => {
+      const eras = toMs === lastMs ? this.recent : rest;
+      await this.#read(span, eras, eras === this.older ? { rollupMs } : {}, (timeMs) => {
         const share = (doneMs + timeMs - fromMs) / (lastMs - firstMs || 1);
         this.#share = Math.min(1, Math.max(this.#share ?? 0, share));
       });
@@ -229,7 +268,7 @@ export class RecordingLoader {
       const span = { fromMs: this.span.toMs + tickMs, toMs: Math.min(lastMs, endMs) };
       if (span.toMs >= span.fromMs) {
         this.span.toMs = span.toMs;
-        await this.#read(span, this.seam, undefined);
+        await this.#read(span, this.seam, {});
       } else if (files.every(({ isComplete }) => isComplete)) return;
     }
   }
@@ -238,12 +277,13 @@ export class RecordingLoader {
   async #read(
     span: Span,
     eras: Eras,
-    topic: string | undefined,
+    { topic, rollupMs }: Detail,
     onPause?: (timeMs: number) => void,
   ): Promise<boolean> {
     const pauses = new Pauses();
     let [isWhole, count] = [true, 0];
-    for await (const batch of this.batches(span, topic === undefined ? undefined : [topic])) {
+    const topics = topic === undefined ? undefined : [topic];
+    for await (const batch of this.batches(span, topics, rollupMs)) {
       for (const event of batch) {
         if (event.kind === "loss" && event.reason === "deleted") isWhole = false;
         else eras.add(event);
@@ -276,10 +316,11 @@ export class RecordingLoader {
 }
 
 /** Newest first. Each span is as long as all before it, so a log of any length has few. */
-function spansOf(whole: Span, recentMs: number): Span[] {
+function spansOf(whole: Span, recentMs: number, countMax: number): Span[] {
   const spans: Span[] = [];
   for (let { toMs } = whole; toMs >= whole.fromMs; ) {
-    const fromMs = Math.max(whole.fromMs, toMs - Math.max(recentMs, whole.toMs - toMs));
+    const lengthMs = spans.length + 1 < countMax ? Math.max(recentMs, whole.toMs - toMs) : Infinity;
+    const fromMs = Math.max(whole.fromMs, toMs - lengthMs);
     spans.push({ fromMs, toMs });
     toMs = fromMs - tickMs;
   }

@@ -100,7 +100,7 @@ export class History {
     const serial = History.#serial;
     switch (event.kind) {
       case "message":
-        if (event.role !== "snapshot") this.rate.add(event.timeMs);
+        if (event.role !== "snapshot") this.rate.add(event.timeMs, event.skipped);
         this.#typeOf(event.topic)?.addMessage(event, serial);
         break;
       case "status":

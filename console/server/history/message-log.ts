@@ -68,6 +68,12 @@ export class MessageLog {
     this.#charge(chunk, placementBytes);
   }
 
+  /** Counts messages that a rollup has left out. A list without them would mislead, so it drops all. */
+  skip(count: number): void {
+    if (this.droppedUntilMs !== Infinity) this.abandon();
+    this.droppedCount += count;
+  }
+
   /** Drops all messages, and does not expect more. */
   abandon(): void {
     for (const { sources, count, chargedBytes } of this.#chunks.splice(0)) {

@@ -1,4 +1,5 @@
 /** Turns the decoded values of one type into series, and thins them out when memory is short. */
+import type { MessageEvent } from "plexo/monitor";
 import type { SchemaField } from "plexo/schemas";
 import { type FieldKind, FieldNode } from "./field.ts";
 import { limits, type Thinning } from "./limits.ts";
@@ -14,6 +15,8 @@ const tracksUnjoinedMax = 16;
 const nodesMax = 4 * limits.fieldsMax;
 /** Fields of these names hold a state even if their schema allows any string. */
 const stateName = /^(?:value|state|status|mode)$/;
+
+type Skipped = MessageEvent["skipped"];
 
 export interface PlotsOptions {
   readonly topic: string;
@@ -80,7 +83,7 @@ export class Plots {
   }
 
   /** @param isKept A kept value holds until it is stale, so a pause is no gap. */
-  add(track: Track, timeMs: number, value: unknown, isKept: boolean): void {
+  add(track: Track, timeMs: number, value: unknown, isKept: boolean, skipped?: Skipped): void {
     const { texts } = track;
     const knownCount = this.#textFields.length;
     for (const field of this.#textFields) {
@@ -88,9 +91,9 @@ export class Plots {
       if (texts.get(field) === text) continue;
       if (!texts.has(field)) texts.set(field, track.count === 0 ? text : "");
       const part = texts.get(field) === text ? undefined : track.partOf(field, text);
-      if (part !== undefined) this.#addTo(part, timeMs, value, false);
+      if (part !== undefined) this.#addTo(part, timeMs, value, false, skipped);
     }
-    this.#addTo(track, timeMs, value, isKept);
+    this.#addTo(track, timeMs, value, isKept, skipped);
     if (track.count > 1) return;
     for (const field of this.#textFields.slice(knownCount)) texts.set(field, textOf(field, value));
   }
@@ -164,20 +167,25 @@ export class Plots {
     });
   }
 
-  #addTo(track: Track, timeMs: number, value: unknown, isKept: boolean): void {
-    const pauseMs = timeMs - track.lastMs;
-    if (!isKept && track.isOverdue(pauseMs)) {
+  #addTo(track: Track, timeMs: number, value: unknown, isKept: boolean, skipped: Skipped): void {
+    const count = 1 + (skipped?.count ?? 0);
+    const pauseMs = (timeMs - track.lastMs) / count;
+    if (!isKept && skipped === undefined && track.isOverdue(pauseMs)) {
       for (const each of track.allSeries) each.add(track.lastMs + track.usualMs + 1, Number.NaN);
     }
     // The mean of the first pauses, and then a moving mean.
-    if (track.count > 0 && pauseMs >= 0)
-      track.usualMs += (pauseMs - track.usualMs) / Math.min(track.count, 16);
+    if (track.count > 0 && pauseMs >= 0) {
+      const weight = Math.min(1, count / Math.min(track.count + count - 1, 16));
+      track.usualMs += (pauseMs - track.usualMs) * weight;
+    }
     track.lastMs = Math.max(track.lastMs, timeMs);
-    track.count += 1;
+    track.count += count;
     this.#isKept = isKept;
     this.#whole = value;
     this.#visit(this.root, value, track, timeMs);
     this.#whole = undefined;
+    if (skipped === undefined) return;
+    for (const series of track.series) series?.markRolledUp(skipped.widthMs, timeMs);
   }
 
   /** @param unit The member `unit` beside the value. */

@@ -1,4 +1,5 @@
 /** Counts messages over time, in constant memory. */
+import type { MessageEvent } from "plexo/monitor";
 
 const tickMs = 250;
 const recentTickCount = 32;
@@ -15,6 +16,7 @@ export class Rate {
   #widthMs = tickMs;
   #tick = 0;
   #count = 0;
+  #skippedCount = 0;
   /** Messages of the current tick that the arrays do not hold yet. */
   #pendingCount = 0;
   /** The start of the last burst, and the moving means of the size and the period of those before it. */
@@ -29,8 +31,13 @@ export class Rate {
     return this.#count;
   }
 
-  /** Counts one message. Times must not decrease. */
-  add(timeMs: number): void {
+  /** The share of the messages that were read, and not skipped by a rollup. */
+  get readShare(): number {
+    return 1 - this.#skippedCount / (this.#count || 1);
+  }
+
+  /** Counts one message, and those that a rollup has skipped before it. Times must not decrease. */
+  add(timeMs: number, skipped?: MessageEvent["skipped"]): void {
     if (this.#count === 0) this.#firstMs = this.#burst.startMs = timeMs;
     else if (timeMs - this.#lastMs > pauseMs) this.#beginBurst(timeMs);
     this.#count += 1;
@@ -38,6 +45,7 @@ export class Rate {
     const tick = Math.floor((timeMs - this.#firstMs) / tickMs);
     if (tick > this.#tick) this.#advance(tick);
     this.#pendingCount += 1;
+    if (skipped !== undefined) this.#spread(skipped.count, skipped.sinceMs);
   }
 
   /** The mean rate of the five seconds before `atMs`, or of the last bursts while they keep coming. */
@@ -72,6 +80,18 @@ export class Rate {
       sum += part * (counts[index % counts.length] ?? 0);
     }
     return sum;
+  }
+
+  /** Distributes messages evenly over the time since `sinceMs`. */
+  #spread(count: number, sinceMs: number): void {
+    this.#count += count;
+    this.#skippedCount += count;
+    const from = Math.max(0, sinceMs - this.#firstMs) / this.#widthMs;
+    const to = (this.#lastMs - this.#firstMs) / this.#widthMs;
+    for (let index = Math.floor(from); index <= to; index += 1) {
+      const share = to > from ? (Math.min(index + 1, to) - Math.max(index, from)) / (to - from) : 1;
+      this.#buckets[index] = (this.#buckets[index] ?? 0) + share * count;
+    }
   }
 
   #beginBurst(timeMs: number): void {

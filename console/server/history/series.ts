@@ -105,6 +105,8 @@ export class Series {
   /** The intervals of which only the extremes are left; 0 if it has all points. */
   thinnedMs = 0;
   thinnedUntilMs: number = -Infinity;
+  /** The widest buckets of the rollups that it has points from; 0 if there are none. */
+  rollupMs = 0;
   readonly #share: Share;
   #blocks: Block[] = [];
   #open: Block | undefined;
@@ -138,6 +140,13 @@ export class Series {
     this.#lastMs = timeMs;
   }
 
+  /** Notes that a rollup has left out points before a time. */
+  markRolledUp(widthMs: number, untilMs: number): void {
+    this.rollupMs = Math.max(this.rollupMs, widthMs);
+    this.thinnedMs = Math.max(this.thinnedMs, widthMs);
+    this.thinnedUntilMs = Math.max(this.thinnedUntilMs, untilMs);
+  }
+
   /** Removes the points after a time, and a gap that a stale value has begun at that time. */
   rewind(timeMs: number): void {
     if (this.#lastMs < timeMs) return;
@@ -164,6 +173,7 @@ export class Series {
     }
     for (const block of later.#blocks) this.#copy(block, Infinity);
     this.isAbsent = later.isAbsent;
+    this.rollupMs = Math.max(this.rollupMs, later.rollupMs);
     this.thinnedMs = Math.max(this.thinnedMs, later.thinnedMs);
     this.thinnedUntilMs = Math.max(this.thinnedUntilMs, later.thinnedUntilMs);
   }

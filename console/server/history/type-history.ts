@@ -116,7 +116,7 @@ export class TypeHistory {
   }
 
   addMessage(event: MessageEvent, serial: number): void {
-    const { timeMs, payload, role } = event;
+    const { timeMs, payload, role, skipped } = event;
     const format = this.#formatOf(event);
     const key = this.#keyOf(event.key ?? this.#derivedKeyOf(event, format));
     let line = this.#lastLine;
@@ -143,7 +143,7 @@ export class TypeHistory {
     }
     if (role === "request") this.hasRequests = true;
     if (role === "snapshot" || key !== undefined) this.seemsKept = true;
-    if (role !== "snapshot") sender.rate.add(timeMs);
+    if (role !== "snapshot") sender.rate.add(timeMs, skipped);
     if (!source.isFresh) {
       this.#change(source, {
         serial,
@@ -162,6 +162,11 @@ export class TypeHistory {
 
     if (format.decoding?.isLoading) this.#loading.add(format.decoding);
     this.catchUp();
+    if (skipped !== undefined) {
+      this.messageCount += skipped.count;
+      this.payloadBytes += skipped.byteCount;
+      this.log.skip(skipped.count);
+    }
     const isWhole = payload.length <= this.#resources.store.storedBytesMax;
     if (!isWhole) this.#resources.store.thinning.note("truncated", this.topic);
     const stored = isWhole ? payload : payload.subarray(0, limits.startBytes);
@@ -309,7 +314,8 @@ export class TypeHistory {
     }
     track.lastSequence = sequence;
     if (role !== "snapshot") this.#continueLine(track, message, timeMs);
-    this.plots.add(track, timeMs, value, this.isKept);
+    const skipped = "skipped" in message ? message.skipped : undefined;
+    this.plots.add(track, timeMs, value, this.isKept, skipped);
   }
 
   /** A late reading replaces what was plotted while it was on its way: gaps, and repeated values. */

@@ -2,7 +2,7 @@
 /** A log and a network in one console, and clocks that step. */
 import { rmSync, statSync, truncateSync } from "node:fs";
 import { join } from "node:path";
-import { createRecordingFile, openRecording } from "plexo/record";
+import { createRecordingFile, openRecording, repairRecording } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import { keptByTank, topic } from "../../../test/support/console/events.ts";
 import { newFolder } from "../../../test/support/console/recordings.ts";
@@ -376,3 +376,41 @@ test.each([
     expect(await plot()).toMatchObject({ lines: [{ values }], unrecorded });
   },
 );
+
+test("a long log is plotted from rollups with its spikes and gaps, and zooming shows the readings", async () => {
+  const [path, dayMs] = [join(newFolder(), "log.mcap"), 86_400_000];
+  const [first, second] = [1, 2].map((at) => path.replace(".mcap", `.part-00000${at}.mcap`));
+  const spikes = { 700: 99, 1_500: -99 };
+  const events = Array.from({ length: 2_000 }, (_, at) => ({
+    ...reading(startMs + 10_000 * at, at, spikes[at] ?? at % 7),
+    key: undefined,
+  })).toSpliced(1_100, 20);
+  await write(`${path}.unpacked`, events);
+  await repairRecording(`${path}.unpacked`, first);
+  await write(second, [{ ...events[0], timeMs: startMs + 30 * dayMs }]);
+  // Only a log with many messages is loaded from rollups.
+  const recording = await openRecording(path);
+  Object.assign(recording.info, { messageCount: 1e6 });
+  const options = { recording, reopen: async () => recording, names: [], span: {} };
+  const log = new RecordingLoader(options, 2 ** 24);
+  onTestFinished(() => log.close());
+  const { handlers } = new EraQueries({ live: undefined, log, places: [], troubles: () => [] });
+  await expect.poll(() => handlers.status({}), patience).not.toHaveProperty("loadedShare");
+  const query = { topic, field: "celsius", bucketCount: 500 };
+
+  const month = await handlers.plot({ ...query, toMs: startMs + 29 * dayMs });
+  expect(month.pointCount).toBeLessThan(30);
+  const { times, values } = month.lines[0];
+  expect(times[values.indexOf(99)]).toBe(startMs + 7_000_000);
+  expect(times[values.indexOf(-99)]).toBe(startMs + 15_000_000);
+  const series = log.older.all[0].types.get(topic).plots.tracks.get(undefined)[0].allSeries.at(-1);
+  expect(series.at(startMs + 11_100_000).value).toBeNaN();
+  expect(events.filter(({ timeMs }) => Number.isNaN(series.at(timeMs).value))).toEqual([]);
+  expect(await handlers.type({ topic })).toMatchObject({ messageCount: 1_981 });
+
+  const atMs = startMs + 7_020_000;
+  const zoomed = await handlers.plot({ ...query, toMs: atMs, spanMs: 40_000 });
+  expect(zoomed.lines[0].values).toEqual([5, 6, 99, 1, 2]);
+  const { messages } = await handlers.messages({ topic, atMs, limit: 3 });
+  expect(messages.map(({ timeMs }) => atMs - timeMs)).toEqual([0, 10_000, 20_000]);
+});

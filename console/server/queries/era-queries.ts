@@ -4,7 +4,7 @@ import type { Handlers } from "../calls.ts";
 import type { Eras } from "../eras.ts";
 import type { History } from "../history/index.ts";
 import { Pauses } from "../pauses.ts";
-import { quickCount, type RecordingLoader } from "../recording-loader.ts";
+import { quickCount, type RecordingLoader, rollupMsMin } from "../recording-loader.ts";
 import { Context } from "./context.ts";
 import { detail } from "./detail.ts";
 import { graph } from "./graph.ts";
@@ -26,6 +26,15 @@ export interface EraQueriesOptions extends QueriesOptions {
 const plausibleMs = Date.UTC(2001, 0);
 /** How many messages are read on each side of a moment, and the share of the memory that they may take. */
 const moment = { countMax: 5_000, share: 0.008 };
+
+/** The page waits for an excerpt, so a plot stays coarse if more messages would have to be read. */
+const excerptCountMax = 2 * quickCount;
+
+/** The widest buckets that suit a plot of `count` messages. Each has four points, so it may span two intervals. */
+function rollupMsFor(count: number, widthMs: number): number {
+  if (count <= quickCount) return 0;
+  return Math.max(2 * widthMs, count > excerptCountMax ? rollupMsMin : 0);
+}
 
 export class EraQueries {
   readonly handlers: Handlers<keyof Queries> = {
@@ -208,14 +217,25 @@ export class EraQueries {
       ({ history, firstMs }) =>
         !live?.all.includes(history) && firstMs <= toMs && history.endMs >= fromMs,
     );
+    let [count, readCount] = [0, 0];
+    for (const { history } of logged) {
+      const within = history.rate.countBetween(fromMs, toMs);
+      count += within;
+      readCount += within * history.rate.readShare;
+    }
+    const rollupMs = rollupMsFor(count, widthMs);
+    // Until the log has loaded, the counts are too low, and the span of a whole plot keeps growing.
+    const isLoaded = log?.status.loadedShare === undefined;
     const isCoarse = ({ series }: Piece): boolean =>
-      series.thinnedMs > widthMs && series.thinnedUntilMs >= fromMs;
-    const count = logged.reduce(
-      (sum, { history }) => sum + history.rate.countBetween(fromMs, toMs),
-      0,
-    );
-    if (count <= quickCount && logged.some((each) => piecesOf(each, query, toMs).some(isCoarse))) {
-      const excerpt = await log?.excerpt(span, (toMs - fromMs) / 8, query.topic);
+      series.thinnedUntilMs >= fromMs &&
+      (isLoaded || series.rollupMs === 0) &&
+      (count <= quickCount ? series.thinnedMs > widthMs : series.rollupMs > rollupMs);
+    if (
+      readCount <= excerptCountMax &&
+      logged.some((each) => piecesOf(each, query, toMs).some(isCoarse))
+    ) {
+      const wanted = { topic: query.topic, rollupMs };
+      const excerpt = await log?.excerpt(span, (toMs - fromMs) / 8, wanted);
       const histories = excerpt && [...(live?.all.toReversed() ?? []), ...excerpt];
       contexts = histories?.map((each) => this.#contextFor(each)) ?? contexts;
     }

@@ -58,6 +58,8 @@ export interface MessageEvent extends Timed {
   readonly deadLetter?: Pick<Delivery, "service" | "cause" | "sequence"> | undefined;
   /** @internal In send order: true if its sender's next message came late, so that no outage ends this value. */
   readonly isContinued?: true | undefined;
+  /** @internal From a recording's rollup: the messages of its sender and key that are left out before it. */
+  readonly skipped?: Skipped | undefined;
   /** @internal True if a stream waits until the log has it. No queue drops such a message. */
   readonly isUnacknowledged?: true | undefined;
   /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
@@ -68,6 +70,27 @@ export interface MessageEvent extends Timed {
   readonly isRestored?: true | undefined;
   /** Of a snapshot value: the name of its sender, if that is known. */
   readonly senderName?: string | undefined;
+}
+
+/** @internal Messages that differ from the next one only in their numbers. */
+export interface Skipped {
+  readonly count: number;
+  readonly byteCount: number;
+  /** The time of the message before them. */
+  readonly sinceMs: number;
+  /** Of the rollup's buckets. */
+  readonly widthMs: number;
+  /** Present at the last message of a run. */
+  readonly run: RunTotals | undefined;
+}
+
+/** @internal The statistics between the first and the last message of a run. */
+export interface RunTotals {
+  /** The names of the numeric fields, and `Totals.stored` for each. */
+  readonly fields: readonly string[];
+  readonly totals: readonly (readonly number[])[];
+  /** Whether the schema was known, and with it the units. */
+  readonly hasSchema: boolean;
 }
 
 /** One sender's kept value has become stale or fresh again, or was withdrawn. A new value is fresh. */

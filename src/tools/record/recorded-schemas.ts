@@ -97,8 +97,11 @@ export class RecordedSchemas {
     return events.map((event) => {
       if (event.kind === "type") this.#current.add(event);
       const schema = isUndecided(event) ? this.#schemaOf(event) : undefined;
+      if (schema === undefined) return event;
       // In Node 20, a spread that adds a member makes each later access to the copy slow.
-      return schema === undefined ? event : Object.assign({}, event, { schema });
+      return Object.hasOwn(event, "schema")
+        ? { ...event, schema }
+        : Object.assign({}, event, { schema });
     });
   }
 

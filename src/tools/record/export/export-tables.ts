@@ -13,8 +13,9 @@ import {
   type Settings,
   settingsOf,
 } from "./options.ts";
-import { runPass } from "./pass.ts";
+import { type PassSettings, runPass } from "./pass.ts";
 import { Progress } from "./progress.ts";
+import { rollupChoiceOf, SplitRunError } from "./rollups.ts";
 import type { Cell, Sheet } from "./row.ts";
 import { selectionName } from "./selection.ts";
 import { Spool } from "./spool.ts";
@@ -40,6 +41,10 @@ export async function exportTables(
   if (settings.format === "xlsx") await checkDestinations([settings.path], settings.overwrite);
   const staging = await Staging.beside(settings.path);
   try {
+    const rollups = rollupChoiceOf(source, settings);
+    return await exportThrough(staging, source, { ...settings, rollups });
+  } catch (error) {
+    if (!(error instanceof SplitRunError)) throw error;
     return await exportThrough(staging, source, settings);
   } finally {
     await staging.close();
@@ -49,7 +54,7 @@ export async function exportTables(
 async function exportThrough(
   staging: Staging,
   source: ExportSource,
-  settings: Settings,
+  settings: PassSettings,
 ): Promise<ExportResult> {
   const catalog = new Catalog();
   const schemas = new RecordedSchemas();

@@ -34,6 +34,8 @@ export interface Column {
 export class Fields {
   /** One for each column, in the order of their appearance. */
   readonly columns: Column[] = [];
+  /** True if the unit of some field depends on the variant of a union. */
+  hasVariantUnits = false;
   readonly #columnsByName = new Map<string, number[]>();
   readonly #root = new FieldNode([]);
   #nodeCount = 0;
@@ -102,7 +104,9 @@ export class Fields {
     const schema = this.#schema;
     if (schema === undefined) return undefined;
     if (!declared.has(schema)) declared.set(schema, declaredFieldOf(schema, path));
-    const unit = declared.get(schema)?.unitIn(this.#value);
+    const field = declared.get(schema);
+    this.hasVariantUnits ||= field !== undefined && field.unit === undefined;
+    const unit = field?.unitIn(this.#value);
     return isUnit(unit) ? unit : undefined;
   }
 

@@ -1,17 +1,9 @@
 /** Merges what happened to one series within one interval into a row. */
+import type { Skipped } from "../../monitor/events.ts";
+import { Totals } from "../rollup/totals.ts";
 import type { Cell, Row, Stats } from "./row.ts";
 
 export type Cells = readonly (Cell | undefined)[];
-
-/** The numbers of one column. */
-class Numbers {
-  count = 0;
-  mean = 0;
-  weightMs = 0;
-  weighted = 0;
-  min = Infinity;
-  max = -Infinity;
-}
 
 export class IntervalRow {
   undecodedCount = 0;
@@ -23,7 +15,7 @@ export class IntervalRow {
   #messageCount = 0;
   /** A snapshot may be hours old, so the mean takes it only if the interval has no message. */
   snapshot: { readonly cells: Cells; readonly timeMs: number } | undefined;
-  readonly #numbers: (Numbers | undefined)[] = [];
+  readonly #numbers: (Totals | undefined)[] = [];
   /** The last cells that are no numbers, and the columns in which texts differ. */
   readonly #texts: Cell[] = [];
   #varied: Set<number> | undefined;
@@ -43,11 +35,19 @@ export class IntervalRow {
     this.#addTexts(cells);
     for (let column = 0; column < cells.length; column += 1) {
       const cell = cells[column];
-      if (typeof cell !== "number") continue;
-      const numbers = this.#extend(column, cell);
-      numbers.count += 1;
-      // Unlike a sum, this neither overflows nor changes a constant value.
-      numbers.mean += cell / numbers.count - numbers.mean / numbers.count;
+      if (typeof cell === "number") this.#totalsOf(column).add(cell);
+    }
+  }
+
+  /**
+   * Adds what lies between the first message of a run and its last, which follows at `timeMs`.
+   * @param columns One for each field of the run.
+   */
+  addSkipped({ count, sinceMs, run }: Skipped, columns: readonly number[], timeMs: number): void {
+    this.#messageCount += count;
+    this.#heldMs = timeMs;
+    for (const [at, column] of columns.entries()) {
+      this.#totalsOf(column).merge(run?.totals[at] ?? [], count, timeMs - sinceMs);
     }
   }
 
@@ -61,11 +61,7 @@ export class IntervalRow {
     this.#addTexts(held);
     for (let column = 0; column < held.length; column += 1) {
       const cell = held[column];
-      if (typeof cell !== "number") continue;
-      const numbers = this.#extend(column, cell);
-      numbers.weightMs += heldMs;
-      const share = heldMs / numbers.weightMs;
-      numbers.weighted += cell * share - numbers.weighted * share;
+      if (typeof cell === "number") this.#totalsOf(column).weigh(cell, heldMs);
     }
   }
 
@@ -101,11 +97,8 @@ export class IntervalRow {
     return [this.#messageCount, notes.filter(Boolean).join(", ") || null, cells, stats];
   }
 
-  #extend(column: number, cell: number): Numbers {
-    const numbers = (this.#numbers[column] ??= new Numbers());
-    if (cell < numbers.min) numbers.min = cell;
-    if (cell > numbers.max) numbers.max = cell;
-    return numbers;
+  #totalsOf(column: number): Totals {
+    return (this.#numbers[column] ??= new Totals());
   }
 
   #addTexts(cells: Cells): void {

@@ -5,6 +5,7 @@ import { UsageError } from "../../../util/errors.ts";
 import type { MessageEvent, StatusEvent } from "../../monitor/events.ts";
 import { type Cells, IntervalRow } from "./interval.ts";
 import type { Settings } from "./options.ts";
+import { columnsOfRun, SplitRunError } from "./rollups.ts";
 import type { Source, Table } from "./table.ts";
 
 const hourMs = 3_600_000;
@@ -19,6 +20,8 @@ class Series {
   group = "";
   /** The sequence number of its snapshot that has counted as a message. */
   counted: number | undefined;
+  /** That of its last message. */
+  sequence = -1;
   /** The kept value, if later intervals need it. */
   kept: Cells | undefined;
   isFresh = false;
@@ -33,6 +36,7 @@ export class Intervals {
   /** The current interval: its start on the zone's clock, and its span. The end may be extended. */
   #clockMs = Number.NaN;
   #offsetMs = 0;
+  #startMs = -Infinity;
   #endMs = -Infinity;
   #nowMs = -Infinity;
   #rowCount = 0;
@@ -79,6 +83,14 @@ export class Intervals {
     const series = this.#seriesOf(table, source.name, key);
     const group = by.length > 0 ? groupOf(table, by, cells) : "";
     const row = this.#rowOf(series, group);
+    if (event.skipped !== undefined) {
+      const { counted = -Infinity } = series;
+      const hasCounted = series.sequence < counted && counted < sequence;
+      const isCut = event.skipped.sinceMs < this.#startMs || sender !== series.id;
+      if (hasCounted || isCut) throw new SplitRunError();
+      row.addSkipped(event.skipped, columnsOfRun(event, cells, table.fields, by), timeMs);
+    }
+    series.sequence = sequence;
     // Programs with one name share a series, which stays with the newer value.
     if (event.olderThan !== undefined && event.olderThan === series.id) {
       if (role !== "snapshot") row.add(cells);
@@ -145,7 +157,7 @@ export class Intervals {
       this.#clockMs = clockMs;
       this.#offsetMs = offsetMs;
     }
-    this.#nowMs = toMs;
+    this.#startMs = this.#nowMs = toMs;
     // With a fractional length, rounding could leave the end at the start.
     this.#endMs = zone.sameOffsetUntil(toMs, Math.max(clockMs + everyMs - offsetMs, toMs + 0.001));
   }

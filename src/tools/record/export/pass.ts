@@ -2,6 +2,7 @@
 
 import { TopicSet } from "../../../core/topic.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
+import type { RollupChoice } from "../file/types.ts";
 import type { RecordedSchemas } from "../recorded-schemas.ts";
 import type { Catalog } from "./catalog.ts";
 import type { ExportSource, Settings } from "./options.ts";
@@ -12,10 +13,12 @@ import type { Tabulator, Tick } from "./tabulator.ts";
 const aheadBytes = 8 * 2 ** 20;
 const eventBytes = 200;
 
+export type PassSettings = Settings & { readonly rollups?: RollupChoice | undefined };
+
 /** @param catalog Undefined if an earlier pass has completed it. */
 export async function runPass(
   source: ExportSource,
-  settings: Settings,
+  settings: PassSettings,
   tabulator: Tabulator,
   progress: Progress,
   schemas: RecordedSchemas,
@@ -27,7 +30,8 @@ export async function runPass(
         await wait;
         settings.signal?.throwIfAborted();
       }
-      if (progress.advance(event.kind === "message" ? 1 : 0)) await progress.report();
+      const count = event.kind === "message" ? 1 + (event.skipped?.count ?? 0) : 0;
+      if (progress.advance(count)) await progress.report();
     }
   };
   const { topics, toMs = Infinity } = settings;
@@ -65,7 +69,7 @@ export async function runPass(
 
 async function* batchesOf(
   source: ExportSource,
-  { fromMs, toMs, stats, ...settings }: Settings,
+  { fromMs, toMs, stats, rollups, ...settings }: PassSettings,
 ): AsyncIterable<readonly (MonitorEvent | Tick)[]> {
   // A value may be in effect for days. Other topics show when the clock has stepped meanwhile.
   const topics =
@@ -73,7 +77,8 @@ async function* batchesOf(
   if (source.batches !== undefined) {
     const breaks: Tick[] = [];
     const onBreak = (timeMs: number): void => void breaks.push({ kind: "break", timeMs });
-    for await (const batch of source.batches({ fromMs, toMs, topics, onBreak, bySendTime: true }))
+    const options = { fromMs, toMs, topics, onBreak, rollups, bySendTime: true };
+    for await (const batch of source.batches(options))
       yield breaks.length > 0 ? [...breaks.splice(0), ...batch] : batch;
     yield breaks;
     return;

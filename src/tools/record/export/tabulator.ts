@@ -16,6 +16,7 @@ import { CellCache } from "./cell-cache.ts";
 import { Intervals } from "./intervals.ts";
 import { shortened } from "./names.ts";
 import type { Settings } from "./options.ts";
+import { SplitRunError } from "./rollups.ts";
 import type { Cell, Row } from "./row.ts";
 import { Selection } from "./selection.ts";
 import type { Spool } from "./spool.ts";
@@ -144,11 +145,13 @@ export class Tabulator {
       failure = shortened(reasonOf(cause), 200);
     }
     if (failure !== undefined) {
+      if (event.skipped) throw new SplitRunError();
       table.undecodedCount += 1;
       table.failure ??= failure;
     }
     const entry = event.key ? undefined : this.senders.catalog.entryOf(table.topic, event.sender);
     if (entry?.keys ?? entry?.keyField) {
+      if (event.skipped) throw new SplitRunError();
       // Multicast leaves the key out of a sender's first messages. Its snapshot has it.
       const cell = entry.keyField && cells[table.fields.columnsOf(entry.keyField)[0] ?? -1];
       event = { ...event, key: entry.keys?.get(event.sequence ?? -1) ?? cell?.toString() };

@@ -90,8 +90,10 @@ export class Container {
     return Number(offset + length);
   }
 
-  addAttachment(name: string, timeMs: number, value: unknown): void {
+  /** @param bytesMax A larger attachment is left out. */
+  addAttachment(name: string, timeMs: number, value: unknown, bytesMax: number = Infinity): void {
     const data = pack(this.#zstd, value);
+    if (data.length > bytesMax) return;
     const logTime = nanosecondsOf(timeMs);
     const shared = { name, logTime, createTime: logTime, mediaType: "application/octet-stream" };
     const place = this.#build((builder) => builder.writeAttachment({ ...shared, data }));

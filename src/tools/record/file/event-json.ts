@@ -117,7 +117,7 @@ function range(value: unknown): [number, number] {
   return [number(first), number(last)];
 }
 
-function optional<T>(check: (value: unknown) => T, value: unknown): T | undefined {
+export function optional<T>(check: (value: unknown) => T, value: unknown): T | undefined {
   return value === undefined || value === null ? undefined : check(value);
 }
 

@@ -31,6 +31,10 @@ const queueBytesMax = 64 * 1024 * 1024;
 const checkpointBytes = 16 * 1024 * 1024;
 /** The same at low rates, where each chunk costs a read. */
 const checkpointChunks = 1_000;
+/** The share of a file that one rollup may add. */
+const rollupShareMax = 1 / 4;
+/** Covers a rollup's own records, and the error of the estimated size. */
+const rollupMarginBytes = 2_048;
 
 export interface WriterOptions {
   readonly onError?: ((error: Error) => void) | undefined;
@@ -114,6 +118,14 @@ export class EventWriter implements RecordingFile {
 
   repeat(event: MonitorEvent): Promise<void> | undefined {
     return this.#accept(event, true);
+  }
+
+  /** Call it after the last event. It leaves out a rollup with which the file would exceed `fileBytesMax`. */
+  addRollup(widthMs: number, json: unknown, fileBytesMax: number): void {
+    this.#writeAll();
+    const roomBytes = fileBytesMax - this.byteCount - rollupMarginBytes;
+    const bytesMax = Math.min(roomBytes, rollupShareMax * this.byteCount);
+    this.#container.addAttachment(names.rollup + widthMs, this.#lastMs, json, bytesMax);
   }
 
   async flush(): Promise<void> {

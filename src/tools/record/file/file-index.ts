@@ -31,6 +31,8 @@ export interface FileIndex {
   readonly chunks: ChunkPlace[];
   /** Each has the moment after the chunks that precede it in the file. */
   readonly checkpoints: { readonly offset: number; readonly timeMs: number }[];
+  /** Their offsets, by the names of their attachments. */
+  readonly rollups: Map<string, number>;
   readonly own: Contents;
   readonly repeated: Contents;
   isComplete: boolean;
@@ -42,7 +44,7 @@ export interface FileIndex {
 export function emptyIndex(): FileIndex {
   const contents = { own: new Contents(), repeated: new Contents() };
   const places = { definitions: new Definitions(), chunks: [], checkpoints: [] };
-  return { ...places, ...contents, isComplete: false, damageCount: 0 };
+  return { ...places, ...contents, rollups: new Map(), isComplete: false, damageCount: 0 };
 }
 
 export interface FileStart {
@@ -124,6 +126,7 @@ export async function readSummary(
         const name = fields.string();
         if (name === names.checkpoint) index.checkpoints.push({ offset, timeMs });
         else if (name === names.contents) contentsAt = offset;
+        else if (name.startsWith(names.rollup)) index.rollups.set(name, offset);
       }
       return true;
     });

@@ -81,7 +81,12 @@ export const names = {
   announcedSchema: "plexo.schema",
   checkpoint: "plexo.checkpoint",
   contents: "plexo.contents",
+  /** The width of its buckets follows. */
+  rollup: "plexo.rollup.",
 } as const;
+
+/** The widest comes first. The offset of every time zone is a multiple of the last. */
+export const rollupWidthsMs: readonly number[] = [3_600_000, 900_000];
 
 /** Every file has these two channels. */
 export const eventsChannelId = 0;

@@ -4,6 +4,7 @@ import { isFileNameLocked } from "../../../io/file-name-lock.ts";
 import { fileExists, LargeFile, peekAt, type ReadableFile } from "../../../io/large-file.ts";
 import { StoreError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
+import { eventsOfRollup } from "../rollup/format.ts";
 import { type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
 import { unpack, type Zstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
@@ -18,12 +19,12 @@ import {
   readTimes,
 } from "./file-index.ts";
 import { InferredOrder } from "./inferred-order.ts";
-import { opcodes } from "./layout.ts";
+import { names, opcodes, rollupWidthsMs } from "./layout.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
 import { overlaps, pauseMsMax, rangeOf } from "./periods.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
-import type { OpenRecordingOptions, RecordedFile, RecordedPeriod } from "./types.ts";
+import type { OpenRecordingOptions, RecordedFile, RecordedPeriod, RollupChoice } from "./types.ts";
 
 /** The index has times rounded to nanoseconds. */
 const roundingMs = 0.001;
@@ -53,6 +54,7 @@ export class Part {
   /** Kept only if it took a scan. A summary is read again, so that memory holds one at a time. */
   readonly #scanned: FileIndex | undefined;
   readonly #identity: string;
+  readonly #rollups: FileIndex["rollups"] | undefined;
 
   private constructor(file: ReadableFile, zstd: Zstd, index: FileIndex, how: Opening) {
     const { isComplete, damageCount } = index;
@@ -69,6 +71,7 @@ export class Part {
     this.isOutline = how === "outlined" || this.mayHideLate;
     this.repeatsState = this.isOutline || !index.repeated.isEmpty;
     this.#zstd = zstd;
+    this.#rollups = how === "indexed" ? index.rollups : undefined;
     this.#scanned = how === "indexed" || this.isOutline ? undefined : index;
   }
 
@@ -171,6 +174,27 @@ export class Part {
     } finally {
       await file.close();
     }
+  }
+
+  get hasRollup(): boolean {
+    return (this.#rollups?.size ?? 0) > 0;
+  }
+
+  /** The events of its widest usable rollup, which lack the repeated ones. Undefined if it has none. */
+  async rollup({ accepts, hasExtremes }: RollupChoice): Promise<MonitorEvent[] | undefined> {
+    for (const widthMs of rollupWidthsMs) {
+      const offset = this.#rollups?.get(names.rollup + widthMs);
+      if (offset === undefined || !accepts(widthMs)) continue;
+      // If the file is gone or unreadable, `chunks` reports that.
+      const events = await peekAt(this.file.path, async (file) => {
+        const record = await new RecordReader(file, undefined, 8_192).record(offset);
+        if (record === undefined || file.identity !== this.#identity) return undefined;
+        const json = unpack(this.#zstd, parseAttachment(record.content).data);
+        return eventsOfRollup(json, { widthMs, hasExtremes, messageCount: this.own.messageCount });
+      }).catch(() => undefined);
+      if (events !== undefined) return events;
+    }
+    return undefined;
   }
 
   /** Single chunks, without the state before them. A part that has been deleted gives none. */

@@ -224,6 +224,10 @@ class PartsRecording implements Recording {
     };
   }
 
+  get rolledUpCount(): number {
+    return this.#parts.reduce((sum, part) => sum + (part.hasRollup ? part.own.messageCount : 0), 0);
+  }
+
   events(options: RecordingEventsOptions = {}): AsyncIterable<MonitorEvent> {
     return flatten(this.batches(options));
   }
@@ -290,12 +294,18 @@ class PartsRecording implements Recording {
           const between = [await eventsBetween(before, part)];
           yield* selected(order?.merge(between) ?? between);
         }
+        const mayRollUp =
+          (skipsRepeated || !part.repeatsState) &&
+          part.all.firstMs >= Math.max(span.fromMs, before?.all.endMs ?? 0) &&
+          part.all.lastMs <= toMs &&
+          !order?.affects(part);
         before = part;
         const isLast = index === wanted.length - 1;
         if (isLast && index > 0 && !part.all.periods.some((each) => overlaps(each, span))) break;
         // The selection needs the state at the end of a part that it leaves early.
         const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
-        const recorded = eventsOf(chunks, skipsRepeated);
+        const rollup = mayRollUp && options.rollups && (await part.rollup(options.rollups));
+        const recorded = rollup ? [rollup] : eventsOf(chunks, skipsRepeated);
         yield* selected(order?.merge(recorded, part) ?? recorded);
       }
       if (order !== undefined) yield* selected(order.finish());

@@ -55,17 +55,22 @@ export async function repairRecording(
   return (await openRecording(target)).info;
 }
 
-/**
- * Writes the events of `path` in large chunks, and reads the copy again before it gets its name.
- * @param damagedMax Fails if more events are damaged, since the copy lacks their bytes.
- */
+interface RewriteLimits {
+  /** Fails if more events are damaged, since the copy lacks their bytes. */
+  readonly damagedMax?: number;
+  /** Rollups do not make the copy larger than this. */
+  readonly bytesMax?: number;
+}
+
+/** Writes the events of `path` in large chunks, with rollups, and reads the copy again before it gets its name. */
 export async function rewrite(
   path: string,
   target: string,
   { overwrite = false, signal }: RepairOptions,
-  damagedMax: number = Number.POSITIVE_INFINITY,
+  { damagedMax = Infinity, bytesMax = Infinity }: RewriteLimits = {},
 ): Promise<void> {
   const zstd = await loadZstd();
+  const { RollupBuilder } = await import("../rollup/builder.ts");
   await writeAtomically(target, { overwrite, sourcePath: path }, async (temporaryPath) => {
     const part = await Part.open(path, zstd, { signal });
     const types = new Map<string, TypeEvent>();
@@ -84,13 +89,16 @@ export async function rewrite(
       isDense: isSlow(part) && bytesOf(part) <= smallBytes * part.own.messageCount,
     });
     try {
+      const rollups = new RollupBuilder(part);
       for (const type of types.values()) file.anticipate(type);
       for await (const { events, repeated } of chunksOf(part, signal)) {
         for (const event of events) {
           const wait = repeated.has(event) ? file.repeat(event) : file.write(event);
           if (wait !== undefined) await wait;
         }
+        await rollups.add({ events, repeated });
       }
+      for (const { widthMs, json } of rollups.finish()) file.addRollup(widthMs, json, bytesMax);
     } finally {
       await file.close();
     }

@@ -46,6 +46,7 @@ export class Selection {
       topics: "an array",
       onBreak: "a function",
       bySendTime: "a boolean",
+      rollups: "an object",
     });
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY, topics } = options;
     if (!(fromMs <= toMs)) {

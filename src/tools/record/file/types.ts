@@ -61,11 +61,23 @@ export interface RecordingEventsOptions {
   readonly onBreak?: ((timeMs: number) => void) | undefined;
   /** @internal Presents each late message as if it had arrived when it was sent. */
   readonly bySendTime?: boolean | undefined;
+  /** @internal Reads a part's rollup instead of its chunks where possible. Messages then have `skipped`. */
+  readonly rollups?: RollupChoice | undefined;
+}
+
+/** @internal */
+export interface RollupChoice {
+  /** Whether buckets of this width, counted from 1970 in UTC, are fine enough. */
+  readonly accepts: (widthMs: number) => boolean;
+  /** Whether a run includes the messages with its extremes, besides its first and its last. */
+  readonly hasExtremes: boolean;
 }
 
 /** One or more MCAP files, as they were when they were opened. */
 export interface Recording extends AsyncDisposable {
   readonly info: RecordingInfo;
+  /** @internal The number of messages in parts that have a rollup. */
+  readonly rolledUpCount?: number;
   /**
    * The events in the order in which they were recorded. Times decrease only at an event that has
    * `clockStepMs`, so a span can match events of several `periods`. With `fromMs`, they begin with the programs, types, kept values (role

@@ -104,7 +104,7 @@ export class Packer {
     // At a high rate the chunks are large already.
     if (part.file.isComplete && !isSlow(part)) return true;
     // The torn end that a power cut leaves counts as one damaged event.
-    await rewrite(path, path, { overwrite: true, signal }, 1);
+    await rewrite(path, path, { overwrite: true, signal }, { damagedMax: 1, bytesMax: byteCount });
     this.#destination.forgetSize(path);
     return true;
   }

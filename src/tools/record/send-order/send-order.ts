@@ -1,12 +1,19 @@
 /** Presents a recording as if each late message had arrived when it was sent. */
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { LossEvent, MessageEvent, MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
-import { earlierTimeOf } from "../file/late-index.ts";
+import { earlierTimeOf, type Stretch } from "../file/late-index.ts";
 import type { Part } from "../file/part.ts";
 import type { Span } from "../file/periods.ts";
 import type { RecordedTopic, RecordingInfo } from "../file/types.ts";
 import { withoutStep } from "../moment.ts";
-import { bytesOf, type LateEvent, lateWindowsOf, type Wanted, windowBytes } from "./late-reader.ts";
+import {
+  bytesOf,
+  type LateEvent,
+  lateStretchesOf,
+  lateWindowsOf,
+  type Wanted,
+  windowBytes,
+} from "./late-reader.ts";
 import { Source, sequenceOf } from "./source.ts";
 
 type Batch = readonly MonitorEvent[];
@@ -19,6 +26,7 @@ const errorMsMax = 5_000;
 
 export class SendOrder {
   readonly #parts: readonly Part[];
+  readonly #stretches: readonly Stretch[];
   readonly #span: Span;
   readonly #isWanted: Wanted["isWanted"];
   readonly #endMs: number;
@@ -48,11 +56,22 @@ export class SendOrder {
     isWanted: Wanted["isWanted"],
   ) {
     this.#parts = parts;
+    this.#stretches = lateStretchesOf(parts);
     this.#span = span;
     this.#isWanted = isWanted;
     this.#endMs = info.lastMs;
     this.#topics = new Map(info.topics.map((each) => [each.topic, each]));
     this.#unnamed = new Map(info.programs.map((each) => [each.id, each]));
+  }
+
+  /** Whether late events move out of a part, into it, or across it. */
+  affects(part: Part): boolean {
+    const [startMs, endMs] = [part.all.firstMs - errorMsMax, part.all.lastMs + errorMsMax];
+    const isNear = ({ fromMs, toMs, lastMs }: Stretch): boolean =>
+      fromMs <= endMs && Math.max(toMs, lastMs) >= startMs;
+    // The stretches leave out a stream's usual latency, which reaches only into the previous part.
+    const next = this.#parts[this.#parts.indexOf(part) + 1]?.own.late.stretches ?? [];
+    return !part.own.late.isEmpty || next.some(isNear) || this.#stretches.some(isNear);
   }
 
   /**

@@ -1,0 +1,164 @@
+/** Builds the rollups of a part from its events. */
+import type { SchemaText } from "../../../codec/schema.ts";
+import { idOfSchema } from "../../../core/schema-identity.ts";
+import { obtain } from "../../../util/collections/obtain.ts";
+import type { MessageEvent, MonitorEvent } from "../../monitor/events.ts";
+import { SenderSchemas } from "../../monitor/sender-schemas.ts";
+import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../schemas/payload-format.ts";
+import { Fields } from "../export/fields.ts";
+import type { DecodedChunk } from "../file/chunk-decoder.ts";
+import { rollupWidthsMs } from "../file/layout.ts";
+import type { Part } from "../file/part.ts";
+import { unlessDamaged } from "../file/record-reader.ts";
+import type { RecordedTopic } from "../file/types.ts";
+import { jsonOfRollup } from "./format.ts";
+import { type Placed, type Reading, Run } from "./run.ts";
+
+/** A rollup that needs more memory is given up. */
+const bytesMax = 32 * 2 ** 20;
+const eventBytes = 400;
+const payloadBytesMax = 4_096;
+const readersMax = 2_000;
+
+interface Reader {
+  readonly decoder: Decoder | undefined;
+  readonly fields: Fields;
+}
+
+export class RollupBuilder {
+  readonly #kept: ReadonlyMap<string, RecordedTopic["kept"]>;
+  readonly #schemas = new SenderSchemas();
+  /** By schema and topic. */
+  readonly #readers = new Map<string, Reader>();
+  #rollups: Rollup[];
+  #position = 0;
+
+  constructor({ own, all }: Pick<Part, "own" | "all">) {
+    this.#kept = new Map(all.info.topics.map(({ topic, kept }) => [topic, kept]));
+    const isInOrder = !own.late.hasLate && all.periods.length === 1;
+    // With more than half of the events, a rollup would save too little time.
+    const countMax = own.messageCount / 2;
+    this.#rollups = isInOrder ? rollupWidthsMs.map((widthMs) => new Rollup(widthMs, countMax)) : [];
+  }
+
+  async add({ events, repeated }: DecodedChunk): Promise<void> {
+    this.#rollups = this.#rollups.filter(({ isTooLarge }) => !isTooLarge);
+    for (const given of events) {
+      if (given.clockStepMs !== undefined) this.#rollups = [];
+      if (this.#rollups.length === 0) return;
+      if (given.kind === "type") this.#schemas.add(given);
+      if (repeated.has(given)) continue;
+      // The payload is a view, which would keep its whole chunk in memory.
+      const event = given.kind === "message" ? { ...given, payload: given.payload.slice() } : given;
+      const position = this.#position++;
+      const reading = event.kind === "message" && (await this.#readingOf(event, position));
+      for (const rollup of this.#rollups) {
+        if (reading) rollup.addReading(reading);
+        else rollup.addOther({ position, event });
+      }
+    }
+  }
+
+  /** The widest comes first. */
+  finish(): { readonly widthMs: number; readonly json: unknown }[] {
+    return this.#rollups.flatMap((rollup) => {
+      const events = rollup.finish();
+      return rollup.isTooLarge ? [] : { widthMs: rollup.widthMs, json: jsonOfRollup(events) };
+    });
+  }
+
+  /** Undefined if the message cannot be part of a run. */
+  async #readingOf(event: MessageEvent, position: number): Promise<Reading | undefined> {
+    const { topic, key, payload, role, olderThan, schemaId } = event;
+    const kept = this.#kept.get(topic);
+    if (role !== "message" || olderThan !== undefined) return undefined;
+    // Readers derive a missing key, so the message may belong to any run.
+    if (payload.length > payloadBytesMax || (kept?.hasKeys && !key)) return undefined;
+    const schema = event.schema ?? (schemaId ? undefined : this.#schemas.schemaOf(event));
+    const id = `${schema && idOfSchema(schema)} ${topic}`;
+    if (!this.#readers.has(id) && this.#readers.size < readersMax) {
+      this.#readers.set(id, { decoder: await decoderOf(topic, schema), fields: new Fields() });
+    }
+    const { decoder, fields } = this.#readers.get(id) ?? {};
+    if (decoder === undefined || fields === undefined || fields.hasOverflowed) return undefined;
+    const cells = unlessDamaged(() => fields.flatten(decoder.toExactValue(payload), schema));
+    const [hasSchema, isKept] = [schema !== undefined, key !== undefined || kept !== undefined];
+    return cells && { position, event, cells, columns: fields.columns, hasSchema, isKept };
+  }
+}
+
+async function decoderOf(topic: string, schema?: SchemaText): Promise<Decoder | undefined> {
+  const { isEncrypted, isDecodable } = payloadFormatOf(topic);
+  if (isEncrypted || !isDecodable) return undefined;
+  // Without a schema or a library, the messages stay as they are.
+  return await loadDecoder(topic, schema, { bytesMax: payloadBytesMax }).catch(() => undefined);
+}
+
+class Rollup {
+  readonly widthMs: number;
+  readonly #countMax: number;
+  readonly #events: Placed[] = [];
+  /** By topic, and by sender and key. */
+  readonly #runs = new Map<string, Map<string, Run>>();
+  #bucket = 0;
+  #byteCount = 0;
+
+  constructor(widthMs: number, countMax: number) {
+    this.widthMs = widthMs;
+    this.#countMax = countMax;
+  }
+
+  get isTooLarge(): boolean {
+    return this.#byteCount > bytesMax || this.#events.length > this.#countMax;
+  }
+
+  addReading(reading: Reading): void {
+    const { topic, sender, key, timeMs, payload } = reading.event;
+    const bucket = Math.floor(timeMs / this.widthMs);
+    if (bucket !== this.#bucket) this.#endRuns(this.#runs.keys());
+    this.#bucket = bucket;
+    const runs = obtain(this.#runs, topic, () => new Map<string, Run>());
+    const id = JSON.stringify([sender, key]);
+    const run = runs.get(id);
+    if (run?.add(reading)) return;
+    if (run !== undefined) this.#keep(run.finish(this.widthMs));
+    runs.set(id, new Run(reading));
+    // An open run can hold two messages for each field.
+    this.#byteCount += (eventBytes + payload.length) * (1 + reading.cells.length);
+  }
+
+  /** Ends the runs that the event may concern, so that a reader has their last values before it. */
+  addOther(placed: Placed): void {
+    const { event } = placed;
+    if (event.kind === "program") this.#endRuns(this.#runs.keys(), event.id);
+    else if (event.kind !== "loss") this.#endRuns([event.topic]);
+    this.#keep([placed]);
+  }
+
+  finish(): MonitorEvent[] {
+    this.#endRuns(this.#runs.keys());
+    this.#events.sort((one, other) => one.position - other.position);
+    return this.#events.map(({ event }) => event);
+  }
+
+  /** @param sender Default: all. */
+  #endRuns(topics: Iterable<string>, sender?: string): void {
+    for (const topic of topics) {
+      const runs = this.#runs.get(topic);
+      for (const [id, run] of runs ?? []) {
+        if (sender !== undefined && run.sender !== sender) continue;
+        this.#keep(run.finish(this.widthMs));
+        runs?.delete(id);
+      }
+    }
+  }
+
+  #keep(all: readonly Placed[]): void {
+    for (const { position, event } of all) {
+      this.#events.push({ position, event });
+      const { length } = event.kind === "message" ? event.payload : JSON.stringify(event);
+      this.#byteCount += eventBytes + length;
+    }
+  }
+}

@@ -1,0 +1,161 @@
+// @module-tag long
+import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { newFolder } from "../../../../test/support/console/recordings.ts";
+import { exportTables } from "../export/export-tables.ts";
+import { partPath } from "../file/part-names.ts";
+import { openRecording } from "../file/recording.ts";
+import { rewrite } from "../file/repair.ts";
+import { createRecordingFile } from "../file/writer.ts";
+import { Moment } from "../moment.ts";
+import { eventsOfRollup, jsonOfRollup } from "./format.ts";
+
+const hourMs = 3_600_000;
+/** Berlin's clock is set back two hours later. */
+const startMs = Date.UTC(2024, 9, 26, 23, 7);
+const [keptTopic, plainTopic] = ["dev.Tank.json", "dev.Flow.json"];
+const kept = { hasKeys: true, keyField: "tank", isDurable: false };
+const schemaIn = (unit) => ({
+  notation: "json-schema",
+  text: JSON.stringify({ type: "object", properties: { heat: { type: "number", unit } } }),
+});
+
+function randomOf(seed: number) {
+  let state = 7_919 * seed;
+  return () => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
+}
+
+/** The events of each hour. Sender `a` is cut off in the fourth, and its readings are fetched in the fifth. */
+function hoursOf(random: () => number, hourCount: number) {
+  const sensors = [
+    { topic: keptTopic, sender: "a", key: "A" },
+    { topic: keptTopic, sender: "b", key: "B" },
+    { topic: plainTopic, sender: "c", key: undefined },
+  ].map((about) => ({ about, unit: "l", line: 1 }));
+  const missed: any[] = [];
+  return Array.from({ length: hourCount }, (_, hour) => {
+    const events: any[] = [];
+    for (let sequence = 180 * hour; sequence < 180 * (hour + 1); sequence += 1) {
+      for (const [at, sensor] of sensors.entries()) {
+        const { topic, sender, key } = sensor.about;
+        const timeMs = startMs + 20_000 * sequence + 1_000 * (at + random());
+        const add = (event) => events.push({ ...sensor.about, ...event, timeMs });
+        const happens = () => random() < 0.002;
+        const program = { kind: "program", id: sender, name: sender, host: "cellar" };
+        if (sequence === 0 || happens()) add({ ...program, status: "running" });
+        if (sequence === 0 || happens()) {
+          add({ kind: "type", schema: schemaIn(random() < 0.5 ? "°C" : "°F"), kept: key && kept });
+        }
+        if (happens()) sensor.unit = sensor.unit === "l" ? "hl" : "l";
+        if (happens()) sensor.line += 1;
+        const heat = happens() ? null : random() < 0.01 ? 1e9 * (random() - 0.5) : random();
+        const level = { value: Math.round(100 * random()) / 10, unit: sensor.unit };
+        const text = happens()
+          ? "{"
+          : JSON.stringify({ tank: key, heat, level, line: sensor.line });
+        const role = key && happens() ? "snapshot" : "message";
+        const message = { kind: "message", payload: Buffer.from(text), sequence, role };
+        if (at === 0 && sequence >= 600 && sequence < 650) {
+          if (sequence === 600) add({ kind: "status", status: "silent", sinceMs: timeMs });
+          missed.push({ ...message, role: "message", timeMs });
+          continue;
+        }
+        for (const each of at === 0 && sequence === 800 ? missed : []) {
+          add({ ...each, isFetched: true, ageMs: timeMs - each.timeMs });
+        }
+        add(message);
+        if (key && happens()) add({ kind: "status", status: "marked", sinceMs: timeMs });
+        if (happens()) add({ ...program, status: "silent" });
+        if (happens()) events.push({ kind: "loss", timeMs, topic, count: 2, reason: "gap" });
+      }
+    }
+    return events;
+  });
+}
+
+async function writeLog(hours) {
+  const path = join(newFolder(), "log.mcap");
+  const moment = new Moment();
+  for (const [at, events] of hours.entries()) {
+    const part = partPath(path, at + 1);
+    const file = await createRecordingFile(part);
+    for (const event of moment.events(events[0].timeMs)) await file.repeat(event);
+    for (const event of events) {
+      moment.add(event);
+      await file.write(event);
+    }
+    await file.close();
+    await rewrite(part, part, { overwrite: true });
+  }
+  return path;
+}
+
+/** `skippedCount` is that of the last pass, which gives the rows. */
+async function exported(path, options, usesRollups = true) {
+  await using recording = await openRecording(path);
+  let skippedCount = 0;
+  async function* batches({ rollups, ...selection }: any) {
+    skippedCount = 0;
+    for await (const batch of recording.batches(
+      usesRollups ? { ...selection, rollups } : selection,
+    )) {
+      for (const each of batch)
+        if (each.kind === "message") skippedCount += each.skipped?.count ?? 0;
+      yield batch;
+    }
+  }
+  const source = { info: recording.info, events: () => [], batches };
+  const defaults = { path: `${path}.csv`, overwrite: true, everyMs: hourMs, timeZone: "UTC" };
+  const result = await exportTables(source, { ...defaults, ...options });
+  const texts = result.paths.map((each) => readFileSync(each, "utf8"));
+  return { skippedCount, result: { ...result, texts } };
+}
+
+test.each([0, 1, 2])("rollups give the same export as the readings, log %i", async (index) => {
+  const random = randomOf(3 * Number(process.env["TEST_SEED"] ?? 1) + index);
+  const path = await writeLog(hoursOf(random, 7));
+  const stats = ["weighted", "min", "max"];
+  const span = { fromMs: startMs + random() * hourMs, toMs: startMs + (3 + 4 * random()) * hourMs };
+  for (const [usesRollups, options] of [
+    [true, {}],
+    [true, { stats, timeZone: "Europe/Berlin" }],
+    [true, { stats, timeZone: "Asia/Kathmandu", topics: [plainTopic] }],
+    [true, { stats, everyMs: 24 * hourMs, by: ["level.unit"], ...span }],
+    [true, { stats, everyMs: hourMs / 2, everyOffsetMs: hourMs / 4 }],
+    [false, { stats, by: ["level.value"], toMs: startMs + 1.1 * hourMs }],
+    [false, { everyMs: hourMs / 6, ...span }],
+  ] as const) {
+    const { result, skippedCount } = await exported(path, options);
+    expect(result).toEqual((await exported(path, options, false)).result);
+    expect(skippedCount > 0, JSON.stringify(options)).toBe(usesRollups);
+  }
+});
+
+test("a damaged rollup changes no result", async () => {
+  const path = partPath(await writeLog(hoursOf(randomOf(1), 1)), 1);
+  const { result, skippedCount } = await exported(path, {});
+  expect(skippedCount).toBeGreaterThan(0);
+  const bytes = readFileSync(path);
+  for (const name of ["plexo.rollup.3600000", "plexo.rollup.900000"]) {
+    const at = bytes.indexOf(name) + 200;
+    bytes.fill(0, at, at + 8);
+  }
+  writeFileSync(path, bytes);
+  expect(await exported(path, {})).toEqual({ result, skippedCount: 0 });
+});
+
+test("a rollup of another version, or of other messages, is refused", () => {
+  const json = jsonOfRollup([]) as object;
+  const expected = { widthMs: hourMs, messageCount: 0, hasExtremes: true };
+  expect(eventsOfRollup(json, expected)).toEqual([]);
+  expect(() => eventsOfRollup({ ...json, version: 2 }, expected)).toThrow("version");
+  expect(() => eventsOfRollup(json, { ...expected, messageCount: 1 })).toThrow("lacks");
+});
+
+test("rollups do not make a part exceed its limit", async () => {
+  const path = partPath(await writeLog(hoursOf(randomOf(1), 1)), 1);
+  const bytesMax = statSync(path).size - 1;
+  await rewrite(path, path, { overwrite: true }, { bytesMax });
+  expect(statSync(path).size).toBeLessThanOrEqual(bytesMax);
+});
