@@ -7,6 +7,10 @@ export type Zstd = Pick<typeof import("@foxglove/wasm-zstd"), "compress" | "deco
 
 /** zstd's own default, 3, saves little more on small messages, and is slower. */
 export const compressionLevel = 1;
+/** The first level that finds the short matches in times and readings: a third smaller than level 1. */
+export const denseLevel = 17;
+/** That level is slow. A chunk of this size blocks the event loop for up to 0.1 s. */
+export const denseChunkBytes: number = 120 * 1024;
 
 export async function loadZstd(): Promise<Zstd> {
   const { default: zstd } = await import("@foxglove/wasm-zstd");
@@ -37,9 +41,10 @@ export function decompress(
 }
 
 /** The data of an attachment: the size and the CRC of a JSON text, and the compressed text. */
-export function pack(zstd: Zstd, value: unknown): Uint8Array {
+export function pack(zstd: Zstd, value: unknown, isDense = false): Uint8Array {
   const text = bytesOfJson(value);
-  const compressed = zstd.compress(text, compressionLevel);
+  const level = isDense && text.length <= denseChunkBytes ? denseLevel : compressionLevel;
+  const compressed = zstd.compress(text, level);
   const bytes = new Uint8Array(8 + compressed.length);
   viewOf(bytes).setUint32(0, text.length, true);
   viewOf(bytes).setUint32(4, addToCrc(0, text), true);

@@ -18,6 +18,13 @@ import {
 } from "./layout.ts";
 import type { WriteQueue } from "./write-queue.ts";
 
+interface AttachmentOptions {
+  /** A larger attachment is left out. */
+  readonly bytesMax?: number;
+  /** Spends time to save space. */
+  readonly isDense?: boolean;
+}
+
 export class Container {
   /** The compressed size of the last chunk, as a fraction. */
   compressionRatio = 1;
@@ -90,9 +97,13 @@ export class Container {
     return Number(offset + length);
   }
 
-  /** @param bytesMax A larger attachment is left out. */
-  addAttachment(name: string, timeMs: number, value: unknown, bytesMax: number = Infinity): void {
-    const data = pack(this.#zstd, value);
+  addAttachment(
+    name: string,
+    timeMs: number,
+    value: unknown,
+    { bytesMax = Infinity, isDense }: AttachmentOptions = {},
+  ): void {
+    const data = pack(this.#zstd, value, isDense);
     if (data.length > bytesMax) return;
     const logTime = nanosecondsOf(timeMs);
     const shared = { name, logTime, createTime: logTime, mediaType: "application/octet-stream" };

@@ -7,7 +7,7 @@ import { Moment, withoutStep } from "../moment.ts";
 import { bytesOfJson, timeMsMax } from "./bytes.ts";
 import { ChannelTable } from "./channel-table.ts";
 import { ChunkEncoder, chunkBytes } from "./chunk-encoder.ts";
-import { compressionLevel, type Zstd } from "./compression.ts";
+import { compressionLevel, denseChunkBytes, denseLevel, type Zstd } from "./compression.ts";
 import { Container } from "./container.ts";
 import { Contents } from "./contents.ts";
 import { addToCounts, type Counts } from "./counts.ts";
@@ -21,10 +21,6 @@ import { type Output, WriteQueue } from "./write-queue.ts";
 const chunkMs = 500;
 /** The first chunk competes with the start of its process, and runs code that is not yet compiled. */
 const firstChunkMs = 100;
-/** The first level that finds the short matches in times and readings: a third smaller than level 1. */
-const denseLevel = 17;
-/** That level is slow. A chunk of this size blocks the event loop for up to 0.1 s. */
-const denseChunkBytes = 120 * 1024;
 const backpressureBytes = 4 * 1024 * 1024;
 const queueBytesMax = 64 * 1024 * 1024;
 /** Seeking decodes at most about this much, unless the kept values are large. */
@@ -125,7 +121,10 @@ export class EventWriter implements RecordingFile {
     this.#writeAll();
     const roomBytes = fileBytesMax - this.byteCount - rollupMarginBytes;
     const bytesMax = Math.min(roomBytes, rollupShareMax * this.byteCount);
-    this.#container.addAttachment(names.rollup + widthMs, this.#lastMs, json, bytesMax);
+    this.#container.addAttachment(names.rollup + widthMs, this.#lastMs, json, {
+      bytesMax,
+      isDense: this.#isDense,
+    });
   }
 
   async flush(): Promise<void> {

@@ -7,6 +7,7 @@ import { exportTables } from "../export/export-tables.ts";
 import { partPath } from "../file/part-names.ts";
 import { openRecording } from "../file/recording.ts";
 import { rewrite } from "../file/repair.ts";
+import type { RecordingEventsOptions } from "../file/types.ts";
 import { createRecordingFile } from "../file/writer.ts";
 import { Moment } from "../moment.ts";
 import { eventsOfRollup, jsonOfRollup } from "./format.ts";
@@ -33,9 +34,9 @@ function hoursOf(random: () => number, hourCount: number) {
     { topic: keptTopic, sender: "b", key: "B" },
     { topic: plainTopic, sender: "c", key: undefined },
   ].map((about) => ({ about, unit: "l", line: 1 }));
-  const missed: any[] = [];
+  const missed: { timeMs: number; role: string }[] = [];
   return Array.from({ length: hourCount }, (_, hour) => {
-    const events: any[] = [];
+    const events: object[] = [];
     for (let sequence = 180 * hour; sequence < 180 * (hour + 1); sequence += 1) {
       for (const [at, sensor] of sensors.entries()) {
         const { topic, sender, key } = sensor.about;
@@ -95,7 +96,7 @@ async function writeLog(hours) {
 async function exported(path, options, usesRollups = true) {
   await using recording = await openRecording(path);
   let skippedCount = 0;
-  async function* batches({ rollups, ...selection }: any) {
+  async function* batches({ rollups, ...selection }: RecordingEventsOptions) {
     skippedCount = 0;
     for await (const batch of recording.batches(
       usesRollups ? { ...selection, rollups } : selection,
@@ -128,7 +129,7 @@ test.each([0, 1, 2])("rollups give the same export as the readings, log %i", asy
   ] as const) {
     const { result, skippedCount } = await exported(path, options);
     expect(result).toEqual((await exported(path, options, false)).result);
-    expect(skippedCount > 0, JSON.stringify(options)).toBe(usesRollups);
+    expect([options, skippedCount > 0]).toEqual([options, usesRollups]);
   }
 });
 
