@@ -1,7 +1,8 @@
 /**
  * `npm run bench -- fleet`: what nats-server delivers to 10, 100 and 1,000 programs, beside mosquitto and nats.js.
  * Numbers give other sizes, and `--quick` has only 10. Names select rows, as in `fleet start nodes 100`: `start`,
- * `sensors`, `readers`, `serve`, `nodes`, `services`, `protected` and `replicas`. Only a table with all rows is saved.
+ * `sensors`, `readers`, `serve`, `nodes`, `services`, `protected`, `all-respond` and `replicas`.
+ * Only a table with all rows is saved.
  *
  * `restart` instead watches 1,000 sensors for five minutes, and then restarts nats-server. `restart-mqtt` does the same
  * with mosquitto.

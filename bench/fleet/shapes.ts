@@ -21,6 +21,8 @@ export interface Shape {
 /** One round of renewals, which is the longest period of the protocol. */
 const periodMs = 10_000;
 const serviceCount = 10;
+const replicaCount = 10;
+const waveSize = 25;
 const requestCount = 20;
 const request = "x".repeat(1_000);
 
@@ -99,6 +101,33 @@ export const shapes: readonly Shape[] = [
     plexo: (server, size) => firstRequests(server, size, `${server.url}?protectedState`),
   },
   {
+    name: "all-respond",
+    title: "all respond, ten replicas of each service: start and first request, per program",
+    async plexo(server, size) {
+      await using fleet = new Fleet(server.url);
+      const traffic = await server.trafficOf(async () => {
+        const programs = await fleet.startMany(size, async (plexus, index) => {
+          await plexus.answer(jobOf(serviceOf(index, size)), () => "").ready;
+          return plexus;
+        });
+        await inWaves(programs, (plexus, index) =>
+          plexus.ask(jobOf(serviceOf(index + 1, size)), "", { timeoutMs: 30_000 }),
+        );
+      });
+      return divided(traffic, size);
+    },
+    async rival(server, size) {
+      await using clients = await natsClients(server, size);
+      const traffic = await server.trafficOf(async () => {
+        await serveAll(clients.all, (index) => `job.${serviceOf(index, size)}`);
+        await inWaves(clients.all, (client, index) =>
+          client.request(`job.${serviceOf(index + 1, size)}`, "", { timeout: 30_000 }),
+        );
+      });
+      return divided(traffic, size);
+    },
+  },
+  {
     name: "replicas",
     title: "ten replicas: one request of 1 kB and its reply",
     async plexo(server, size) {
@@ -144,6 +173,21 @@ async function firstRequests(server: Broker, size: number, url: string): Promise
     );
     await sleep(1_000);
   });
+}
+
+function serviceOf(index: number, size: number): number {
+  return index % Math.ceil(size / replicaCount);
+}
+
+/** All programs share one thread. If all asked at once, the count would be mostly repeats. */
+async function inWaves<T>(
+  programs: readonly T[],
+  ask: (program: T, index: number) => Promise<unknown>,
+): Promise<void> {
+  for (let first = 0; first < programs.length; first += waveSize) {
+    const wave = programs.slice(first, first + waveSize);
+    await Promise.all(wave.map((program, index) => ask(program, first + index)));
+  }
 }
 
 async function idle(server: Broker): Promise<Traffic> {

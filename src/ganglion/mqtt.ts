@@ -120,7 +120,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       link,
       topics,
       (topic) => this.#receiver.hearAll(topic),
-      (topic) => this.#calls.direct?.join(topic),
+      (topic) => this.#calls.join(topic),
       malformed,
     );
     // A reading has arrived at QoS 0, and an ACL that forbids its plexo topic is no error.
@@ -333,7 +333,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     if (synapse.wire.isCommand && !this.#sender.admitCommand(synapse, impulse)) return undefined;
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
-    this.#control.messageOffered(synapse.topic);
+    this.#control.messageOffered(synapse.topic, impulse);
     const isJob = this.#member !== undefined && this.#isShared(impulse);
     const paced = isJob ? this.#member?.offered(synapse, impulse, patience) : undefined;
     return joinWaits(this.#outbox.offer(synapse, impulse, patience), paced);

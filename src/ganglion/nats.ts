@@ -27,7 +27,7 @@ import { ClosedError, TransportError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
-import type { DirectOwner, DirectRequests } from "./brokered/direct/direct-requests.ts";
+import type { DirectOwner, Membership } from "./brokered/direct/direct-requests.ts";
 import { type Arrival, withoutKeptMarks, withSchemaMark } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { Refusals } from "./brokered/refusals.ts";
@@ -412,7 +412,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   ): Wait {
     this.#traces.capture(impulse);
     this.#refusals.transmittedCount += 1;
-    this.#control.messageOffered(synapse.topic);
+    this.#control.messageOffered(synapse.topic, impulse);
     const paced = this.#core?.offered(synapse, impulse, patience);
     // A stream does not store requests and replies.
     if (!isCopy(impulse.call)) this.#store?.schemas.note(impulse);
@@ -523,7 +523,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     return requestsOf({
       ...parts,
       dataPlane: this.#dataPlane,
-      direct: this.#calls.direct,
+      join: (topic) => this.#calls.join(topic),
       hasStream: this.#stream !== undefined,
     });
   }
@@ -662,7 +662,7 @@ interface RequestsParts {
   readonly subjects: Subjects;
   readonly dataPlane: DataPlane;
   readonly replies: ReplyInbox;
-  readonly direct: DirectRequests | undefined;
+  readonly join: (topic: string) => Membership | undefined;
   readonly hasStream: boolean;
 }
 
@@ -674,7 +674,7 @@ function requestsOf({
   subjects,
   dataPlane,
   replies,
-  direct,
+  join,
   hasStream,
 }: RequestsParts): Requests {
   // A stream acknowledges each request, and the client would mistake that ack for the reply.
@@ -685,7 +685,7 @@ function requestsOf({
     hearAll,
     take: (topic, endpoint) => {
       const unsubscribe = hearAll(topic);
-      const membership = direct?.join(topic);
+      const membership = join(topic);
       const stopServing = service?.addEndpoint(topic, endpoint, membership);
       return async () => {
         unsubscribe();

@@ -27,8 +27,9 @@ import { UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { WireSynapse } from "../transport.ts";
 import type { Outbox } from "../wire/outbox.ts";
-import type { BrokeredControl, ControlMedium } from "./control-carrier.ts";
-import { type DirectOwner, DirectRequests } from "./direct/direct-requests.ts";
+import type { BrokeredControl } from "./control-carrier.ts";
+import type { ControlMedium } from "./control-medium.ts";
+import { type DirectOwner, DirectRequests, type Membership } from "./direct/direct-requests.ts";
 import { type Marks, marksBytesMax, withoutKeptMarks, withSchemaMark } from "./marks.ts";
 import type { OutgoingTraces } from "./outgoing-traces.ts";
 
@@ -142,6 +143,12 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
       this.#subscribedTopics.add(topic);
       this.subscribe(topic);
     }
+  }
+
+  /** The plexus becomes a responder of a topic. See `DirectRequests.join`. */
+  join(topic: string): Membership | undefined {
+    this.#parts.control.respondsTo(topic);
+    return this.direct?.join(topic);
   }
 
   subscribersChanged(topic: string): void {

@@ -5,13 +5,14 @@
  */
 
 import type { CallCarrier } from "../../core/call-carrier.ts";
+import type { Impulse } from "../../core/impulse.ts";
 import { Origin } from "../../core/impulse-id.ts";
 import type { Incident } from "../../core/incident.ts";
 import type { ServerStore } from "../../core/server-store.ts";
 import type { Talk } from "../../core/talk.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { afterMicrotasks } from "../../io/after-microtasks.ts";
-import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
+import { background, type ClockTimer } from "../../io/clock.ts";
 import { isHistoryReply } from "../../protocol/history/direction.ts";
 import {
   decodeKeptMessage,
@@ -26,11 +27,14 @@ import {
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
 import { leaseMs } from "../../protocol/kept/peer-table.ts";
 import { callKinds } from "../../protocol/requests/call-kinds.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { PeerError, UsageError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { BroadcastFrames, type ReceivedControl } from "../control/broadcast-frames.ts";
+import { BroadcastFrames } from "../control/broadcast-frames.ts";
+import type { ControlMedium } from "./control-medium.ts";
 import {
+  isCopySubject,
   isOwnTopic,
   permissionFor,
   protectedSubjectOf,
@@ -40,8 +44,8 @@ import {
   toSenders,
   toSubscribers,
 } from "./control-subjects.ts";
-import { ReleasedSenders } from "./released-senders.ts";
-import { ReleasedSubscribers } from "./released-subscribers.ts";
+import { OfferSubjects } from "./offer-subjects.ts";
+import { ReleasedPeers } from "./released-peers.ts";
 
 /** After sending this many bytes, the carrier waits for the server to catch up. */
 const aheadBytesMax = 1024 * 1024;
@@ -58,35 +62,8 @@ interface Attended {
   /** By subject, the function that unsubscribes. */
   readonly subscriptions: Map<string, () => void>;
   formerTimer?: Pick<ClockTimer, "cancel">;
-  /** Defined once this plexus has queried the subscribers. */
-  releasedSubscribers?: ReleasedSubscribers;
   /** Pending while the server may still refuse the first message of this sender. */
   firstVerdict?: Wait;
-}
-
-interface ControlListener {
-  readonly toleratesDuplicates?: boolean;
-  receive(subject: string, frame: Uint8Array): void;
-  /** The server has refused the subscription. */
-  denied(cause: unknown): void;
-}
-
-/** The connection to the broker. It maps each topic to a control topic. */
-export interface ControlMedium {
-  readonly isConnected: boolean;
-  /** False if no message can be sent now. */
-  readonly isOpen: boolean;
-  readonly messageBytesMax: number;
-  /** For errors: `the NATS server`, and the name of its size limit. */
-  readonly names: { readonly server: string; readonly limit: string };
-  readonly prefix: string | undefined;
-  /** @returns A function that unsubscribes. */
-  subscribe(subject: TopicPattern, listener: ControlListener): () => void;
-  publish(subject: string, frame: Uint8Array): void;
-  /** The name of a control subject in the server's permissions. */
-  readonly nameOf: (subject: TopicPattern) => string;
-  /** Resolves when the broker has all earlier messages. Rejects if the connection breaks. */
-  flushed(): Promise<void>;
 }
 
 /** What the carrier needs from its ganglion. */
@@ -132,7 +109,8 @@ export class BrokeredControl implements Talk {
   readonly #denied = new Set<string>();
   /** The topics whose last message the server has refused. A new connection does not change that. */
   readonly #refusedTopics = new Map<string, { isChecking?: boolean }>();
-  readonly #released = new Map<string, ReleasedSenders>();
+  readonly #released: ReleasedPeers;
+  readonly #offers: OfferSubjects;
   readonly #reported = new Set<string>();
   /** The topic of the plexus's descriptions; undefined if the plexus is hidden. */
   #expected: string | undefined;
@@ -145,6 +123,22 @@ export class BrokeredControl implements Talk {
     this.#owner = owner;
     this.store = owner.store;
     if (link.prefix !== undefined) this.realm = `prefix ${link.prefix}`;
+    this.#offers = new OfferSubjects(link, this.#frames, {
+      plexusId: () => owner.plexusId(),
+      publish: (subject, frame) => {
+        if (link.isOpen) void this.#publishFrame(answersTopic, subject, frame);
+      },
+    });
+    this.#released = new ReleasedPeers(this.name, {
+      broadcast: (topic, message) => {
+        if (link.isOpen && !this.refuses(topic)) void this.#publish(topic, topic, message);
+      },
+      report: (topic, message, peer) => {
+        // A scout whose query has reached nobody knows nothing.
+        if (!this.refuses(topic) && !this.#denied.has(topic)) void this.say(topic, message, peer);
+      },
+      listen: (topic, isScout) => this.#setRole(topic, "scout", isScout),
+    });
   }
 
   get name(): string {
@@ -171,6 +165,7 @@ export class BrokeredControl implements Talk {
   /** The router uses this for a bridge's pattern, and `attendAs` for topics. */
   attend(target: TopicPattern, wanted: boolean): void {
     const wasBridge = this.#attended.has(">");
+    if (wanted && isPattern(target)) this.#offers.includeAllTypes();
     this.#setRole(target, isPattern(target) ? "bridge" : "sender", wanted);
     if (!wasBridge) this.#announceBridge();
   }
@@ -223,11 +218,16 @@ export class BrokeredControl implements Talk {
     this.#setRole(topic, "requester", true);
   }
 
+  /** Receives the subscriptions of a topic's requesters from now on. */
+  respondsTo(topic: string): void {
+    this.#offers.respondsTo(topic);
+  }
+
   /** Ends all subscriptions, because the plexus has detached. */
   leave(): void {
     this.#expected = undefined;
-    for (const [target, { roles, formerTimer, releasedSubscribers }] of this.#attended) {
-      releasedSubscribers?.disconnected();
+    this.#released.disconnected();
+    for (const [target, { roles, formerTimer }] of this.#attended) {
       formerTimer?.cancel();
       for (const role of [...roles]) this.#setRole(target, role, false);
     }
@@ -241,14 +241,18 @@ export class BrokeredControl implements Talk {
     if (wanted) roles.add(role);
     else roles.delete(role);
     if (roles.size > 0) this.#attended.set(target, attended);
-    else this.#attended.delete(target);
+    else {
+      this.#attended.delete(target);
+      this.#released.forget(target);
+    }
     const subjects = new Set([...roles].flatMap((each) => this.#subjectsOf(target, each)));
     for (const [subject, unsubscribe] of subscriptions) {
       if (!subjects.has(subject) && subscriptions.delete(subject)) unsubscribe();
     }
+    const medium = target === answersTopic ? this.#offers : this.#link;
     for (const subject of subjects) {
       if (subscriptions.has(subject)) continue;
-      const unsubscribe = this.#link.subscribe(subject, {
+      const unsubscribe = medium.subscribe(subject, {
         toleratesDuplicates: true,
         receive: (arrivedOn, frame) => this.#receive(target, arrivedOn, frame),
         denied: (cause) => {
@@ -305,8 +309,14 @@ export class BrokeredControl implements Talk {
   }
 
   #publish(topic: string, subject: string, message: Uint8Array, peer?: string): Wait {
+    if (topic !== answersTopic || peer !== undefined)
+      return this.#publishFrame(topic, subject, this.#frames.frame(message, peer));
+    this.#offers.broadcast(subject, message);
+    return undefined;
+  }
+
+  #publishFrame(topic: string, subject: string, frame: Uint8Array): Wait {
     if (this.#denied.size > 0 && this.#denied.has(permissionFor(subject))) return undefined;
-    const frame = this.#frames.frame(message, peer);
     const bytesMax = this.#link.messageBytesMax;
     if (frame.length > bytesMax) {
       this.#tooLong(topic, frame.length, bytesMax);
@@ -329,10 +339,7 @@ export class BrokeredControl implements Talk {
     if (!isFollow(message)) return this.#subjectForSubscribers(topic, message);
     // The replies of released responders would be ignored, so their offers are not needed either.
     if (this.#owner.protectsState && topic !== networkTopic) return subjectOf(topic, toSenders);
-    const follow = decodeKeptMessage(message);
-    const isRoutine = follow?.kind === "follow" && follow.isRoutine === true;
-    const isCommon = this.#releasedOf(topic).needsCommonSubject(isRoutine, systemClock.nowMs());
-    return isCommon ? topic : subjectOf(topic, toSenders);
+    return this.#released.subjectOfFollow(topic, message);
   }
 
   /** The subject of a new sender's subscriber query or close notice. */
@@ -341,56 +348,13 @@ export class BrokeredControl implements Talk {
     // A released requester fails instead of waiting for a delayed offer.
     const beat = isOwnTopic(topic) ? undefined : decodeKeptMessage(message);
     if (attended === undefined || beat?.kind !== "beat" || beat.hops > 0) return topic;
-    const released = (attended.releasedSubscribers ??= this.#scoutFor(topic, beat.from));
-    if (beat.seeks) {
-      this.#holdSnapshots(attended);
-      released.queried(message, systemClock.nowMs());
-    } else if (released.needsCommonSubject(systemClock.nowMs())) return topic;
-    return subjectOf(topic, toSubscribers);
-  }
-
-  #scoutFor(topic: string, from: string): ReleasedSubscribers {
-    return new ReleasedSubscribers(this.name, {
-      broadcast: (message) => {
-        if (this.#link.isOpen && !this.refuses(topic)) void this.#publish(topic, topic, message);
-      },
-      report: (hasReleased, peer) => {
-        // Its query has reached nobody, so it knows nothing.
-        if (this.refuses(topic) || this.#denied.has(topic)) return;
-        const report = encodeKeptMessage({ kind: "scouted", topic, from, hops: 0, hasReleased });
-        void this.say(topic, report, peer);
-      },
-      listen: (isScout) => this.#setRole(topic, "scout", isScout),
-      startTimer: (delayMs, callback) => background.startTimer(delayMs, callback),
-    });
-  }
-
-  #informScout(
-    topic: string,
-    subject: string,
-    { message, from, isUnicast }: ReceivedControl,
-  ): void {
-    const released = this.#attended.get(topic)?.releasedSubscribers;
-    if (released === undefined) return;
-    if (isUnicast && !isFollow(message) && !isScoutReport(message)) return;
-    const [decoded, nowMs] = [decodeKeptMessage(message), systemClock.nowMs()];
-    if (decoded?.kind === "follow") released.followReceived(decoded, nowMs);
-    else if (decoded?.kind === "scouted") released.reportReceived(decoded.hasReleased, from, nowMs);
-    else if (decoded?.kind === "beat" && decoded.seeks && subject !== topic)
-      released.queryReceived(from, nowMs);
-  }
-
-  #releasedOf(topic: string): ReleasedSenders {
-    const known = this.#released.get(topic);
-    if (known !== undefined) return known;
-    const released = new ReleasedSenders(this.name);
-    evictOldest(this.#released.set(topic, released), topicsMax);
-    return released;
+    if (beat.seeks) this.#holdSnapshots(attended);
+    return this.#released.subjectOfBeat(beat, message);
   }
 
   /** The next connection may permit more. */
   disconnected(): void {
-    for (const each of this.#attended.values()) each.releasedSubscribers?.disconnected();
+    this.#released.disconnected();
     this.#denied.clear();
     this.#reported.clear();
   }
@@ -399,6 +363,8 @@ export class BrokeredControl implements Talk {
   denied(subject: string, cause: unknown): void {
     const permission = permissionFor(subject);
     evictOldest(this.#denied.add(permission), topicsMax);
+    // This program cannot relay, so it must not take messages from those that can.
+    if (permission === `${answersTopic}.*`) this.#offers.includeAllTypes();
     this.#reportDenied("publish", permission, cause);
   }
 
@@ -428,7 +394,8 @@ export class BrokeredControl implements Talk {
    * Call it for each message. If the server has refused an earlier one, and takes this one, the
    * permissions have changed.
    */
-  messageOffered(topic: string): void {
+  messageOffered(topic: string, impulse: Impulse): void {
+    if (impulse.call === undefined) this.#offers.beforeMessage(topic);
     const refusal = this.#refusedTopics.size === 0 ? undefined : this.#refusedTopics.get(topic);
     if (refusal === undefined || refusal.isChecking) return;
     refusal.isChecking = true;
@@ -455,11 +422,12 @@ export class BrokeredControl implements Talk {
       if (frame === undefined || frame.message[0] === callKinds.request) return;
       const { message, from } = frame;
       if (isPattern(target)) {
+        if (isCopySubject(subject)) return;
         topic = topicOfSubject(subject, frame.isUnicast);
         // The server sends a copy per subscription; use the one from the topic's own subscription.
         if (this.#attended.get(topic)?.subscriptions.has(subject) === true) return;
       }
-      this.#informScout(topic, subject, frame);
+      this.#released.informScout(topic, subject, frame);
       if (this.#accepts(topic, subject, message, from)) this.#owner.received(message, from, topic);
     } catch (cause) {
       if (!(cause instanceof PeerError)) throw cause;
@@ -482,9 +450,7 @@ export class BrokeredControl implements Talk {
       return isRight;
     }
     if (message[0] === callKinds.reply) return true;
-    const renews = this.#released.has(topic);
-    const decoded = subject === topic && renews ? decodeKeptMessage(message) : undefined;
-    if (decoded !== undefined) this.#releasedOf(topic).heard(decoded, from, systemClock.nowMs());
+    if (subject === topic) this.#released.receivedOnCommon(topic, message, from);
     if (isOfPublisher(message)) return true;
     // Other subscribers would all reply, and remember each other.
     return this.#attended.has(">") || this.#attended.get(topic)?.roles.has("sender") === true;

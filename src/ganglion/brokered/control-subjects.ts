@@ -8,12 +8,20 @@
  * | `TOPIC.$subscribers` | subscribers |
  * | `TOPIC.PEER` | one program |
  * | `TOPIC.$values.$subscribers`, `TOPIC.$values.PEER` | subscribers with `protectedState` |
+ *
+ * The offers also have subjects for copies of their broadcasts; see `offer-subjects.ts`.
  */
+import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
+import { answersTopic } from "../../protocol/requests/control-priority.ts";
+
+export type Side = "requesters" | "responders";
 
 export const toSenders = "$senders";
 export const toSubscribers = "$subscribers";
 
 const valuesPart = "$values";
+/** Permissions allow only one level below the topic of the offers. */
+const copyStart = `${answersTopic}.$to-`;
 const broadcastEnd = /(?:\.\$values)?\.\$(?:senders|subscribers)$/;
 const unicastEnd = /(?:\.\$values)?\.[0-9a-f]{16}$/;
 
@@ -27,12 +35,29 @@ export function protectedSubjectOf(topic: string, to: string = toSubscribers): s
   return `${topic}.${valuesPart}.${to}`;
 }
 
+/** The subject of the requesters or responders of a topic. A collision of hashes only adds deliveries. */
+export function typeSubjectOf(topic: string, side: Side): string {
+  return `${copyStart}${side}-${topicHashTextOf(topicHashOf(topic))}`;
+}
+
+/** Where the members of the queue groups on a subject of the offers receive what concerns them all. */
+export function relaySubjectOf(subject: string): string {
+  const listeners = subject === answersTopic ? "all" : subject.slice(`${answersTopic}.$`.length);
+  return `${copyStart}${listeners}`;
+}
+
+/** True for the results of `typeSubjectOf` and `relaySubjectOf`. */
+export function isCopySubject(subject: string): boolean {
+  return subject.startsWith(copyStart);
+}
+
 export function topicOfSubject(subject: string, isUnicast: boolean): string {
   return subject.replace(isUnicast ? unicastEnd : broadcastEnd, "");
 }
 
 /** The subject as a permission names it: with a wildcard in place of the addressee. */
 export function permissionFor(subject: string): string {
+  if (isCopySubject(subject)) return `${answersTopic}.*`;
   return subject.replace(/\.(?:[0-9a-f]{16}|\$senders|\$subscribers)$/, ".*");
 }
 

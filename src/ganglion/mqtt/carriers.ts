@@ -5,7 +5,7 @@ import { topicBytesMax } from "../../core/topic.ts";
 import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
 import { PeerError } from "../../util/errors.ts";
 import { BrokeredCalls, type BrokeredCallsParts } from "../brokered/call-carrier.ts";
-import type { ControlMedium } from "../brokered/control-carrier.ts";
+import type { ControlMedium } from "../brokered/control-medium.ts";
 import type { Marks } from "../brokered/marks.ts";
 import type { MqttLink } from "./link.ts";
 import { arrivalOf, bytesOf, overheadOf } from "./properties.ts";
@@ -28,6 +28,9 @@ export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedi
     get isOpen() {
       return link.connection?.isVersion5 === true;
     },
+    get hasGroups() {
+      return link.connection?.hasSharedSubscriptions !== false;
+    },
     get messageBytesMax() {
       return link.packetBytesMax - overheadBytes;
     },
@@ -38,6 +41,7 @@ export function controlMediumOf(link: MqttLink, topics: MqttTopics): ControlMedi
       const subscriber: Subscriber = {
         kind: "plexo",
         filter,
+        group: listener.group,
         isCoverable: listener.toleratesDuplicates,
         receive: (message) =>
           listener.receive(topics.topicOfControl(message.topic), bytesOf(message)),

@@ -1,5 +1,5 @@
 /** Maps control messages to their NATS subjects; see `Subjects.controlSubjectOf`. */
-import type { ControlMedium } from "../brokered/control-carrier.ts";
+import type { ControlMedium } from "../brokered/control-medium.ts";
 import type { NatsLink, NatsSubscription } from "./link.ts";
 import type { Subjects } from "./subjects.ts";
 
@@ -7,6 +7,7 @@ export function controlMediumOf(link: NatsLink, subjects: Subjects): ControlMedi
   return {
     names: { server: "the NATS server", limit: "max_payload" },
     prefix: subjects.prefix,
+    hasGroups: true,
     get isConnected() {
       return link.isConnected;
     },
@@ -20,7 +21,7 @@ export function controlMediumOf(link: NatsLink, subjects: Subjects): ControlMedi
     subscribe(target, listener) {
       const subscription: NatsSubscription = {
         subject: subjects.controlSubjectOf(target),
-        queue: undefined,
+        queue: listener.group,
         isCoverable: listener.toleratesDuplicates,
         callback: (error, message) => {
           if (error === null)

@@ -8,8 +8,7 @@ export { schemaToStore } from "../schemas/schema-to-store.ts";
 
 export const importControl = (): Promise<typeof control> => import("./node-services.ts");
 
-export const importRequests = (): Promise<typeof requests> =>
-  import("../requests/request-service.ts");
+export const importRequests = (): Promise<typeof requests> => import("./node-requests.ts");
 
 /** Files are always there. */
 export function prefetch(): void {}

@@ -10,33 +10,35 @@ import type { Question } from "../../core/question.ts";
 import { Receptor } from "../../core/receptor.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
-import { callRoles, encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
+import { encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
 import type { NativeServices } from "../../protocol/requests/next-step.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
 import { hasNodeTransports } from "../../util/node-transports.ts";
 import { HeldActions } from "../../util/waiting/held-actions.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
+import { anyUsesNotes, NotedRequests } from "../legacy-requests/noted-requests.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { addCaller } from "./callers.ts";
 import type { RequestCounters } from "./counters.ts";
-import { InboxLeg, type InboxOwner, MatchLeg } from "./foreign-legs.ts";
+import type { InboxLeg, InboxOwner } from "./inbox-leg.ts";
+import { MatchLeg } from "./match-leg.ts";
 import type { PendingRequest, RequestOwner } from "./pending-request.ts";
 import { noReplyError } from "./request-errors.ts";
 import { type Repeat, ResponderLeg } from "./responder-leg.ts";
 import type { ResponderLink } from "./responder-link.ts";
 import { Selection, type SelectionParts } from "./selection.ts";
+import type { NativeCode } from "./service-parts.ts";
 import type { TopicBindings } from "./topic-bindings.ts";
 
 export interface RequesterParts extends SelectionParts {
+  readonly native: NativeCode | undefined;
   readonly notes: LegacyRequester;
   /** Subscribes to all messages of a reply topic, even in a NATS queue group. */
   readonly wholeTopics: TopicBindings;
   countersOf(topic: string): RequestCounters;
   ended(request: PendingRequest): void;
 }
-
-const notedMark = Uint8Array.of(callRoles.noted);
 
 export class TypeRequester implements RequestOwner {
   readonly synapse: PlexusSynapse;
@@ -58,8 +60,7 @@ export class TypeRequester implements RequestOwner {
   #silentSinceMs: number | undefined;
   /** The subscription to all replies, which only `match` and notes need. */
   #subscribed: Promise<void> | undefined;
-  /** True once old responders are known to subscribe to the requests. */
-  #areNotesReady = false;
+  readonly #noted: NotedRequests;
   /** How many requests wait for a responder, by key. Later ones must not overtake them. */
   readonly #searchCounts = new Map<string | undefined, number>();
   /** The published replies that wait for their schemas. */
@@ -72,6 +73,7 @@ export class TypeRequester implements RequestOwner {
     this.replySynapse = parts.host.synapseOf(question.answered);
     this.counters = parts.countersOf(question.asked.name);
     this.#selection = new Selection(question, parts);
+    this.#noted = new NotedRequests(parts.host, this.synapse, () => this.#subscribe());
   }
 
   dispatch(request: PendingRequest, nowMs: number): void {
@@ -82,7 +84,7 @@ export class TypeRequester implements RequestOwner {
       isUsual && !this.#searchCounts.has(request.key)
         ? this.#selection.next(request, nowMs)
         : undefined;
-    if (link === undefined || (link.usesNotes && !this.#areNotesReady)) {
+    if (link === undefined || (link.usesNotes && !this.#noted.isReady)) {
       this.#dispatchLater(request, isUsual).catch((cause: unknown) => request.abort(cause));
       return;
     }
@@ -116,8 +118,8 @@ export class TypeRequester implements RequestOwner {
       if (isUsual) this.#countSearch(request, -1);
     }
     if (links.length === 0) return await this.#sendToUnknown(request);
-    if (!this.#areNotesReady && links.some(({ usesNotes }) => usesNotes)) {
-      await this.#prepareNotes(request, links);
+    if (!this.#noted.isReady && anyUsesNotes(links)) {
+      await this.#noted.prepare(request, links);
     }
     if (request.isOver) return;
     if (match !== undefined && !request.isPublished) this.#expectMatches(request, this.#inboxes());
@@ -132,7 +134,11 @@ export class TypeRequester implements RequestOwner {
 
   /** @throws {UsageError} if a kept type has no room for the request. */
   #send(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
-    if (links.some(({ usesNotes }) => usesNotes)) return this.#sendWithNotes(request, links, nowMs);
+    if (anyUsesNotes(links)) {
+      const message = this.#noted.messageFor(request);
+      this.#start(request, links, nowMs);
+      return this.#transmit(request, message);
+    }
     const { impulse } = request;
     this.#parts.host.identify(this.synapse, impulse);
     const { caller } = request.options;
@@ -168,18 +174,6 @@ export class TypeRequester implements RequestOwner {
     }
   }
 
-  /** Responders with notes get the request as an ordinary message. */
-  #sendWithNotes(request: PendingRequest, links: readonly ResponderLink[], nowMs: number): void {
-    const impulse = withCallMark(request.impulse, notedMark);
-    // Use a new id: responders that have seen the copy would drop the message as a duplicate.
-    if (request.isPublished) impulse.label = undefined;
-    this.#parts.host.identify(this.synapse, impulse);
-    request.impulse = withCallMark(impulse, Uint8Array.of(callRoles.request));
-    request.isPublished = true;
-    this.#start(request, links, nowMs);
-    this.#transmit(request, impulse);
-  }
-
   #transmit(request: PendingRequest, impulse: Impulse): void {
     // The reply may arrive before all subscribers have room for the request.
     this.#parts.host.transmit(this.synapse, impulse)?.catch((cause) => request.abort(cause));
@@ -199,7 +193,7 @@ export class TypeRequester implements RequestOwner {
       return;
     }
     const again = async (): Promise<void> => {
-      if (link.usesNotes) await this.#prepareNotes(request, [link]);
+      if (link.usesNotes) await this.#noted.prepare(request, [link]);
       request.remove(leg);
       if (!request.isOver) this.#send(request, [link], systemClock.nowMs());
     };
@@ -267,7 +261,7 @@ export class TypeRequester implements RequestOwner {
         const link = this.#selection.next(request, nowMs);
         const { links } = this.#selection;
         // A responder of plexo 0.2 does not read the mark, and may have executed the request.
-        if (links.some(({ usesNotes }) => usesNotes)) break;
+        if (anyUsesNotes(links)) break;
         if (link === undefined || this.#mayBeTaken(request, links)) continue;
         this.#unaddressed.delete(request);
         this.dispatch(request, nowMs);
@@ -317,7 +311,9 @@ export class TypeRequester implements RequestOwner {
       this.#steadyDelayMs = request.steadyDelayMs ?? 0;
       this.#nativeReplyMs = systemClock.nowMs();
     };
-    return new InboxLeg(request, { replied, unanswered });
+    // "as": only brokers have inboxes, and a page has no broker.
+    const native = this.#parts.native as NativeCode;
+    return new native.InboxLeg(request, { replied, unanswered });
   }
 
   #inboxes(): readonly Requests[] {
@@ -349,17 +345,6 @@ export class TypeRequester implements RequestOwner {
     const number = request.impulse.label?.sequence ?? 0;
     for (const each of inboxes) leg.expectUntil(each.expect(this.synapse.topic, number, leg));
     return leg;
-  }
-
-  async #prepareNotes(request: PendingRequest, links: readonly ResponderLink[]): Promise<void> {
-    await this.#subscribe();
-    if (this.#areNotesReady) return;
-    // An offer may arrive before the responder's subscription. If that never comes, the responder
-    // reports it, and half of the time is left for that.
-    const count = new Set(links.map(({ hop }) => hop)).size;
-    const timeMs = (request.endsMs - systemClock.nowMs()) / 2;
-    await this.#parts.host.untilSubscribed(this.#question.asked, count, timeMs);
-    this.#areNotesReady = true;
   }
 
   /** Subscribes to all replies. Resolves when that is in effect. */

@@ -8,6 +8,7 @@ import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { pathKind } from "../../../src/ganglion/brokered/direct/messages.ts";
 import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
+import { Fleet } from "../../support/fleet.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import {
   collect,
@@ -99,6 +100,20 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     expect(await askAll(requester, 0)).toEqual([0, 0]);
   });
 
+  test("a responder ignores the plain messages of a requester of another type", async () => {
+    const { join, serve } = await openBroker(name);
+    const [responder, requester, publisher] = await Promise.all([join(), join(), join(), serve(0)]);
+    const handled: unknown[] = [];
+    await responder.answer(job(1), (value) => handled.push(value)).ready;
+    await responder.flush();
+    expect(await askAll(requester, 0)).toEqual([0]);
+    await requester.transmit(job(1).asked, "ignored");
+    await requester.flush();
+    await publisher.transmit(job(1).asked, "handled");
+    await expect.poll(() => handled).toContain("handled");
+    expect(handled).toEqual(["handled"]);
+  });
+
   test("a bridge passes the list on, also to a transport that it joins later", async () => {
     const { url, senders, serve } = await openBroker(name);
     await Promise.all([serve(0), serve(1), serve(2)]);
@@ -126,6 +141,24 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
   });
 });
 
+test.each(["NATS", "MQTT"])(
+  "%s delivers a responder's start to at most three programs of other types",
+  async (name) => {
+    const broker =
+      name === "NATS" ? await startServer() : await startMosquitto({ countsTraffic: true });
+    const url =
+      name === "NATS" ? `nats://127.0.0.1:${broker.port}` : `mqtt://127.0.0.1:${broker.port}`;
+    await using fleet = new Fleet(url);
+    const { count } = await broker.trafficOf(() =>
+      fleet.startMany(16, async (plexus, index) => {
+        await plexus.answer(job(index), () => index).ready;
+        await plexus.flush();
+      }),
+    );
+    expect(count).toBeLessThanOrEqual(16 * 3);
+  },
+);
+
 test("with a stream, where no native request can stand in, the first ask of a further type succeeds", async () => {
   const { address } = await startServer({ jetstream: true });
   const join = async () =>
@@ -142,16 +175,41 @@ describe.each(["e1bdc62a", "4bf95755", "ef526646", "b96e2754"])("beside release 
   const release = new ReleasedPackage(commit);
   afterAll(() => release.remove());
 
-  test("both versions find each other's offers, for a first and a further type", async () => {
-    const { url, join, serve } = await openBroker("NATS");
+  async function joinReleased(url: string) {
     const modules = ["index", "codec/json", "ganglion/nats"].map((each) => release.load(each));
     const old = Object.assign({}, ...(await Promise.all(modules)));
-    const ganglion = new old.NatsGanglion({ servers: [new URL(url).host] });
+    const ganglion = url.startsWith("nats")
+      ? new old.NatsGanglion({ servers: [new URL(url).host] })
+      : await old.openGanglion(url);
     const plexus = new old.Plexus({ ganglia: [ganglion] });
     onTestFinished(() => plexus.close());
     const type = (name: string) =>
       new old.Neuron(name, new old.Namespace("dev.shop"), old.jsonCodec());
     const oldJob = (index: number) => new old.Question(type(`Job${index}`), type("Receipt"));
+    return { plexus, oldJob };
+  }
+
+  // With four programs or more, the queue groups leave at least one to the relays.
+  test.each(commit === "b96e2754" ? (["NATS", "MQTT"] as const) : (["NATS"] as const))(
+    "on %s, a released program that starts last reaches every replica, and each request runs once",
+    async (name) => {
+      const { url, join } = await openBroker(name);
+      const replicas = await Promise.all(range(5).map(join));
+      const handled: unknown[] = [];
+      for (const replica of replicas) {
+        await replica.answer(job(0), (value) => handled.push(value)).ready;
+        await replica.flush();
+      }
+      const { plexus, oldJob } = await joinReleased(url);
+      await plexus.ask(oldJob(0), "one", patient);
+      await expect.poll(() => collect(plexus.askAll(oldJob(0), "all", patient))).toHaveLength(5);
+      expect(handled.filter((value) => value === "one")).toHaveLength(1);
+    },
+  );
+
+  test("both versions find each other's offers, for a first and a further type", async () => {
+    const { url, join, serve } = await openBroker("NATS");
+    const { plexus, oldJob } = await joinReleased(url);
     for (const index of [0, 1]) await plexus.answer(oldJob(index), () => index).ready;
     await Promise.all([serve(2), serve(3)]);
     const requester = await join();

@@ -2,7 +2,7 @@
 
 import { PeerError } from "../../../util/errors.ts";
 import { BroadcastFrames } from "../../control/broadcast-frames.ts";
-import type { ControlMedium } from "../control-carrier.ts";
+import type { ControlMedium } from "../control-medium.ts";
 import {
   type DirectMessage,
   decodeDirectMessage,
