@@ -6,6 +6,7 @@ import { Door, Fleet, freshCountOf, jobOf, Temperature } from "../../test/suppor
 import type { Traffic } from "../../test/support/nats-server.ts";
 import type { Broker } from "./brokers.ts";
 import { runPlexo, startServe } from "./command.ts";
+import { slowClock } from "./slow-clock.ts";
 
 export type Measure = (server: Broker, size: number) => Promise<Traffic>;
 
@@ -22,7 +23,6 @@ export interface Shape {
 const periodMs = 10_000;
 const serviceCount = 10;
 const replicaCount = 10;
-const waveSize = 25;
 const requestCount = 20;
 const request = "x".repeat(1_000);
 
@@ -105,13 +105,14 @@ export const shapes: readonly Shape[] = [
     title: "all respond, ten replicas of each service: start and first request, per program",
     async plexo(server, size) {
       await using fleet = new Fleet(server.url);
+      using _ = slowClock();
       const traffic = await server.trafficOf(async () => {
         const programs = await fleet.startMany(size, async (plexus, index) => {
           await plexus.answer(jobOf(serviceOf(index, size)), () => "").ready;
           return plexus;
         });
-        await inWaves(programs, (plexus, index) =>
-          plexus.ask(jobOf(serviceOf(index + 1, size)), "", { timeoutMs: 30_000 }),
+        await Promise.all(
+          programs.map((each, index) => each.ask(jobOf(serviceOf(index + 1, size)), "")),
         );
       });
       return divided(traffic, size);
@@ -120,8 +121,10 @@ export const shapes: readonly Shape[] = [
       await using clients = await natsClients(server, size);
       const traffic = await server.trafficOf(async () => {
         await serveAll(clients.all, (index) => `job.${serviceOf(index, size)}`);
-        await inWaves(clients.all, (client, index) =>
-          client.request(`job.${serviceOf(index + 1, size)}`, "", { timeout: 30_000 }),
+        await Promise.all(
+          clients.all.map((each, index) =>
+            each.request(`job.${serviceOf(index + 1, size)}`, "", { timeout: 120_000 }),
+          ),
         );
       });
       return divided(traffic, size);
@@ -177,17 +180,6 @@ async function firstRequests(server: Broker, size: number, url: string): Promise
 
 function serviceOf(index: number, size: number): number {
   return index % Math.ceil(size / replicaCount);
-}
-
-/** All programs share one thread. If all asked at once, the count would be mostly repeats. */
-async function inWaves<T>(
-  programs: readonly T[],
-  ask: (program: T, index: number) => Promise<unknown>,
-): Promise<void> {
-  for (let first = 0; first < programs.length; first += waveSize) {
-    const wave = programs.slice(first, first + waveSize);
-    await Promise.all(wave.map((program, index) => ask(program, first + index)));
-  }
 }
 
 async function idle(server: Broker): Promise<Traffic> {

@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
+import { background, systemClock } from "../../io/clock.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
 import { BroadcastFrames } from "../control/broadcast-frames.ts";
 import type { ControlListener, ControlMedium } from "./control-medium.ts";
@@ -11,6 +12,10 @@ const current = markAsCopied(released);
 function createListeners(hasGroups = true) {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
+  const timers = vi
+    .spyOn(background, "startTimer")
+    .mockImplementation((delayMs, callback) => systemClock.startTimer(delayMs, callback));
+  onTestFinished(() => timers.mockRestore());
   const subscriptions = new Map<ControlListener, string>();
   const published: string[] = [];
   const medium: ControlMedium = {
