@@ -165,6 +165,7 @@ async function publishers(server: Broker, size: number): Promise<Fleet> {
 
 async function firstRequests(server: Broker, size: number, url: string): Promise<Traffic> {
   await using fleet = new Fleet(url);
+  using _ = slowClock();
   const programs = await fleet.startMany(size, async (plexus, index) => {
     if (index < serviceCount) await plexus.answer(jobOf(index), () => "").ready;
     return plexus;
