@@ -25,7 +25,7 @@ export function deviceCommandOf(topic: string, stateJson: string): DeviceCommand
   return { topic: `${namespace}${name}.json`, name, json: JSON.stringify(fields) };
 }
 
-function fieldsOf(json: string): Readonly<Record<string, unknown>> {
+export function fieldsOf(json: string): Readonly<Record<string, unknown>> {
   try {
     // "as": any JSON value but null can be indexed.
     return (JSON.parse(json) as Record<string, unknown> | null) ?? {};

@@ -4,6 +4,7 @@ import type { ComponentChildren, VNode } from "preact";
 import type { RecorderStatus } from "../api.ts";
 import { formatBytes, formatClock, formatCount, withLocalTimes } from "../format.ts";
 import { connection, queryError } from "./client.ts";
+import { useDemoCaption } from "./demo-caption.ts";
 import { dismiss, isDismissed } from "./dismissed.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { status } from "./network.ts";
@@ -21,8 +22,18 @@ export function Notices(): VNode {
   const run = current?.runId ?? "";
   const losses = `${run} ${current?.lostCount}`;
   const isOpen = connection.value === "open";
+  const caption = useDemoCaption();
   return (
     <section class="notices" aria-label="Notices">
+      {isOpen && caption !== undefined && !isDismissed("demo", run) && (
+        <Notice
+          isCalm
+          title="This demo stages faults."
+          action={<Dismiss onClick={() => dismiss("demo", run)} />}
+        >
+          {caption}
+        </Notice>
+      )}
       {current && connection.value === "lost" && (
         <Notice isWrong title="The connection to the console is lost.">
           This is the network as of {formatClock(current.nowMs)}. The page reconnects by itself.

@@ -16,6 +16,7 @@ import { readSchema } from "../../payload/schema-reader.ts";
 import { isPrivateChild } from "../../private-child.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { keptByBridge } from "../bridge/devices.ts";
+import { openBrowser } from "../console/open-browser.ts";
 import { loadServer, type MountedConsole } from "../console/server-module.ts";
 import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
@@ -57,6 +58,7 @@ export async function serve(
   let observer: Observer | undefined;
   let page: MountedConsole | undefined;
   let clients: ClientServer | undefined;
+  let removeBrowserFile: (() => void) | undefined;
   try {
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
     const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
@@ -106,7 +108,10 @@ export async function serve(
       else (page?.serves(path) ? page : gateway).handle(request, response);
     });
     const local = origin.replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, "//127.0.0.1:");
-    printLoginUrl(`${local}/#token=${encodeURIComponent(tokens.token)}`, flags.tokenFile, shell);
+    const url = `${local}/#token=${encodeURIComponent(tokens.token)}`;
+    printLoginUrl(url, flags.tokenFile, shell);
+    // Only the brewery of `npm start` sets this.
+    if (shell.env["PLEXO_DEMO_OPEN"] === "1") removeBrowserFile = openBrowser(url, shell);
     if (!isLoopback(host) && cert === undefined)
       report(
         shell,
@@ -121,6 +126,7 @@ export async function serve(
       ]),
     ]);
   } finally {
+    removeBrowserFile?.();
     meshFinder.stop();
     server.close();
     server.closeAllConnections();

@@ -1,0 +1,25 @@
+/** The brewery of `npm start` explains its staged faults, and chooses the first plot. Not a public interface. */
+import { useEffect } from "preact/hooks";
+import { fieldsOf } from "../device-states.ts";
+import { useQuery } from "./client.ts";
+import { types } from "./network.ts";
+import { shownPage } from "./selection.ts";
+import { parseCompared, view } from "./view.ts";
+
+const topic = "plexo.demo.Caption.json";
+
+/** Returns the caption of the shown page; undefined on any other network. */
+export function useDemoCaption(): string | undefined {
+  const isDemo = types.value?.some((type) => type.topic === topic) === true;
+  const content = useQuery("values", isDemo ? { topic, limit: 1 } : undefined, 1_000)?.entries[0]
+    ?.content;
+  const { plot, [shownPage.value]: text } = fieldsOf(
+    isDemo && content?.kind === "json" ? content.json : "{}",
+  );
+  useEffect(() => {
+    if (!Array.isArray(plot) || view.ticked.value.length > 0) return;
+    view.ticked.value = plot.flatMap((row: unknown) => parseCompared(JSON.stringify(row)) ?? []);
+    view.span.value = "1m";
+  }, [Array.isArray(plot)]);
+  return typeof text === "string" ? text.slice(0, 500) : undefined;
+}
