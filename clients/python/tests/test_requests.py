@@ -31,9 +31,11 @@ async def test_a_failure_reaches_the_requester(client, types):
 
 
 async def test_a_timeout_has_its_reason(client, types):
-    client.answer(types.cool, lambda _: asyncio.Event().wait())
+    client.answer(types.cool, lambda asked: "on" if asked == B else asyncio.Event().wait())
+    # Once the responder is known, the next request reaches it at once.
+    await client.ask(types.cool, B)
     with pytest.raises(NoAnswerError) as caught:
-        await client.ask(types.cool, A, timeout_ms=100)
+        await client.ask(types.cool, A, timeout_ms=1000)
     assert caught.value.reason == "timed-out"
 
 
