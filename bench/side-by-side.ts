@@ -11,6 +11,8 @@ export interface Figure {
   readonly median: number;
   readonly min: number;
   readonly max: number;
+  /** The result of each round, in order. */
+  readonly rounds?: readonly number[];
 }
 
 /** Runs each rival once to warm up, then `rounds` times in turns. */
@@ -46,5 +48,6 @@ export function summary(name: string, figures: readonly number[]): Figure {
     median: at(Math.floor(sorted.length / 2)),
     min: at(0),
     max: at(sorted.length - 1),
+    rounds: figures,
   };
 }

@@ -37,8 +37,7 @@ export class ResultReader {
       const [own, other] = [this.#figure(title, ours), this.#figure(title, peer)];
       const quotient = own.median / other.median;
       const ratio = rounded(this.#section(title).higherIsBetter ? quotient : 1 / quotient, 2);
-      const isNoise = Math.abs(own.median - other.median) <= spreadOf(own) + spreadOf(other);
-      const verdict = isNoise ? `${ratio}, within the noise` : `**${ratio}**`;
+      const verdict = isNoise(own, other) ? `${ratio}, within the noise` : `**${ratio}**`;
       return [what, peer, rounded(own.median), rounded(other.median), verdict];
     });
     return table(["benchmark", "peer", "plexo", "the peer", "ratio"], rows, 2);
@@ -69,6 +68,15 @@ export class ResultReader {
 }
 
 /** Half of the range. */
+/** The machine's speed drifts for both sides, so a difference is real if every pair of rounds shows it. */
+function isNoise(own: Figure, other: Figure): boolean {
+  const [ours, theirs] = [own.rounds, other.rounds];
+  if (ours === undefined || ours.length !== theirs?.length)
+    return own.min <= other.max && other.min <= own.max;
+  const ratios = theirs.map((each, round) => Number(ours[round]) / each);
+  return Math.min(...ratios) <= 1 && Math.max(...ratios) >= 1;
+}
+
 function spreadOf({ min, max }: Figure): number {
   return (max - min) / 2;
 }

@@ -16,8 +16,9 @@ const comparisons = [["row", "run", "plexo", "peer"]] as const;
 test.each([
   [[190, 200, 210], true, "**2**"],
   [[190, 200, 210], false, "**0.5**"],
-  [[105, 200, 295], true, "2, within the noise"],
-  [[105, 200, 295], false, "0.5, within the noise"],
+  [[105, 200, 295], true, "**2**"],
+  [[295, 200, 105], true, "2, within the noise"],
+  [[295, 200, 105], false, "0.5, within the noise"],
 ])("the rounds %j (higher is better: %s) have the ratio %s", (ours, higherIsBetter, ratio) => {
   const table = readerOf(ours, higherIsBetter).ratios(comparisons);
   expect(table).toContain(`| row | peer | 200 | 100 | ${ratio} |`);
