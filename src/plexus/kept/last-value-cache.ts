@@ -21,7 +21,7 @@ import {
   type KeptLimits,
   TopicCache,
 } from "../../protocol/kept/topic-cache.ts";
-import { loggedAtMsOf, unknownVersion } from "../../protocol/kept/version.ts";
+import { loggedAtMsOf, unknownVersion, versionToSend } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
 import { hasNodeTransports } from "../../util/node-transports.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
@@ -135,7 +135,7 @@ export class LastValueCache {
     const version =
       hasNodeTransports && (replay || ageMs !== undefined)
         ? replayVersion(own, ageMs, replay?.isUnknown)
-        : Math.max(nextVersion(), own, known + 1);
+        : versionToSend(nextVersion(), own, known);
     addMetadata(impulse, neuron, {
       key,
       version,

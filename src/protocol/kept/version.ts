@@ -36,6 +36,15 @@ export function versionOf(fields: Pick<MessageFields, "version" | "sentAtMs">): 
   return version && Math.min(version, versionMax);
 }
 
+/**
+ * The version of a value that is sent now.
+ * @param ownMin Above the sender's own earlier values of the key.
+ * @param known The highest version of the key that the sender has received.
+ */
+export function versionToSend(timeUs: number, ownMin: number, known: number): number {
+  return Math.max(timeUs, ownMin, known + 1);
+}
+
 /** What a subscriber knows about when a value was sent. Times are by its monotonic clock. */
 export interface Timing {
   readonly version: number | undefined;

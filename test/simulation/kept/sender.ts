@@ -9,7 +9,7 @@ import {
   type CachedValue,
   TopicCache,
 } from "../../../src/protocol/kept/topic-cache.ts";
-import { unknownAgeMs } from "../../../src/protocol/kept/version.ts";
+import { unknownAgeMs, versionToSend } from "../../../src/protocol/kept/version.ts";
 import type { Message } from "./network.ts";
 import type { Program } from "./program.ts";
 import type { SentValue, ServedValue, Unreadable } from "./values.ts";
@@ -97,7 +97,7 @@ export class Sender {
     this.#lastVersionMs = clock.nowMs;
     const own = this.served.get(key)?.sent.version ?? 0;
     const known = subscriber?.versionOf(key) ?? 0;
-    return Math.max(clock.nowMs * 1_000 + this.#countInMs, own + 1, known + 1);
+    return versionToSend(clock.nowMs * 1_000 + this.#countInMs, own + 1, known);
   }
 
   #add(served: ServedValue, value: Omit<CachedValue, "sequence">): number {
