@@ -11,7 +11,7 @@ const tsc = (project, name) =>
   `tsc -p ${project} --incremental --tsBuildInfoFile .cache/${name}.tsbuildinfo`;
 
 const checks = {
-  types: `${tsc("scripts/tsconfig.check.json", "types")} && ${tsc("console/page", "page")}`,
+  types: `${tsc(".", "types")} && ${tsc("console/page", "page")}`,
   protocol: "tsc -p src/protocol/tsconfig.check.json",
   lint: "oxlint",
   format: "biome check",

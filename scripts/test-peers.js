@@ -64,7 +64,7 @@ function test() {
   const problem = run(install, folder);
   if (problem !== undefined) return [{ name: `${label}: install`, ok: false, detail: problem }];
   if (isNewest) return vitest([...codecTests, ...natsTests]);
-  const misfit = run(`"${node}" "${tsc}" -p scripts/tsconfig.check.json`, copy);
+  const misfit = run(`"${node}" "${tsc}"`, copy);
   const types = { name: `${label}: types`, ok: misfit === undefined, detail: misfit ?? "" };
   return [types, ...vitest(codecTests)];
 }

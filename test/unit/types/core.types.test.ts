@@ -1,5 +1,5 @@
 /**
- * Properties of the types, checked by the compiler: `tsc -p scripts/tsconfig.check.json` reads this file.
+ * Properties of the types, checked by the compiler: `npx tsc` reads this file.
  * `@ts-expect-error` marks lines that must not compile.
  */
 import { describe, expectTypeOf, test } from "vitest";
