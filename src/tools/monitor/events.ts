@@ -72,7 +72,7 @@ export interface MessageEvent extends Timed {
   readonly senderName?: string | undefined;
 }
 
-/** @internal Messages that differ from the next one only in their numbers. */
+/** Messages that differ from the next one only in their numbers. */
 export interface Skipped {
   readonly count: number;
   readonly byteCount: number;
@@ -84,7 +84,7 @@ export interface Skipped {
   readonly run: RunTotals | undefined;
 }
 
-/** @internal The statistics between the first and the last message of a run. */
+/** The statistics between the first and the last message of a run. */
 export interface RunTotals {
   /** The names of the numeric fields, and `Totals.stored` for each. */
   readonly fields: readonly string[];
