@@ -1,5 +1,8 @@
-/** The API reference: `npm run docs`. */
-import { Converter } from "typedoc";
+/** The manual and the API reference as one site: `npm run docs`. */
+/// <reference types="node" />
+import { readFileSync } from "node:fs";
+import { posix } from "node:path";
+import { Converter, OptionDefaults } from "typedoc";
 import { entryPoints, sourceOf } from "./scripts/entry-points.js";
 
 /**
@@ -16,9 +19,66 @@ function nameModules(app) {
   });
 }
 
+/** The site's pages in the order of the manual's index, each with the section that first links to it. */
+function readIndex() {
+  const sections = new Map([["docs/README.md", "Guides"]]);
+  for (const text of readFileSync("docs/README.md", "utf8").split(/^## /m).slice(1)) {
+    const section = text.slice(0, text.indexOf("\n")).trim();
+    for (const [, link] of text.matchAll(/\]\(([^)#]+\.md)\)/g)) {
+      const path = posix.join("docs", link);
+      if (!sections.has(path)) sections.set(path, section);
+    }
+  }
+  return sections;
+}
+
+const sectionsByPath = readIndex();
+
+/**
+ * Names each page by its heading instead of its path, and files it under its section.
+ * @param {import("typedoc").Application} app
+ */
+function namePages(app) {
+  app.converter.on(Converter.EVENT_CREATE_DOCUMENT, (_, page) => {
+    const path = `${page.name}.md`;
+    const [, heading = page.name] = /^# (.+)/m.exec(readFileSync(path, "utf8")) ?? [];
+    page.name = heading.replaceAll("`", "");
+    page.frontmatter.category = sectionsByPath.get(path);
+  });
+}
+
+/**
+ * Typedoc would omit the code in a heading from its anchor and from the table of contents.
+ * @param {{ tokens: { type: string, children: { type: string }[] }[] }} document
+ */
+function flattenHeadings({ tokens }) {
+  for (const [index, { type }] of tokens.entries()) {
+    if (type !== "heading_open") continue;
+    for (const part of tokens[index + 1].children) {
+      if (part.type === "code_inline") part.type = "text";
+    }
+  }
+}
+
 export default {
   entryPoints: entryPoints.map(({ name }) => `src/${sourceOf(name)}.ts`),
-  plugin: [nameModules],
+  plugin: [nameModules, namePages],
+  projectDocuments: [...sectionsByPath.keys()],
+  searchInDocuments: true,
+  /** @param {{ core: { ruler: { push(name: string, rule: typeof flattenHeadings): void } } }} parser */
+  markdownItLoader: (parser) => parser.core.ruler.push("flatten-headings", flattenHeadings),
+  customCss: "scripts/docs-site.css",
+  navigation: { includeCategories: true },
+  defaultCategory: "API reference",
+  categoryOrder: [...new Set(sectionsByPath.values()), "API reference"],
+  highlightLanguages: [
+    ...OptionDefaults.highlightLanguages,
+    "ini",
+    "python",
+    "svelte",
+    "vue",
+    "yaml",
+  ],
   tsconfig: "src/tsconfig.build.json",
   out: "build/api",
   // The check `types` reports type errors, with a much faster compiler.

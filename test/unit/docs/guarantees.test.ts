@@ -9,7 +9,7 @@ test.each(guarantees)("the guarantee '%s' links to tests that exist", (_, text) 
   expect(links).not.toEqual([]);
   const missing = links.filter(([, title = "", path = ""]) => {
     // A link omits the placeholder with which the title of a table-driven test begins.
-    const source = readFileSync(path, "utf8").replaceAll('"%s ', '"');
+    const source = readFileSync(path, "utf8").replaceAll(/"(?:%s|seed %i:) /g, '"');
     return !source.includes(`"${title}"`);
   });
   expect(missing.map(([link]) => link)).toEqual([]);
