@@ -65,7 +65,7 @@ export interface RecordingEventsOptions {
   readonly rollups?: RollupChoice | undefined;
 }
 
-/** */
+/** Which rollups a reader can use. */
 export interface RollupChoice {
   /** Whether buckets of this width, counted from 1970 in UTC, are fine enough. */
   readonly accepts: (widthMs: number) => boolean;
