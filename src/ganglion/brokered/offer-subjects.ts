@@ -107,9 +107,20 @@ export class OfferSubjects {
 
   /** From now on, this program exchanges broadcasts with all requesters and responders. */
   includeAllTypes(): void {
+    if (this.#hasAllTypes) return;
     this.#hasAllTypes = true;
-    this.#follow = undefined;
     for (const relayed of this.#relayed) relayed.receiveAll();
+    // Further topics are no longer announced, so both sides meet the remaining programs now.
+    this.#publishToAll(toSenders, this.#follow);
+    this.#publishToAll(toSubscribers, this.#query());
+    this.#follow = undefined;
+  }
+
+  #publishToAll(to: string, frame: Uint8Array | undefined): void {
+    if (frame === undefined) return;
+    const subject = subjectOf(answersTopic, to);
+    this.#owner.publish(relaySubjectOf(subject), frame);
+    this.#owner.publish(subject, frame);
   }
 
   /** Publishes a message for all on `subject`, and its copies. */
@@ -127,9 +138,10 @@ export class OfferSubjects {
   }
 
   #noteFollow(frame: Uint8Array, isSubscribed: boolean, topics?: readonly string[]): void {
+    this.#follow = undefined;
     if (isSubscribed && topics === undefined) this.includeAllTypes();
     for (const topic of topics ?? []) this.#add(this.#asked, topic);
-    this.#follow = isSubscribed && !this.#hasAllTypes ? frame : undefined;
+    if (isSubscribed && !this.#hasAllTypes) this.#follow = frame;
   }
 
   #copySubjects(kind: "follow" | "beat" | "query", subject: string): string[] {
@@ -142,34 +154,30 @@ export class OfferSubjects {
 
   /** The plexus handles the requests of a topic. */
   respondsTo(topic: string): void {
-    const from = this.#owner.plexusId();
-    // The plexus itself queries the requesters, but only at its first offer.
-    if (!this.#add(this.#offered, topic) || !this.#offered.isListening || from === undefined)
-      return;
+    const query = this.#add(this.#offered, topic) ? this.#query() : undefined;
+    if (query !== undefined) this.#owner.publish(typeSubjectOf(topic, "requesters"), query);
+  }
+
+  /** Undefined before the first offer, at which the plexus itself queries the requesters. */
+  #query(): Uint8Array | undefined {
+    const from = this.#offered.isListening ? this.#owner.plexusId() : undefined;
+    if (from === undefined) return undefined;
     const query = encodeKeptMessage({ kind: "query", topic: answersTopic, from, hops: 0 });
-    this.#catchUp(topic, "requesters", markAsCopied(this.#frames.frame(query, undefined)));
+    return markAsCopied(this.#frames.frame(query, undefined));
   }
 
   /** Call it before each plain message, which a responder executes unless it knows the sender as a requester. */
   beforeMessage(topic: string): void {
     const follow = this.#follow;
     if (follow !== undefined && this.#add(this.#asked, topic))
-      this.#catchUp(topic, "responders", follow);
+      this.#owner.publish(typeSubjectOf(topic, "responders"), follow);
   }
 
-  /** Sends a frame to the programs that a further topic has brought in. */
-  #catchUp(topic: string, side: Side, frame: Uint8Array): void {
-    if (!this.#hasAllTypes) return this.#owner.publish(typeSubjectOf(topic, side), frame);
-    const subject = subjectOf(answersTopic, side === "responders" ? toSenders : toSubscribers);
-    this.#owner.publish(relaySubjectOf(subject), frame);
-    this.#owner.publish(subject, frame);
-  }
-
-  /** @returns False if the topic was included before. */
+  /** @returns True if the topic is new, and has subjects of its own. */
   #add(types: TypeSubscriptions, topic: string): boolean {
     if (this.#hasAllTypes || types.topics.has(topic)) return false;
     if (types.topics.size < topicsMax) types.add(topic);
     else this.includeAllTypes();
-    return true;
+    return !this.#hasAllTypes;
   }
 }
