@@ -18,6 +18,8 @@ import { type Placed, type Reading, Run } from "./run.ts";
 /** A rollup that needs more memory is given up. */
 const bytesMax = 32 * 2 ** 20;
 const eventBytes = 400;
+/** JSON writes a byte of a payload as up to six characters. */
+const escapedBytes = 6;
 const payloadBytesMax = 4_096;
 const readersMax = 2_000;
 
@@ -75,7 +77,9 @@ export class RollupBuilder {
     if (role !== "message" || olderThan !== undefined) return undefined;
     // Readers derive a missing key, so the message may belong to any run.
     if (payload.length > payloadBytesMax || (kept?.hasKeys && !key)) return undefined;
-    const schema = event.schema ?? (schemaId ? undefined : this.#schemas.schemaOf(event));
+    // Readers apply a sender's first schema to its earlier messages, so no other may stand in for it.
+    const isDescribed = !schemaId && this.#schemas.isFinal(event);
+    const schema = event.schema ?? (isDescribed ? this.#schemas.schemaOf(event) : undefined);
     const id = `${schema && idOfSchema(schema)} ${topic}`;
     if (!this.#readers.has(id) && this.#readers.size < readersMax) {
       this.#readers.set(id, { decoder: await decoderOf(topic, schema), fields: new Fields() });
@@ -157,7 +161,10 @@ class Rollup {
   #keep(all: readonly Placed[]): void {
     for (const { position, event } of all) {
       this.#events.push({ position, event });
-      const { length } = event.kind === "message" ? event.payload : JSON.stringify(event);
+      const length =
+        event.kind === "message"
+          ? escapedBytes * event.payload.length
+          : JSON.stringify(event).length;
       this.#byteCount += eventBytes + length;
     }
   }

@@ -1,15 +1,20 @@
 // @module-tag long
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { fromJson, toBinary } from "@bufbuild/protobuf";
+import { FileDescriptorSetSchema } from "@bufbuild/protobuf/wkt";
 import { expect, test } from "vitest";
 import { newFolder } from "../../../../test/support/console/recordings.ts";
 import { exportTables } from "../export/export-tables.ts";
+import { loadZstd } from "../file/compression.ts";
+import { Part } from "../file/part.ts";
 import { partPath } from "../file/part-names.ts";
 import { openRecording } from "../file/recording.ts";
 import { rewrite } from "../file/repair.ts";
 import type { RecordingEventsOptions } from "../file/types.ts";
 import { createRecordingFile } from "../file/writer.ts";
 import { Moment } from "../moment.ts";
+import { RollupBuilder } from "./builder.ts";
 import { eventsOfRollup, jsonOfRollup } from "./format.ts";
 
 const hourMs = 3_600_000;
@@ -159,4 +164,40 @@ test("rollups do not make a part exceed its limit", async () => {
   const bytesMax = statSync(path).size - 1;
   await rewrite(path, path, { overwrite: true }, { bytesMax });
   expect(statSync(path).size).toBeLessThanOrEqual(bytesMax);
+});
+
+test("readings that precede their sender's schema are not summed by that of the subscribers", async () => {
+  const [topic, sender] = ["dev.Tank.protobuf", "a"];
+  const schemaWith = (...names: string[]) => {
+    const field = names.map((name, at) => {
+      return { name, jsonName: name, number: at + 1, type: "TYPE_INT32" };
+    });
+    const file = [{ name: "tank.proto", syntax: "proto3", messageType: [{ name: "Tank", field }] }];
+    const bytes = toBinary(FileDescriptorSetSchema, fromJson(FileDescriptorSetSchema, { file }));
+    const descriptorSet = Buffer.from(bytes).toString("base64");
+    return { notation: "protobuf", text: names.join(), typeName: "Tank", descriptorSet };
+  };
+  const payload = Uint8Array.of(0x08, 1, 0x10, 50);
+  const readings = Array.from({ length: 2_000 }, (_, sequence) => {
+    return { kind: "message", role: "message", sender, sequence, payload };
+  });
+  const random = randomOf(1);
+  const events = [
+    { kind: "type", schema: schemaWith("level", "heat") },
+    { kind: "type", sender },
+    ...readings,
+    { kind: "type", sender, schema: schemaWith("heat", "level") },
+  ].map((event, at) => ({ ...event, topic, timeMs: startMs + 1_000 * (at + random()) }));
+  const { result } = await exported(await writeLog([events]), {});
+  expect(result.texts[0]).toContain(",1,50");
+});
+
+test("a rollup is given up before the escaped text of large payloads fills the memory", async () => {
+  const path = partPath(await writeLog(hoursOf(randomOf(1), 1)), 1);
+  const builder = new RollupBuilder(await Part.open(path, await loadZstd(), {}));
+  const image = { topic: "dev.Image.raw", timeMs: startMs, payload: new Uint8Array(6 * 2 ** 20) };
+  const unknown = { sender: undefined, sequence: undefined, key: undefined, sentAtMs: undefined };
+  const event = { kind: "message", role: "message", ...image, ...unknown } as const;
+  await builder.add({ events: [event], repeated: new Set() });
+  expect(builder.finish().length).toBe(0);
 });
