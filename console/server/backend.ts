@@ -187,7 +187,7 @@ function observe(options: NetworkOptions, store: Store, isLocal: boolean): Obser
     readOnlyReason,
     commands: {
       ...(readOnlyReason === undefined
-        ? createCommands({ plexus, monitor, readSchema, transportCount })
+        ? createCommands({ plexus, monitor, eras, readSchema, transportCount })
         : refusedCommands(readOnlyReason)),
       ...(recorder && !recordRefusal
         ? recorder.commands

@@ -16,11 +16,13 @@ import { payloadFormatOf } from "plexo/schemas";
 import type { Asked, Commands, Input, Sent } from "../api.ts";
 import { deviceCommandOf, isDeviceState } from "../device-states.ts";
 import type { Handlers } from "./calls.ts";
+import type { Eras } from "./eras.ts";
 import { contentOf, encode, type Reader, type SchemaLoader } from "./payloads.ts";
 
 export interface CommandOptions {
   readonly plexus: Plexus;
   readonly monitor: Monitor;
+  readonly eras: Eras;
   readonly readSchema: SchemaLoader;
   readonly transportCount: number;
 }
@@ -46,7 +48,7 @@ export function createCommands(options: CommandOptions): Handlers<keyof Commands
 
 async function send(
   input: Input<"send">,
-  { plexus, monitor, readSchema, transportCount }: CommandOptions,
+  { plexus, monitor, eras, readSchema, transportCount }: CommandOptions,
 ): Promise<Sent> {
   const { topic } = input;
   if (isDeviceState(topic)) {
@@ -55,13 +57,22 @@ async function send(
     throw new Error(`nothing was sent: only its device reports this state${advice}`);
   }
   const { network } = monitor;
-  const { listeners, senders, kept } = typeOf(topic, network);
+  const { listeners, senders, kept: announced } = typeOf(topic, network);
+  // A type stays durable, and keeps its schema, while its programs are offline.
+  const past = eras.current.types.get(topic);
+  const remembered = announced === undefined && past?.kept?.isDurable ? past.kept : undefined;
+  const kept = announced ?? remembered;
+  const isDurable =
+    remembered !== undefined ||
+    [...senders, ...listeners].some((each) => each.kept && each.kept.isDurable);
   const hasSchema = listeners.some((each) => each.schema !== undefined);
   const readers = readersOf(hasSchema ? listeners : senders, network);
+  if (isDurable && readers.every((each) => each.schema === undefined)) {
+    readers.push({ name: "the last known schema", schema: past?.schema?.text });
+  }
   const { payload, schema, warnings: refusals } = await encode(input, readers, readSchema);
   const warnings = transportCount > 1 ? [...refusals, oneTransportWarning] : refusals;
   const key = keyOf(input, kept?.hasKeys ? kept.keyField : undefined);
-  const isDurable = [...senders, ...listeners].some((each) => each.kept && each.kept.isDurable);
   const problem = isDurable ? monitor.sender.prepareStore(topic) : undefined;
   if (problem !== undefined)
     throw new Error(
@@ -69,7 +80,8 @@ async function send(
     );
   // A kept value needs no receiver yet.
   if (kept === undefined) await awaitReceiver(plexus, topic);
-  await monitor.send(topic, payload, { key, schema, isDurable });
+  const expiry = remembered && { staleAfterMs: remembered.staleAfterMs };
+  await monitor.send(topic, payload, { key, schema, isDurable, kept: expiry });
   return {
     timeMs: monitor.nowMs,
     ...((kept !== undefined || key !== undefined) && { kept: key === undefined ? {} : { key } }),

@@ -118,6 +118,21 @@ test("a store that cannot be opened or written is reported, and fails only durab
   expect(await served.post(at(6), Temperature.name)).toMatchObject({ kept: true, warnings: [] });
 });
 
+test("the console stores a durable value, with its unit, while its program is offline", async () => {
+  const cellar = await openCellar();
+  const [served, { plexus }] = await Promise.all([cellar.serve(), cellar.controller()]);
+  await plexus.transmit(Target, at(18));
+  const row = async () =>
+    (await served.call("overview", { search: "", limit: 1, selected: [] })).cards[0]?.rows[0];
+  await expect.poll(row).toMatchObject({ unit: "°C", durableJson: expect.any(String) });
+  await plexus.close();
+  await expect.poll(async () => (await served.call("type", { topic })).receivers).toEqual([]);
+  await served.call("send", { topic, json: JSON.stringify(at(2)) });
+  await expect
+    .poll(row)
+    .toMatchObject({ text: "2", unit: "°C", senderName: "plexo serve (store)" });
+});
+
 test("plexo console refuses a durable value", async () => {
   const cellar = await openCellar();
   const [page] = await Promise.all([startConsole(["--via", cellar.via]), cellar.join("panel")]);
