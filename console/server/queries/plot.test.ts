@@ -1,4 +1,4 @@
-/** Values of different senders, keys or units never share a line or a label. */
+/** Values of different senders, keys or units share no line or label, except for the senders of a durable value. */
 import { expect, test } from "vitest";
 import {
   jsonSchemaOf,
@@ -137,4 +137,25 @@ test("a kept value is not held across the part of a log that is still loading", 
   let step = steps.next();
   while (!step.done) step = steps.next();
   expect(step.value.lines).toMatchObject([{ values: [4, null, 20] }]);
+});
+
+test("the senders of a durable value share one line, with the value in force", () => {
+  const { queries, send, describe, program, status } = openHistory();
+  const key = "A";
+  program(0, "a", "thermostat", "joined");
+  describe(0, { kept: { ...keptByTank, isDurable: true } });
+  send(1000, { degrees: 18 }, { key });
+  send(2000, { degrees: 2 }, { key, sender: "store" });
+  status(3000, "closed", { key });
+  program(3000, "a", "thermostat", "closed");
+  program(4000, "b", "thermostat", "joined");
+  send(4000, { degrees: 18 }, { key, sender: "b", role: "snapshot", olderThan: "store" });
+  status(5000, "replaced", { key, sender: "b" });
+  expect(plotOf(queries).lines).toMatchObject([{ label: "A", values: [18, 2], isHeld: true }]);
+  send(6000, { degrees: 18 }, { key, sender: "b" });
+  status(6000, "replaced", { key, sender: "store" });
+  status(7000, "silent", { key, sender: "b" });
+  expect(plotOf(queries).lines).toMatchObject([
+    { values: [18, 2, 18, null], stale: { reason: "silent" } },
+  ]);
 });

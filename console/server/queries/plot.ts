@@ -4,6 +4,7 @@ import type { Source } from "../history/source.ts";
 import type { Span } from "../recording-loader.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf } from "./devices.ts";
+import { type ChainPoints, groupsOf, type Points, pointsInForce } from "./durable-lines.ts";
 import { describeField, statesOf } from "./fields.ts";
 import { labelOf, stalenessOf } from "./lines.ts";
 import { chainsOf, type Piece, piecesOf, seamMs, splitFieldsOf } from "./pieces.ts";
@@ -36,17 +37,23 @@ export function* plotSteps(
   const found = contexts.flatMap((context) => piecesOf(context, query, toMs));
   const [main] = found;
   const pieces = found.filter(({ field }) => field.kind === main?.field.kind);
-  const all = chainsOf(pieces).filter((chain) => chain.some((piece) => reaches(piece, fromMs)));
-  const hasKeys = all.some(([first]) => first?.key !== undefined || first?.text !== undefined);
+  const chains = chainsOf(pieces).filter((chain) => chain.some((piece) => reaches(piece, fromMs)));
+  const all = groupsOf(chains);
+  const hasKeys = chains.some(([first]) => first?.key !== undefined || first?.text !== undefined);
   const shown = hasKeys ? all.slice(0, linesMax) : all.slice(-linesMax);
   const fields = new Map(pieces.map(({ field, type }) => [field, type]));
   const states = [...new Set([...fields].flatMap(([field, type]) => statesOf(type, field) ?? []))];
-  const lasts = shown.flatMap((chain) => chain.at(-1) ?? []);
+  const drawn: ChainPoints[] = [];
+  for (const group of shown) {
+    drawn.push(pointsInForce(group.map((chain) => ({ chain, ...pointsOf(chain, span, states) }))));
+    yield;
+  }
+  const lasts = drawn.flatMap(({ chain }) => chain.at(-1) ?? []);
   const labels = labelsOf(lasts, toMs);
   const lines: PlotLine[] = [];
   let pointCount = 0;
   for (const [index, last] of lasts.entries()) {
-    const { times, values, count } = pointsOf(shown[index] ?? [], span, states);
+    const { times = [], values = [], count = 0 } = drawn[index] ?? {};
     const earlyCount = Math.max(
       0,
       times.findLastIndex((timeMs) => timeMs < fromMs),
@@ -60,14 +67,13 @@ export function* plotSteps(
       ...endOf(last, toMs, values.at(-1)),
     });
     pointCount += count;
-    yield;
   }
   const units = (lasts.length > 0 ? lasts : pieces).map(({ unit }) => unit);
   const field = main
     ? { ...describeField(main.type, main.field, units), ...(states.length > 0 && { states }) }
     : { path: query.field };
-  const splitFields = splitFieldsOf(shown, query.by);
-  const isThinned = shown.flat().some(({ series }) => series.thinnedUntilMs >= fromMs);
+  const splitFields = splitFieldsOf(shown.flat(), query.by);
+  const isThinned = shown.flat(2).some(({ series }) => series.thinnedUntilMs >= fromMs);
   const flags = { isThinned, isKept: pieces.some(({ type }) => type.isKept) };
   return { fromMs, toMs, field, lines, splitFields, lineCount: all.length, pointCount, ...flags };
 }
@@ -90,12 +96,6 @@ export function holesIn(span: Span, { lines, toMs: endMs }: Plot): Span[] {
     );
   }
   return holes;
-}
-
-interface Points {
-  readonly times: number[];
-  readonly values: (number | null)[];
-  count: number;
 }
 
 export function pointsOf(

@@ -1,0 +1,61 @@
+/** A durable value has one line, with the value in force, however many programs have stored it. */
+import type { Piece } from "./pieces.ts";
+
+type Chain = readonly Piece[];
+
+export interface Points {
+  readonly times: number[];
+  readonly values: (number | null)[];
+  count: number;
+}
+
+export interface ChainPoints extends Points {
+  readonly chain: Chain;
+}
+
+/** Groups the chains that are drawn as one line. */
+export function groupsOf(chains: readonly Chain[]): readonly (readonly Chain[])[] {
+  const isDurable = chains.some((chain) => chain.some(({ type }) => type.kept?.isDurable));
+  if (!isDurable) return chains.map((chain) => [chain]);
+  const groups = new Map<string, Chain[]>();
+  for (const chain of chains) {
+    const [first] = chain;
+    const id = JSON.stringify([first?.key, first?.text, first?.unit]);
+    groups.set(id, [...(groups.get(id) ?? []), chain]);
+  }
+  return [...groups.values()];
+}
+
+/** Follows the fresh value that was set last. The result has the chain that was in force last. */
+export function pointsInForce(all: readonly ChainPoints[]): ChainPoints {
+  const [first] = all;
+  if (first !== undefined && all.length === 1) return first;
+  const events = all
+    .flatMap(({ chain, times, values }) =>
+      times.map((timeMs, at) => ({ chain, timeMs, value: values[at] ?? null })),
+    )
+    .sort((one, other) => one.timeMs - other.timeMs);
+  const count = all.reduce((sum, each) => sum + each.count, 0);
+  const points: Points = { times: [], values: [], count };
+  const senders = new Map<Chain, { value: number; setMs: number; isFresh: boolean }>();
+  let inForce = first?.chain ?? [];
+  for (const [at, { chain, timeMs, value }] of events.entries()) {
+    const before = senders.get(chain);
+    if (value !== null) {
+      // A restarted program repeats its stored value, which does not make that value newer.
+      const isSnapshot = chain.some(({ track }) => track.snapshot?.timeMs === timeMs);
+      const setMs = isSnapshot && before?.value === value ? before.setMs : timeMs;
+      senders.set(chain, { value, setMs, isFresh: true });
+    } else if (before !== undefined) before.isFresh = false;
+    if (events[at + 1]?.timeMs === timeMs) continue;
+    const [newest] = [...senders]
+      .filter(([, { isFresh }]) => isFresh)
+      .sort(([, one], [, other]) => other.setMs - one.setMs);
+    inForce = newest?.[0] ?? inForce;
+    const current = newest?.[1].value ?? null;
+    if (current === points.values.at(-1)) continue;
+    points.times.push(timeMs);
+    points.values.push(current);
+  }
+  return { ...points, chain: inForce };
+}
