@@ -186,7 +186,7 @@ interface OverviewQuery {
 }
 
 export interface Overview {
-  /** Sorted by title. */
+  /** Those with linked entities first, and then sorted by title. */
   readonly cards: readonly OverviewCard[];
   readonly foundCount: number;
   /** The cards with a warning or a stale value, whatever the search. */
@@ -218,7 +218,7 @@ export interface OverviewRow extends RowId {
   readonly stale?: ValueEntry["stale"];
   readonly note?: string | undefined;
   readonly warning?: string | undefined;
-  /** As the device has reported it. */
+  /** Present for a boolean. */
   readonly isOn?: boolean;
   /** Present for a switch that no `FailSafe` controls. */
   readonly command?: SwitchCommand | undefined;

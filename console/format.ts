@@ -16,9 +16,20 @@ export function formatNumber(value: number, spread = Infinity): string {
   if (size === 0 || !Number.isFinite(size)) return String(value);
   const hasExponent = size < 1e-4 || size >= 1e15;
   const needed = Math.max(hasExponent ? 0 : Math.log10(size) + 1, Math.log10(size / spread) + 2, 4);
-  const isShort = Number(value.toPrecision(9)) === value;
-  const rounded = isShort ? value : Number(value.toPrecision(Math.min(17, Math.ceil(needed))));
+  const rounded = isShortNumber(value)
+    ? value
+    : Number(value.toPrecision(Math.min(17, Math.ceil(needed))));
   return hasExponent ? rounded.toExponential() : exact.format(rounded);
+}
+
+/** Whether a number has at most nine digits. */
+export function isShortNumber(value: number): boolean {
+  return Number(value.toPrecision(9)) === value;
+}
+
+/** `1,013.20` */
+export function formatDecimals(value: number, count: number): string {
+  return value.toFixed(count).replace(/\d+/, (digits) => whole.format(Number(digits)));
 }
 
 /** `0.017`, `6.0`, `1,284` */

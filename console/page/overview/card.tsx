@@ -71,7 +71,7 @@ function Row({ row, label }: { readonly row: OverviewRow; readonly label: string
           {warning !== undefined && <small class="is-warning">{warning}</small>}
         </span>
       </label>
-      <b class={text.length > 9 || !row.hasValue ? "is-long" : ""}>
+      <b class={text.length > 9 || !row.hasValue ? "is-long" : ""} data-on={row.isOn}>
         {text}
         {unit !== undefined && <span> {unit}</span>}
       </b>

@@ -12,6 +12,8 @@ export interface RankedFields {
   readonly shown: FieldNode | undefined;
 }
 
+export const hydrometerTopic = "plexo.devices.ispindel.Reading.json";
+
 /** Matched against the last word of a name, so that `sentAt` is a time and `heat` is not. */
 const bookkeeping =
   /^(?:id|uuid|key|index|idx|seq|sequence|serial|counter|tick|nonce|version|n|i|t|ts|at|time|timestamp|stamp|date|epoch|uptime|nanos)$/;
@@ -52,6 +54,8 @@ function scoreOf(type: TypeHistory, field: FieldNode): number {
   let score = { number: 3, boolean: 2, state: 2, text: 0 }[field.kind ?? "text"];
   if (type.plots.hintOf(field)?.hasUnit === true) score += 4;
   if (namesItsType(type, field)) score += 6;
+  // It has no unit, because that depends on the calibration.
+  if (type.topic === hydrometerTopic && field.path === "gravity") score += 8;
   if (primary.test(word)) score += word === "value" ? 8 : 2.5;
   if (secondary.test(word)) score -= 2;
   if (bookkeeping.test(word) || field.isTime) score -= 10;

@@ -98,7 +98,9 @@ test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, asyn
   await expectRelay("ON");
 
   tank.celsius = undefined;
+  controller.output = "";
   await expectRelay("OFF");
+  await soon(() => controller.output).toContain(`a fresh reading in °C from ${thermometer}`);
   tank.celsius = 14;
   await expectRelay("ON");
 
@@ -151,7 +153,9 @@ test("a set-point that was stored without a tank cools tank A alone, after a res
   await expectRelay("ON");
   expect(commands[0]).toBe("chiller/set OFF");
   expect(new Set(otherCommands)).toEqual(new Set(["b/set OFF"]));
-  expect(controller.output.match(/tank . stays off/g)).toEqual(["tank B stays off"]);
+  expect(controller.output.match(/tank .(?= stays off until it has a set-point)/g)).toEqual([
+    "tank B",
+  ]);
 }, 120_000);
 
 test("a bridge of plexo 0.4 starts no chiller that needs a rest, and the thermostat says why", async () => {

@@ -10,6 +10,7 @@ import type { Context } from "../context.ts";
 import { linesAt, stalenessOf } from "../lines.ts";
 import { summaryOf, summaryOfField } from "../summary.ts";
 import { sentMsOf } from "../values.ts";
+import { steadyTextOf } from "./decimals.ts";
 
 export interface Current {
   readonly type: TypeHistory;
@@ -25,6 +26,14 @@ export interface CardPart {
   /** The id of a card that is about the same thing, unless a further card claims it too. */
   readonly absorbs?: string;
   readonly rows: readonly OverviewRow[];
+  readonly links?: readonly Link[];
+}
+
+/** Moves the row of a device's value to another card. */
+export interface Link {
+  readonly entity: string;
+  /** Gives that row its name, and is shown while no device has the entity. */
+  readonly placeholder: OverviewRow;
 }
 
 /** One value for each key; with `key`, at most that one. */
@@ -65,12 +74,15 @@ export function fieldRow(
   const { message, source } = reading;
   const summary = field && message && summaryOfField(type, message, value, field);
   const { text, unit, tone } = summary ?? summaryOf(type, reading, context.nowMs);
+  const member = field?.names.reduce(memberOf, value);
+  const series = field && reading.track?.series[field.index];
   return {
     topic: type.topic,
     key: source.key,
     field: field?.path ?? "",
     name,
-    text,
+    text: series && typeof member === "number" ? steadyTextOf(member, series) : text,
+    ...(typeof member === "boolean" && { isOn: member }),
     unit,
     hasValue: tone === "value",
     isPlottable: field !== undefined && field.kind !== "text" && field.index >= 0,

@@ -3,7 +3,7 @@ import type { OverviewRow } from "../../../api.ts";
 import { capitalize, formatLine } from "../../../format.ts";
 import { memberOf } from "../../history/schema-hints.ts";
 import type { Context } from "../context.ts";
-import { isDiagnostic } from "../fields.ts";
+import { hydrometerTopic, isDiagnostic } from "../fields.ts";
 import { type CardPart, type Current, fieldRow, textIn } from "./current.ts";
 import { controlOf } from "./relays.ts";
 
@@ -14,7 +14,14 @@ const openingClass = /^(?:door|garage_door|opening|window)$/;
 /** Of plexo's own types, only those with the values of devices are shown. */
 export function isShown(topic: string): boolean {
   const isDevice = discoveredTopic.test(topic) || routedTopic.test(topic);
-  return isDevice || topic === "plexo.devices.ispindel.Reading.json" || !topic.startsWith("plexo.");
+  return isDevice || topic === hydrometerTopic || !topic.startsWith("plexo.");
+}
+
+/** Names a device's value as a `FailSafe` does. Undefined for a row of another type. */
+export function entityOf({ topic, key }: OverviewRow): string | undefined {
+  if (discoveredTopic.test(topic)) return key;
+  const family = routedTopic.exec(topic)?.[1];
+  return family && `${family}/${key}`;
 }
 
 /** Undefined for a value of another type. */
@@ -75,9 +82,8 @@ function sensorRow(context: Context, current: Current): OverviewRow {
 function memberRow(context: Context, current: Current, member: string, name: string): OverviewRow {
   const field = current.type.plots.root.children.get(member);
   const row = { ...fieldRow(context, current, field, capitalize(formatLine(name))), field: member };
-  const isOn = memberOf(current.value, member);
-  if (typeof isOn !== "boolean") return row;
+  if (row.isOn === undefined) return row;
   const isOpening = openingClass.test(textIn(current.value, "deviceClass") ?? "");
   const [off, on] = isOpening ? ["Closed", "Open"] : ["Off", "On"];
-  return { ...row, isOn, text: isOn ? on : off };
+  return { ...row, text: row.isOn ? on : off };
 }

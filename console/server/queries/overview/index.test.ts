@@ -98,3 +98,53 @@ test("the search, the problems and the selection cover all of 1,500 entities", a
   expect(await texts({ search: "heat 777" })).toEqual([["Probe 777", "Heat = 777"]]);
   expect(await texts({ onlyProblems: true })).toEqual([["Probe 1499", "Heat = 1,499"]]);
 });
+
+test("a tank's card comes first, takes the rows of its entities, and warns of an unknown one", async () => {
+  const { keep, texts, query } = openOverview();
+  const entities = { temperature: "sensor/a", cooling: "tasmota/plug/1" };
+  keep("dev.Tank", "A", { tank: "A", entities });
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  keep("plexo.devices.tasmota.Relay", "plug/1", { device: "plug", channel: 1, isOn: true });
+  expect((await query()).cards[0].rows[0].warning).toBe("no device reports sensor/a");
+  keep("plexo.devices.Reading", "sensor/a", { device: "Probe", name: "Heat", value: 9.3 });
+  keep("plexo.devices.Reading", "sensor/b", { device: "Probe", name: "Humidity", value: 70 });
+  expect(await texts()).toEqual([
+    ["Tank A", "Temperature = 9.3", "Set point = 9", "Cooling = On"],
+    ["Probe", "Humidity = 70"],
+  ]);
+});
+
+test("a hydrometer shows its gravity first, and diagnostics displace no measurement", async () => {
+  const { keep, texts } = openOverview();
+  const diagnostics = { tiltDegrees: 52, batteryVolts: 4, intervalSeconds: 900 };
+  keep("plexo.devices.ispindel.Reading", "a", { ...diagnostics, celsius: 11.8, gravity: 1.048 });
+  const [card] = await texts();
+  expect(card.slice(1, 4)).toEqual([
+    "Gravity = 1.048",
+    "Temperature = 11.8",
+    "> Tilt degrees = 52",
+  ]);
+});
+
+test.each([
+  [
+    [11.9, 12, -0.5, 0, 1200],
+    ["12.0", "-0.5", "0.0", "1,200.0"],
+  ],
+  [
+    [1.051, 1.05, 2.5e-11, 1],
+    ["1.050", "2.5e-11", "1.000"],
+  ],
+  [
+    [31 / 3, 29 / 3, 10, 0.001],
+    ["9.67", "10.00", "0.001"],
+  ],
+])("the decimals of %j do not jump", async (values, expected) => {
+  const { send, query } = openOverview();
+  const shown = [];
+  for (const [at, celsius] of values.entries()) {
+    send(1_000 * at, { celsius }, { key: "A" });
+    if (at > 0) shown.push((await query()).cards[0].rows[0].text);
+  }
+  expect(shown).toEqual(expected);
+});

@@ -5,14 +5,15 @@ import { byKey } from "../../history/lines.ts";
 import { Pauses } from "../../pauses.ts";
 import type { Context } from "../context.ts";
 import { keptOf } from "../detail.ts";
-import { type CardPart, currentValues } from "./current.ts";
-import { devicePart, isShown } from "./device-rows.ts";
+import { type CardPart, currentValues, type Link } from "./current.ts";
+import { devicePart, entityOf, isShown } from "./device-rows.ts";
 import { keptPart } from "./kept-rows.ts";
 
 const cardRowsMax = 60;
 
 interface Card extends CardPart {
-  readonly rows: OverviewRow[];
+  rows: OverviewRow[];
+  readonly links: Link[];
 }
 
 export async function overview(context: Context, query: Input<"overview">): Promise<Overview> {
@@ -52,17 +53,48 @@ async function cardsOf(context: Context): Promise<readonly Card[]> {
     if (kept === undefined || !isShown(type.topic)) continue;
     for (const current of currentValues(context, type.topic)) {
       const part = devicePart(context, current) ?? keptPart(context, current, kept.isDurable);
-      const card = cards.get(part.id) ?? { ...part, title: formatLine(part.title), rows: [] };
+      const card = cards.get(part.id) ?? {
+        ...part,
+        title: formatLine(part.title),
+        rows: [],
+        links: [],
+      };
       card.rows.push(...part.rows);
+      card.links.push(...(part.links ?? []));
       cards.set(card.id, card);
       if (pauses.isDue) await pauses.pause();
     }
   }
+  moveLinkedRows([...cards.values()]);
   // A hydrometer with the key "A" joins "Tank A", unless there is also a "Room A".
   absorb(cards, "key");
   // "Tank A" then joins the device of that name.
   absorb(cards, "named");
-  return [...cards.values()].sort((one, other) => byKey(one.title, other.title));
+  const rankOf = ({ links }: Card): number => (links.length > 0 ? 0 : 1);
+  return [...cards.values()].sort(
+    (one, other) => rankOf(one) - rankOf(other) || byKey(one.title, other.title),
+  );
+}
+
+/** A card then has its devices' readings, its own values, and its devices' on/off states. */
+function moveLinkedRows(cards: readonly Card[]): void {
+  const linked = new Set<string | undefined>(
+    cards.flatMap(({ links }) => links.map(({ entity }) => entity)),
+  );
+  if (linked.size === 0) return;
+  const byEntity = new Map(
+    cards.flatMap(({ rows }) => rows.map((row) => [entityOf(row), row] as const)),
+  );
+  const isFlag = ({ topic }: OverviewRow): boolean => /\.(?:Flag|Relay)\.json$/.test(topic);
+  for (const card of cards) {
+    const moved = card.links.map(({ entity, placeholder }) => ({
+      ...(byEntity.get(entity) ?? placeholder),
+      name: placeholder.name,
+      isFolded: false,
+    }));
+    const own = card.rows.filter((row) => !linked.has(entityOf(row)));
+    card.rows = [...moved.filter((row) => !isFlag(row)), ...own, ...moved.filter(isFlag)];
+  }
 }
 
 function absorb(cards: Map<string, Card>, idPrefix: string): void {
@@ -74,6 +106,7 @@ function absorb(cards: Map<string, Card>, idPrefix: string): void {
   for (const [id, owner] of owners) {
     if (owner === undefined) continue;
     owner.rows.push(...(cards.get(id)?.rows ?? []));
+    owner.links.push(...(cards.get(id)?.links ?? []));
     cards.delete(id);
   }
 }
