@@ -13,6 +13,9 @@ export interface ChainPoints extends Points {
   readonly chain: Chain;
 }
 
+/** A value may be reported as replaced this long before its successor arrives. That is no gap. */
+const handoverMsMax = 100;
+
 /** Groups the chains that are drawn as one line. */
 export function groupsOf(chains: readonly Chain[]): readonly (readonly Chain[])[] {
   const isDurable = chains.some((chain) => chain.some(({ type }) => type.kept?.isDurable));
@@ -47,7 +50,8 @@ export function pointsInForce(all: readonly ChainPoints[]): ChainPoints {
       const setMs = isSnapshot && before?.value === value ? before.setMs : timeMs;
       senders.set(chain, { value, setMs, isFresh: true });
     } else if (before !== undefined) before.isFresh = false;
-    if (events[at + 1]?.timeMs === timeMs) continue;
+    const untilNextMs = (events[at + 1]?.timeMs ?? Infinity) - timeMs;
+    if (untilNextMs <= (value === null ? handoverMsMax : 0)) continue;
     const [newest] = [...senders]
       .filter(([, { isFresh }]) => isFresh)
       .sort(([, one], [, other]) => other.setMs - one.setMs);

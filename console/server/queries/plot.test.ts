@@ -152,8 +152,8 @@ test("the senders of a durable value share one line, with the value in force", (
   send(4000, { degrees: 18 }, { key, sender: "b", role: "snapshot", olderThan: "store" });
   status(5000, "replaced", { key, sender: "b" });
   expect(plotOf(queries).lines).toMatchObject([{ label: "A", values: [18, 2], isHeld: true }]);
+  status(5999, "replaced", { key, sender: "store" });
   send(6000, { degrees: 18 }, { key, sender: "b" });
-  status(6000, "replaced", { key, sender: "store" });
   status(7000, "silent", { key, sender: "b" });
   expect(plotOf(queries).lines).toMatchObject([
     { values: [18, 2, 18, null], stale: { reason: "silent" } },
