@@ -126,7 +126,7 @@ test("the console stores a durable value, with its unit, while its program is of
     (await served.call("overview", { search: "", limit: 1, selected: [] })).cards[0]?.rows[0];
   await expect.poll(row).toMatchObject({ unit: "°C", durableJson: expect.any(String) });
   await plexus.close();
-  await expect.poll(async () => (await served.call("type", { topic })).receivers).toEqual([]);
+  await expect.poll(row).toMatchObject({ stale: { reason: "closed" } });
   await served.call("send", { topic, json: JSON.stringify(at(2)) });
   await expect
     .poll(row)
