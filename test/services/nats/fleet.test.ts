@@ -50,6 +50,8 @@ test("idle sensors do not hear each other, and neither do readers", async () => 
   await fleet.startSensors(count);
   const states = await fleet.startReaders(count);
   await until("all is fresh", () => states.every((state) => freshCountOf(state) === count));
+  // A reader repeats its first `follow` until it is ready.
+  await Promise.all(states.map(({ ready }) => ready));
   await sleep(1_000);
   const [heard, startedMs] = [await overhear(server), performance.now()];
   const traffic = await server.trafficOf(() => sleep(10_000));
