@@ -9,7 +9,7 @@ import { crc32, deflateSync, inflateSync } from "node:zlib";
 
 const path = "docs/console.png";
 const bytesMax = 200_000;
-const via = "multicast://?interface=127.0.0.1";
+const via = "mesh://screenshot?interface=127.0.0.1";
 
 // Not a static import, because the file exists only after a build.
 /** @type {unknown} */
@@ -17,7 +17,7 @@ const built = await import(
   new URL("../build/test/services/browsers/launch.js", import.meta.url).href
 );
 const { launch } = /** @type {typeof import("../test/services/browsers/launch.ts")} */ (built);
-const options = ["--console", "--no-open", "--port", "0", "--kill-after", "35", "--via", via];
+const options = ["--console", "--no-open", "--port", "0", "--kill-after", "48", "--via", via];
 const demo = spawn(process.execPath, ["build/demo/main.js", ...options], {
   stdio: ["ignore", "pipe", "inherit"],
 });
@@ -45,22 +45,18 @@ async function photograph(url) {
   try {
     const tab = await browser.newPage();
     tab.setDefaultTimeout(120_000);
-    await tab.setViewport({ width: 1440, height: 900 });
+    await tab.setViewport({ width: 1440, height: 840 });
     await tab.emulateMediaFeatures([{ name: "prefers-color-scheme", value: "light" }]);
-    await tab.goto(`${url}&topic=dev.brewery.cellar.Temperature.json&span=1m`);
-    await tab.waitForSelector("#why ::-p-text(shed is silent)");
-
-    await tab.select("#send select", "dev.brewery.cellar.Setpoint.json");
-    await tab.waitForSelector('#send [name="/ramp"]');
-    await tab.locator('#send [aria-label="tank"] button:nth-child(2)').click();
-    await tab.locator('#send [name="/celsius"]').fill("18");
-    await tab.locator('#send [name="/ramp"]').fill("5");
-    await tab.locator('#send [name="/note"]').fill("Too warm for day four");
-    await tab.click("#send .go");
-    await tab.waitForSelector("#send .outcome code");
+    await tab.goto(url);
+    // The plot should show the tanks before and after the change.
+    await sleep(25_000);
+    await tab.locator('[aria-label^="Change Tank C"]').click();
+    await tab.locator(".tile form input").fill("9");
+    await tab.keyboard.press("Enter");
+    await sleep(35_000);
+    await tab.waitForSelector(".tile ::-p-text(shed)");
     await tab.evaluate("document.activeElement.blur()");
-    // Tank B needs this long to cool visibly.
-    await sleep(10_000);
+    await tab.mouse.move(0, 0);
     writeFileSync(path, recompressed(Buffer.from(await tab.screenshot())));
   } finally {
     await close();

@@ -17,7 +17,8 @@ export function endWithNpm() {
     const hasParent = process.ppid === parentId && isRunning(parentId);
     if (hasParent && parentOfShell(parentId) === npmId) return;
     clearInterval(timer);
-    process.kill(process.pid, "SIGTERM");
+    // On Windows, a real signal would skip the handlers, which remove temporary files.
+    if (!process.emit("SIGTERM", "SIGTERM")) process.kill(process.pid, "SIGTERM");
   }, checkIntervalMs);
   timer.unref();
 }

@@ -1,10 +1,13 @@
-/** Starts the programs of the brewery and `plexo console`, and ends them together. */
-import { type ChildProcess, fork, spawn } from "node:child_process";
+/** Starts the programs of the brewery and `plexo serve`, stages the faults, and ends them together. */
+import { type ChildProcess, fork } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import process from "node:process";
-import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { interruption } from "../launch/interruption.ts";
-import { usualVia } from "../launch/meeting.ts";
+import { breweryVia } from "../launch/meeting.ts";
+import { choosePort, startServer } from "./server.ts";
 
 const usage = `Usage: npm start "--" [options]
        node build/demo/main.js --console [options]
@@ -13,13 +16,23 @@ Starts a simulated brewery, and shows it in a browser until Ctrl-C.
 
   --no-open            only print the console's URL
   --port PORT          the console's port
-  --via URL            a mesh, another multicast network, or a NATS server
-  --kill-after SECONDS when the program "shed" is killed (default: 20); SIGUSR2 kills it at once
+  --via URL            a mesh, multicast or NATS (default: ${breweryVia})
+  --kill-after SECONDS when the program "shed" is killed (default: 45); SIGUSR2 kills it at once
   --no-console         run only the brewery
   --help               print this`;
 
-const names = ["cooling", "alerts", "logs", "office", "panel", "cellar", "shed", "brewhouse"];
-const command = new URL("../../../dist/cli/main.js", import.meta.url);
+const names = [
+  "cooling",
+  "alerts",
+  "logs",
+  "office",
+  "panel",
+  "cellar",
+  "probe",
+  "shed",
+  "brewhouse",
+];
+const [firstOutageMs, outageIntervalMs] = [10_000, 60_000];
 /** How long a program may take to close. */
 const graceMs = 5_000;
 
@@ -37,13 +50,24 @@ export async function runBrewery(args: readonly string[]): Promise<number> {
     console.log(usage);
     return 0;
   }
+  const port = options["no-console"] ? undefined : (options.port ?? (await choosePort()));
   const ending = interruption();
-  const children = new Map(names.map((name) => [name, startProgram(name, options.via)]));
-  if (!options["no-console"]) children.set("plexo console", startConsole(options));
+  const folder = mkdtempSync(join(tmpdir(), "plexo-brewery-"));
+  const { via } = options;
+  const children = new Map(names.map((name) => [name, startProgram(name, via, folder)]));
+  if (port !== undefined)
+    children.set(
+      "plexo serve",
+      startServer({ via, port, folder, opensBrowser: !options["no-open"] }),
+    );
   const signalAll = (signal: NodeJS.Signals): void => {
     for (const child of children.values()) child.kill(signal);
   };
-  process.once("exit", () => signalAll("SIGKILL"));
+  process.once("exit", () => {
+    signalAll("SIGKILL");
+    // Windows releases the files of a process a moment after its end.
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  });
   ending.signal.addEventListener("abort", () => {
     signalAll("SIGTERM");
     setTimeout(() => signalAll("SIGKILL"), graceMs).unref();
@@ -51,12 +75,7 @@ export async function runBrewery(args: readonly string[]): Promise<number> {
 
   console.log(`A brewery of ${names.length} programs runs on this machine. Ctrl-C ends it.`);
   if (!options["no-console"]) console.log("If no browser opens, use the console's URL below.");
-  const shed = children.get("shed");
-  const killShed = (): void => {
-    if (shed?.kill("SIGKILL")) console.log('Killed "shed": the values of tank D become stale.');
-  };
-  shed?.once("message", () => setTimeout(killShed, options.killAfterMs).unref());
-  process.on("SIGUSR2", killShed);
+  void stageFaults(children, options.killAfterMs);
 
   let status = 0;
   const watch = async ([name, child]: [string, ChildProcess]): Promise<void> => {
@@ -75,6 +94,26 @@ export async function runBrewery(args: readonly string[]): Promise<number> {
   return status;
 }
 
+/** The times count from the moment at which all programs and the console run. */
+async function stageFaults(
+  children: ReadonlyMap<string, ChildProcess>,
+  killAfterMs: number,
+): Promise<void> {
+  const killShed = (): void => {
+    if (children.get("shed")?.kill("SIGKILL"))
+      console.log('Killed "shed" on purpose: the values of tank D become stale.');
+  };
+  const disconnectProbe = (): void => {
+    // Sending fails only if the probe has ended, which the launcher reports anyway.
+    children.get("probe")?.send("drop out", () => {});
+    setTimeout(disconnectProbe, outageIntervalMs).unref();
+  };
+  process.on("SIGUSR2", killShed);
+  await Promise.all([...children.values()].map(readinessOf));
+  setTimeout(killShed, killAfterMs).unref();
+  setTimeout(disconnectProbe, firstOutageMs).unref();
+}
+
 type Options = ReturnType<typeof readOptions>;
 
 function readOptions(args: readonly string[]) {
@@ -85,8 +124,8 @@ function readOptions(args: readonly string[]) {
       "no-console": { type: "boolean" },
       "no-open": { type: "boolean" },
       port: { type: "string" },
-      via: { type: "string", default: usualVia },
-      "kill-after": { type: "string", default: "20" },
+      via: { type: "string", default: breweryVia },
+      "kill-after": { type: "string", default: "45" },
       help: { type: "boolean" },
     },
   });
@@ -99,18 +138,20 @@ function readOptions(args: readonly string[]) {
   return { ...values, killAfterMs: Number(values["kill-after"]) * 1000 };
 }
 
-function startProgram(name: string, via: string): ChildProcess {
-  return fork(new URL(`./programs/${name}.js`, import.meta.url), [via], {
+/** A program gets its URL, and a directory for its files. */
+function startProgram(name: string, via: string, folder: string): ChildProcess {
+  return fork(new URL(`./programs/${name}.js`, import.meta.url), [via, join(folder, name)], {
     stdio: ["ignore", "ignore", "inherit", "ipc"],
     execArgv: [],
   });
 }
 
-function startConsole({ via, port, "no-open": noOpen }: Options): ChildProcess {
-  const args = [fileURLToPath(command), "console", "--via", via];
-  if (noOpen) args.push("--no-open");
-  if (port !== undefined) args.push("--port", port);
-  return spawn(process.execPath, args, { stdio: ["ignore", "inherit", "inherit"] });
+/** A program sends a message when it is ready, and the server prints its URL. */
+function readinessOf(child: ChildProcess): Promise<unknown> {
+  return new Promise((resolve) => {
+    child.once("message", resolve);
+    child.stdout?.once("data", resolve);
+  });
 }
 
 function endOf(child: ChildProcess): Promise<string> {

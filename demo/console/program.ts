@@ -1,22 +1,31 @@
 /** What the programs of the brewery have in common. */
 import process from "node:process";
-import { openGanglion, Plexus } from "plexo";
-import { usualVia } from "../launch/meeting.ts";
+import { openGanglion, Plexus, type PlexusOptions } from "plexo";
+import { breweryVia, isServer } from "../launch/meeting.ts";
 import { tolerateClosedTerminal } from "../launch/terminal.ts";
 
+export const via: string = process.argv[2] ?? breweryVia;
 const timers: NodeJS.Timeout[] = [];
 
 /**
  * Opens a plexus on the URL in the first argument. The process ends on a signal, or when its launcher
  * has gone.
  */
-export async function join(name: string): Promise<Plexus> {
-  const plexus = new Plexus({ name, ganglia: [await openGanglion(process.argv[2] ?? usualVia)] });
+export async function join(name: string, options: PlexusOptions = {}): Promise<Plexus> {
+  const ganglia = options.ganglia ?? [await openGanglion(via)];
+  const plexus = new Plexus({ ...options, name, ganglia, timestamps: true });
+  let isEnding = false;
   plexus.on("incident", ({ kind, reason, message }) => {
+    if (isEnding) return;
+    // The launcher reports the end of a program, so its peers need not.
+    if (kind === "connection-lost" && !isServer(via)) return;
+    // The probe goes on publishing while its link closes.
+    if (kind === "dropped" && reason === "closed") return;
     // The programs start in any order, so a subscriber may be late.
     if (kind !== "nobody-listens" && reason !== "unclaimed") console.error(`${name}: ${message}`);
   });
   const end = (): void => {
+    isEnding = true;
     for (const timer of timers) clearInterval(timer);
     void plexus.close().finally(() => process.exit());
   };

@@ -9,9 +9,10 @@ export const cellar = new Namespace("dev.brewery.cellar");
 const brewhouse = new Namespace("dev.brewery.brewhouse");
 const office = new Namespace("dev.brewery.office");
 
-const tank = z.enum(["A", "B", "C", "D"]);
+export const tanks = ["A", "B", "C", "D"] as const;
+const tank = z.enum(tanks);
 export type Tank = z.infer<typeof tank>;
-const byTank = { keep: (value: { readonly tank: Tank }) => value.tank };
+const byTank = { keep: "tank" } as const;
 
 function quantity(unit: string, description: string) {
   return z.number().meta({ unit, description });
@@ -20,7 +21,10 @@ function quantity(unit: string, description: string) {
 export const reading = jsonCodec(
   z.object({ tank, celsius: quantity("°C", "Measured in the cone.") }),
 );
-export const Temperature = new Neuron("Temperature", cellar, reading, byTank);
+export const Temperature = new Neuron("Temperature", cellar, reading, {
+  ...byTank,
+  historyMs: 600_000,
+});
 
 const gravity = jsonCodec(
   z.object({ tank, gravity: quantity("SG", "Falls as the yeast consumes the sugar.") }),
@@ -28,40 +32,39 @@ const gravity = jsonCodec(
 export const Gravity = new Neuron("Gravity", cellar, gravity, byTank);
 
 const pressure = jsonCodec(
-  z.object({ tank, bar: quantity("bar", "Rises until the relief valve opens.") }),
+  z.object({ bar: quantity("bar", "Rises until the relief valve opens.") }),
 );
-export const Pressure = new Neuron("Pressure", cellar, pressure, byTank);
+export const Pressure = new Neuron("Pressure", cellar, pressure);
 
 const humidity = jsonCodec(
-  z.object({ percent: quantity("%", "The relative humidity in the shed.") }),
+  z.object({ tank, percent: quantity("%", "The relative humidity in the shed.") }),
 );
-export const Humidity = new Neuron("Humidity", cellar, humidity, { keep: true });
+export const Humidity = new Neuron("Humidity", cellar, humidity, byTank);
 
 const position = z.enum(["closed", "open"]).describe("The coolant valve of tank A.");
-export const Valve = new Neuron("Valve", cellar, jsonCodec(z.object({ position })), { keep: true });
+export const Valve = new Neuron("Valve", cellar, jsonCodec(z.object({ position })));
 
-const target = jsonCodec(
-  z.object({ tank, celsius: quantity("°C", "The temperature that the cooling holds.") }),
-);
-export const Target = new Neuron("Target", cellar, target, byTank);
+const allowedCelsius = z.number().min(-2).max(30).meta({ unit: "°C" });
+const setPoint = jsonCodec(z.object({ tank, celsius: allowedCelsius }));
+export const SetPoint = new Neuron("SetPoint", cellar, setPoint, { ...byTank, durable: true });
 
-const setpoint = jsonCodec(
+const adjustment = jsonCodec(
   z.object({
     tank,
-    celsius: z.number().min(-2).max(30).meta({ unit: "°C" }),
+    celsius: allowedCelsius,
     ramp: z.int().min(0).max(600).meta({ unit: "s" }).optional(),
     note: z.string().max(80).optional(),
   }),
 );
 const accepted = jsonCodec(
   z.object({
-    from: quantity("°C", "The previous target."),
-    to: quantity("°C", "The new target."),
+    from: quantity("°C", "The previous set-point."),
+    to: quantity("°C", "The new set-point."),
   }),
 );
-/** Changes the target of a tank, at once or within `ramp` seconds. */
-export const ChangeTarget = new Question(
-  new Neuron("Setpoint", cellar, setpoint),
+/** Changes the set-point of a tank, at once or within `ramp` seconds. */
+export const Adjust = new Question(
+  new Neuron("Adjust", cellar, adjustment),
   new Neuron("Accepted", cellar, accepted),
 );
 
@@ -73,7 +76,7 @@ export const Kettle = new Neuron("Kettle", brewhouse, kettle);
 
 export const mashSteps = ["mash in", "protein rest", "sugar rest", "mash out"] as const;
 const mashStep = jsonCodec(z.object({ step: z.enum(mashSteps) }));
-export const MashStep = new Neuron("MashStep", brewhouse, mashStep, { keep: true });
+export const MashStep = new Neuron("MashStep", brewhouse, mashStep);
 
 const pumpSpeed = jsonCodec(z.object({ speed: quantity("rpm", "The speed of the wort pump.") }));
 export const PumpSpeed = new Neuron("PumpSpeed", brewhouse, pumpSpeed);

@@ -2,6 +2,8 @@
 
 /** Multicast on this machine: needs neither a network nor any addresses. */
 export const usualVia = "multicast://?interface=127.0.0.1";
+/** A mesh reports a lost peer at once, so the gaps in the plots of the brewery are exact. */
+export const breweryVia = "mesh://brewery?interface=127.0.0.1";
 
 export interface Meeting {
   /** A description of the transport for the heading. */

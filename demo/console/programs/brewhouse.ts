@@ -5,10 +5,9 @@ import { Flow, Kettle, MashStep, mashSteps, PumpSpeed } from "../types.ts";
 const plexus = await join("brewhouse");
 const stepSeconds = 20;
 
-every(250, async (seconds) => {
+every(1000, async (seconds) => {
   const sinceStart = seconds % (stepSeconds * mashSteps.length);
-  // Undefined between two steps.
-  const step = mashSteps[sinceStart / stepSeconds];
+  const step = mashSteps[Math.floor(sinceStart / stepSeconds)];
   if (step !== undefined) await plexus.transmit(MashStep, { step });
   const load = 0.3 + 0.7 / (1 + Math.exp(12 - sinceStart));
   await plexus.transmit(Flow, { flow: measured(42.6 * load, 1) });

@@ -1,26 +1,48 @@
-/** Simulates tanks A to C and publishes their sensors. Each tank approaches its target. */
+/** Simulates the sensors of the cellar, and a relay for the cooling of tank A. */
+import { Flag, SetFlag } from "plexo/mqtt";
 import { every, join, measured } from "../program.ts";
-import { Gravity, Pressure, Target, Temperature, Valve } from "../types.ts";
+import { Gravity, Pressure, SetPoint, Temperature, Valve } from "../types.ts";
 
 const plexus = await join("cellar");
-const targets = plexus.state(Target);
-const valve = plexus.state(Valve);
-const celsius = { A: 11.4, B: 18, C: 16.9 };
+const setPoints = plexus.state(SetPoint);
+const roomCelsius = 22;
+const celsius = { A: 11.4, C: 16.9 };
 
-every(500, async (seconds) => {
-  for (const [index, tank] of (["A", "B", "C"] as const).entries()) {
+let isValveOpen = false;
+plexus.react(Valve, ({ position }) => void (isValveOpen = position === "open"));
+
+// The relay has the types of a discovered device, so the console shows a switch for it.
+const relay = {
+  entity: "switch/tank-a/cooling",
+  platform: "switch",
+  device: "Tank A",
+  name: "Tank A Cooling",
+  command: "SetFlag",
+} as const;
+let isCooling = true;
+plexus.react(SetFlag, async ({ entity, value }) => {
+  if (entity !== relay.entity) return;
+  isCooling = value;
+  await plexus.transmit(Flag, { ...relay, value });
+});
+await plexus.transmit(Flag, { ...relay, value: isCooling });
+
+every(1000, async (seconds) => {
+  for (const tank of ["A", "C"] as const) {
     celsius[tank] += warming(tank);
     await plexus.transmit(Temperature, { tank, celsius: measured(celsius[tank], 2) });
+  }
+  for (const [index, tank] of (["B", "C"] as const).entries()) {
     const gravity = 1.01 + 0.04 * Math.exp(-index / 2 - seconds / 90);
     await plexus.transmit(Gravity, { tank, gravity: measured(gravity, 4) });
-    const bar = 0.6 + 0.3 * ((seconds / 17 + index / 3) % 1);
-    await plexus.transmit(Pressure, { tank, bar: measured(bar, 2) });
   }
+  await plexus.transmit(Pressure, { bar: measured(0.6 + 0.3 * ((seconds / 17) % 1), 2) });
 });
 
 function warming(tank: keyof typeof celsius): number {
-  const gap = (targets.get(tank)?.celsius ?? celsius[tank]) - celsius[tank];
-  if (tank !== "A") return gap * 0.05;
-  // Tank A has an on/off valve, so it swings around its target.
-  return gap * 0.03 + (valve.get()?.position === "open" ? -0.06 : 0.06);
+  const gap = (setPoints.get(tank)?.celsius ?? celsius[tank]) - celsius[tank];
+  if (tank !== "A") return gap * 0.1;
+  if (!isCooling) return (roomCelsius - celsius.A) * 0.03;
+  // Tank A has an on/off valve, so it swings around its set-point.
+  return gap * 0.06 + (isValveOpen ? -0.12 : 0.12);
 }

@@ -1,5 +1,6 @@
-/** Handles stock requests, prints alerts, and publishes an encrypted recipe. */
+/** Handles stock requests, prints alerts, and publishes an encrypted recipe and the captions. */
 import { AnswerError } from "plexo";
+import { publishCaptions } from "../captions.ts";
 import { every, join } from "../program.ts";
 import { Alert, Count, Recipe } from "../types.ts";
 
@@ -12,4 +13,5 @@ plexus.answer(Count, ({ tank }) => {
 });
 plexus.react(Alert, ({ text }) => console.log(text));
 plexus.react(Recipe, ({ name }) => console.log(`brewing ${name}`));
+await publishCaptions(plexus);
 every(5000, () => plexus.transmit(Recipe, { name: "Cellar Pils", hops: ["Saaz", "Tettnang"] }));

@@ -5,7 +5,7 @@ import { openGanglion, Plexus } from "plexo";
 import { openRecording, play, record } from "plexo/record";
 import { expect, onTestFinished, test } from "vitest";
 import { alertFor } from "../../../demo/console/alert-rule.ts";
-import { Alert, ChangeTarget, Temperature } from "../../../demo/console/types.ts";
+import { Adjust, Alert, Temperature } from "../../../demo/console/types.ts";
 import { freePort } from "../../support/free-port.ts";
 import { temporaryPath } from "../record/played.ts";
 
@@ -28,8 +28,8 @@ async function recordBrewery(path) {
   const brewery = spawn(process.execPath, args, { stdio: "ignore" });
   const ended = once(brewery, "exit");
   try {
-    for (const receiving of [Temperature, ChangeTarget.asked]) await plexus.ready(receiving);
-    const setTarget = (celsius) => plexus.ask(ChangeTarget, { tank: "C", celsius });
+    for (const receiving of [Temperature, Adjust.asked]) await plexus.ready(receiving);
+    const setTarget = (celsius) => plexus.ask(Adjust, { tank: "C", celsius });
     await expect.poll(() => setTarget(30), patiently).toBeDefined();
     await expect.poll(() => seen, patiently).toEqual([true]);
     await setTarget(-2);
@@ -49,8 +49,7 @@ async function replay(recording, topic, prepare) {
   prepare?.(plexus);
   await play(recording, plexus, { topics: [topic], speed: Number.POSITIVE_INFINITY });
   await plexus.close();
-  // Tank B crosses its limit at some time, perhaps just as the recording ends.
-  return alerts.filter(({ tank }) => tank !== "B");
+  return alerts;
 }
 
 test("the recorded temperatures of the brewery give the same alerts again", async () => {

@@ -7,7 +7,6 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from "vitest";
 import { installationRecord, isInstallationCurrent } from "../../../scripts/install-state.js";
-import { openNetwork } from "../../support/console/network.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { has, needs } from "../../support/platform.ts";
 
@@ -40,7 +39,7 @@ function npmStart(cwd: string, args: readonly string[] = [], env: NodeJS.Process
 test("npm start prints the URL of a console with the brewery's types, and leaves no process", async () => {
   // An installation would remove the packages of the running tests.
   expect(isInstallationCurrent(), "node_modules is outdated; run `npm ci`").toBe(true);
-  const { via } = await openNetwork();
+  const via = `mesh://start-${process.pid}?interface=127.0.0.1`;
   const started = npmStart(".", ["--port", "0", "--via", via]);
   await expect.poll(started.output).toMatch(/^http:.*\n/m);
   const url = new URL(/^http:.*/m.exec(started.output())?.[0] ?? "");
@@ -56,7 +55,7 @@ test("npm start prints the URL of a console with the brewery's types, and leaves
     return await response.text();
   };
   await expect.poll(fetchTypes).toMatch(/dev\.brewery\.[\w.]*Temperature/);
-  await expect.poll(fetchTypes).toMatch(/dev\.brewery\.[\w.]*Setpoint/);
+  await expect.poll(fetchTypes).toMatch(/dev\.brewery\.[\w.]*SetPoint/);
 
   await started.stop();
   await expect(fetch(url)).rejects.toThrow("fetch failed");

@@ -1,8 +1,12 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
+import { dirname } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { Alert, Temperature } from "../../../../demo/console/types.ts";
-import { openNetwork } from "../../../support/console/network.ts";
+import type { Plot } from "../../../../console/api.ts";
+import { Alert, SetPoint, Temperature } from "../../../../demo/console/types.ts";
+import { temporaryPath } from "../../../integration/record/played.ts";
+import { startProgram } from "../../../support/console/network.ts";
 import { endWithUs } from "../../../support/end-with-us.ts";
 import { needs } from "../../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
@@ -10,29 +14,59 @@ import { expectText, press } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 
-test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt subscriber", {
+async function plottedTimes(url: string, key: string): Promise<number[]> {
+  const input = { topic: Temperature.name, key, field: "celsius", bucketCount: 500 };
+  const response = await fetch(new URL("/api", url), {
+    method: "POST",
+    headers: { authorization: `Bearer ${url.split("token=")[1]}` },
+    body: JSON.stringify([{ name: "plot", input }]),
+  });
+  const [{ output }] = (await response.json()) as [{ output: Plot }];
+  return output.lines.flatMap(({ times }) => times);
+}
+
+test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a dead sensor and a misspelt subscriber", {
   timeout: 180_000,
 }, async () => {
   needs("POSIX signals");
-  const network = await openNetwork();
-  const { via } = network;
-  const observer = await network.program("observer");
+  const via = `mesh://demo-${process.pid}?interface=127.0.0.1`;
+  const observer = await startProgram("observer", via);
   const temperatures = observer.state(Temperature);
+  let outageMs: number | undefined;
+  temperatures.on("change", () => {
+    if (temperatures.entry("B")?.stale?.reason === "disconnected") outageMs ??= Date.now();
+  });
+  const setPoints = observer.state(SetPoint);
   const alerts: string[] = [];
   observer.react(Alert, ({ text }) => void alerts.push(text));
 
   const options = ["--console", "--no-open", "--port", "0", "--via", via, "--kill-after", "9999"];
-  const demo = spawn(process.execPath, ["build/demo/main.js", ...options], { detached: true });
+  const folder = dirname(temporaryPath("unused"));
+  const env = { ...process.env, TMPDIR: folder };
+  const demo = spawn(process.execPath, ["build/demo/main.js", ...options], { detached: true, env });
   endWithUs(demo);
   const exit = once(demo, "exit");
   onTestFinished(() => demo.kill() && exit);
   let output = "";
-  demo.stdout.on("data", (text) => (output += text));
+  for (const stream of [demo.stdout, demo.stderr]) stream.on("data", (text) => (output += text));
   const patiently = { timeout: 60_000 };
   await expect.poll(() => output, patiently).toMatch(/^http:.*\n/m);
-  const tab = await browser.open(/^http:.*/m.exec(output)?.[0] ?? "");
+  const url = /^http:.*/m.exec(output)?.[0] ?? "";
+  const tab = await browser.open(url);
   await tab.setViewport({ width: 1440, height: 900 });
 
+  await expectText(tab, ".notices").toMatch(/stages faults.*drops out.*killed/s);
+  await tab.waitForSelector("#selection");
+  await press(tab, '[role="switch"][aria-checked="true"]');
+  await tab.waitForSelector('[role="switch"][aria-checked="false"]');
+  await press(tab, '[aria-label^="Change Tank D"]');
+  await tab.locator(".tile form input").fill("2");
+  await press(tab, ".tile form .go");
+  await expect.poll(() => setPoints.get("D")?.celsius, patiently).toBe(2);
+  await expect.poll(() => temperatures.get("D")?.celsius, patiently).toBeLessThan(5.5);
+
+  await press(tab, ".pages button:last-child");
+  await expectText(tab, ".notices").toContain("misspells Temperature");
   await expectText(tab, "#type h1").toBe("Temperature");
   await expectText(tab, "#tab-panel").toMatch(/A.*°C.*B.*°C.*C.*°C.*D.*°C/s);
   await expectText(tab, "#why").toContain("panel listens to another name");
@@ -44,7 +78,7 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
   await press(tab, "#send .go");
   await expectText(tab, "#send .outcome").toContain('{"bottles": 1320}');
 
-  await tab.select("#send select", "dev.brewery.cellar.Setpoint.json");
+  await tab.select("#send select", "dev.brewery.cellar.Adjust.json");
   await expectText(tab, "#send").toMatch(/ramp.*Goes to cooling/s);
   await press(tab, '#send [aria-label="tank"] button:nth-child(3)');
   await tab.locator('#send [name="/celsius"]').fill("30");
@@ -56,13 +90,25 @@ test("the demo shows tanks, a set-point, a request, a dead sensor and a misspelt
   await expect.poll(() => temperatures.get("C")?.celsius, patiently).toBeGreaterThan(19.5);
   await expect.poll(() => alerts, patiently).toContain("Tank C above 19.5 °C");
 
+  await expect.poll(() => outageMs, patiently).toBeDefined();
+  // The probe is offline for 12 s, so only its history has these readings.
+  const isInOutage = (timeMs: number) => Math.abs(timeMs - Number(outageMs) - 6_000) < 4_000;
+  const countFetched = async () => (await plottedTimes(url, "B")).filter(isInOutage).length;
+  await expect.poll(countFetched, { ...patiently, interval: 500 }).toBeGreaterThan(3);
+
   await expectText(tab, "#why").toContain("shed is silent since");
   await expectText(tab, "#map .program.silent").toContain("shed");
   await expectText(tab, "#tab-panel").toMatch(/stale/i);
+
+  await expect.poll(() => temperatures.get("A")?.celsius, patiently).toBeGreaterThan(13);
+  expect(output.match(/^.*(?:"shed"|silent).*$/gm)).toEqual([expect.stringContaining("Killed")]);
+  const demoFolders = () => readdirSync(folder).filter((name) => name.startsWith("plexo-"));
+  expect(demoFolders()).toHaveLength(1);
 
   // Like a terminal's Ctrl-C, this reaches the whole process group.
   await tab.close();
   process.kill(-Number(demo.pid), "SIGINT");
   expect(await exit).toEqual([0, null]);
   expect(() => process.kill(-Number(demo.pid), 0)).toThrow("ESRCH");
+  expect(demoFolders()).toEqual([]);
 });
