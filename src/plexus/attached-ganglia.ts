@@ -166,7 +166,9 @@ export class AttachedGanglia {
 
   wantedPatterns(): { readonly pattern: TopicPattern; readonly isListened: boolean }[] {
     return Array.from(this.patterns, ([pattern, holders]) => {
-      return { pattern, isListened: holders.some((each) => each !== adapted) };
+      // A nested plexus only passes messages up for its parent's pattern, and receives none for it.
+      const isListened = holders.some((each) => each !== adapted && each !== this.#parent);
+      return { pattern, isListened };
     });
   }
 
