@@ -34,7 +34,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   const temperatures = observer.state(Temperature);
   let outageMs: number | undefined;
   temperatures.on("change", () => {
-    if (temperatures.entry("B")?.stale?.reason === "disconnected") outageMs ??= Date.now();
+    if (temperatures.entry("B")?.stale?.reason === "connection-lost") outageMs ??= Date.now();
   });
   const setPoints = observer.state(SetPoint);
   const alerts: string[] = [];
