@@ -146,6 +146,7 @@ export interface OtherIncident extends IncidentBase {
     | "forwarding-paused"
     | "nobody-listens"
     | "loopback-only"
+    | "mqtt-wildcard"
     | "name-shortened"
     | "undeclared-member"
     | "schema-mismatch"

@@ -192,6 +192,11 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     const topic = topicOf(target, "the target given to reactRaw");
     checkTarget("reactRaw", topic);
     checkReactant("reactRaw", reactant, options);
+    // Not an error, because these are valid characters of a topic.
+    if (typeof target === "string" && /(?:^|[./])(?:\+[./]|[+#]$)/.test(target)) {
+      const message = `+ and # are not wildcards in ${topic}; use * and >, between dots`;
+      this.report({ kind: "mqtt-wildcard", message, topic, ganglion: this.name });
+    }
     const receptor = new Receptor(undefined, withHook(this.#hook, reactant), options);
     return this.subscribeReceptor(target, receptor, options.signal);
   }
