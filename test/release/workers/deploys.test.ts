@@ -124,7 +124,8 @@ test("the jobs that a worker of 0.5 has returned run, from the same consumer", a
 test("workers of 0.5 and of this version share a service, through restarts of both", async () => {
   const site = await Site.open();
   const builds = firstVersions.map(([name, isReleased]) => ({ name, isReleased, ...orders }));
-  const workers = await Promise.all(builds.map((build) => site.deploy(build)));
+  // If both create the consumer at once, one of them may get its first job only after two seconds.
+  const workers = [await site.deploy(builds[0]), await site.deploy(builds[1])];
   const ids = await site.store("Order", 500);
   await expect.poll(() => site.done()).toEqual(ids);
   for (const { name } of builds) {
