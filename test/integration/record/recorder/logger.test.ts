@@ -15,6 +15,7 @@ import { open as openFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
+import { Random } from "plexo/testing";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "../../../../src/io/clock.ts";
 import { partPath } from "../../../../src/tools/record/file/part-names.ts";
@@ -29,11 +30,13 @@ const hourMs = 3_600_000;
 let folder;
 let path;
 let warnings;
+let random;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), "plexo-"));
   path = join(folder, "log.mcap");
   warnings = [];
+  random = new Random(1);
   // `close` gives packing ten seconds, which a busy machine may exceed.
   const startTimer = systemClock.startTimer.bind(systemClock);
   vi.spyOn(systemClock, "startTimer").mockImplementation((delayMs, callback) =>
@@ -56,10 +59,10 @@ const infoOf = async (file) => (await openRecording(file, { verify: true })).inf
 /** One of 20 sensors, each of which reports once a minute. */
 function reading(number) {
   const [tank, sequence] = [`T${number % 20}`, Math.floor(number / 20)];
-  const celsius = (number % 20) + Math.round(30 * Math.random()) / 100;
+  const celsius = (number % 20) + Math.round(30 * random.fraction()) / 100;
   const payload = new TextEncoder().encode(JSON.stringify({ tank, celsius }));
   const fields = { sender: `sender-${tank}`, key: tank, sequence, payload };
-  return message(3_000 * number + 100 * Math.random(), fields);
+  return message(3_000 * number + 100 * random.fraction(), fields);
 }
 
 async function recordAll(options, events) {
