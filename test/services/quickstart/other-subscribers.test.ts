@@ -103,7 +103,9 @@ describe.concurrent("a released subscriber gets one message, and no incident", (
     for (const version of versions) {
       subscribers.push(await subscribe(context, version, subscriber.url));
     }
-    await publish(publisher, "celsius", reading.degrees);
+    // plexo 0.1 reports a compact message as malformed, so the publisher must have discovered it.
+    const receivers = transport === "multicast" ? versions.length : undefined;
+    await publish(publisher, "celsius", reading.degrees, { receivers });
     for (const { version, plexus, received, incidents } of subscribers) {
       await context.expect.poll(() => received, { message: version }).toContainEqual(reading);
       await plexus.close();

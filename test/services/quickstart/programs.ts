@@ -16,10 +16,10 @@ export async function publish(
   endpoint: Endpoint,
   version: Version,
   degrees: number,
-  { awaitsReady = true } = {},
+  { awaitsReady = true, receivers }: { awaitsReady?: boolean; receivers?: number } = {},
 ): Promise<void> {
   const [file, ...args] = commandOf("publisher", endpoint);
-  args.push(version, `${degrees}`, ...(awaitsReady ? ["ready"] : []));
+  args.push(version, `${degrees}`, ...(awaitsReady ? [`${receivers ?? "default"}`] : []));
   await promisify(execFile)(file, args, { timeout: 60_000 });
 }
 
