@@ -234,13 +234,13 @@ export const releaseStages = [
     name: "brewery",
     proves: "fresh values are true and requests run at most once, while an operator disturbs all",
     command: `node build/test/release/brewery/main.js --seed ${seed} --minutes 30`,
-    minutesMax: 45,
+    minutesMax: 60,
   },
   {
     name: "brewery-bugs",
     proves: "the brewery test finds each of the bugs that are planted in a copy of the package",
     command: `node build/test/release/brewery/planted.js --seed ${seed}`,
-    minutesMax: 30,
+    minutesMax: 90,
   },
   {
     name: "soak",

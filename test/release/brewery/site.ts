@@ -29,7 +29,7 @@ type Wiring = { urlOf: (place: string) => string; needs: string[] };
 const wirings = new Map<string, Wiring>();
 const downs = new Map<string, Trouble>();
 const observers: Promise<void>[] = [];
-const started: Program[] = [];
+const uninspected = new Set<Program>();
 const bytesMax = 65_536;
 const limit = `messageBytesMax=${bytesMax}`;
 
@@ -131,7 +131,7 @@ export async function start(place: string, random: Random, version?: string, del
   const program = new Program(history, run, command, delayMs);
   program.mayEnd = isGuest === true;
   programs.set(place, program);
-  started.push(program);
+  uninspected.add(program);
   await program.until("start", () => isUp?.(program) ?? program.output !== "");
   run.upMs = (downs.get(place) as Trouble).toMs = nowMs();
   downs.set(place, history.trouble(place, "down", Infinity));
@@ -153,5 +153,14 @@ export async function close(): Promise<void> {
   await Promise.all([...programs.keys()].map((place) => stop(place, "SIGTERM")));
   await Promise.all(observers);
   for (const server of servers.values()) await server[Symbol.asyncDispose]();
-  for (const program of started) await places[program.run.place].inspect?.(program);
+  await inspectEnded();
+}
+
+/** Adds to the history what ended programs have left behind, such as their recordings. */
+export async function inspectEnded(): Promise<void> {
+  for (const program of uninspected) {
+    if (program.run.endMs === Infinity) continue;
+    uninspected.delete(program);
+    await places[program.run.place].inspect?.(program);
+  }
 }

@@ -3,20 +3,47 @@
  * check its cases, whatever the seed chooses afterwards.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Random } from "plexo/testing";
+import { Random } from "plexo/testing";
+import { runCheck } from "./checks/check.ts";
+import { checks } from "./checks.ts";
 import { nowMs } from "./history.ts";
 import { act } from "./operator.ts";
-import { history, versionsAt } from "./site.ts";
+import { history, inspectEnded, versionsAt } from "./site.ts";
 import { truthOf } from "./truth.ts";
 
 /** Long enough for a jammed valve and a withdrawal to be judged in every reader. */
 const calmMs = 20_000;
-/** On a machine that is overloaded for longer, the run becomes inconclusive. */
 const patienceMs = 90_000;
+/** If cases are missing after this many laps, the run can become inconclusive. */
+const lapsMax = 4;
 /** Longer than any value may stay fresh, or any relay on, without its program. */
 const outageMs = 10_000;
 
+/** A stall at the wrong moment voids a case, so the tour goes on until each check has enough. */
 export async function tour(random: Random): Promise<void> {
+  await lap(random);
+  for (let count = 1; count < lapsMax; count += 1) {
+    await untilCalm();
+    // A recording is read only when its logger has ended.
+    await act("restart", "logger", 0, { ms: 0 });
+    await inspectEnded();
+    const missing = missingCases();
+    if (missing.length === 0) return;
+    console.log(["the tour repeats for:", ...missing].join("\n    "));
+    // With its own seed, a further lap does not change the operator's later choices.
+    await lap(new Random(count));
+  }
+}
+
+function missingCases(): string[] {
+  const truth = truthOf(history, nowMs());
+  return Object.entries(checks).flatMap(([name, check]) => {
+    const { findings, shortfalls } = runCheck(check, truth);
+    return findings.length > 0 ? [] : shortfalls.map((shortfall) => `${name}: ${shortfall}`);
+  });
+}
+
+async function lap(random: Random): Promise<void> {
   const perform = (name: string, target: string, choices = {}) =>
     act(name, target, random.uint32(), choices);
   const tanks = random.chance(0.5) ? ["tank-a", "tank-b"] : ["tank-b", "tank-a"];
