@@ -23,7 +23,12 @@ const withIo = {
   testTimeout: 120_000,
   hookTimeout: 120_000,
   expect: { poll: { timeout: 60_000 } },
+  // With this variable, Node 20 parses all root certificates at each start, which then costs four times as much.
+  env: { NODE_EXTRA_CA_CERTS: "" },
 };
+
+/** test/integration/codec/realm.test.ts runs one file of codec tests in this way. */
+const usesThreads = process.argv.includes("--pool=vmThreads");
 
 /** Home Assistant scans its network. Its run.js sets this variable, inside a network namespace. */
 const isIsolated = process.env["NETWORK_IS_ISOLATED"] === "true";
@@ -79,7 +84,7 @@ export default defineConfig({
       extends: true,
       test: { ...test, sequence: { groupOrder } },
     })),
-    setupFiles: [setUp("each-file"), setUp("preload")],
+    setupFiles: usesThreads ? [] : [setUp("each-file"), setUp("preload")],
     // vitest does not pass its option --exclude on to projects.
     exclude: ["**/node_modules/**", ...(process.env["TEST_EXCLUDE"]?.split(" ") ?? [])],
     tags: [
@@ -97,9 +102,7 @@ export default defineConfig({
     experimental: { fsModuleCache: true },
     // Most code runs only a few times here. V8 compiles it at its first call then, which is cheaper than to
     // interpret it, and collects young objects less often. Threads do not take these flags.
-    execArgv: process.argv.includes("--pool=vmThreads")
-      ? []
-      : ["--always-sparkplug", "--max-semi-space-size=64"],
+    execArgv: usesThreads ? [] : ["--always-sparkplug", "--max-semi-space-size=64"],
     // A report has only the first line of a failure, which must not shorten a value to "[ Array(1) ]".
     chaiConfig: { truncateThreshold: 1000 },
     restoreMocks: true,

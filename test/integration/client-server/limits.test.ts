@@ -113,14 +113,18 @@ test("a slow client gets the latest value and counted gaps, and delays no other"
 });
 
 test("a client that reads none of its errors is disconnected", async () => {
+  // Each error names the topic, so a long one fills the kernel's buffers sooner.
+  const topic = `dev.brewery.${"N".repeat(220)}.json`;
   const { connect, incidents, clients } = await startServer({
     queueBytesMax: 1,
     messageBytesMax: 1,
+    ignored: [topic],
   });
-  const { socket } = await connect();
-  socket.pause();
+  const wire = await connect();
+  const line = JSON.stringify({ op: "subscribe", id: 2, type: wire.declare(Note, { topic }) });
+  wire.socket.pause();
   while (clients.clients.length > 0) {
-    socket.send("{}\n".repeat(1_000));
+    wire.socket.send(`${line}\n`.repeat(1_000));
     await new Promise(setImmediate);
   }
   expect(incidents[0].message).toContain("unread output");

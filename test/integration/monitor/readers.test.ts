@@ -27,7 +27,8 @@ const SetPoint = new Neuron("SetPoint", cellar, jsonCodec<Setting>(), {
   keep: "tank",
   durable: true,
 });
-const patience = { timeout: 15_000 };
+/** Each check replays and exports the recording twice. */
+const rarely = { interval: 400 };
 
 function textOf(celsius: unknown, isStale: boolean): string {
   return `${String(celsius)}${isStale ? " stale" : ""}`;
@@ -348,13 +349,13 @@ const cases: readonly {
   },
 ];
 
-test.each(cases)("$name", { timeout: 90_000 }, async ({ neuron, run, expected }) => {
+test.each(cases)("$name", async ({ neuron, run, expected }) => {
   const site = new Site(neuron);
   const running = [await startReaders(site)];
   const agree: Agree = async (text) => {
     for (const read of running) {
       const dissenters = async () => Object.entries(await read()).filter(([, it]) => it !== text);
-      await expect.poll(dissenters, patience).toEqual([]);
+      await expect.poll(dissenters, rarely).toEqual([]);
     }
   };
   const addReaders = async () => running.push(await startReaders(site));
