@@ -24,12 +24,11 @@ test("explain has only a note until a value does not fit", async () => {
   const obstacles = () => narrow.codec.schema.obstaclesFrom(wide.codec.schema);
   const state = () =>
     explain(network, narrow.name, { obstacles }).find(({ cause }) => cause === "schema")?.state;
-  const patiently = { timeout: 15_000 };
 
   await writer.ready(wide);
   await writer.transmit(wide, { $typeName: "a.R", count: 5n });
-  await expect.poll(() => [marks, state()], patiently).toEqual([[false], "note"]);
+  await expect.poll(() => [marks, state()]).toEqual([[false], "note"]);
   await writer.transmit(wide, { $typeName: "a.R", count: 2n ** 40n });
-  await expect.poll(() => [marks, state()], patiently).toEqual([[false, true], "wrong"]);
+  await expect.poll(() => [marks, state()]).toEqual([[false, true], "wrong"]);
   expect(incidents).toEqual(["schema-mismatch"]);
 });

@@ -5,6 +5,7 @@ import { PairGanglion } from "../../src/ganglion/pair.ts";
 import { PubSubGanglion } from "../../src/ganglion/pubsub.ts";
 import { Plexus, type PlexusOptions } from "../../src/plexus/plexus.ts";
 import { untilChanged } from "../../src/testing/ganglion/until-changed.ts";
+import { until } from "../../src/testing/until.ts";
 import { addressOf, anyPort } from "./pubsub-nodes.ts";
 import { Relay } from "./relay.ts";
 
@@ -16,6 +17,8 @@ export function quietPlexus(options: PlexusOptions = {}): Plexus {
 }
 
 export interface Wire {
+  /** Resolves when both ends of a pair know each other. Until then, the first plexus has no peer to ask. */
+  connected(): Promise<void>;
   /** Breaks the connection, and refuses new ones. */
   cut(): void;
   restore(): void;
@@ -41,12 +44,13 @@ export async function wire(
   const target = addressOf(bound);
   relay.target = target;
   const retry = { retryMinMs: 10, retryMaxMs: 50 };
-  second.infuse(
-    isPair
-      ? new PairGanglion({ connect: relay.address, ...retry })
-      : new PubSubGanglion({ peers: [relay.address], ...retry }),
-  );
+  const dialing = isPair
+    ? new PairGanglion({ connect: relay.address, ...retry })
+    : new PubSubGanglion({ peers: [relay.address], ...retry });
+  second.infuse(dialing);
+  const hasPeer = (end: object): boolean => end instanceof PairGanglion && end.remote !== undefined;
   return {
+    connected: () => until("the pair is connected", () => [bound, dialing].every(hasPeer)),
     cut: () => {
       relay.target = undefined;
       relay.cut();

@@ -1,10 +1,11 @@
 /** The catch-up of `plexo serve` and `plexo record`, with real files and sockets. */
 import { rmSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Neuron, openGanglion, Plexus } from "../../../src/index.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { Logger } from "../../../src/tools/record/catch-up/logger.ts";
 import { createRecorder } from "../../../src/tools/record/index.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
@@ -12,6 +13,14 @@ import { freePort } from "../../support/free-port.ts";
 import { numbersBelow, plexusOn } from "../../support/history.ts";
 import { readLog } from "../../support/logged-events.ts";
 import { namespace } from "../../support/neurons.ts";
+
+/** An age is too low by its time in transit, so a message from just before a log may count as part of it. */
+async function aMinuteAgo(send: () => Promise<void>): Promise<void> {
+  const wallClock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - 60_000);
+  await send().finally(() => wallClock.mockRestore());
+  const clock = vi.spyOn(systemClock, "nowMs").mockImplementation(() => performance.now() + 60_000);
+  onTestFinished(() => clock.mockRestore());
+}
 
 async function setUp(options = {}) {
   const codec = jsonCodec(z.object({ n: z.number() }));
@@ -41,8 +50,7 @@ async function setUp(options = {}) {
   };
   /** Runs a log until it has the numbers 0 and 1. */
   const logFirst = async () => {
-    await send(-3, 0);
-    await sleep(200);
+    await aMinuteAgo(() => send(-3, 0));
     const { shown, stop } = await start();
     await send(0, 2);
     await expect.poll(() => shown).toEqual([3, 4]);

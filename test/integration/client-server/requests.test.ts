@@ -13,7 +13,8 @@ import {
   Target,
 } from "./wire.ts";
 
-const ask = { op: "ask", timeoutMs: 60_000 };
+const patient = { timeoutMs: 60_000 };
+const ask = { op: "ask", ...patient };
 const inFahrenheit = { schema: schemaOf(Fahrenheit) };
 const order = { tank: "A", value: 1 };
 
@@ -39,7 +40,7 @@ test("a handler knows the user, and its errors reach the client", async () => {
   expect(await page.command(header, order)).toMatchObject({ text: reading("ada", 1) });
   const failure = { code: "answer", message: "too cold", status: 422, text: "[0]" };
   expect(await page.command(header, reading("A", -1))).toMatchObject(failure);
-  expect(await plexus.ask(SetTarget, order)).toMatchObject({ tank: "nobody" });
+  expect(await plexus.ask(SetTarget, order, patient)).toMatchObject({ tank: "nobody" });
   const otherRequest = { ...ask, ...page.question(inFahrenheit) };
   expect(await page.command(otherRequest, order)).toMatchObject({ code: "answer", status: 400 });
   const otherReply = { ...ask, ...page.question({}, inFahrenheit) };
@@ -63,7 +64,7 @@ test("a request goes to the responder of its key", async () => {
 
 test("a client streams its reply, and fails with data", async () => {
   const { plexus, device } = await startDevice();
-  const replies = plexus.askAll(SetTarget, order);
+  const replies = plexus.askAll(SetTarget, order, patient);
   const first = replies.next();
   const { call } = await device.line({ op: "request" });
   device.send({ op: "result", call, hasMore: true }, order);
@@ -83,7 +84,7 @@ test("a call is cancelled with its request or its requester, and gone with its r
   await device.line({ op: "cancel", call: 1 });
   page.socket.terminate();
   await device.line({ op: "cancel", call: 2 });
-  const reply = plexus.ask(SetTarget, order);
+  const reply = plexus.ask(SetTarget, order, patient);
   await device.line({ op: "request", call: 3 });
   device.socket.terminate();
   await expect(reply).rejects.toMatchObject({ reason: "gone" });
@@ -91,7 +92,7 @@ test("a call is cancelled with its request or its requester, and gone with its r
 
 test("a request in another unit never reaches the client", async () => {
   const { plexus, device } = await startDevice(inFahrenheit);
-  await expect(plexus.ask(SetTarget, order)).rejects.toMatchObject({ status: 400 });
+  await expect(plexus.ask(SetTarget, order, patient)).rejects.toMatchObject({ status: 400 });
   await device.line({ op: "incident", kind: "schema-mismatch" });
   expect(device.all({ op: "request" })).toEqual([]);
 });
@@ -101,7 +102,7 @@ test.each([
   [{ isBase64: true }, /base64/],
 ])("a reply in another unit, or a malformed one, fails its request: %j", async (members, text) => {
   const { plexus, device } = await startDevice({}, inFahrenheit);
-  const reply = plexus.ask(SetTarget, order);
+  const reply = plexus.ask(SetTarget, order, patient);
   const { call } = await device.line({ op: "request" });
   device.send({ op: "result", call, ...members }, order);
   await expect(reply).rejects.toThrow(text);

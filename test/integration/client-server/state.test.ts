@@ -71,7 +71,9 @@ test("a client is a node with its own name and schema, and a reader is none", as
       senders: [{ node: sender, schema: schemaOf(Fahrenheit), kept: { keyField: "tank" } }],
       listeners: [],
     });
-  expect(network.nodes.map(({ name }) => name).sort()).toEqual(["cellar", "office", "server"]);
+  await expect
+    .poll(() => network.nodes.map(({ name }) => name).sort())
+    .toEqual(["cellar", "office", "server"]);
 });
 
 test.each(["closed", "connection-lost"])(

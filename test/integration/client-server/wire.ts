@@ -121,7 +121,7 @@ export class Wire {
       const last = this.frames.slice(-3).join(" ").slice(-600);
       throw new Error(`no ${JSON.stringify(wanted)} after ${last}`);
     };
-    return vi.waitFor(find, { interval: 5, timeout: 15_000 });
+    return vi.waitFor(find, { interval: 5, timeout: 60_000 });
   }
 }
 

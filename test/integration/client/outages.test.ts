@@ -36,10 +36,15 @@ describe("publishing", () => {
   test("so does one that has waited in a stalled network", async () => {
     const site = await serve();
     const state = site.plexus.state(Temperature);
+    const startMs = performance.now();
     const { client, relay } = await visit(site);
+    // The server cannot see the delay of the hello, so ages are too low by that much.
+    const helloMsMax = performance.now() - startMs;
     relay.stall();
     await client.transmit(Temperature, a);
-    await expect.poll(() => performance.now()).toBeGreaterThan(performance.now() + 3_000);
+    await expect
+      .poll(() => performance.now())
+      .toBeGreaterThan(performance.now() + helloMsMax + 1_100);
     relay.resume();
     const ageMs = await new Promise((resolve) =>
       state.on("change", (entry) => resolve(entry.ageMs)),

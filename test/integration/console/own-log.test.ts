@@ -162,6 +162,7 @@ test("a plot gets the readings that the log has fetched, and is never emptied", 
   const call = { name: "plot", input: { topic: Count.name, field: "n", bucketCount: 2_000 } };
   const plotted = async () =>
     (await backend.call(call, "full")).output.lines.map(({ values }) => values);
+  await monitor.ready;
   for (const n of [0, 1, 2, 3]) {
     await sender.transmit(Count, { n });
     await sleep(100);
@@ -172,7 +173,7 @@ test("a plot gets the readings that the log has fetched, and is never emptied", 
     deliver({ ...each, timeMs, ageMs: timeMs - each.timeMs, isFetched: true });
   let lines = await plotted();
   const plotAgain = async () => (lines = await plotted());
-  await expect.poll(plotAgain, { timeout: 30_000 }).not.toEqual([[0, 3]]);
+  await expect.poll(plotAgain).not.toEqual([[0, 3]]);
   expect(lines).toEqual([[0, 1, 2, 3]]);
   await sender.transmit(Count, { n: 4 });
   await expect.poll(plotted).toEqual([[0, 1, 2, 3, 4]]);

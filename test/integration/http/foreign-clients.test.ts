@@ -50,21 +50,23 @@ test("a type whose posted values never expire is reported once", async () => {
 });
 
 test("a post without its key field has the field's default as its key", async () => {
-  const { call, program } = await openSite();
+  const { call, program, untilListed } = await openSite();
   const state = program.state(
     neuronOf(z.object({ tank: z.string().default("A") }), { keep: "tank" }),
   );
+  await untilListed(topic);
   expect((await call(`/topics/${topic}`, { body: {} })).json).toMatchObject({ key: "A" });
   await expect.poll(() => state.get("A")).toEqual({ tank: "A" });
 });
 
 test("posts and requests continue the client's trace", async () => {
-  const { call, program } = await openSite();
+  const { call, program, untilListed } = await openSite();
   const headers = { traceparent: `00-${"a".repeat(32)}-${"b".repeat(16)}-01`, baggage: "tenant=7" };
   const traces = [];
   for (const type of [Bubble, Temperature])
     program.react(type, (_, { trace }) => void traces.push(trace));
   program.answer(Pour, (_, { trace }) => ({ left: traces.push(trace) }));
+  await untilListed(Bubble.name, Temperature.name, Pour.asked.name);
   await call(`/ask/${Pour.asked.name}`, { body: { litres: 1 }, headers });
   await call(`/topics/${Temperature.name}`, { body: { tank: "A", degrees: 11 }, headers });
   await call(`/topics/${Bubble.name}`, { body: { count: 1 }, headers });

@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import { type Ganglion, Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
 import { serveHttp } from "plexo/http";
 import { jsonCodec } from "plexo/json";
-import { onTestFinished } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import * as z from "zod";
 
 export const brewery = new Namespace("dev.brewery");
@@ -80,5 +80,10 @@ export function clientOf(url: string) {
       });
     return all;
   };
-  return { url, open, call, events };
+  /** The gateway itself waits only briefly for the description of a new type. */
+  const untilListed = async (...topics: string[]) => {
+    for (const topic of topics)
+      await expect.poll(async () => (await call("/topics")).text).toContain(topic);
+  };
+  return { url, open, call, events, untilListed };
 }

@@ -34,7 +34,12 @@ async function withSilentPeer() {
   expect(await end.events.take()).toBe("ready PAIR");
   const pass = async (durationMs: number): Promise<void> => {
     clock.advance(durationMs);
-    for (let tick = 0; tick < 20; tick++) await nextTick();
+    // The kernel decides how many writes it takes before one blocks.
+    let pendingBytes: number;
+    do {
+      ({ pendingBytes } = end.connection);
+      for (let tick = 0; tick < 20; tick++) await nextTick();
+    } while (end.connection.pendingBytes !== pendingBytes);
   };
   return { end, peer, pass };
 }

@@ -1,5 +1,5 @@
 /** Fetching a history over real connections. */
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { WebSocketServerGanglion } from "../../../src/ganglion/websocket-server.ts";
 import { Neuron, openGanglion } from "../../../src/index.ts";
@@ -17,8 +17,6 @@ import {
 } from "../../support/history.ts";
 import { namespace } from "../../support/neurons.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const pairUrl = async () => `pair://127.0.0.1:${await freePort()}`;
 

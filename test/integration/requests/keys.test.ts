@@ -58,6 +58,8 @@ test("the gateway takes the key from the request, and refuses a permission with 
       body: { till },
       headers: { authorization: `Bearer ${token}` },
     });
+  const listed = () => call("/topics", { headers: { authorization: "Bearer all" } });
+  await expect.poll(listed).toMatchObject({ text: expect.stringContaining(Open.asked.name) });
   expect(await ask("all", 0)).toMatchObject({ status: 200, text: "0" });
   expect((await ask("all", 7)).status).toBe(503);
   expect(await ask("one", 0)).toMatchObject({

@@ -24,7 +24,6 @@ function temperatureIn(unit, options = {}, more = {}) {
 
 const withNote = (options) => temperatureIn("°C", options, { note: z.string().optional() });
 const reading = (degrees, tank = "A") => ({ tank, degrees });
-const patience = { timeout: 10_000 };
 
 /** Lists the degrees that a handler gets, with "!" for a mismatch. */
 function handled(plexus, neuron, options) {
@@ -51,7 +50,7 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     await wire(sender, panel, transport);
     await sender.ready(Fahrenheit);
     for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
-    await expect.poll(() => [got, state.get("A")], patience).toEqual([["68!", "69!"], reading(69)]);
+    await expect.poll(() => [got, state.get("A")]).toEqual([["68!", "69!"], reading(69)]);
     expect([...statuses]).toEqual(["mismatch"]);
     expect(incidents).toMatchObject([{ kind: "schema-mismatch", topic: Celsius.name }]);
     expect(incidents[0].message).toMatch(/probe.*\/degrees.*°F/);
@@ -69,7 +68,7 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     await sender.ready(Fahrenheit);
     for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
     await sender.transmit(Celsius, reading(20));
-    await expect.poll(() => got, patience).toEqual([20]);
+    await expect.poll(() => got).toEqual([20]);
     expect(incidents.filter(({ kind }) => kind === "dropped")).toHaveLength(2);
   });
 
@@ -81,20 +80,20 @@ describe.each(["pair", "pubsub"] as const)("over %s", (transport) => {
     await sender.ready(versions[0]);
     const numbers = Array.from({ length: 5_000 }, (_, index) => index);
     for (const each of numbers) await sender.transmit(versions[each % 2], reading(each));
-    await expect.poll(() => got.length, patience).toBe(numbers.length);
+    await expect.poll(() => got.length).toBe(numbers.length);
     expect(got).toEqual(numbers.map((each) => (each % 2 === 0 ? `${each}!` : each)));
     expect(incidents).toHaveLength(1);
   });
 
   test("a sender that closes after one message is still compared", async () => {
-    const { sender, panel, kinds } = programs({ lingerMs: 5_000 });
+    const { sender, panel, kinds } = programs({ lingerMs: 60_000 });
     const got = handled(panel, temperatureIn("°C", { keep: false }));
     const Fahrenheit = temperatureIn("°F", { keep: false });
     await wire(sender, panel, transport);
     await sender.ready(Fahrenheit);
     await sender.transmit(Fahrenheit, reading(68));
     await sender.close();
-    await expect.poll(() => got, patience).toEqual(["68!"]);
+    await expect.poll(() => got).toEqual(["68!"]);
     expect(kinds()).toEqual(["schema-mismatch"]);
   });
 });
@@ -132,7 +131,7 @@ test("a withheld schema costs one wait and one incident, and a later one correct
   await wire(sender, panel);
   await sender.ready(Fahrenheit);
   for (const degrees of [68, 69]) await sender.transmit(Fahrenheit, reading(degrees));
-  await expect.poll(() => got, patience).toEqual([68, 69]);
+  await expect.poll(() => got).toEqual([68, 69]);
   expect([state.entry("A").isStale, kinds()]).toEqual([false, ["schema-unchecked"]]);
   const other = quietPlexus();
   other.react(temperatureIn("°F"), () => {});
@@ -156,7 +155,7 @@ describe("a schema that is late", () => {
     await sender.transmit(sent, reading(68));
     await stalled;
     const waitEnded = async () => {
-      await expect.poll(kinds, patience).toEqual(["schema-unchecked"]);
+      await expect.poll(kinds).toEqual(["schema-unchecked"]);
     };
     return { panel, link, got, state, statuses, waitEnded };
   }
@@ -168,7 +167,7 @@ describe("a schema that is late", () => {
     expect([got, state.size]).toEqual([[], 0]);
     link.resume();
     await untilStatus(state, "A", "fresh");
-    await expect.poll(() => got, patience).toEqual([68]);
+    await expect.poll(() => got).toEqual([68]);
   });
 
   test.each([
@@ -176,12 +175,12 @@ describe("a schema that is late", () => {
     ["fresh", withNote()],
   ])("leaves a value stale until its arrival, and then: %s", async (status, sent) => {
     const { panel, link, got, state, statuses } = await stalledAfter(sent, temperatureIn("°C"));
-    await expect.poll(() => [got, state.size], patience).toEqual([[68], 1]);
+    await expect.poll(() => [got, state.size]).toEqual([[68], 1]);
     expect(new Set(statuses)).toEqual(new Set(["delayed"]));
     const replayed = handled(panel, temperatureIn("°C"), { kept: true });
     link.resume();
     await untilStatus(state, "A", status);
-    await expect.poll(() => replayed, patience).toEqual([status === "fresh" ? 68 : "68!"]);
+    await expect.poll(() => replayed).toEqual([status === "fresh" ? 68 : "68!"]);
     expect(statuses.includes("fresh")).toBe(status === "fresh");
   });
 
@@ -192,7 +191,7 @@ describe("a schema that is late", () => {
     const replayed = handled(panel, Celsius, { kept: true });
     link.resume();
     await untilStatus(state, "A", "mismatch");
-    await expect.poll(() => panel.stats().dropped.undecodable, patience).toBeGreaterThan(0);
+    await expect.poll(() => panel.stats().dropped.undecodable).toBeGreaterThan(0);
     expect([got, replayed, statuses.includes("fresh")]).toEqual([[], [], false]);
   });
 
@@ -217,7 +216,7 @@ describe("a schema that is late", () => {
     expect(got).toEqual([]);
     await untilStatus(state, "A", "fresh");
     await expect.poll(() => got).toEqual([20, 21]);
-  }, 30_000);
+  });
 });
 
 test("a newer value with another unit makes the older one of another sender stale", async () => {
@@ -245,7 +244,7 @@ test("a bridge passes on the id, the schema, and fields that it does not know", 
   impulse.mark({ unknownFields: Uint8Array.of(40, 2, 7, 8) });
   const { host } = sender.internals;
   await host.transmit(host.synapseOf(Fahrenheit), impulse);
-  await expect.poll(() => [got, unknown], patience).toEqual([["68!"], [[40, 2, 7, 8]]]);
+  await expect.poll(() => [got, unknown]).toEqual([["68!"], [[40, 2, 7, 8]]]);
 });
 
 test.each(["plexus", "ganglion"])("two versions in one process, sent on a %s", async (where) => {
@@ -287,7 +286,7 @@ test("a new state gets a message that waits for its schema while the state's cod
     "A B C D E F".split(" ").map((tank) => sender.transmit(NotKept, reading(20, tank))),
   );
   // The first message has created the state.
-  await expect.poll(() => state?.size, patience).toBe(5);
+  await expect.poll(() => state?.size).toBe(5);
   expect(incidents).toEqual([]);
 });
 
@@ -349,7 +348,7 @@ describe("requests", () => {
   async function dosing(handler) {
     const [panel, pump] = [quietPlexus(), quietPlexus()];
     pump.answer(dosingIn("l", "l"), handler);
-    await wire(panel, pump);
+    await (await wire(panel, pump)).connected();
     return panel;
   }
 
@@ -366,9 +365,9 @@ describe("requests", () => {
     const Dose = new Neuron("Dose", brewery, asked.codec, { mismatch: "refuse" });
     const doses = [];
     pump.answer(new Question(Dose, answered), (litres) => doses.push(litres));
-    await wire(sender, pump);
-    const outcome = sender.ask(dosingIn("ml", "l"), 500, { timeoutMs: 15_000 }).catch((it) => it);
-    await expect.poll(kinds, patience).toEqual(["schema-unchecked"]);
+    await (await wire(sender, pump)).connected();
+    const outcome = sender.ask(dosingIn("ml", "l"), 500, { timeoutMs: 60_000 }).catch((it) => it);
+    await expect.poll(kinds).toEqual(["schema-unchecked"]);
     const other = quietPlexus();
     other.react(volumeIn("Dose", "ml"), () => {});
     await wire(other, pump);
@@ -380,7 +379,7 @@ describe("requests", () => {
     const { asked, answered } = dosingIn("l", "l");
     const Dose = new Neuron("Dose", brewery, asked.codec, { mismatch: "refuse" });
     pump.answer(new Question(Dose, answered), (litres) => litres, { concurrency: 1 });
-    await wire(sender, pump);
+    await (await wire(sender, pump)).connected();
     expect(await sender.ask(dosingIn("l", "l"), 1)).toBe(1);
     await expect(sender.ask(dosingIn("ml", "l"), 500, { timeoutMs: 500 })).rejects.toThrow(
       /has not answered in time/,

@@ -11,7 +11,6 @@ import { memoryStore } from "../../support/memory-store.ts";
 import { quietPlexus, untilStatus, wire } from "../../support/wired.ts";
 
 const brewery = new Namespace("dev.brewery");
-const patience = { timeout: 15_000 };
 const strict = { mismatch: "strict" };
 const notKept = { keep: false };
 const Done = new Neuron("Done", brewery, jsonCodec(z.number()));
@@ -41,14 +40,14 @@ async function programs() {
   const incidents = [];
   reader.on("incident", (incident) => incidents.push(incident));
   const messagesOf = (kind) => incidents.flatMap((it) => (it.kind === kind ? it.message : []));
-  await Promise.all([wire(hidden, reader), wire(open, reader)]);
+  for (const peer of [hidden, open]) await (await wire(peer, reader)).connected();
   return {
     reader,
     open,
     hidden,
     messagesOf,
     untilLate: async () => {
-      await expect.poll(() => messagesOf("schema-unchecked"), patience).toHaveLength(1);
+      await expect.poll(() => messagesOf("schema-unchecked")).toHaveLength(1);
     },
     supply: ({ codec }, name?) => schemas.add(identityOf(codec).id, identityOf(codec).schema, name),
   };
@@ -70,11 +69,11 @@ describe("a missing schema holds only its own", () => {
     await send(hidden, harmless({ keep }), reading(1), reading(2));
     await untilLate();
     await send(open, plato({ keep }), reading(3));
-    await expect.poll(() => [got, state.get("A")], patience).toEqual([[3], reading(3)]);
+    await expect.poll(() => [got, state.get("A")]).toEqual([[3], reading(3)]);
     supply(harmless());
-    await expect.poll(() => [got, state.all("A").length], patience).toEqual([[3, 1, 2], 2]);
+    await expect.poll(() => [got, state.all("A").length]).toEqual([[3, 1, 2], 2]);
     expect(state.get("A")).toEqual(reading(3));
-    await expect.poll(() => current.at(-1), patience).toBe(3);
+    await expect.poll(() => current.at(-1)).toBe(3);
   });
 
   test("snapshot, which beats no newer value", async () => {
@@ -90,7 +89,7 @@ describe("a missing schema holds only its own", () => {
     const seen = new Set();
     state.on("change", () => seen.add(state.get("A").value));
     supply(harmless());
-    await expect.poll(() => state.all("A"), patience).toHaveLength(2);
+    await expect.poll(() => state.all("A")).toHaveLength(2);
     expect([...seen.add(state.get("A").value)]).toEqual([2]);
   });
 
@@ -99,7 +98,7 @@ describe("a missing schema holds only its own", () => {
     const question = new Question(plato({ ...strict, ...notKept }), Done);
     reader.answer(question, ({ value }) => value, { concurrency: 1 });
     const held = hidden.ask(new Question(harmless(notKept), Done), reading(1), {
-      timeoutMs: 20_000,
+      timeoutMs: 60_000,
     });
     await untilLate();
     expect(await open.ask(question, reading(2))).toBe(2);
@@ -117,7 +116,7 @@ describe("a missing schema holds only its own", () => {
     });
     await reader.ready(Done, { receivers: 2 });
     const replies = [];
-    for await (const { value } of reader.askAll(question, 0, { timeoutMs: 20_000 })) {
+    for await (const { value } of reader.askAll(question, 0, { timeoutMs: 60_000 })) {
       replies.push(value);
       supply(harmless());
     }
@@ -138,7 +137,7 @@ test("a message whose schema is in the table keeps its place, and the incident n
   supply(versions[0], "probe");
   await hidden.ready(versions[0]);
   await Promise.all([0, 1, 2, 3].map((each) => hidden.transmit(versions[each % 2], reading(each))));
-  await expect.poll(() => got, patience).toEqual([0, 1, 2, 3]);
+  await expect.poll(() => got).toEqual([0, 1, 2, 3]);
   expect(messagesOf("schema-unchecked")).toEqual([expect.stringMatching(/^the sender probe /)]);
 });
 
@@ -151,7 +150,7 @@ describe('mismatch: "strict"', () => {
     await send(open, plato(), reading(12));
     await send(open, doubtful(), reading(48));
     await untilStatus(state, "A", "unreadable");
-    await expect.poll(() => lenient, patience).toEqual([12, 48]);
+    await expect.poll(() => lenient).toEqual([12, 48]);
     expect([got, state.get("A")]).toEqual([[12], reading(12)]);
     expect(messagesOf("dropped")[0]).toMatch(/"strict" refuses a doubt: at \/value/);
   });
@@ -185,19 +184,17 @@ describe('mismatch: "strict"', () => {
     await state.ready;
     await send(hidden, plato(), reading(1));
     await send(hidden, harmless(), reading(2));
-    await expect
-      .poll(() => messagesOf("dropped")[0], { timeout: 25_000 })
-      .toMatch(/is not available/);
+    await expect.poll(() => messagesOf("dropped")[0]).toMatch(/is not available/);
     expect(state.entry("A")).toMatchObject({ value: reading(1), isStale: true });
     supply(harmless());
     await send(hidden, harmless(), reading(3));
     await untilStatus(state, "A", "fresh");
     expect([got, state.get("A")]).toEqual([[1, 3], reading(3)]);
-  }, 40_000);
+  });
 
   test("stops waiting if the sender says that it withholds its schemas", async () => {
     const [reader, sender] = [quietPlexus(), quietPlexus({ visibility: "no-schemas" })];
-    await wire(sender, reader);
+    await (await wire(sender, reader)).connected();
     reader.answer(new Question(plato({ ...strict, ...notKept }), Done), () => 1);
     const question = new Question(harmless(notKept), Done);
     const reply = sender.ask(question, reading(1), { timeoutMs: 9_000 });
@@ -208,7 +205,7 @@ describe('mismatch: "strict"', () => {
     const { reader, open } = await programs();
     const got = handled(reader, plato(strict));
     await send(open, new Neuron("Gravity", brewery, jsonCodec()), reading("high"), reading(12));
-    await expect.poll(() => got, patience).toEqual([12]);
+    await expect.poll(() => got).toEqual([12]);
   });
 
   test("is reported as ignored by a state that shares the values of a lenient one", async () => {
@@ -236,7 +233,7 @@ describe("a change that harms only some values", () => {
     await untilStatus(state, "A", "fresh");
     expect(messagesOf("schema-mismatch")).toEqual([]);
     await send(all[from], fahrenheit(), wrong, wrong, right);
-    await expect.poll(() => got, patience).toEqual([1, "2!", "2!", 1]);
+    await expect.poll(() => got).toEqual([1, "2!", "2!", 1]);
     expect(reasonsOf(state)).toEqual([undefined, "mismatch"]);
     expect(messagesOf("schema-mismatch")).toHaveLength(1);
   });

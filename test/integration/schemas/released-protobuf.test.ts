@@ -44,7 +44,10 @@ async function start(version, scalar, url) {
 async function connect(writerVersion, written, readerVersion, read) {
   const writer = await start(writerVersion, written, "pair://127.0.0.1:0?bind");
   const url = `pair://127.0.0.1:${writer.ganglion.address.port}`;
-  return { writer, reader: await start(readerVersion, read, url) };
+  const reader = await start(readerVersion, read, url);
+  // A listener without a peer has nobody to ask.
+  await expect.poll(() => writer.ganglion.remote && reader.ganglion.remote).toBeDefined();
+  return { writer, reader };
 }
 
 async function entryAfter({ writer, reader }, count) {
