@@ -5,11 +5,12 @@ import math
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Annotated, Any
+from typing import Annotated, Any, NamedTuple
 
 import pytest
 from brewery import Reading
 from pydantic import BaseModel, BeforeValidator, Field, PlainSerializer, SecretStr, create_model
+from typing_extensions import TypedDict
 
 from plexo_connect import CodecError, Neuron, Unit
 
@@ -47,6 +48,17 @@ class Tree(BaseModel):
     parts: list["Tree | Probe"]
 
 
+class Pair(NamedTuple):
+    plain: Probe
+    named: NamedProbe
+
+
+class Rack(TypedDict, total=False):
+    inner: "Rack"
+    plain: Probe
+    named: NamedProbe
+
+
 def neuron_of(annotation, default=..., **options):
     return Neuron("Sample", "dev", create_model("Sample", field=(annotation, default)), **options)
 
@@ -67,6 +79,12 @@ def neuron_of(annotation, default=..., **options):
         (Probe | None, LooseProbe(more=1), "/field/more: Probe lacks"),
         (dict[str, Sequence[Probe]], {"a": [NamedProbe()]}, "/field/a/0/name: Probe lacks"),
         (Tree, Tree(parts=[Tree(parts=[NamedProbe()])]), "/field/parts/0/parts/0/name"),
+        (tuple[Probe, NamedProbe], (NamedProbe(), NamedProbe()), "/field/0/name: Probe lacks"),
+        (tuple[Probe, ...], (Probe(), NamedProbe()), "/field/1/name: Probe lacks"),
+        (Pair, Pair(NamedProbe(), NamedProbe()), "/field/0/name: Probe lacks"),
+        (Rack, {"inner": {"plain": NamedProbe()}}, "/field/inner/plain/name: Probe lacks"),
+        (list[Probe] | NamedProbe, [NamedProbe()], "/field/0/name: Probe lacks"),
+        (list[Probe] | dict[str, NamedProbe], [NamedProbe()], "/field/0/name: Probe lacks"),
         (Point, HighPoint(1, 2), "/field/z: Point lacks"),
         (Reading, Fahrenheit(tank="A", value=68), "/field/value: Reading has another unit"),
         (list[Probe], [Reading(tank="A", value=1)], "/field/0: it must be a Probe"),
@@ -113,6 +131,8 @@ def test_decode_refuses_with_the_field(annotation, text):
             "2026-01-31T00:00:00Z",
         ),
         (Point, Point(1), {"x": 1}),
+        (tuple[Point, HighPoint], (Point(1), HighPoint(1, 2)), [{"x": 1}, {"x": 1, "z": 2}]),
+        (Rack, {"named": NamedProbe()}, {"named": {"depth": 1.5, "name": "top"}}),
         (dict[str, Probe], {"a": Probe()}, {"a": {"depth": 1.5}}),
         (list[Probe], [Probe(Note=None), Probe()], [{"depth": 1.5, "Note": None}, {"depth": 1.5}]),
     ],

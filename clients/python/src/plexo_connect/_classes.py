@@ -5,7 +5,7 @@ pydantic writes them as the declared class, which drops their own fields and uni
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import is_dataclass
 from functools import lru_cache
 from typing import Any
@@ -14,9 +14,22 @@ from pydantic import BaseModel, TypeAdapter
 
 from ._fields import FieldError, members_of
 
-# The members of a core schema that hold the schemas of a value's parts.
-_is_part = re.compile(r"(?!json_)(\w+_)?schema|choices|steps|fields").fullmatch
+# The members of a core schema that hold further schemas of the same value.
+_is_part = re.compile(r"(?!json_)(\w+_)?schema|choices|steps").fullmatch
 _find_units = re.compile(r'"unit": "([^"]*)"').findall
+
+# These steps stand for every item of a collection, and for every value of a mapping.
+_ITEMS, _VALUES = object(), object()
+
+
+class _Declared:
+    """What one position in a value may hold. The class `object` stands for `Any`."""
+
+    def __init__(self) -> None:
+        self.classes: set[type] = set()
+        self.members: dict[object, _Declared] = {}
+        # A recursive type reads this before it is known.
+        self.may_hold_models = True
 
 
 class ClassCheck:
@@ -24,49 +37,95 @@ class ClassCheck:
 
     def __init__(self, core_schema: Any) -> None:
         self._definitions = {each["ref"]: each for each in core_schema.get("definitions", ())}
-        self._nested: dict[type, dict[str, set[type]]] = {}
-        self._roots = self._declared_in(core_schema)
+        self._known: dict[frozenset[int], _Declared] = {}
+        self._nested: dict[type, dict[str, _Declared]] = {}
+        self._root = self._declared_in(core_schema)
 
     def check(self, value: object) -> None:
-        if not self._roots:
-            return
-        self._check(value, self._roots, "")
+        if self._root.may_hold_models:
+            self._check(value, self._root, "")
 
-    def _check(self, value: object, declared: set[type], pointer: str) -> None:
+    def _check(self, value: object, declared: _Declared, pointer: str) -> None:
         cls: type = type(value)
-        if cls not in declared:
-            if not isinstance(value, BaseModel) and not is_dataclass(value):
-                for step, member in members_of(value):
-                    self._check(member, declared, f"{pointer}/{step}")
+        if cls not in declared.classes:
+            if not declared.classes or not (isinstance(value, BaseModel) or is_dataclass(value)):
+                self._check_members(value, declared, pointer)
                 return
-            cls = _declared_base(value, declared, pointer)
+            cls = _declared_base(value, declared.classes, pointer)
         for name, inner in self._nested.get(cls, {}).items():
             self._check(getattr(value, name, None), inner, f"{pointer}/{name}")
 
-    def _declared_in(self, schema: Any) -> set[type]:
-        """Return the outermost classes. Beside others, `object` stands for `Any`."""
-        classes = set(self._classes_in(schema, set()))
-        return set() if classes == {object} else classes
+    def _check_members(self, value: object, declared: _Declared, pointer: str) -> None:
+        usual = declared.members.get(_VALUES if isinstance(value, Mapping) else _ITEMS)
+        for step, member in members_of(value):
+            inner = declared.members.get(step, usual)
+            if inner is not None and inner.may_hold_models:
+                self._check(member, inner, f"{pointer}/{step}")
 
-    def _classes_in(self, schema: Any, seen: set[str]) -> Iterator[type]:
+    def _declared_in(self, schemas: Any) -> _Declared:
+        choices = list(self._choices_in(schemas, set()))
+        identity = frozenset(map(id, choices))
+        if identity in self._known:
+            return self._known[identity]
+        declared = self._known[identity] = _Declared()
+        members: dict[object, list[Any]] = {}
+        for choice in choices:
+            if choice["type"] in ("model", "dataclass"):
+                declared.classes.add(self._add_class(choice))
+            elif choice["type"] == "any":
+                declared.classes.add(object)
+            for step, member in _members_in(choice).items():
+                members.setdefault(step, []).append(member)
+        for step, own in members.items():
+            # In a union, another choice may allow any position or name.
+            every = _ITEMS if isinstance(step, int) else _VALUES if isinstance(step, str) else None
+            declared.members[step] = self._declared_in(own + members.get(every, []))
+        declared.may_hold_models = bool(declared.classes - {object}) or any(
+            each.may_hold_models for each in declared.members.values() if each is not declared
+        )
+        return declared
+
+    def _add_class(self, schema: Any) -> type:
+        cls: type = schema["cls"]
+        if cls not in self._nested:
+            self._nested[cls] = {}
+            for name, field in _fields_in(schema).items():
+                if (declared := self._declared_in(field)).may_hold_models:
+                    self._nested[cls][name] = declared
+        return cls
+
+    def _choices_in(self, schema: Any, seen: set[str]) -> Iterator[Any]:
+        """Yield the classes and containers behind unions, validators and references."""
         match schema:
-            case {"type": "model" | "dataclass", "cls": cls}:
-                if cls not in self._nested:
-                    self._nested[cls] = {}
-                    for name, field in _fields_in(schema).items():
-                        if declared := self._declared_in(field):
-                            self._nested[cls][name] = declared
-                yield cls
-            case {"type": "any"}:
-                yield object
+            case {"type": str(kind)} if kind in ("model", "dataclass") or _members_in(schema):
+                yield schema
             case {"type": "definition-ref", "schema_ref": ref}:
                 if ref not in seen:
-                    yield from self._classes_in(self._definitions[ref], seen | {ref})
+                    yield from self._choices_in(self._definitions[ref], seen | {ref})
             case {"type": str()}:
-                yield from self._classes_in([schema[key] for key in schema if _is_part(key)], seen)
+                yield from self._choices_in([schema[key] for key in schema if _is_part(key)], seen)
             case _:
                 for _, part in members_of(schema):
-                    yield from self._classes_in(part, seen)
+                    yield from self._choices_in(part, seen)
+
+
+def _members_in(schema: Any) -> dict[object, Any]:
+    """Return the schemas of a container's members, by position or name."""
+    match schema:
+        case {"type": "any"}:
+            return {_ITEMS: schema, _VALUES: schema}
+        case {"items_schema": list(items)} if "variadic_item_index" not in schema:
+            return dict(enumerate(items))
+        # The form of a named tuple depends on the version of pydantic.
+        case {"arguments_schema": list(items)} | {"fields": list(items)}:
+            return dict(enumerate(items))
+        case {"fields": fields}:
+            return {**fields, _VALUES: schema.get("extras_schema")}
+        case {"items_schema": items}:
+            return {_ITEMS: items}
+        case {"values_schema": values}:
+            return {_VALUES: values}
+    return {}
 
 
 def _fields_in(schema: Any) -> dict[str, Any]:
