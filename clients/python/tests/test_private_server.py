@@ -33,7 +33,11 @@ async def test_a_script_sends_once_and_leaves_nothing(server, client, types, chi
     got = []
     await client.react(types.heat, got.append).ready()
     durable = Neuron("Target", types.namespace, Reading, keep="tank", durable=True)
+    greeting = Neuron("Greeting", types.namespace, str, keep=True)
+    await client.transmit(greeting, "hello")
     async with connect(server.mesh) as script:
+        # Discovery ends after a second, even if a busy server has not replied yet.
+        await until(script.state(greeting).fresh)
         script.state(durable)
         with pytest.raises(RefusedError, match="no store"):
             await script.transmit(durable, A)
