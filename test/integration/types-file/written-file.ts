@@ -8,15 +8,13 @@ import { messageSchema } from "../../../src/codec/protobuf.ts";
 import type { Neuron } from "../../../src/core/neuron.ts";
 import { type KnownType, typesFile } from "../../../src/tools/schemas/types-file/types-file.ts";
 
-/** Stricter than the compiler is by default, as projects may be. */
+/**
+ * Stricter than the compiler is by default, as projects may be. It finds the declarations in dist/,
+ * because with the sources, each run would check all of plexo.
+ */
 const project = {
-  extends: "../../tsconfig.json",
-  compilerOptions: {
-    allowJs: false,
-    checkJs: false,
-    declaration: true,
-    isolatedDeclarations: true,
-  },
+  extends: "../../tsconfig.base.json",
+  compilerOptions: { noEmit: true },
   include: ["*.ts"],
 };
 

@@ -93,7 +93,7 @@ describe.each([
       await plexus.transmit(plain, value);
       await client.line({ op: "message", id });
       await client.publish(type, payloads[0]);
-      await expect.poll(() => received, { timeout: 15_000 }).toEqual([value, value]);
+      await expect.poll(() => received, { interval: 5 }).toEqual([value, value]);
     }
     expect([...incidents, ...client.all({ op: "incident" })]).toEqual([]);
   });
