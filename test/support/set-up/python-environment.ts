@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { MissingPeer } from "./missing-peer.ts";
-import { run } from "./process.ts";
+import { run, runs } from "./process.ts";
 import { findPython } from "./python.ts";
 
 export interface PythonEnvironment {
@@ -49,8 +49,8 @@ export async function setUpPythonEnvironment(
     rmSync(environment, { recursive: true, force: true });
     try {
       const access = system === undefined ? [] : ["--system-site-packages"];
-      await run(base, ["-m", "venv", ...access, environment]);
-      await run(python, ["-m", "pip", "install", "--no-deps", ...requirements]);
+      const [file, ...pip] = await createEnvironment(base, python, [...access, environment]);
+      await run(file, [...pip, "install", "--no-deps", ...requirements]);
       description = await describe();
     } catch (cause) {
       // Probably there is no network, or no wheel for this machine and no C compiler to build one.
@@ -59,6 +59,22 @@ export async function setUpPythonEnvironment(
     writeFileSync(stamp, hash);
   }
   return { python, description: description.trim() };
+}
+
+/**
+ * Installing pip takes longer than most packages, so the base's pip is used if it is 22.3 or later.
+ * @returns The command of a pip for the environment.
+ */
+async function createEnvironment(
+  base: string,
+  python: string,
+  args: readonly string[],
+): Promise<readonly [string, ...string[]]> {
+  await run(base, ["-m", "venv", "--without-pip", ...args]);
+  const pip = ["-m", "pip", "--python", python];
+  if (await runs(base, [...pip, "--version"])) return [base, ...pip];
+  await run(base, ["-m", "venv", ...args]);
+  return [python, "-m", "pip"];
 }
 
 /** The lines with packages, except those in `leftOut`. */
