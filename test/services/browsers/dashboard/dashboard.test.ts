@@ -1,7 +1,7 @@
 /** A dashboard of 200 devices for two customers, behind two server replicas on NATS. Devices and pages are clients. */
 import type { Page } from "puppeteer-core";
 import { expect, test } from "vitest";
-import { screenshot, useBrowser } from "../harness.ts";
+import { useBrowser } from "../harness.ts";
 import { startInstallation } from "./installation.ts";
 import { Alarm, customers, SetTarget, Temperature, tanksOf } from "./types.js";
 
@@ -13,7 +13,7 @@ type Scene = Awaited<ReturnType<typeof startInstallation>> & {
 const browser = useBrowser("chromium");
 
 async function expectText(tab: Page, id: string, text: string): Promise<void> {
-  await expect.poll(() => tab.$eval(`#${id}`, (it) => it.textContent)).toBe(text);
+  await expect.poll(() => tab.evaluate(`document.getElementById("${id}")?.textContent`)).toBe(text);
 }
 
 async function expectTanks(tab: Page, selector: string, tanks: readonly string[]): Promise<void> {
@@ -43,7 +43,8 @@ async function useNormally({ alpine, baltic, devices }: Scene): Promise<void> {
     await devices[tank].client.transmit(Alarm, { tank, celsius: 30 });
     await expectText(tab, "alarm", `alarm in ${tank}`);
   }
-  await baltic.click("#baltic-3");
+  // A mouse click is lost if the page renders between the press and the release.
+  await baltic.evaluate(`document.getElementById("baltic-3").click()`);
   await expectText(baltic, "outcome", "done by baltic-3");
   await expectText(baltic, "baltic-3", "9 °C");
 }
@@ -88,6 +89,8 @@ async function stallOnePage({ baltic, west, devices, openPage }: Scene): Promise
   const { tab, route } = await openPage("baltic", west);
   await expectTanks(tab, ".fresh", tanksOf("baltic"));
   route.relay.stall();
+  // After 20 s of silence the page dials again, which must not get it past the stall.
+  route.relay.target = undefined;
   // Together they exceed the buffers of the sockets. The other page gets each of them.
   const [count, note] = [32, "x".repeat(500_000)];
   for (let celsius = 1; celsius <= count; celsius++) {
@@ -97,6 +100,7 @@ async function stallOnePage({ baltic, west, devices, openPage }: Scene): Promise
   await devices["baltic-7"].report(4);
   await expectText(baltic, "baltic-7", "4 °C");
   route.relay.resume();
+  route.relay.target = west.address;
   await expectText(tab, "baltic-5", `${count} °C`);
   await expectText(tab, "baltic-7", "4 °C");
   expect(route.received.length).toBeLessThan(count * note.length);
@@ -119,7 +123,6 @@ async function killOneReplica({
     ".stale",
     tanksOf("baltic").filter((_, index) => index % 2 === 0),
   );
-  await screenshot(baltic, "dashboard");
   await devices["alpine-2"].report(12.5);
 
   for (const { relay } of routes) relay.target = west.address;

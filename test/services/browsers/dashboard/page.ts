@@ -19,13 +19,15 @@ declare const location: URL;
 const query = new URLSearchParams(location.search);
 const client = connect(query.get("server"), { token: query.get("token"), retryMaxMs: 500 });
 const tanks = client.state(Temperature);
+const patiently = { timeoutMs: 60_000 };
+const collator = new Intl.Collator("en", { numeric: true });
 
 function show(id: string, text: string): void {
   document.getElementById(id).textContent = text;
 }
 
 export function setTarget(tank: string, celsius: number): Promise<string> {
-  return client.ask(SetTarget, { tank, celsius }, { timeoutMs: 60_000 }).then(
+  return client.ask(SetTarget, { tank, celsius }, patiently).then(
     ({ by }) => `done by ${by}`,
     (error: Error) => `${error.name}: ${error.message}`,
   );
@@ -44,7 +46,7 @@ function buttonOf(tank: string): HTMLElement {
 }
 
 tanks.subscribe(() => {
-  const keys = [...tanks.keys()].sort(new Intl.Collator("en", { numeric: true }).compare);
+  const keys = [...tanks.keys()].sort(collator.compare);
   document.querySelector("main").replaceChildren(...keys.map(buttonOf));
 });
 client.status.subscribe(() => show("status", client.status.getSnapshot().state));
@@ -54,5 +56,5 @@ export const subscribed = client.react(Alarm, ({ tank }) =>
 ).ready;
 
 export function whoAmI(): Promise<string> {
-  return client.ask(WhoAmI, {});
+  return client.ask(WhoAmI, {}, patiently);
 }
