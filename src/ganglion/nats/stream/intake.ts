@@ -35,6 +35,8 @@ export class Intake {
   readonly #jobs: JobQueue<StoredMessage> | undefined;
   readonly #waitAlarm = new Alarm(systemClock, () => this.#checkWaiting());
   #isWatchingWaiting = false;
+  /** How long the oldest job had waited at the last check. */
+  #lastWaitedMs = 0;
   /** That of the pull requests; undefined while the intake is stopped. */
   #subject: string | undefined;
   #puller: Puller | undefined;
@@ -126,9 +128,11 @@ export class Intake {
     if (waitedMs >= this.#options.ackWaitMs / signalsPerAckWait) {
       for (const job of this.#jobs?.waiting ?? []) job.working();
     }
-    if (waitedMs >= waitMsMax) {
+    // If only one check finds a long wait, the process has stalled, and its handlers continue now.
+    if (waitedMs >= waitMsMax && this.#lastWaitedMs >= waitMsMax / 2) {
       this.#returning ??= this.#returnToOthers().finally(() => (this.#returning = undefined));
     }
+    this.#lastWaitedMs = waitedMs;
     this.#watchWaiting();
   }
 
@@ -138,8 +142,10 @@ export class Intake {
     const deliveriesMax = deliveriesMaxOf(this.#options.attemptsMax);
     const mayReturn = (job: StoredMessage): boolean => job.info.deliveryCount < deliveriesMax;
     if (this.#jobs?.waiting.some(mayReturn) !== true) return;
+    const [oldest] = this.#jobs.waiting;
     const info = await this.#owner.info();
-    if (info === undefined || this.#jobs.waitingSinceMs === undefined) return;
+    // Handlers that have waited for a stalled server continue when it replies.
+    if (info === undefined || this.#jobs.waiting[0] !== oldest) return;
     const hasIdleOther = info.num_waiting > (this.#puller?.openCount ?? 0);
     const hasBusyOther = info.delivered.consumer_seq > this.#lastDeliverySequence;
     if (!hasIdleOther && !hasBusyOther) return;
