@@ -1,5 +1,6 @@
 /** NatsWorld: a world of the ganglion suite whose peers are clients of one server. */
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type ConsumerInfo, jetstreamManager } from "@nats-io/jetstream";
 import { connect, headers } from "@nats-io/transport-node";
 import { NatsGanglion, type NatsOptions, type NatsStreamOptions } from "../../src/ganglion/nats.ts";
@@ -133,6 +134,7 @@ async function openStream(server: NatsServer, name: string): Promise<StreamView>
           return !hasPeerLeft || each.num_waiting > 0;
         });
         pendingCount = present.reduce((sum, { num_pending: count }) => sum + count, 0);
+        if (pendingCount > 0) await sleep(20);
       } while (pendingCount > 0);
       // The stream answers this only after sending everything before it. It refuses the message itself,
       // which names another stream.

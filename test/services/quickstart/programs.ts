@@ -1,13 +1,37 @@
 /** Runs the built publisher and subscriber as processes. */
 import { execFile } from "node:child_process";
+import { renameSync } from "node:fs";
 import { promisify } from "node:util";
+import { build } from "esbuild";
 import { LineProgram } from "../interop/line-program.ts";
 import type { Endpoint } from "./links.ts";
 import type { Version } from "./shared.ts";
 import type { Line } from "./subscriber.ts";
 
-function commandOf(program: string, { url, host }: Endpoint): readonly [string, ...string[]] {
-  const command = [process.execPath, `build/test/services/quickstart/${program}.js`, url] as const;
+/** Bundles zod into a program, which would otherwise spend much of its time on loading zod's files. */
+async function bundle(program: string): Promise<string> {
+  const path = `build/test/services/quickstart/${program}`;
+  // Another test process may be running the bundle.
+  const outfile = `${path}.${process.pid}.js`;
+  await build({
+    entryPoints: [`${path}.js`],
+    outfile,
+    bundle: true,
+    format: "esm",
+    platform: "node",
+    external: ["plexo"],
+  });
+  renameSync(outfile, `${path}.bundle.js`);
+  return `${path}.bundle.js`;
+}
+
+const files = { publisher: await bundle("publisher"), subscriber: await bundle("subscriber") };
+
+function commandOf(
+  program: keyof typeof files,
+  { url, host }: Endpoint,
+): readonly [string, ...string[]] {
+  const command = [process.execPath, files[program], url] as const;
   return host?.command(command) ?? command;
 }
 
