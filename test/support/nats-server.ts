@@ -84,7 +84,12 @@ export class NatsServer implements AsyncDisposable {
   /** Replaces the option `configuration`. It takes effect at `reload` or `restart`. */
   configure(configuration: string): void {
     const store = this.#hasJetStream ? 'jetstream { store_dir: "FOLDER/store" }' : "";
-    const text = [configuration, 'http: "127.0.0.1:-1"', store].join("\n");
+    // By default, a client has two seconds to log in. A later block replaces the first one.
+    const patient = `authorization {}\n${configuration}`.replaceAll(
+      /\bauthorization:? *\{/g,
+      "$& timeout: 60\n",
+    );
+    const text = [patient, 'http: "127.0.0.1:-1"', store].join("\n");
     writeFileSync(this.path("server.conf"), text.replaceAll("FOLDER", this.#folder));
   }
 

@@ -1,6 +1,8 @@
 /** A real mosquitto for one test. */
+import { connectAsync } from "mqtt";
 import { onTestFinished } from "vitest";
 import { Mosquitto, type MosquittoOptions } from "../../support/mosquitto.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { type MosquittoProgram, setUpMosquitto } from "../../support/set-up/mosquitto.ts";
 
 let program: Promise<MosquittoProgram> | undefined;
@@ -10,5 +12,14 @@ export async function startMosquitto(options: MosquittoOptions = {}): Promise<Mo
   program ??= setUpMosquitto();
   const broker = await Mosquitto.start(await program, options);
   onTestFinished(() => broker[Symbol.asyncDispose]());
+  return broker;
+}
+
+/** Starts a broker that paces the clock of this process; see `paceClock`. */
+export async function startPacingMosquitto(options?: MosquittoOptions): Promise<Mosquitto> {
+  const broker = await startMosquitto(options);
+  const client = await connectAsync(broker.url);
+  onTestFinished(() => client.endAsync(true));
+  paceClock(() => client.unsubscribeAsync("unused"));
   return broker;
 }

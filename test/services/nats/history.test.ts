@@ -37,7 +37,7 @@ const brokers = {
   },
 };
 
-describe.each(Object.entries(brokers))("%s", { timeout: 60_000 }, (_, start) => {
+describe.each(Object.entries(brokers))("%s", (_, start) => {
   test("a sensor goes on through an outage that fills its queue, and has every reading", async () => {
     const { server, url } = await start();
     const sensor = await plexusOn(url);
@@ -90,23 +90,19 @@ describe.each(Object.entries(brokers))("%s", { timeout: 60_000 }, (_, start) => 
 test.each([
   ["reader may not read", "reader", "subscribe"],
   ["sensor may not write", "sensor", "publish"],
-])(
-  "nothing is fetched if the %s the values",
-  async (_, limited, action) => {
-    const denial = `permissions: { ${action}: { deny: "$plexo.${Reading.name}.$values.*" } }`;
-    const users = ["reader", "sensor"].map(
-      (user) => `{ user: ${user}, password: test, ${user === limited ? denial : ""} }`,
-    );
-    const { address } = await startServer({
-      configuration: `authorization { users: [${users.join()}] }`,
-    });
-    const join = async (user: string) =>
-      plexusOn(await openGanglion(`nats://${address}?protectedState`, { user, password: "test" }));
-    await sendReadings(await join("sensor"), 3);
-    const reader = await join("reader");
-    await expect(fetchAll(reader, await findSender(reader))).rejects.toMatchObject({
-      reason: "unheard",
-    });
-  },
-  30_000,
-);
+])("nothing is fetched if the %s the values", async (_, limited, action) => {
+  const denial = `permissions: { ${action}: { deny: "$plexo.${Reading.name}.$values.*" } }`;
+  const users = ["reader", "sensor"].map(
+    (user) => `{ user: ${user}, password: test, ${user === limited ? denial : ""} }`,
+  );
+  const { address } = await startServer({
+    configuration: `authorization { users: [${users.join()}] }`,
+  });
+  const join = async (user: string) =>
+    plexusOn(await openGanglion(`nats://${address}?protectedState`, { user, password: "test" }));
+  await sendReadings(await join("sensor"), 3);
+  const reader = await join("reader");
+  await expect(fetchAll(reader, await findSender(reader))).rejects.toMatchObject({
+    reason: "unheard",
+  });
+});

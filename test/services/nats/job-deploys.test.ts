@@ -8,7 +8,7 @@ import { Namespace, Neuron, Plexus } from "../../../src/index.ts";
 import { systemClock } from "../../../src/io/clock.ts";
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { manage } from "./brewery.ts";
-import { startServer } from "./server.ts";
+import { startPacingServer } from "./server.ts";
 
 type Options = Partial<NatsStreamOptions>;
 const shop = new Namespace("shop");
@@ -16,7 +16,7 @@ const Order = new Neuron("Order", shop, jsonCodec());
 const Refund = new Neuron("Refund", shop, jsonCodec());
 
 async function openShop(common: Options = {}, configuration = "") {
-  const server = await startServer({ jetstream: true, configuration });
+  const server = await startPacingServer({ jetstream: true, configuration });
   const manager = await manage(server.address);
   const { consumers } = manager;
   const incidents: string[] = [];
@@ -33,7 +33,9 @@ async function openShop(common: Options = {}, configuration = "") {
   const store = (type: typeof Order, ...ids: number[]) =>
     Promise.all(ids.map((id) => api.transmit(type, id, { confirm: true, timeoutMs: 60_000 })));
   const startWorker = (options: Options = {}) => join({ service: "billing", ...options });
-  return { api, manager, consumers, incidents, store, startWorker };
+  const unackedCounts = async () =>
+    (await consumers.list("SHOP").next()).map((each) => each.num_ack_pending);
+  return { api, manager, consumers, incidents, store, startWorker, unackedCounts };
 }
 
 /** Returns the ids that the handler has seen. A negative one fails. */
@@ -77,17 +79,20 @@ test.each<[string, string, Options]>([
   ["shop.>", Order.name, { keeps: "interest" }],
   ["*.Order.*", Order.name, { from: "all" }],
 ])("a change from %s to %s continues with the unfinished jobs: %o", async (was, is, options) => {
-  const { store, startWorker, incidents } = await openShop(options);
+  const { store, startWorker, incidents, unackedCounts } = await openShop(options);
   const old = await startWorker();
   const before = await take(old, was);
   await store(Order, 1, -2);
   await becomes(before, [1, -2]);
   await old.close();
+  // The server applies acks in the background.
+  await expect.poll(unackedCounts).toEqual([1]);
   await store(Order, 3);
   const next = await startWorker();
   await becomes(await take(next, is), [-2, 3]);
   expect(incidents).toContainEqual(expect.stringMatching(/continues after.*consumer rm SHOP/));
   await next.close();
+  await expect.poll(unackedCounts).toEqual([1, 1]);
   // A rollback finds its old consumer.
   await becomes(await take(await startWorker(), was), [3]);
   expect(incidents.at(-1)).toContain(`the subscription to ${is} has already run`);
@@ -230,7 +235,7 @@ test.each([{}, { mismatch: "strict" }] as const)(
     const ways: string[] = [];
     (await startWorker()).react(New, (way) => void ways.push(way));
     await becomes(ways, ["bank"]);
-    expect(incidents.join()).not.toContain("dead");
+    expect(incidents.join()).not.toMatch(/\bdead\b/);
   },
 );
 

@@ -20,7 +20,7 @@ import { until } from "../../../src/testing/until.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";
-import { startServer } from "./server.ts";
+import { paceClockBy, startServer } from "./server.ts";
 
 const typeOf = (name: string, options = {}, namespace = "shop") =>
   new Neuron(name, new Namespace(namespace), jsonCodec(), options);
@@ -317,11 +317,13 @@ test("a worker with a slow handler holds no job that it cannot start", async () 
 test.each(["hangs", "closes"])(
   "the jobs that a worker has pulled ahead run elsewhere if it %s, even beyond attemptsMax",
   async (end) => {
-    const { join, incidents, consumerOf } = await openShop();
+    const { server, join, incidents, consumerOf } = await openShop();
+    if (end === "closes") await paceClockBy(server);
     const service = {
       service: "billing",
       attemptsMax: 1,
-      ackWaitMs: end === "hangs" ? 3_000 : 60_000,
+      // The server redelivers the hung job too if this process stalls for two thirds of this time.
+      ackWaitMs: end === "hangs" ? 7_500 : 60_000,
     };
     const [api, first, second] = [await join(), await join(service), await join(service)];
     await first.react(Order, (id) => (id === 100 ? never() : undefined)).ready;
@@ -372,7 +374,9 @@ test.each([
     setTimeout(gate.open, 2_100);
     await closed;
     expect(await countOf(Invoice)).toBe(1);
-    expect(await consumerOf("billing")).toMatchObject({ num_ack_pending: 0, num_pending: 1 });
+    await expect
+      .poll(() => consumerOf("billing"))
+      .toMatchObject({ num_ack_pending: 0, num_pending: 1 });
   },
 );
 
@@ -386,7 +390,9 @@ test.for([
 ] as const)(
   "a worker that %s leaves each job to run once",
   async ([, count, unsubscribes, permissions]) => {
-    const { join, incidents } = await openShop(permissions);
+    const { server, join, incidents } = await openShop(permissions);
+    // A worker returns the jobs that have waited for a second, which costs them an attempt.
+    await paceClockBy(server);
     const api = await join();
     const workers = await Promise.all(numbers(count).map(() => join({ service: "billing" })));
     const runs: string[] = [];
@@ -414,7 +420,8 @@ test.for([
 );
 
 test("a closing worker runs the jobs of its last pull request", async () => {
-  const { join, joinThroughRelay, consumerOf } = await openShop();
+  const { server, join, joinThroughRelay, consumerOf } = await openShop();
+  await paceClockBy(server);
   const [worker, relay] = await joinThroughRelay({ service: "billing" });
   const stored = makeLatch();
   let runCount = 0;
@@ -427,10 +434,15 @@ test("a closing worker runs the jobs of its last pull request", async () => {
   const nextRequest = relay.holdFrom("\r\n");
   const closed = worker.close({ lingerMs: 60_000 });
   (await nextRequest)();
+  // After this reply, the worker gives the server only a moment to deliver.
+  const pong = relay.holdFrom("PONG");
   passPull();
+  await expect
+    .poll(async () => (await consumerOf("billing"))?.delivered.consumer_seq)
+    .toBeGreaterThan(1);
+  (await pong)();
   await closed;
   const { delivered, config } = await consumerOf("billing");
-  expect(delivered.consumer_seq).toBeGreaterThan(1);
   expect(runCount).toBe(delivered.consumer_seq);
   expect(config).toEqual(configBefore);
   await expect.poll(() => consumerOf("billing")).toMatchObject({ num_ack_pending: 0 });
@@ -443,7 +455,7 @@ test("a worker without time to linger returns the jobs that it has pulled ahead"
   await store(api, numbers(200));
   await until("it hangs", () => worker.statsOf(Order).delivered === 101);
   await worker.flush();
-  expect((await consumerOf("billing"))?.num_ack_pending).toBeGreaterThan(1);
+  await expect.poll(async () => (await consumerOf("billing"))?.num_ack_pending).toBeGreaterThan(1);
   await worker.close({ lingerMs: 0 });
   const ids = new Set();
   (await join({ service: "billing", ackWaitMs: 600_000 })).react(Order, (id) => void ids.add(id));

@@ -48,5 +48,5 @@ test("a connection counts the bytes that it has read, and its socket can be disc
   expect(pendings.splice(0)).toEqual(["first"]);
   const { socket } = protocol.transport;
   discardSocket(connection);
-  await expect.poll(() => socket.destroyed, { timeout: 10_000 }).toBe(true);
+  await expect.poll(() => socket.destroyed).toBe(true);
 });

@@ -14,13 +14,14 @@ import {
   quietPlexus,
   statsOf,
 } from "../../support/requests/network.ts";
-import { connect, startServer } from "./server.ts";
+import { connect, paceClockBy, startServer } from "./server.ts";
 
 async function setUp(serverOptions = {}) {
   const server = await startServer(serverOptions);
   const client = await connectBare({ servers: server.address });
   onTestFinished(() => client.close());
   return {
+    server,
     client,
     via: `nats://${server.address}`,
     join: async (options = {}, plexusOptions = {}) =>
@@ -39,7 +40,8 @@ async function setUp(serverOptions = {}) {
 }
 
 test("a request with a key runs only at its responder, also a native one", async () => {
-  const { join, client } = await setUp();
+  const { server, join, client } = await setUp();
+  await paceClockBy(server);
   await expectKeysToWork(await join(), [await join(), await join()]);
   const reply = await client.request(Open.asked.name, '{"till":"Z"}', { timeout: 30_000 });
   expect(reply.headers?.get("Nats-Service-Error-Code")).toBe("421");

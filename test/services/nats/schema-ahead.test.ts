@@ -12,12 +12,11 @@ import { openGanglion } from "../../../src/ganglion/open.ts";
 import { ControlRouter } from "../../../src/plexus/control/router.ts";
 import { networkTopic } from "../../../src/protocol/kept/network-topic.ts";
 import { freePort } from "../../support/free-port.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { incidentsOf } from "../../support/pairs.ts";
 import { quietPlexus } from "../../support/wired.ts";
-import { startMosquitto } from "../mqtt/broker.ts";
-import { startServer } from "./server.ts";
-
-const patience = { timeout: 15_000 };
+import { startPacingMosquitto } from "../mqtt/broker.ts";
+import { startPacingServer } from "./server.ts";
 
 function typeOf(meta, name = "Heat") {
   const codec = jsonCodec(z.object({ value: z.number().meta(meta), note: z.string().optional() }));
@@ -32,8 +31,8 @@ const urls = {
   "ws to a server": (port) => [`ws://127.0.0.1:${port}?bind`, `ws://127.0.0.1:${port}`],
   "ws to a client": (port) => urls["ws to a server"](port).reverse(),
   multicast: (port) => twice(`multicast://239.255.0.0/16:${port}?interface=127.0.0.1`),
-  NATS: async () => twice(`nats://${(await startServer()).address}`),
-  MQTT: async () => twice((await startMosquitto()).url),
+  NATS: async () => twice(`nats://${(await startPacingServer()).address}`),
+  MQTT: async () => twice((await startPacingMosquitto()).url),
 };
 
 /** The reader and the sender. */
@@ -61,7 +60,11 @@ async function recordsAt(reader) {
 }
 
 describe.each(Object.keys(urls))("over %s", (transport) => {
-  const open = async () => programs(await urls[transport](await freePort()));
+  const open = async () => {
+    // A broker paces the clock itself.
+    if (!["NATS", "MQTT"].includes(transport)) paceClock();
+    return programs(await urls[transport](await freePort()));
+  };
 
   test("only the first message has a schema of 50 kB, and the reader fetches nothing", async () => {
     const [[reader, sender], searchCount] = [await open(), countSearches()];
@@ -69,7 +72,7 @@ describe.each(Object.keys(urls))("over %s", (transport) => {
     const [changes, records] = [await changesAt(reader), await recordsAt(reader)];
     await sender.ready(Long);
     for (const value of [68, 69]) await sender.transmit(Long, { value });
-    await expect.poll(() => changes, patience).toEqual(["unit", "unit"]);
+    await expect.poll(() => changes).toEqual(["unit", "unit"]);
     expect([records, searchCount()]).toEqual([[true, false], 0]);
     expect(incidents.of("schema-mismatch")[0].message).toContain("sondé");
   });
@@ -78,7 +81,10 @@ describe.each(Object.keys(urls))("over %s", (transport) => {
     const [[responder, requester], searchCount] = [await open(), countSearches()];
     const questionOf = (title) => new Question(typeOf({ title }, "Set"), typeOf({ title }, "Done"));
     await responder.answer(questionOf("old"), (request) => request).ready;
-    expect(await requester.ask(questionOf("new"), { value: 4 })).toEqual({ value: 4 });
+    const question = questionOf("new");
+    // A server does not wait for a client that has not connected yet.
+    await requester.ready(question.asked);
+    expect(await requester.ask(question, { value: 4 })).toEqual({ value: 4 });
     expect(searchCount()).toBe(0);
   });
 });
@@ -91,7 +97,7 @@ test.each(["hidden", "no-schemas"])(
     outer.infuse(inner);
     await inner.transmit(Fahrenheit, { value: 68 });
     await outer.transmit(Fahrenheit, { value: 69 });
-    await expect.poll(() => records, patience).toEqual([false, true]);
+    await expect.poll(() => records).toEqual([false, true]);
   },
 );
 
@@ -104,7 +110,7 @@ test.each(["pair", "ws to a server", "multicast"])(
     const records = await recordsAt(reader);
     await sender.ready(Long);
     await sender.transmit(Long, { value: 68 });
-    await expect.poll(() => records, patience).toEqual([false]);
+    await expect.poll(() => records).toEqual([false]);
   },
 );
 
@@ -118,7 +124,7 @@ test("a custom medium that refuses the schema still carries the message", async 
   });
   const [records, sender] = [await recordsAt(near), quietPlexus({ ganglia: [far] })];
   for (const neuron of [Long, Fahrenheit]) await sender.transmit(neuron, { value: 68 });
-  await expect.poll(() => records, patience).toEqual([false, true]);
+  await expect.poll(() => records).toEqual([false, true]);
 });
 
 test("the schema goes with the next message if the first is refused", async () => {
@@ -129,7 +135,7 @@ test("the schema goes with the next message if the first is refused", async () =
     "too long",
   );
   await sender.transmit(Long, { value: 68 });
-  await expect.poll(() => records, patience).toEqual([true]);
+  await expect.poll(() => records).toEqual([true]);
 });
 
 test("all members of a group find the schema of a sender that has exited", async () => {
@@ -146,7 +152,7 @@ test("all members of a group find the schema of a sender that has exited", async
   const inlet = new CustomGanglion({ send() {} });
   await quietPlexus({ ganglia: [inlet, await openGanglion(url)] }).adapt("dev.>");
   for (const message of sent) await inlet.receive(message);
-  await expect.poll(() => changes, patience).toEqual(Array(40).fill("unit"));
+  await expect.poll(() => changes).toEqual(Array(40).fill("unit"));
 });
 
 test("a long schema from one client does not hide the server's schema from another", async () => {
@@ -159,10 +165,10 @@ test("a long schema from one client does not hide the server's schema from anoth
     await client.ready(neuron);
     await client.transmit(neuron, { value: 2 });
   }
-  await expect.poll(() => got, patience).toEqual([1, 2, 2]);
+  await expect.poll(() => got).toEqual([1, 2, 2]);
   const changes = await changesAt(quietPlexus({ ganglia: [await openGanglion(far)] }));
   await server.transmit(Fahrenheit, { value: 68 });
-  await expect.poll(() => changes, patience).toHaveLength(1);
+  await expect.poll(() => changes).toHaveLength(1);
   expect(changes).toEqual(["unit"]);
 });
 
@@ -177,6 +183,6 @@ test.each([JSON.stringify(identityOf(Celsius.codec).schema), "[", "null"])(
     });
     onTestFinished(() => spy.mockRestore());
     await sender.transmit(Fahrenheit, { value: 68 });
-    await expect.poll(() => changes, patience).toEqual(["unit"]);
+    await expect.poll(() => changes).toEqual(["unit"]);
   },
 );

@@ -9,9 +9,7 @@ import { incidentsOf } from "../../support/pairs.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { join, manage, streamName } from "./brewery.ts";
 import { bucketName } from "./bucket.ts";
-import { startServer } from "./server.ts";
-
-const patience = { timeout: 10_000 };
+import { startPacingServer } from "./server.ts";
 
 function temperatureIn(unit, options = {}) {
   const codec = jsonCodec(z.number().meta({ unit }));
@@ -36,7 +34,7 @@ async function readAll(server, natsOptions) {
 test.each([undefined, "site.north"])(
   "the schema is stored before the first message, once, with the prefix %s",
   async (prefix) => {
-    const server = await startServer({ jetstream: true });
+    const server = await startPacingServer({ jetstream: true });
     const [probe, Fahrenheit] = [await program(server, {}, {}, { prefix }), temperatureIn("°F")];
     for (const degrees of [68, 69]) await probe.transmit(Fahrenheit, degrees, { confirm: true });
     const { streams } = await manage(server.address);
@@ -50,12 +48,12 @@ test.each([undefined, "site.north"])(
     expect(entry.time.getTime()).toBeLessThanOrEqual(message.time.getTime());
     expect((await streams.info(`KV_${bucketName}`)).state.last_seq).toBe(1);
     const { got } = await readAll(server, { prefix });
-    await expect.poll(() => got, patience).toEqual([68, 69].map((each) => [each, "unit"]));
+    await expect.poll(() => got).toEqual([68, 69].map((each) => [each, "unit"]));
   },
 );
 
 test("a bridge stores the schema of the messages that it forwards", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const [probe, bridge] = [quietPlexus(), await program(server)];
   const Fahrenheit = temperatureIn("°F");
   await bridge.adapt("dev.brewery.>");
@@ -67,16 +65,16 @@ test("a bridge stores the schema of the messages that it forwards", async () => 
   await bridge.flush();
   await Promise.all([probe.close(), bridge.close()]);
   const { got } = await readAll(server);
-  await expect.poll(() => got, patience).toEqual([[68, "unit"]]);
+  await expect.poll(() => got).toEqual([[68, "unit"]]);
 });
 
 test("a program that withholds its schemas stores none, and the reader says so", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const probe = await program(server, { visibility: "no-schemas" });
   await probe.transmit(temperatureIn("°F"), 68, { confirm: true });
   await probe.close();
   const { got, incidents } = await readAll(server);
-  await expect.poll(() => got, patience).toEqual([[68, undefined]]);
+  await expect.poll(() => got).toEqual([[68, undefined]]);
   expect(incidents.of("schema-unchecked")).toHaveLength(1);
   const { streams } = await manage(server.address);
   expect(await streams.names().next()).toEqual([streamName]);
@@ -86,7 +84,7 @@ test.each([
   ["°F", "mismatch"],
   ["C", "restored"],
 ])("a value in %s that only the server has is stale as %s", async (unit, reason) => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const kept = { keep: true, durable: true };
   const controller = await program(server);
   await controller.transmit(temperatureIn(unit, kept), 50);
@@ -97,7 +95,7 @@ test.each([
 });
 
 test("a handler beside a new state runs once for a message with a harmless other schema", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const probe = await program(server);
   await probe.transmit(temperatureIn("C", { keep: true }), 20, { confirm: true });
   await probe.close();
@@ -116,23 +114,23 @@ test("a handler beside a new state runs once for a message with a harmless other
   const state = panel.state(Celsius);
   panel.react(Celsius, (_, { delivery }) => void attempts.push(delivery.attempt));
   await state.ready;
-  await expect.poll(() => attempts.length, patience).toBeGreaterThan(0);
+  await expect.poll(() => attempts.length).toBeGreaterThan(0);
   await panel.close();
   expect([attempts, incidents.of("dropped")]).toEqual([[1], []]);
 });
 
 test("a stream keeps its order while a schema is missing", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const probe = await program(server, { visibility: "hidden" });
   await probe.transmit(temperatureIn("C"), 1, { confirm: true });
   await probe.transmit(temperatureIn("°C"), 2, { confirm: true });
   await probe.close();
   const { got } = await readAll(server);
-  await expect.poll(() => got.map(([value]) => value), patience).toEqual([1, 2]);
+  await expect.poll(() => got.map(([value]) => value)).toEqual([1, 2]);
 });
 
 test("a strict reader refuses a doubtful value of the stream and of the bucket", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const kept = { keep: true, durable: true };
   const controller = await program(server);
   await controller.transmit(temperatureIn("°C", kept), 20);
@@ -142,7 +140,9 @@ test("a strict reader refuses a doubtful value of the stream and of the bucket",
   const state = (await program(server)).state(Celsius);
   await state.ready;
   expect(state.size).toBe(0);
-  const [worker, got] = [await program(server, {}, { from: "all" }), []];
+  // A further attempt would be counted too.
+  const stream = { from: "all", retryDelaysMs: [600_000] };
+  const [worker, got] = [await program(server, {}, stream), []];
   worker.react(Celsius, (value) => void got.push(value));
-  await expect.poll(() => [got, worker.stats().dropped.undecodable], patience).toEqual([[20], 1]);
+  await expect.poll(() => [got, worker.stats().dropped.undecodable]).toEqual([[20], 1]);
 });

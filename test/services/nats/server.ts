@@ -1,12 +1,28 @@
 /** Starts nats-servers and ganglia, which end with their test. */
+import { connect as connectBare } from "@nats-io/transport-node";
 import { inject, onTestFinished } from "vitest";
 import type { Incident } from "../../../src/core/incident.ts";
 import { NatsGanglion, type NatsOptions } from "../../../src/ganglion/nats.ts";
 import { NatsServer, type NatsServerOptions } from "../../support/nats-server.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 
 export async function startServer(options?: NatsServerOptions): Promise<NatsServer> {
   const server = await NatsServer.start(inject("natsServer"), options);
   onTestFinished(() => server[Symbol.asyncDispose]());
+  return server;
+}
+
+/** The server must run until the test ends; see `paceClock`. */
+export async function paceClockBy({ address }: NatsServer): Promise<void> {
+  const client = await connectBare({ servers: address });
+  onTestFinished(() => client.close());
+  paceClock(() => client.flush());
+}
+
+/** Starts a server that paces the clock of this process. */
+export async function startPacingServer(options?: NatsServerOptions): Promise<NatsServer> {
+  const server = await startServer(options);
+  await paceClockBy(server);
   return server;
 }
 

@@ -7,7 +7,7 @@ import { until } from "../../../src/testing/until.ts";
 import { ClosedError } from "../../../src/util/errors.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { join, manage, streamName } from "./brewery.ts";
-import { type Client, startServer } from "./server.ts";
+import { type Client, startPacingServer } from "./server.ts";
 
 /** Longer than a test waits: what comes again only after this time comes too late. */
 const ackWaitMs = 60_000;
@@ -21,7 +21,7 @@ interface Scene {
 }
 
 async function setScene(inFlightMax = 500): Promise<Scene> {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const sender = await join(server);
   const { consumers } = await manage(server.address);
   return {

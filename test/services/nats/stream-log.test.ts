@@ -1,6 +1,5 @@
 /** `plexo serve` and `plexo record` as a service of a stream. */
 import { resolve } from "node:path";
-import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
@@ -12,11 +11,12 @@ import { endWithUs } from "../../support/end-with-us.ts";
 import { numbersBelow, plexusOn } from "../../support/history.ts";
 import { readLog } from "../../support/logged-events.ts";
 import { namespace } from "../../support/neurons.ts";
+import { manage } from "./brewery.ts";
 import { startServer } from "./server.ts";
 
 const Level = new Neuron("Level", namespace, jsonCodec(), { keep: "tank" });
 const count = 5_000;
-const patiently = { timeout: 90_000 };
+const patiently = { timeout: 90_000, interval: 100 };
 
 test.for(["serve", "record"])(
   "a killed %s logs each message once, even if its acks were lost",
@@ -42,7 +42,7 @@ test.for(["serve", "record"])(
     };
     const client = await connect({ servers: address });
     onTestFinished(() => client.close());
-    const { consumers } = await jetstreamManager(client);
+    const { consumers } = await manage(address);
     const info = async () =>
       (await consumers.list("BREWERY").next()).find((each) => each.name.startsWith("log"));
     const isDone = { num_pending: 0, num_ack_pending: 0, delivered: { stream_seq: count } };

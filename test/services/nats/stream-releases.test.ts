@@ -7,7 +7,7 @@ import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { manage } from "./brewery.ts";
-import { startServer } from "./server.ts";
+import { startPacingServer } from "./server.ts";
 
 const releases = {
   "0.1": new ReleasedPackage("6e1bd76"),
@@ -35,7 +35,7 @@ async function libraryOf(version: Version): Promise<Library> {
 }
 
 async function openShop(prefix?: string) {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const { consumers } = await manage(server.address);
 
   /** @param stream `null` for a program without a stream. */
@@ -105,11 +105,15 @@ test.each([undefined, "site"])(
       const { plexus, Order } = await join(version, service);
       const runs: string[] = [];
       const closing = makeLatch();
-      await plexus.react(Order, (value, { delivery }) => {
+      await plexus.react(Order, async (value, { delivery }) => {
         const job = value as string;
         runs.push(`${job}, attempt ${delivery?.attempt}`);
-        // A worker that is already closing leaves the retry to its successor.
-        if (job === `retried ${round}`) void plexus.close().then(closing.open);
+        if (job === `retried ${round}`) {
+          void plexus.close({ lingerMs: 60_000 }).then(closing.open);
+          // A worker that has stopped pulling leaves the retry to its successor.
+          if (version === "current")
+            await expect.poll(() => consumersOf("billing")).toMatchObject([{ num_waiting: 0 }]);
+        }
         if (job === `retried ${round}` || job === `dead ${round}`) throw new Error(job);
       }).ready;
 
@@ -128,8 +132,10 @@ test.each([undefined, "site"])(
         `retried ${round}, attempt 1`,
       ];
       expect(runs.toSorted()).toEqual([...own, ...(round > 0 ? inherited : [])].toSorted());
+      await expect
+        .poll(() => consumersOf("billing"))
+        .toMatchObject([{ num_pending: 1, num_ack_pending: 1 }]);
       const consumers = await consumersOf("billing");
-      expect(consumers).toMatchObject([{ num_pending: 1, num_ack_pending: 1 }]);
       identities.add(`${consumers[0].name} ${consumers[0].created}`);
     }
 
@@ -341,6 +347,9 @@ test("the jobs that a worker of 0.5 has returned run, even with attemptsMax 1", 
   }).ready;
   await store(await join("current"), numbers(100));
   await hanging.opened;
+  await expect
+    .poll(async () => (await consumersOf("billing"))[0].delivered.stream_seq)
+    .toBeGreaterThan(51);
   const closed = old.plexus.close({ lingerMs: 60_000 });
   await expect
     .poll(async () => (await consumersOf("billing"))[0].config.description)

@@ -4,12 +4,12 @@ import { expect, onTestFinished, test } from "vitest";
 import { countNeuron } from "../../../src/testing/ganglion/fixtures.ts";
 import { Charge, Pay, patient, quietPlexus } from "../../support/requests/network.ts";
 import { countsOf, join, manage, streamName as name } from "./brewery.ts";
-import { type Client, connect, startServer } from "./server.ts";
+import { type Client, connect, startPacingServer } from "./server.ts";
 
 const messagesOf = ({ incidents }: Client): string[] => incidents.map(({ message }) => message);
 
 test("a full stream names the consumer that holds it, and continues when that is removed", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const { streams, consumers } = await manage(server.address);
   await streams.add({
     name,
@@ -39,7 +39,7 @@ test.each([
 ])(
   "a stream of the prefix %s is reported by a publisher with the prefix %s",
   async (own, other) => {
-    const server = await startServer({ jetstream: true });
+    const server = await startPacingServer({ jetstream: true });
     async function publish(prefix: string | undefined): Promise<string[]> {
       const client = await join(server, {}, prefix === undefined ? {} : { prefix });
       for (const count of [0, 1])
@@ -54,7 +54,7 @@ test.each([
 );
 
 test("a requester reports a stream that captures its native request", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   await (await manage(server.address)).streams.add({ name, subjects: ["dev.>"] });
   const requester = await connect(server);
   quietPlexus([requester.ganglion])
@@ -66,7 +66,7 @@ test("a requester reports a stream that captures its native request", async () =
 });
 
 test("a responder reports only a stream that acks its requests, and needs no permission for that", async () => {
-  const server = await startServer({
+  const server = await startPacingServer({
     jetstream: true,
     configuration: `no_auth_user: admin
       authorization: { users: [
@@ -92,7 +92,7 @@ test("a responder reports only a stream that acks its requests, and needs no per
 });
 
 test("a new worker's request waits for a responder that has missed the search for offers", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const responder = quietPlexus([(await connect(server)).ganglion]);
   const worker = quietPlexus([(await join(server, { service: "billing" })).ganglion]);
   const client = await connectBare({ servers: server.address });
@@ -108,7 +108,7 @@ test("a new worker's request waits for a responder that has missed the search fo
 });
 
 test("a job with a malformed header name stops no worker", async () => {
-  const server = await startServer({ jetstream: true });
+  const server = await startPacingServer({ jetstream: true });
   const got = await countsOf(await join(server, { service: "billing" }));
   const bare = await connectBare({ servers: [server.address] });
   onTestFinished(() => bare.close());

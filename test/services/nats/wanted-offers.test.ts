@@ -1,11 +1,11 @@
 /** On NATS and MQTT, a requester receives only the offers and heartbeats of the types that it asks. */
-import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectBare } from "@nats-io/transport-node";
 import { connectAsync } from "mqtt";
 import { Neuron, openGanglion, type Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { pathKind } from "../../../src/ganglion/brokered/direct/messages.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { decodeKeptMessage } from "../../../src/protocol/kept/control-codec.ts";
 import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { Fleet } from "../../support/fleet.ts";
@@ -20,9 +20,12 @@ import {
   range,
   shop,
 } from "../../support/requests/network.ts";
-import { startMosquitto } from "../mqtt/broker.ts";
-import { connect, startServer } from "./server.ts";
+import { startPacingMosquitto } from "../mqtt/broker.ts";
+import { connect, startPacingServer } from "./server.ts";
 
+/** By the paced clock. */
+const sleep = (delayMs: number) =>
+  new Promise<void>((resolve) => systemClock.startTimer(delayMs, resolve));
 const job = (index: number) => new Question(new Neuron(`Job${index}`, shop, jsonCodec()), Receipt);
 /** Unlike `ask`, it waits for all offers. */
 const askAll = async (plexus: Plexus, index: number) =>
@@ -32,7 +35,7 @@ const askAll = async (plexus: Plexus, index: number) =>
 
 const brokers = {
   async NATS(receive: (frame: Uint8Array) => void) {
-    const { address } = await startServer();
+    const { address } = await startPacingServer();
     const client = await connectBare({ servers: address });
     onTestFinished(() => client.close());
     client.subscribe("$plexo.>", { callback: (_, { data }) => receive(data) });
@@ -40,7 +43,7 @@ const brokers = {
     return `nats://${address}`;
   },
   async MQTT(receive: (frame: Uint8Array) => void) {
-    const { url } = await startMosquitto();
+    const { url } = await startPacingMosquitto();
     const client = await connectAsync(url, { protocolVersion: 5 });
     onTestFinished(() => client.endAsync(true));
     client.on("message", (_, payload) => receive(payload));
@@ -76,7 +79,7 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     expect(await askAll(await join(), 0)).toEqual([0]);
     await serve(2);
     await sleep(2_200);
-    expect(senders.size).toBe(1);
+    await expect.poll(() => senders.size).toBe(1);
   });
 
   test("the first request of a further type reaches all its responders", async () => {
@@ -94,7 +97,10 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     const requester = await join();
     expect(await askAll(requester, 0)).toEqual([0]);
     await serve(0, other);
-    await expect.poll(() => senders.size, { timeout: 3_000 }).toBe(2);
+    // Well before the requester renews its subscription.
+    const servedMs = systemClock.nowMs();
+    await expect.poll(() => senders.size).toBe(2);
+    expect(systemClock.nowMs() - servedMs).toBeLessThan(3_000);
     // Longer than an offer stays fresh without heartbeats.
     await sleep(4_000);
     expect(await askAll(requester, 0)).toEqual([0, 0]);
@@ -123,9 +129,11 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     await serve(0, bridge);
     expect(await askAll(requester, 0)).toEqual([0]);
     bridge.infuse(await openGanglion(url));
-    await expect.poll(() => askAll(requester, 0), { timeout: 5_000 }).toEqual([0, 0]);
+    const joinedMs = systemClock.nowMs();
+    await expect.poll(() => askAll(requester, 0)).toEqual([0, 0]);
+    expect(systemClock.nowMs() - joinedMs).toBeLessThan(5_000);
     expect(await askAll(requester, 1)).toEqual([1]);
-    expect(senders.size).toBe(2);
+    await expect.poll(() => senders.size).toBe(2);
   });
 
   test("a requester with too many types for the list receives all offers", async () => {
@@ -134,9 +142,9 @@ describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
     await Promise.all(range(100).map((index) => serve(index + 1, responder)));
     const requester = await join();
     await Promise.all(range(100).map((index) => requester.ask(job(index), 0, patient)));
-    expect(senders.size).toBe(1);
+    await expect.poll(() => senders.size).toBe(1);
     expect(await askAll(requester, 100)).toEqual([100]);
-    expect(senders.size).toBe(2);
+    await expect.poll(() => senders.size).toBe(2);
     expect(await askAll(requester, 500)).toEqual([500]);
   });
 });
@@ -145,7 +153,9 @@ test.each(["NATS", "MQTT"])(
   "%s delivers a responder's start to at most three programs of other types",
   async (name) => {
     const broker =
-      name === "NATS" ? await startServer() : await startMosquitto({ countsTraffic: true });
+      name === "NATS"
+        ? await startPacingServer()
+        : await startPacingMosquitto({ countsTraffic: true });
     const url =
       name === "NATS" ? `nats://127.0.0.1:${broker.port}` : `mqtt://127.0.0.1:${broker.port}`;
     await using fleet = new Fleet(url);
@@ -160,7 +170,7 @@ test.each(["NATS", "MQTT"])(
 );
 
 test("with a stream, where no native request can stand in, the first ask of a further type succeeds", async () => {
-  const { address } = await startServer({ jetstream: true });
+  const { address } = await startPacingServer({ jetstream: true });
   const join = async () =>
     quietPlexus([(await connect({ address }, { stream: { name: "SHOP" } })).ganglion]);
   for (const index of [0, 1]) await (await join()).answer(job(index), () => index).ready;
