@@ -15,11 +15,16 @@ export async function startMosquitto(options: MosquittoOptions = {}): Promise<Mo
   return broker;
 }
 
-/** Starts a broker that paces the clock of this process; see `paceClock`. */
-export async function startPacingMosquitto(options?: MosquittoOptions): Promise<Mosquitto> {
-  const broker = await startMosquitto(options);
-  const client = await connectAsync(broker.url);
+/** The broker must run until the test ends; see `paceClock`. */
+export async function paceClockBy({ url }: Mosquitto): Promise<void> {
+  const client = await connectAsync(url);
   onTestFinished(() => client.endAsync(true));
   paceClock(() => client.unsubscribeAsync("unused"));
+}
+
+/** Starts a broker that paces the clock of this process. */
+export async function startPacingMosquitto(options?: MosquittoOptions): Promise<Mosquitto> {
+  const broker = await startMosquitto(options);
+  await paceClockBy(broker);
   return broker;
 }

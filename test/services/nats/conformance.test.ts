@@ -1,9 +1,11 @@
 /** NatsGanglion passes the ganglion suite with a real server. */
-import { afterAll, inject } from "vitest";
+import { afterAll, beforeEach, inject } from "vitest";
+import { keptCases } from "../../../src/testing/ganglion/kept-cases.ts";
 import type { Capabilities } from "../../../src/testing/ganglion-cases.ts";
 import { testGanglia } from "../../support/ganglion-suite.ts";
 import { NatsServer } from "../../support/nats-server.ts";
 import { NatsWorld, type WorldStream } from "../../support/nats-world.ts";
+import { paceClockBy } from "./server.ts";
 
 // The suite sends a megabyte, plus headers.
 const server = await NatsServer.start(inject("natsServer"), {
@@ -11,6 +13,11 @@ const server = await NatsServer.start(inject("natsServer"), {
   jetstream: true,
 });
 afterAll(() => server[Symbol.asyncDispose]());
+
+// On a broker, `state.ready` resolves after a short silence.
+beforeEach(async ({ task }) => {
+  if (keptCases.some(({ name }) => task.name.endsWith(name))) await paceClockBy(server);
+});
 
 const core: Capabilities = {
   external: true,

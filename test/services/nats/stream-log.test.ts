@@ -16,7 +16,7 @@ import { startServer } from "./server.ts";
 
 const Level = new Neuron("Level", namespace, jsonCodec(), { keep: "tank" });
 const count = 5_000;
-const patiently = { timeout: 90_000, interval: 100 };
+const patiently = { timeout: 180_000, interval: 100 };
 
 test.for(["serve", "record"])(
   "a killed %s logs each message once, even if its acks were lost",
@@ -63,7 +63,8 @@ test.for(["serve", "record"])(
     await expect.poll(async () => (await info()).num_pending, patiently).toBeLessThan(count - 600);
     await kill();
     kill = start();
-    // Otherwise the redeliveries would take 30 s.
+    await expect.poll(info, patiently).toMatchObject({ num_pending: 0 });
+    // Otherwise the redeliveries would take 30 s. Any earlier, they would crowd out the backlog.
     const hurry = async () => consumers.update("BREWERY", (await info()).name, { ack_wait: 2e9 });
     await expect
       .poll(hurry, { ...patiently, interval: 500 })

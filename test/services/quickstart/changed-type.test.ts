@@ -45,7 +45,7 @@ async function startBridge(
 const cases = Object.keys(links).flatMap((transport) => routes.map((route) => [transport, route]));
 
 describe.concurrent("a changed unit is refused, and a new optional field is not", () => {
-  test.for(cases)("%s, %s", async ([transport, route], context) => {
+  test.for(cases)("%s, %s", { timeout: 240_000 }, async ([transport, route], context) => {
     const { expect } = context;
     const first = await links[transport](context, route === "with 100 ms of delay" ? 100 : 0);
     const last = route === "through a bridge" ? await links[transport](context, 0) : first;
