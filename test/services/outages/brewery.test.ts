@@ -30,7 +30,8 @@ test("a brewery in two languages survives an upgrade, a bad link, a wrong unit a
   const released = new ReleasedPackage("b96e2754");
   context.onTestFinished(() => released.remove());
   let serve = await brewery.startServeOf(released.file("cli/main"));
-  const shed = brewery.startSensor("shed");
+  // No later log fetches what release 0.5 has missed.
+  const shed = brewery.startSensor("shed", "--await-subscriber");
   const cellar = startPython("cellar", "sensor.py", "cellar", "11.5", "°C");
   await brewery.receivesLive();
   brewery.addSensor("cellar", cellar);

@@ -13,6 +13,7 @@ export type Tables = Record<string, Row[]>;
 const types = ["Kept", "Plain"];
 const celsius = "celsius (°C)";
 const minuteMs = 60_000;
+const sensorIntervalMs = 200;
 const timeErrorMsMax = 1_000;
 
 export async function exportLog(folder: string, ...options: string[]): Promise<Tables> {
@@ -73,11 +74,21 @@ export function repeatedReadings(tables: Tables, counts: Counts): string[] {
 
 /** @param untimed How many of the first readings may have any time. */
 export function mistimedReadings(tables: Tables, counts: Counts, untimed: Counts): string[] {
-  const isOnTime = (row: Row) => Math.abs(timeOf(row) - Number(row.trueMs)) <= timeErrorMsMax;
+  const trueTimes = new Map<string, number>();
+  for (const type of types)
+    for (const { room, number, trueMs } of tables[type])
+      trueTimes.set(`${type} ${room} ${number}`, Number(trueMs));
+  // A sensor can be paused between reading its clock and sending, which also delays its next reading.
+  const isOnTime = (row: Row, type: string) => {
+    const earliestMs = Number(row.trueMs);
+    const nextMs = trueTimes.get(`${type} ${row.room} ${Number(row.number) + 1}`) ?? earliestMs;
+    const latestMs = Math.max(earliestMs, nextMs - sensorIntervalMs);
+    return timeOf(row) >= earliestMs - timeErrorMsMax && timeOf(row) <= latestMs + timeErrorMsMax;
+  };
   const isTimed = (row: Row, type: string) =>
     Number(row.number) >= (untimed[row["room"] ?? ""]?.[type] ?? 0);
   return findNumbers(tables, counts, (rows, type) =>
-    rows.some((row) => isTimed(row, type) && !isOnTime(row)),
+    rows.some((row) => isTimed(row, type) && !isOnTime(row, type)),
   );
 }
 
@@ -89,16 +100,20 @@ export function reportedLosses(tables: Tables): string[] {
 /** A reading at the edge of a minute may fall on either side, so its exported time decides. */
 export function wrongMeans(readings: Tables, means: Tables, untimed: Counts): string[] {
   return types.flatMap((type) => {
-    // Release 0.5 logs a reading that it has missed as a snapshot, which counts in no mean.
-    const isOld = (row: Row) => Number(row.number) < (untimed[row["room"] ?? ""]?.[type] ?? 0);
-    const expected = groupByMinute(
-      readings[type].filter((row) => !isOld(row) || row["note"] !== "snapshot"),
-    );
-    const actual = groupByMinute(
-      means[type].filter((row) => !isOld(row) || Number(row.messages) > 0),
-    );
+    // Release 0.5 can log a reading as a snapshot. That counts only if it has overtaken its message,
+    // which takes an earlier one, or if its minute has no message.
+    const isUncounted = (row: Row) =>
+      row["note"] === "snapshot" &&
+      Number(row.number) < (untimed[row["room"] ?? ""]?.[type] ?? 0) &&
+      !followsMessage(row, readings[type]);
+    const expected = groupByMinute(readings[type]);
+    const actual = groupByMinute(means[type]);
     return [...new Set([...expected.keys(), ...actual.keys()])].flatMap((minute) => {
-      const values = (expected.get(minute) ?? []).map((row) => Number(row[celsius]));
+      const all = expected.get(minute) ?? [];
+      const counted = all.filter((row) => !isUncounted(row));
+      const values = (counted.length > 0 ? counted : all.slice(-1)).map((row) =>
+        Number(row[celsius]),
+      );
       const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
       const rows = actual.get(minute) ?? [];
       const isRight =
@@ -111,6 +126,11 @@ export function wrongMeans(readings: Tables, means: Tables, untimed: Counts): st
         : [`${type} of ${minute}: ${found || "no row"}, not ${mean} of ${values.length}`];
     });
   });
+}
+
+function followsMessage(row: Row, rows: readonly Row[]): boolean {
+  const earlier = rows.slice(0, rows.indexOf(row));
+  return earlier.some(({ room, note }) => room === row.room && note === "");
 }
 
 function groupByMinute(rows: readonly Row[]): Map<string, Row[]> {

@@ -73,13 +73,14 @@ export class Installation {
     return serve;
   }
 
-  startSensor(room: keyof typeof clockErrorsMs): Program {
+  startSensor(room: keyof typeof clockErrorsMs, ...options: string[]): Program {
     const command = [process.execPath, resolve("test/services/outages/sensor.js")];
     const sensor = this.start(room, [
       ...command,
       room,
       this.#urls.sensor,
       `${clockErrorsMs[room]}`,
+      ...options,
     ]);
     this.addSensor(room, sensor);
     return sensor;

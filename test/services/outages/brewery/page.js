@@ -30,10 +30,27 @@ client.state(Kept).on("change", ({ key, value, isStale }) => {
   console.log(`fresh: ${[...freshRooms].sort().join(" ")}`);
 });
 
+/**
+ * The server reports `nobody` at the timeout, and the client would give up one second later. Its timer
+ * runs slowly here, so that a busy server still decides the outcome.
+ * @param {{ tank: string, celsius: number }} request
+ */
+function askWithServerTimeout(request) {
+  const { setTimeout } = globalThis;
+  /** @type {(callback: () => void, delayMs: number) => NodeJS.Timeout} */
+  const startSlowTimer = (callback, delayMs) => setTimeout(callback, 5 * delayMs);
+  globalThis.setTimeout = startSlowTimer;
+  try {
+    return client.ask(SetTarget, request);
+  } finally {
+    globalThis.setTimeout = setTimeout;
+  }
+}
+
 for await (const line of createInterface(process.stdin)) {
   const [tank, wanted] = line.split(" ");
   try {
-    const reply = await client.ask(SetTarget, { tank, celsius: Number(wanted) });
+    const reply = await askWithServerTimeout({ tank, celsius: Number(wanted) });
     console.log(`reply: ${reply.tank} ${reply.celsius}`);
   } catch (error) {
     console.log(`reply: ${error.reason}`);
