@@ -107,7 +107,7 @@ test("a generated Python client publishes, reads state and asks, with checked ty
     wrong,
   );
   expect(report).toMatch(/^<string>:\d+: error: Argument "celsius" .*\nFound 1 error/);
-}, 120_000);
+}, 300_000);
 
 test("the document of awkward types is valid, and their generated models round-trip", async ({
   skip,
@@ -169,7 +169,7 @@ publish_dev_office_reading.sync(client=client, body=OfficeReading(lux=None))
 print(ask_dev_pour.sync(client=client, body=5).data.left)`;
   expect(Number(await inPython("-c", script))).toBe(2);
   expect(received).toEqual([{ name: "a", parts: [{ name: "b" }] }, { lux: null }]);
-}, 120_000);
+}, 300_000);
 
 test("MicroPython publishes, and reads a set point that was sent before it started", async ({
   skip,

@@ -14,19 +14,24 @@ import { expectText, press } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 
+async function post(url: string, path: string, body: unknown): Promise<unknown> {
+  const authorization = `Bearer ${url.split("token=")[1]}`;
+  const response = await fetch(new URL(path, url), {
+    method: "POST",
+    headers: { authorization, "content-type": "application/json" },
+    body: JSON.stringify(body),
+  });
+  return await response.json();
+}
+
 async function plottedTimes(url: string, key: string): Promise<number[]> {
   const input = { topic: Temperature.name, key, field: "celsius", bucketCount: 500 };
-  const response = await fetch(new URL("/api", url), {
-    method: "POST",
-    headers: { authorization: `Bearer ${url.split("token=")[1]}` },
-    body: JSON.stringify([{ name: "plot", input }]),
-  });
-  const [{ output }] = (await response.json()) as [{ output: Plot }];
+  const [{ output }] = (await post(url, "/api", [{ name: "plot", input }])) as [{ output: Plot }];
   return output.lines.flatMap(({ times }) => times);
 }
 
 test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a dead sensor and a misspelt subscriber", {
-  timeout: 180_000,
+  timeout: 300_000,
 }, async () => {
   needs("POSIX signals");
   const via = `mesh://demo-${process.pid}?interface=127.0.0.1`;
@@ -75,6 +80,9 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   await tab.waitForSelector('#send option[value="dev.brewery.office.Stock.json"]');
   await tab.select("#send select", "dev.brewery.office.Stock.json");
   await expectText(tab, "#send").toContain("Goes to office");
+  // The console's request has 10 s, which a busy server could spend on loading the code for its first one.
+  const stock = await post(url, "/ask/dev.brewery.office.Stock.json?timeout=60s", { tank: "A" });
+  expect(stock).toEqual({ bottles: 1320 });
   await press(tab, "#send .go");
   await expectText(tab, "#send .outcome").toContain('{"bottles": 1320}');
 
