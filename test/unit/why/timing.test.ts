@@ -267,6 +267,23 @@ test("a listener to a pattern is one before the first message", async () => {
   expect(await why()).toMatchObject([{ cause: "too-early", state: "unseen" }]);
 });
 
+test("late listeners of a kept type get no advice to keep it", async () => {
+  const Tank = new Neuron("Tank", brewery, jsonCodec(), { keep: "tank" });
+  await open("thermostat").transmit(Tank, { tank: "A" });
+  await sleep(5_000);
+  open("server").reactRaw("dev.>", () => {});
+  open("office").react(Tank, () => {});
+  const findings = await why(Tank.name);
+  expect(linesOfFindings(findings)).toEqual([
+    `note idle: thermostat keeps ${Tank.name}, and has sent no update since server subscribed`,
+    "unseen too-early: Nothing is wrong between thermostat and office, and nothing has arrived",
+  ]);
+  expect(findings.map(({ remedy }) => remedy)).toEqual([
+    undefined,
+    expect.stringContaining("state()"),
+  ]);
+});
+
 test("a responder that replies is ok, under the request topic and under the reply topic", async () => {
   const till = open("till");
   await open("store").answer(Level, () => 1).ready;

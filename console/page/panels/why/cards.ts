@@ -102,6 +102,9 @@ function arrivalLine(findings: readonly Finding[], topic: string): Line | undefi
     const names = [...namesBefore(` gets ${topic}`), ...namesBefore(` replies to ${topic}`)];
     return { tone: "ok", title: `${withVerb(names, "get")} it` };
   }
+  if (namesBefore(` keeps ${topic}`).length === findings.length) {
+    return { tone: "note", title: "Kept; idle now" };
+  }
   const names = namesBefore(" has received ");
   return names.length === 0
     ? undefined

@@ -138,17 +138,7 @@ function idleFinding(sender: string, node: string, snapshot: TopicSnapshot): Fin
     return { cause: "idle", state: "note", text, evidence };
   }
   if (latest.deliveredCount === 0 && !activity.receivedCount) {
-    return {
-      cause: "too-early",
-      state: "unseen",
-      text: `Nothing is wrong between ${from} and ${to}, and nothing has arrived`,
-      evidence: [
-        ...(sent ? [timingText("the last message was sent", sent)] : []),
-        "messages sent before the receiver subscribed are not delivered",
-      ].join("; "),
-      remedy:
-        "send again; await ready() before the first message, or keep the last one: keep: true",
-    };
+    return lateListenerFinding(sender, node, snapshot);
   }
   if (sent === undefined && arrived !== undefined) return arrivalFinding(node, arrived, snapshot);
   const text = `${to} has received ${snapshot.topic} before, and ${from} is not sending it now`;
@@ -158,6 +148,33 @@ function idleFinding(sender: string, node: string, snapshot: TopicSnapshot): Fin
   }
   const evidence = `nothing was sent in the last ${durationText(watchedMs)}, and the time of the last message is not reported`;
   return { cause: "idle", state: "unseen", text, evidence };
+}
+
+/** For a listener that has subscribed after the sender's last message. */
+function lateListenerFinding(sender: string, node: string, snapshot: TopicSnapshot): Finding {
+  const [from, to] = [snapshot.name(sender), snapshot.name(node)];
+  const { sent, latest } = snapshot.traffic(sender);
+  const times = sent ? [timingText("the last message was sent", sent)] : [];
+  // A listener without a neuron, such as `plexo serve`, may get snapshots through a hidden plexus.
+  if (latest.kept && snapshot.traffic(node).latest.kept === undefined) {
+    return {
+      cause: "idle",
+      state: "note",
+      text: `${from} keeps ${snapshot.topic}, and has sent no update since ${to} subscribed`,
+      evidence: [...times, "states, consoles and logs also get the earlier kept values"].join("; "),
+    };
+  }
+  return {
+    cause: "too-early",
+    state: "unseen",
+    text: `Nothing is wrong between ${from} and ${to}, and nothing has arrived`,
+    evidence: [...times, "messages sent before the receiver subscribed are not delivered"].join(
+      "; ",
+    ),
+    remedy: latest.kept
+      ? "read the kept values with state(), or with react() and { kept: true }"
+      : "send again; await ready() before the first message, or keep the last one: keep: true",
+  };
 }
 
 /** Judges by the listener's timing, for a sender that does not report its own. */
