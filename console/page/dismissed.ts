@@ -1,7 +1,7 @@
 /** The notices that the user has dismissed. They stay so after a reload, until they say something else. */
 import { signal } from "@preact/signals";
 
-type Kind = "file" | "clock" | "lost" | "thinning" | "recorder" | "demo";
+type Kind = "file" | "clock" | "lost" | "thinning" | "recorder" | `demo-${string}`;
 
 const inPage = signal<Partial<Record<Kind, string>>>({});
 

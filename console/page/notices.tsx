@@ -8,6 +8,7 @@ import { useDemoCaption } from "./demo-caption.ts";
 import { dismiss, isDismissed } from "./dismissed.ts";
 import { Icon, type IconName } from "./icon.tsx";
 import { status } from "./network.ts";
+import { shownPage } from "./selection.ts";
 import { TokenForm } from "./welcome.tsx";
 
 /** Why the user's last action failed. */
@@ -23,13 +24,15 @@ export function Notices(): VNode {
   const losses = `${run} ${current?.lostCount}`;
   const isOpen = connection.value === "open";
   const caption = useDemoCaption();
+  // Each page has faults of its own to explain.
+  const captionKind = `demo-${shownPage.value}` as const;
   return (
     <section class="notices" aria-label="Notices">
-      {isOpen && caption !== undefined && !isDismissed("demo", run) && (
+      {isOpen && caption !== undefined && !isDismissed(captionKind, run) && (
         <Notice
           isCalm
           title="This demo stages faults."
-          action={<Dismiss onClick={() => dismiss("demo", run)} />}
+          action={<Dismiss onClick={() => dismiss(captionKind, run)} />}
         >
           {caption}
         </Notice>

@@ -17,8 +17,8 @@ export async function join(name: string, options: PlexusOptions = {}): Promise<P
   let isEnding = false;
   plexus.on("incident", ({ kind, reason, message }) => {
     if (isEnding) return;
-    // The launcher reports the end of a program, so its peers need not.
-    if (kind === "connection-lost" && !isServer(via)) return;
+    // The launcher and the page explain why a program has left, so its peers need not.
+    if ((kind === "connection-lost" || reason === "unconfirmed") && !isServer(via)) return;
     // The probe goes on publishing while its link closes.
     if (kind === "dropped" && reason === "closed") return;
     // The programs start in any order, so a subscriber may be late.
