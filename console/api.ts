@@ -23,7 +23,7 @@ export interface Queries {
   rows(query: At & { readonly rows: readonly RowId[] }): readonly RowSummary[];
   /** Returns null for an unknown topic. `key` selects the `example`. */
   type(query: At & RowId): TypeDetail | null;
-  values(query: At & Topic & Split & { readonly key?: string; readonly limit: number }): Values;
+  values(query: ValuesQuery): Values;
   plot(query: PlotQuery): Plot;
   /** The last messages up to `atMs`, newest first. */
   messages(query: At & Topic & { readonly key?: string; readonly limit: number }): Messages;
@@ -72,6 +72,13 @@ interface Topic {
 interface Split {
   /** The path of a text field, as in `Plot.splitFields`. Each of its values gets a line of its own. */
   readonly by?: string | undefined;
+}
+
+interface ValuesQuery extends At, Topic, Split {
+  readonly key?: string;
+  /** The path of the field that each entry's text shows. Default: the main field. */
+  readonly field?: string | undefined;
+  readonly limit: number;
 }
 
 export interface Status {
@@ -343,6 +350,8 @@ export interface PlotLine {
   /** Ascending. The first point may precede the span. A value of null begins a gap. */
   readonly times: readonly number[];
   readonly values: readonly (number | null)[];
+  /** The last number, as its card shows it. Absent for states. */
+  readonly lastText?: string;
   /** True if the last value still holds at `toMs`, as a fresh kept value does. */
   readonly isHeld: boolean;
   /** Present if the value is stale at `toMs`. */

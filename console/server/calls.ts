@@ -63,7 +63,13 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   },
   rows: { atMs: milliseconds, rows },
   type: { ...row, atMs: milliseconds },
-  values: { ...row, by: optional(name), atMs: milliseconds, limit: count(1_000) },
+  values: {
+    ...row,
+    field: optional(name),
+    by: optional(name),
+    atMs: milliseconds,
+    limit: count(1_000),
+  },
   plot: {
     ...row,
     field: name,

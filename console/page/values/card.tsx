@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
 import type { Field, TypeDetail, ValueEntry } from "../../api.ts";
-import { formatAge, formatClock, formatDuration, formatNumber } from "../../format.ts";
+import { formatAge, formatClock, formatDuration } from "../../format.ts";
 import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";
@@ -18,8 +18,7 @@ interface Props {
 }
 
 export function Card({ entry, index, detail, field }: Props): VNode {
-  const { key, stale, senderName = "Unnamed sender" } = entry;
-  const { text, unit } = field ? { text: fieldText(entry, field), unit: field.unit } : entry;
+  const { key, text, unit, stale, senderName = "Unnamed sender" } = entry;
   const keyField = detail.kept?.keyField;
   const title =
     key === undefined
@@ -75,18 +74,4 @@ export function Card({ entry, index, detail, field }: Props): VNode {
 function exactFieldText({ content }: ValueEntry, { path }: Field): string | undefined {
   if (content.kind !== "json") return undefined;
   return tokensOf(content.json).find((each) => each.kind === "value" && each.path === path)?.text;
-}
-
-function fieldText({ content }: ValueEntry, { path }: Field): string {
-  if (content.kind !== "json") return "–";
-  // A number is rounded for display, so the digits that parsing loses do not matter.
-  let value: unknown;
-  try {
-    value = JSON.parse(content.json);
-  } catch {
-    return "–";
-  }
-  for (const step of path.split(".")) value = Reflect.get(Object(value) as object, step);
-  if (typeof value === "number") return formatNumber(value);
-  return typeof value === "string" || typeof value === "boolean" ? String(value) : "–";
 }

@@ -9,7 +9,7 @@ import { withHolds } from "./aligned-data.ts";
 import { type Tick, valueTicks } from "./ticks.ts";
 import { spanMinMs } from "./use-plots.ts";
 
-export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "stale"> {
+export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "lastText" | "stale"> {
   readonly field: Field;
   /** The name of a CSS variable. */
   readonly tint: string;
@@ -262,7 +262,8 @@ export function valueText({ lanes }: Pick<Scene, "lanes">, trace: Trace, value: 
 }
 
 export function endLabelOf(scene: Pick<Scene, "lanes" | "areNamesInside">, trace: Trace): string {
-  return `${scene.areNamesInside ? "" : trace.shortLabel} ${valueText(scene, trace, trace.last.value)}`.trim();
+  const text = trace.lastText ?? valueText(scene, trace, trace.last.value);
+  return `${scene.areNamesInside ? "" : trace.shortLabel} ${text}`.trim();
 }
 
 /** Moves labels apart until none covers another. */

@@ -29,10 +29,12 @@ export function ValuesTab({ detail }: Props): VNode {
 function Cards({ detail }: Props): VNode | null {
   const [limit, setLimit] = useState(cardsFew);
   const [key, atMs] = [view.key.value, view.atMs.value];
+  const field = detail.fields.slice(1).find(({ path }) => path === view.field.value);
   const input = {
     topic: detail.topic,
     atMs,
     limit,
+    field: field?.path,
     by: view.by.value,
     ...(key === undefined ? {} : { key }),
   };
@@ -42,7 +44,6 @@ function Cards({ detail }: Props): VNode | null {
   const { entries, totalCount } = values;
   const latest = entries.toSorted((left, right) => right.timeMs - left.timeMs)[0];
   if (latest === undefined) return <NoValue detail={detail} />;
-  const field = detail.fields.slice(1).find(({ path }) => path === view.field.value);
   const [hasPlot, isMany] = [detail.fields.length > 0, totalCount > 5];
   return (
     <>

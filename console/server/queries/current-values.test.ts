@@ -171,3 +171,16 @@ test("a withdrawn key is back when another sender sends it", () => {
   send(2000, 3, { key: "A", sender: "b" });
   expect(keys()).toEqual(["A", "B"]);
 });
+
+test("each field keeps its decimals on its card and at the end of its line", () => {
+  const { queries, send } = openHistory();
+  send(0, { celsius: 11.9, gravity: 1.051 }, { key: "A" });
+  send(1_000, { celsius: 12, gravity: 1.05 }, { key: "A" });
+  send(1_000, { celsius: 7 }, { key: "B" });
+  const textsOf = (field) => entriesOf(queries, { field }).map(({ text }) => text);
+  expect(textsOf(undefined)).toEqual(["12.0", "7"]);
+  expect(textsOf("gravity")).toEqual(["1.050", "–"]);
+  expect(textsOf("unknown")).toEqual(["–", "–"]);
+  expect(lineOf(queries, "celsius").lastText).toBe("12.0");
+  expect(lineOf(queries, "gravity").lastText).toBe("1.050");
+});

@@ -3,6 +3,7 @@ import type { Plot, PlotLine, PlotQuery } from "../../api.ts";
 import type { Source } from "../history/source.ts";
 import type { Span } from "../recording-loader.ts";
 import type { Context } from "./context.ts";
+import { steadyTextOf } from "./decimals.ts";
 import { entityNameOf } from "./devices.ts";
 import { type ChainPoints, groupsOf, type Points, pointsInForce } from "./durable-lines.ts";
 import { describeField, statesOf } from "./fields.ts";
@@ -58,12 +59,15 @@ export function* plotSteps(
       0,
       times.findLastIndex((timeMs) => timeMs < fromMs),
     );
+    const lastValue = values.findLast((value) => value !== null);
+    const hasNumber = last.field.kind === "number" && lastValue !== undefined;
     lines.push({
       label: "",
       ...labels[index],
       ...(last.unit !== undefined && { unit: last.unit }),
       times: times.slice(earlyCount),
       values: values.slice(earlyCount),
+      ...(hasNumber && { lastText: steadyTextOf(lastValue, last.series) }),
       ...endOf(last, toMs, values.at(-1)),
     });
     pointCount += count;

@@ -7,15 +7,27 @@ import type { FieldNode } from "../history/field.ts";
 import type { Reading } from "../history/line.ts";
 import { unitMemberOf } from "../history/plots.ts";
 import { memberOf } from "../history/schema-hints.ts";
+import type { Series } from "../history/series.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { isHuge } from "./content.ts";
+import { steadyTextOf } from "./decimals.ts";
 import { rankedFields, statesOf, unitOf } from "./fields.ts";
 
 export type Summary = Pick<RowSummary, "text" | "unit" | "tone"> & Pick<ValueEntry, "exactText">;
 
-export function summaryOf(type: TypeHistory, reading: Reading, atMs: number): Summary {
+const absent: Summary = { text: "–", tone: "note" };
+
+/** @param path A plotted field to show instead of the main one. */
+export function summaryOf(
+  type: TypeHistory,
+  reading: Reading,
+  atMs: number,
+  path?: string,
+): Summary {
   const { message } = reading;
-  if (message === undefined) return summaryFromPlot(type, reading, atMs);
+  const chosen = rankedFields(type).plotted.find((field) => field.path === path);
+  if (path !== undefined && chosen === undefined) return absent;
+  if (message === undefined) return summaryFromPlot(type, reading, atMs, chosen);
   const size = formatRoughBytes(message.byteCount);
   const { decoding } = message.format;
   if (type.codec.isEncrypted) return { text: `encrypted, ${size}`, tone: "note" };
@@ -23,7 +35,8 @@ export function summaryOf(type: TypeHistory, reading: Reading, atMs: number): Su
   if (decoding.decoder === undefined || isHuge(message)) return { text: size, tone: "note" };
   try {
     const value = decoding.decoder.toValue(message.payload);
-    return summaryOfValue(type, message, value) ?? summaryOfJson(message);
+    if (chosen !== undefined) return summaryOfField(type, reading, value, chosen) ?? absent;
+    return summaryOfValue(type, reading, value) ?? summaryOfJson(message);
   } catch (error) {
     if (isTooLargeUnpacked(error)) return { text: `compressed, ${size}`, tone: "note" };
     // The list of messages shows the reason.
@@ -31,15 +44,11 @@ export function summaryOf(type: TypeHistory, reading: Reading, atMs: number): Su
   }
 }
 
-function summaryOfValue(
-  type: TypeHistory,
-  message: StoredMessage,
-  value: unknown,
-): Summary | undefined {
+function summaryOfValue(type: TypeHistory, reading: Reading, value: unknown): Summary | undefined {
   const { shown, plotted } = rankedFields(type);
   // Another sender's schema, or an optional field, may lack the first choice.
   for (const field of shown === undefined ? [] : [shown, ...plotted]) {
-    const summary = summaryOfField(type, message, value, field);
+    const summary = summaryOfField(type, reading, value, field);
     if (summary !== undefined) return summary;
   }
   return undefined;
@@ -48,15 +57,17 @@ function summaryOfValue(
 /** Undefined if the value lacks the field. */
 export function summaryOfField(
   type: TypeHistory,
-  { format: { schema } }: StoredMessage,
+  { message, track }: Reading,
   value: unknown,
   field: FieldNode,
 ): Summary | undefined {
   const member = field.names.reduce(memberOf, value);
   if (member === null) return { text: "no value", tone: "note" };
+  const schema = message?.format.schema;
   const unitMember = unitMemberOf(field.parent?.names.reduce(memberOf, value));
   const unit = field.variantUnitOf(schema?.hints, value) ?? unitMember;
-  return summaryOfMember(type, field, member, unitOf(type, field, schema, unit));
+  const series = track?.series[field.index];
+  return summaryOfMember(type, field, member, unitOf(type, field, schema, unit), series);
 }
 
 function summaryOfMember(
@@ -64,6 +75,7 @@ function summaryOfMember(
   field: FieldNode,
   member: unknown,
   unit: string | undefined,
+  series: Series | undefined,
 ): Summary | undefined {
   if (typeof member === "boolean") {
     const states = field.kind === "boolean" ? statesOf(type, field) : undefined;
@@ -75,7 +87,7 @@ function summaryOfMember(
   // Decoding may have changed the last digits of a larger number.
   const isExact = typeof member !== "number" || Math.abs(member) <= Number.MAX_SAFE_INTEGER;
   return {
-    text: formatNumber(Number(member)),
+    text: series ? steadyTextOf(Number(member), series) : formatNumber(Number(member)),
     ...(unit !== undefined && { unit }),
     ...(isExact && { exactText: formatLine(String(member)) }),
     tone: "value",
@@ -90,15 +102,21 @@ function summaryOfJson({ format, payload }: StoredMessage): Summary {
 }
 
 /** Plots reach further back than messages do. */
-function summaryFromPlot(type: TypeHistory, { track }: Reading, atMs: number): Summary {
+function summaryFromPlot(
+  type: TypeHistory,
+  { track }: Reading,
+  atMs: number,
+  chosen: FieldNode | undefined,
+): Summary {
   const missing = { text: "no longer stored", tone: "note" } as const;
-  const [field] = rankedFields(type).plotted;
+  const field = chosen ?? rankedFields(type).plotted[0];
   const series = field && track?.seriesAt(field.index, atMs);
   const value = series?.valueAt(atMs);
   if (field === undefined || value === undefined) return missing;
   const member = field.kind === "state" ? field.states[value] : value;
   const unit = unitOf(type, field, track?.origin.schema, series?.unit);
   return (
-    summaryOfMember(type, field, field.kind === "boolean" ? value === 1 : member, unit) ?? missing
+    summaryOfMember(type, field, field.kind === "boolean" ? value === 1 : member, unit, series) ??
+    missing
   );
 }

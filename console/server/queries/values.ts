@@ -34,7 +34,7 @@ export function values(context: Context, query: Input<"values">): Values {
   });
   const entries = cards.slice(0, query.limit).map(({ line, reading, label }): ValueEntry => {
     const { message, source, track } = reading;
-    const { text, unit, exactText } = summaryOf(type, reading, atMs);
+    const { text, unit, exactText } = summaryOf(type, reading, atMs, query.field);
     const entity = entityNameOf(type, line, atMs);
     const senderName = context.nameOf(source.sender.id);
     const stale = stalenessOf(reading) ?? unseenAt(context, type, query.atMs);

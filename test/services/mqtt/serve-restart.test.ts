@@ -63,7 +63,7 @@ test("readings and posts are back after each restart, stale and with their age",
     status: 409,
   });
 
-  await expect.poll(() => report("9")).toMatchObject([{ text: "9" }]);
+  await expect.poll(() => report("9.5")).toMatchObject([{ text: "9.5" }]);
   await expect.poll(() => late.entry("sensor/tank")?.isStale).toBe(false);
   await post("A", 8);
   await panel.transmit(Gravity, { tank: "B", plato: 7 });

@@ -10,7 +10,6 @@ import type { Context } from "../context.ts";
 import { linesAt, stalenessOf } from "../lines.ts";
 import { summaryOf, summaryOfField } from "../summary.ts";
 import { sentMsOf } from "../values.ts";
-import { steadyTextOf } from "./decimals.ts";
 
 export interface Current {
   readonly type: TypeHistory;
@@ -72,16 +71,15 @@ export function fieldRow(
   name: string,
 ): OverviewRow {
   const { message, source } = reading;
-  const summary = field && message && summaryOfField(type, message, value, field);
+  const summary = field && message && summaryOfField(type, reading, value, field);
   const { text, unit, tone } = summary ?? summaryOf(type, reading, context.nowMs);
   const member = field?.names.reduce(memberOf, value);
-  const series = field && reading.track?.series[field.index];
   return {
     topic: type.topic,
     key: source.key,
     field: field?.path ?? "",
     name,
-    text: series && typeof member === "number" ? steadyTextOf(member, series) : text,
+    text,
     ...(typeof member === "boolean" && { isOn: member }),
     unit,
     hasValue: tone === "value",

@@ -134,7 +134,7 @@ test("going back: a pause holds tree, cards and plot, survives a reload, and scr
   await tab.click(".scrubber", { offset: { x: 0, y: 20 } });
   await expectText(tab, "#type", "No value is known for this moment");
   await tab.click("#pause");
-  await expectTexts(tab, ".plot-label", ["A 30", "B 19.8"]);
+  await expectTexts(tab, ".plot-label", ["A 30.0", "B 19.8"]);
 });
 
 test("stale values: the reason, the sender and the time, in card, tree and plot", async () => {

@@ -1,6 +1,6 @@
 /** Writes the values of a series with the same decimals, so that 12.0 follows 11.9. */
-import { formatDecimals, formatNumber, isShortNumber } from "../../../format.ts";
-import type { Series } from "../../history/series.ts";
+import { formatDecimals, formatNumber, isShortNumber } from "../../format.ts";
+import type { Series } from "../history/series.ts";
 
 interface Precision {
   /** The most decimals of a number that its sender has rounded. */
