@@ -40,7 +40,10 @@ function start(cwd: string, args: readonly string[]) {
 }
 
 /** The programs share one broker. The controller reaches it over a link that the test can stall. */
-async function startCellar(restMs = 0) {
+async function startCellar(
+  restMs = 0,
+  otherTanks: object = { B: { thermometer, relay: "switch/b" } },
+) {
   const house = await startHouse();
   await house.announce(thermometer, { stat_t: "tank", unit_of_meas: "°C" });
   await house.announce(relay, { cmd_t: "chiller/set" });
@@ -56,7 +59,7 @@ async function startCellar(restMs = 0) {
   const adapted = program
     .replace("mesh://", url)
     .replace(/restMs = .*;/, `restMs = ${restMs};`)
-    .replace("tanks = {", `$& B: { thermometer: "${thermometer}", relay: "switch/b" },`);
+    .replace("tanks = {", `$& ...${JSON.stringify(otherTanks)},`);
   writeFileSync(join(folder, "controller.mjs"), adapted);
   const tank: { celsius?: number } = { celsius: 14 };
   const timer = setInterval(() => {
@@ -68,12 +71,12 @@ async function startCellar(restMs = 0) {
     rmSync(folder, { recursive: true });
   });
   const panel = quietPlexus({ ganglia: [await openGanglion(house.broker.url)] });
-  const ask = () =>
-    panel.ask(new Question(asked, answered), { tank: "A", celsius: 12 }).catch(String);
+  const ask = (name: string) =>
+    panel.ask(new Question(asked, answered), { tank: name, celsius: 12 }).catch(String);
   return {
     ...{ broker: house.broker, link, tank, folder, commands, otherCommands },
     startController: () => start(folder, ["controller.mjs"]),
-    adjust: () => soon(ask).toEqual({ tank: "A", celsius: 12 }),
+    adjust: (name = "A") => soon(() => ask(name)).toEqual({ tank: name, celsius: 12 }),
     /** The controller decides once a second, so eight readings span a decision. */
     expectHeld: async (celsius: number, at: string) => {
       tank.celsius = celsius;
@@ -126,6 +129,48 @@ test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, asyn
   await bridge.stop("SIGTERM");
   await expectRelay("OFF");
 });
+
+test("the thermostat cools with Tasmota and Shelly devices, and names a missing thermometer", async () => {
+  const tanks = {
+    B: { thermometer: "tasmota/fridge/DS18B20/Temperature", relay: "tasmota/fridge/1" },
+    C: { thermometer: "shelly/one/ext_temperature:0/ext_temperature", relay: "shelly/one/0" },
+    D: { thermometer: "shelly/plus/temperature:100/tC", relay: "shelly/plus/0" },
+  };
+  const { broker, folder, startController, adjust } = await startCellar(0, tanks);
+  const routes = /^```js\n(.*?)^```/ms.exec(readFileSync("docs/sensors.md", "utf8"))[1];
+  writeFileSync(join(folder, "routes.mjs"), routes);
+  const devices = await connectDevices(broker);
+  await devices.retain("tele/fridge/LWT", "Online");
+  for (const device of ["shellies/one", "plus"]) await devices.retain(`${device}/online`, "true");
+  const messages = await devices.record("#");
+  const url = deviceUrl.replace("mqtt://127.0.0.1", broker.url);
+  start(folder, [
+    resolve("dist/cli/main.js"),
+    "serve",
+    url,
+    "--routes",
+    "./routes.mjs",
+    "--port",
+    "0",
+  ]);
+  const controller = startController();
+  for (const [name, tank] of Object.entries(tanks)) {
+    await adjust(name);
+    await soon(() => controller.output).toContain(`a fresh reading in °C from ${tank.thermometer}`);
+  }
+
+  await soon(() => messages).toContain("chiller/set OFF");
+  await devices.send("tele/fridge/SENSOR", { DS18B20: { Temperature: 15.1 }, TempUnit: "C" });
+  await devices.send("shellies/one/ext_temperature/0", "15.1");
+  await devices.send("plus/status/temperature:100", { id: 100, tC: 15.1 });
+  await soon(() => messages).toEqual(
+    expect.arrayContaining([
+      "cmnd/fridge/POWER1 ON",
+      "shellies/one/relay/0/command on",
+      expect.stringMatching(/^plus\/rpc .*"on":true/),
+    ]),
+  );
+}, 120_000);
 
 test("a bridge of plexo 0.3 sends the commands, and the thermostat reports that it is not armed", async () => {
   const { broker, folder, startController, adjust, expectRelay } = await startCellar();
