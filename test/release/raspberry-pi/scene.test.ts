@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { copyFileSync, readFileSync } from "node:fs";
-import { dirname, resolve } from "node:path";
+import { resolve } from "node:path";
 import process from "node:process";
 import { Reading } from "plexo/mqtt";
 import { createRecorder } from "plexo/record";
@@ -10,8 +10,8 @@ import { expect, onTestFailed, onTestFinished, test } from "vitest";
 import { EmptyProject } from "../../services/package/empty-project.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
 import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
-import { setUpOpenApi } from "../../support/set-up/openapi.ts";
 import { setUpAlerting } from "../../support/set-up/prometheus.ts";
+import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 import { Site } from "../mesh/site.ts";
 
 const page = readFileSync("docs/raspberry-pi.md", "utf8");
@@ -58,7 +58,7 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   const [mosquitto, alerting, { python }] = [
     await setUpMosquitto(),
     await setUpAlerting(),
-    await setUpOpenApi(),
+    await setUpPythonClient(),
   ];
   const projects = { pi: await EmptyProject.withPlexo(), laptop: await EmptyProject.withPlexo() };
   for (const project of Object.values(projects))
@@ -144,13 +144,11 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   await expectLast("chiller", "ON");
 
   await laptop.write("script.py", blockOf("python").replace("raspberrypi.local", address));
-  await sh("laptop", "npx plexo types --format openapi --via mesh:// > openapi.json");
-  await sh(
-    "laptop",
-    `PATH=${dirname(python)}:$PATH openapi-python-client generate --path openapi.json --meta none`,
-  );
-  const setPoints = () => sh("laptop", `${python} script.py`).then((text) => text.trim());
-  expect(await setPoints()).toBe("[9]");
+  const setPoint = () =>
+    sh("laptop", `PYTHONPATH=${pythonClientEnv.PYTHONPATH} ${python} script.py`).then((text) =>
+      text.trim(),
+    );
+  expect(await setPoint()).toBe("tank='A' celsius=9.0");
 
   for (const name of ["prometheus.yml", "alertmanager.yml"])
     await pi.write(name, shortened(readFileSync(`examples/prometheus/${name}`, "utf8")));
@@ -191,7 +189,7 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   devices.child.stdin.write("listening\n");
   await expectLast("chiller", "OFF");
   await expectLast("ThermostatDown", "firing");
-  expect(await setPoints()).toBe("[]");
+  expect(await setPoint()).toBe("None");
   thermostat = startUnit("thermostat.service");
   await expectLast("chiller", "ON");
 
@@ -220,7 +218,7 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
     startBroker(),
   ];
   await expectLast("chiller", "OFF");
-  await expect.poll(setPoints).toBe("[9]");
+  await expect.poll(setPoint).toBe("tank='A' celsius=9.0");
   devices.child.stdin.write("11\n");
   await expectLast("chiller", "ON");
   for (const alert of ["ThermometerSilent", "ThermostatDown", "TooWarm", "DeviceDiffers"])
