@@ -88,7 +88,7 @@ export interface CommandRefused {
   readonly entity: string;
   /** The type name of the command. */
   readonly command: string;
-  /** `unknown-entity`, `unsupported`, `invalid-value`, `unavailable`, `resting` or `not-sent`. */
+  /** `unknown-entity`, `unsupported`, `invalid-value`, `unavailable`, `resting`, `not-armed` or `not-sent`. */
   readonly reason: string;
   readonly message: string;
 }

@@ -60,7 +60,10 @@ export interface NatsStreamOptions {
   readonly from?: NatsStart | undefined;
   /** Processing attempts before a message becomes a dead letter. Default: 5. */
   readonly attemptsMax?: number | undefined;
-  /** The delay before each retry. The last value applies to all further retries. */
+  /**
+   * The delay before each retry. The last value applies to all further retries.
+   * Default: 1 s, 5 s, 30 s and 2 minutes.
+   */
   readonly retryDelaysMs?: readonly number[] | undefined;
   /**
    * How long the server waits for an ack or an in-progress signal before it redelivers. Default:
