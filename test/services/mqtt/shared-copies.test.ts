@@ -30,4 +30,4 @@ test("a bridge gets one copy of a control message, also after a restart and with
   await expect.poll(copyCount, { timeout: 20_000 }).toBe(1);
   everything[Symbol.dispose]();
   await expect.poll(copyCount, { timeout: 20_000 }).toBe(1);
-}, 60_000);
+});

@@ -145,7 +145,7 @@ async function openService(name: keyof typeof brokers, { user = "", query = "", 
   };
 }
 
-describe.each(["NATS", "MQTT"] as const)("%s", { timeout: 30_000 }, (name) => {
+describe.each(["NATS", "MQTT"] as const)("%s", (name) => {
   test("ask, askAll and native requests run once, and loggers see each", async () => {
     const service = await openService(name);
     const [native, old] = [await service.openNative(), await joinReleased("0.4", service.url)];

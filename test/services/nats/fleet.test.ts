@@ -63,7 +63,7 @@ test("idle sensors do not hear each other, and neither do readers", async () => 
   expect(new Set(common.map(({ kind }) => kind))).toEqual(new Set(["follow"]));
   expect(common.length).toBeLessThan(count / 2);
   expect(states.map(freshCountOf)).toEqual(states.map(() => count));
-}, 60_000);
+});
 
 test("sensors that start and close beside a scout send nothing to all sensors", async () => {
   const { server, fleet } = await startFleet();
@@ -88,7 +88,7 @@ test("sensors that start and close beside a scout send nothing to all sensors", 
   );
   // On a busy machine, a few reports are late.
   expect(new Set(common.map(({ from }) => from)).size).toBeLessThan(count / 2);
-}, 60_000);
+});
 
 test("a bridge gets one copy of each heartbeat, also after a restart and without its wildcard", async () => {
   const { server, fleet } = await startFleet();
@@ -127,7 +127,7 @@ test("a bridge gets one copy of each heartbeat, also after a restart and without
   await (await fleet.start()).transmit(Door, { id: "A", celsius: 4 });
   const late = bridge.state(Door);
   await until("a snapshot has arrived", () => freshCountOf(late) === 1);
-}, 60_000);
+});
 
 describe("a sender of many types", () => {
   const types = Array.from(
@@ -188,7 +188,7 @@ describe("a sender of many types", () => {
     expect(new Set(carriers)).toEqual(new Set([first.name, second.name]));
     const listed = batches().flatMap(({ entries }) => entries.map(({ topic }) => topic));
     expect(new Set(listed)).toEqual(new Set([first.name, second.name]));
-  }, 60_000);
+  });
 });
 
 test("a value stays fresh when either of two bridges between servers is cut off", async () => {
@@ -221,7 +221,7 @@ test("a value stays fresh when either of two bridges between servers is cut off"
       expect(changes).toEqual([]);
     }),
   );
-}, 60_000);
+});
 
 test("subscribers give a restarted bridge their subscriptions, without waiting for a renewal", async () => {
   const [near, far] = [await startFleet(), await startFleet()];
@@ -244,7 +244,7 @@ test("subscribers give a restarted bridge their subscriptions, without waiting f
   await until("the withdrawal has arrived", () => state.entry("A") === undefined);
   const unicasts = heard.filter(({ subject }) => /\.[0-9a-f]{16}$/.test(subject));
   expect(unicasts[0]).toMatchObject({ kind: "follow", topic: Temperature.name });
-}, 60_000);
+});
 
 test("values stay fresh in both directions beside each release", async () => {
   const server = await startServer();
@@ -292,7 +292,7 @@ test("values stay fresh in both directions beside each release", async () => {
       expect(new Set(renewals.map(({ from }) => from)).size).toBe(5);
     }),
   );
-}, 60_000);
+});
 
 test("a batch under one of plexo's own topics, which all users may publish, is ignored", async () => {
   const { server, fleet } = await startFleet();

@@ -71,7 +71,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     await until("it is stale", () =>
       states.every((state) => state.entry("A").stale?.reason === "closed"),
     );
-  }, 30_000);
+  });
 
   test("a reader cannot change state, whatever its version, and a writer cannot read it", async () => {
     const plainUrl = await startBroker();
@@ -105,7 +105,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     for (const state of [running, late])
       expect(state.all("A").map(({ value }) => value.celsius)).toEqual([12]);
     expect(peeking.get("A")).toBeUndefined();
-  }, 30_000);
+  });
 
   test("a denied value leaves its sender's own state", async () => {
     const url = `${await startBroker()}${confirmed}`;
@@ -160,7 +160,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     const asking = requester.plexus.ask(plainJob, "", { timeoutMs: 2_000 });
     await expect(asking).rejects.toMatchObject({ reason: "timed-out" });
     expect(requester.incidents).toMatchObject([{ kind: "peer-refused" }]);
-  }, 30_000);
+  });
 
   test("a program without the option is reported", async () => {
     const url = await startBroker();
@@ -226,7 +226,7 @@ describe("without the option, on NATS", () => {
     await guest.plexus.flush();
     const last = (await join(url, "plant")).plexus.state(SetPoint);
     await until("the snapshot has come", () => last.get("A")?.celsius === 12);
-  }, 30_000);
+  });
 
   test("values from before a permission was revoked are not dropped", async () => {
     const server = await startServer({ configuration: usersWith('publish: [">"]') });
@@ -256,7 +256,7 @@ describe("without the option, on NATS", () => {
     await office.plexus.transmit(SetPoint, { tank: "B", celsius: 12 });
     await until("a later value has arrived", () => changed.includes("B"));
     expect(changed).not.toContain("A");
-  }, 30_000);
+  });
 
   test("an incident names the control subjects that a sensor lacks", async () => {
     const server = await startServer({
