@@ -171,6 +171,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
   readonly #arrivedMs = new WeakMap<Description, number>();
   /** When each description of a node arrived, by the monotonic clock. */
   readonly #nodeArrivedMs = new WeakMap<Description, number>();
+  readonly #schemas = new WeakMap<SchemaText, SchemaText>();
   readonly #samples = new Samples();
   #isClosed = false;
   #isCounting = false;
@@ -525,12 +526,20 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
     for (const { value, sender } of this.#liveEntries(keyOf.schema(topic))) {
       if (value.kind !== "schema") continue;
       const shown = value.notation === "" ? value.versions?.at(-1) : value;
-      if (shown === undefined) continue;
-      const { notation, text, typeName, descriptorSet } = shown;
-      const descriptors = descriptorSet === undefined ? {} : { typeName, descriptorSet };
-      schemas.set(sender, { notation, text, ...descriptors });
+      if (shown !== undefined) schemas.set(sender, this.#schemaIn(shown));
     }
     return schemas;
+  }
+
+  /** Returns the same object each time, because `idOfSchema` hashes every new one. */
+  #schemaIn(announced: SchemaText): SchemaText {
+    const known = this.#schemas.get(announced);
+    if (known !== undefined) return known;
+    const { notation, text, typeName, descriptorSet } = announced;
+    const descriptors = descriptorSet === undefined ? {} : { typeName, descriptorSet };
+    const schema = { notation, text, ...descriptors };
+    this.#schemas.set(announced, schema);
+    return schema;
   }
 
   #rawSendersOf(topic: string): ReadonlySet<string> {

@@ -3,6 +3,7 @@ import { Neuron, type Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { explain, Network } from "plexo/network";
 import { expect, test } from "vitest";
+import * as z from "zod";
 import { CounterLease } from "../../../console/server/counter-lease.ts";
 import { Count, home, observe, observerPlexus } from "../../support/monitor/observed.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
@@ -118,4 +119,19 @@ test("a nested monitor shares the descriptions of its parent, and reports its en
   await parent.close();
   await monitor.closed;
   expect(programs()).toContain("serve closed");
+});
+
+test("a schema stays the same object while counters change, so that it is hashed once", async () => {
+  const { sensor, plexus } = await start();
+  const Level = new Neuron("Level", home, jsonCodec(z.number()));
+  const network = new Network(plexus);
+  const types = [];
+  for (const level of [1, 2]) {
+    await sensor.transmit(Level, level);
+    await sleep(2_000);
+    types.push(network.type(Level.name));
+  }
+  expect(types.map(({ senders }) => senders[0].sentCount)).toEqual([1, 2]);
+  expect(types[0].schema.text).toContain("number");
+  expect(types[1].schema).toBe(types[0].schema);
 });
