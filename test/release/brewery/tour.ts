@@ -18,10 +18,11 @@ const patienceMs = 90_000;
 const lapsMax = 4;
 /** Longer than any value may stay fresh, or any relay on, without its program. */
 const outageMs = 10_000;
+const readers = ["logger", "console", "gateway"];
 
 /** A stall at the wrong moment voids a case, so the tour goes on until each check has enough. */
 export async function tour(random: Random): Promise<void> {
-  await lap(random);
+  await lap(random, ["bridge", "device-bridge", ...readers]);
   for (let count = 1; count < lapsMax; count += 1) {
     await untilCalm();
     // A recording is read only when its logger has ended.
@@ -31,7 +32,8 @@ export async function tour(random: Random): Promise<void> {
     if (missing.length === 0) return;
     console.log(["the tour repeats for:", ...missing].join("\n    "));
     // With its own seed, a further lap does not change the operator's later choices.
-    await lap(new Random(count));
+    // The bridges keep their cheaper version, which leaves the readers more CPU time.
+    await lap(new Random(count), readers);
   }
 }
 
@@ -43,7 +45,8 @@ function missingCases(): string[] {
   });
 }
 
-async function lap(random: Random): Promise<void> {
+/** @param swapped The places that change between `plexo serve` and the command that it replaces. */
+async function lap(random: Random, swapped: readonly string[]): Promise<void> {
   const perform = (name: string, target: string, choices = {}) =>
     act(name, target, random.uint32(), choices);
   const tanks = random.chance(0.5) ? ["tank-a", "tank-b"] : ["tank-b", "tank-a"];
@@ -69,9 +72,7 @@ async function lap(random: Random): Promise<void> {
   await perform("kill", "controller-a", { ms: 0 });
   await perform("deploy", oldTank, { version: "jams" });
   await perform("deploy", newTank, { version: "moved" });
-  for (const place of ["bridge", "device-bridge", "logger", "console", "gateway"]) {
-    await perform("deploy", place);
-  }
+  for (const place of swapped) await perform("deploy", place);
   await calm(["visitor-b"], ["tool", "why"], ["job-b"], ["visitor-a"]);
 
   await Promise.all([
