@@ -284,6 +284,15 @@ test("late listeners of a kept type get no advice to keep it", async () => {
   ]);
 });
 
+test("a late listener whose own neuron is not kept is told to change that first", async () => {
+  const Tank = new Neuron("Tank", brewery, jsonCodec(), { keep: "tank" });
+  await open("thermostat").transmit(Tank, { tank: "A" });
+  await sleep(5_000);
+  open("office").react(new Neuron("Tank", brewery, jsonCodec()), () => {});
+  const finding = (await why(Tank.name)).find(({ cause }) => cause === "too-early");
+  expect(finding.remedy).toMatch(/^give the neuron of office the same keep option, then read/);
+});
+
 test("a responder that replies is ok, under the request topic and under the reply topic", async () => {
   const till = open("till");
   await open("store").answer(Level, () => 1).ready;

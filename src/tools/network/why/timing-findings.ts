@@ -155,8 +155,9 @@ function lateListenerFinding(sender: string, node: string, snapshot: TopicSnapsh
   const [from, to] = [snapshot.name(sender), snapshot.name(node)];
   const { sent, latest } = snapshot.traffic(sender);
   const times = sent ? [timingText("the last message was sent", sent)] : [];
+  const listenerKept = snapshot.traffic(node).latest.kept;
   // A listener without a neuron, such as `plexo serve`, may get snapshots through a hidden plexus.
-  if (latest.kept && snapshot.traffic(node).latest.kept === undefined) {
+  if (latest.kept && listenerKept === undefined) {
     return {
       cause: "idle",
       state: "note",
@@ -164,6 +165,7 @@ function lateListenerFinding(sender: string, node: string, snapshot: TopicSnapsh
       evidence: [...times, "states, consoles and logs also get the earlier kept values"].join("; "),
     };
   }
+  const firstStep = listenerKept ? "" : `give the neuron of ${to} the same keep option, then `;
   return {
     cause: "too-early",
     state: "unseen",
@@ -172,7 +174,7 @@ function lateListenerFinding(sender: string, node: string, snapshot: TopicSnapsh
       "; ",
     ),
     remedy: latest.kept
-      ? "read the kept values with state(), or with react() and { kept: true }"
+      ? `${firstStep}read the kept values with state(), or with react() and { kept: true }`
       : "send again; await ready() before the first message, or keep the last one: keep: true",
   };
 }
