@@ -10,5 +10,5 @@ const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
 if (receivers === "default") await plexus.ready(Temperature);
 else if (receivers !== undefined) await plexus.ready(Temperature, { receivers: Number(receivers) });
 await plexus.transmit(Temperature, { tank: "A", degrees: Number(degrees) });
-// On a busy machine, connecting can take longer than the default.
-await plexus.close({ lingerMs: 30_000 });
+// Without `ready`, `close` also waits for the connection, which a busy machine can delay.
+await plexus.close(receivers === undefined ? { lingerMs: 30_000 } : {});
