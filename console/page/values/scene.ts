@@ -262,7 +262,11 @@ export function valueText({ lanes }: Pick<Scene, "lanes">, trace: Trace, value: 
 }
 
 export function endLabelOf(scene: Pick<Scene, "lanes" | "areNamesInside">, trace: Trace): string {
-  const text = trace.lastText ?? valueText(scene, trace, trace.last.value);
+  const { lastText = "", last } = trace;
+  const scaled = valueText(scene, trace, last.value);
+  // A narrow axis needs more digits than a card, to tell its lines apart.
+  const isNarrow = scaled !== formatNumber(last.value) && scaled.length > lastText.length;
+  const text = lastText === "" || isNarrow ? scaled : lastText;
   return `${scene.areNamesInside ? "" : trace.shortLabel} ${text}`.trim();
 }
 

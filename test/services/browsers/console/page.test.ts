@@ -253,3 +253,12 @@ test("load: 1,000 busy types are a screenful of rows, with one poll at a time an
   await tab.evaluate("new Promise((done) => setTimeout(() => setTimeout(done, 150), 150))");
   expect(await tab.evaluate("polls")).toMatchObject({ openMax: 1, hiddenCount: 0 });
 });
+
+test("labels: unrounded values on a narrow axis have the digits that tell them apart", async () => {
+  const { tab, program } = await openConsole(browser);
+  await tab.setViewport(sizes.desktop);
+  const sender = await program("cellar");
+  await sender.transmit(Temperature, { tank: "A", celsius: 18.1371541234, litres: 700 });
+  await sender.transmit(Temperature, { tank: "B", celsius: 18.1391123456, litres: 700 });
+  await expectTexts(tab, ".plot-label", ["A 18.1372", "B 18.1391"]);
+});
