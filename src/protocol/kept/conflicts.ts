@@ -113,6 +113,7 @@ export class Conflicts<T> {
   added(value: HeldValue<T>, sequence: number | undefined): void {
     const { key, sender } = value;
     this.#unusable.drop(key, sender, sequence ?? Number.POSITIVE_INFINITY);
+    this.#unusable.dropAbandonedBefore(value);
     this.#compareAge(value);
   }
 
@@ -225,6 +226,7 @@ export class Conflicts<T> {
    */
   measured(value: HeldValue<T>, keptAtMs: number, provenMs: number): boolean {
     this.#correctAge(value, keptAtMs, provenMs);
+    this.#unusable.dropAbandonedBefore(value);
     this.#compareAge(value);
     return this.decide(value.key);
   }
@@ -312,15 +314,23 @@ export class Conflicts<T> {
   evictSender(sender: PlexusId, successor: PlexusId): void {
     for (const value of this.#table.valuesOf(sender)) {
       const values = this.#table.all(value.key);
-      const place = values.indexOf(value);
-      const isSucceeded = values.findIndex((each) => each.sender === successor) > place;
-      for (const older of isSucceeded ? [] : values.slice(0, place)) {
-        if (older.sender !== successor) addDoubts(older, { isOutdated: true });
+      const successorPlace = values.findIndex((each) => each.sender === successor);
+      if (successorPlace < 0) this.#abandon(value);
+      else {
+        // A crash may have lost the last write. The value that the store still has can be fresh.
+        const between = values.slice(successorPlace + 1, values.indexOf(value));
+        for (const older of between) addDoubts(older, { isOutdated: true });
       }
       this.#evict(value);
       this.decide(value.key);
       this.#owner.changed(value.key);
     }
+  }
+
+  /** Remembers when a value was sent, because the sender of an older one may restart or reconnect. */
+  #abandon(value: HeldValue<T>): void {
+    value.details = { ...value.details, isAbandoned: true };
+    this.#unusable.add(value);
   }
 
   /** Makes the values of a key stale, because a server has a later one. The caller reports the change. */

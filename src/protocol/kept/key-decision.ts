@@ -15,7 +15,7 @@ export type IsSame<T> = (one: T, other: T) => boolean;
 export interface KeyFacts<V> {
   /** The value of each sender. */
   readonly values: readonly V[];
-  /** The values that have arrived, but cannot be decoded or lack their payload. */
+  /** The values that have arrived, but cannot be decoded, lack their payload, or are abandoned. */
   readonly unusable: readonly ViewedValue<unknown>[];
 }
 
@@ -111,7 +111,8 @@ export function isSameMessage(one: Timing, other: Timing): boolean {
 
 export function whyUnusable({
   details,
-}: Pick<ViewedValue<unknown>, "details">): "missed" | "unreadable" {
+}: Pick<ViewedValue<unknown>, "details">): "replaced" | "missed" | "unreadable" {
+  if (details.isAbandoned === true) return "replaced";
   return details.isOmitted === true ? "missed" : "unreadable";
 }
 

@@ -1,4 +1,4 @@
-import { expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { SubscriberView } from "./subscriber-view.ts";
 
 const arrival = (sender, sequence, more = {}) => ({
@@ -107,6 +107,54 @@ test("a durable value is fresh again when a restarted sender withdraws the newer
   view.conflicts.evictSender("crashed", "restarted");
   view.withdraw("restarted", 0);
   expect(view.current("a")).toMatchObject({ value: "other1", isStale: false });
+});
+
+describe("after a sender has restarted without its durable value", () => {
+  const durable = (version, durableId) => ({ details: { isDurable: true, version, durableId } });
+  const shown = (view) => `${view.current("a").value} ${view.current("a").stale?.reason ?? "fresh"}`;
+
+  function viewWith(...others) {
+    const view = viewOf();
+    view.put(arrival("scheduler", 1, durable(20)));
+    view.setStale("scheduler", true);
+    for (const each of others) view.put(each);
+    view.conflicts.evictSender("scheduler", "successor");
+    return view;
+  }
+
+  test("an older value stays stale through a restart of its own sender", () => {
+    const view = viewWith(arrival("panel", 1, durable(10)));
+    expect(shown(view)).toBe("panel1 replaced");
+    view.setStale("panel", true);
+    view.put(arrival("restarted", 0, durable(10, "panel.1")));
+    expect(shown(view)).toBe("restarted0 replaced");
+  });
+
+  test("an older value is stale when its sender reconnects, and its next value is fresh", () => {
+    const view = viewWith();
+    expect(view.current("a")).toBeUndefined();
+    view.put(arrival("panel", 1, durable(10)));
+    expect(shown(view)).toBe("panel1 replaced");
+    view.put(arrival("panel", 2, durable(30)));
+    expect(shown(view)).toBe("panel2 fresh");
+  });
+
+  test.each([
+    ["restores", durable(20, "scheduler.1")],
+    ["replaces", durable(30)],
+  ])("an older value is fresh once a later run %s and withdraws it", (_, details) => {
+    const view = viewWith(arrival("panel", 1, durable(10)));
+    view.put(arrival("later", 0, details));
+    expect(shown(view)).toBe("later0 fresh");
+    view.withdraw("later", 0);
+    expect(shown(view)).toBe("panel1 fresh");
+  });
+
+  test("the earlier value in its own store is fresh, but not another sender's", () => {
+    const restored = arrival("successor", 0, durable(10, "scheduler.0"));
+    expect(shown(viewWith(restored))).toBe("successor0 fresh");
+    expect(shown(viewWith(restored, arrival("panel", 1, durable(15))))).toBe("panel1 replaced");
+  });
 });
 
 test("an older value takes over from a stale one only after a heartbeat of its sender", () => {

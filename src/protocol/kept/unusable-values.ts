@@ -3,6 +3,7 @@
  * their timing is known. They make the values that they have replaced stale.
  */
 import type { PlexusId } from "./control-messages.ts";
+import { isLater } from "./version.ts";
 import type { HeldValue } from "./viewed-value.ts";
 
 /** Of how many senders the unusable values of one key are remembered. */
@@ -49,6 +50,16 @@ export class UnusableValues {
     this.#set(
       key,
       values.filter((each) => each.sender !== sender || each.sequence > upTo),
+    );
+  }
+
+  /** An abandoned value has no sender that could replace or withdraw it, so any later value ends it. */
+  dropAbandonedBefore(value: Value): void {
+    const values = this.of(value.key);
+    if (values.length === 0) return;
+    this.#set(
+      value.key,
+      values.filter((each) => !each.details.isAbandoned || isLater(each, value)),
     );
   }
 

@@ -218,12 +218,19 @@ function restartBoth(contest: Contest): void {
 
 /** The successor cannot read the stored value, so the value that it has replaced must stay stale. */
 function restartWithoutValue(contest: Contest): void {
-  const { world, key, newer, olderValue } = contest;
+  const { world, key, older, newer, olderValue } = contest;
   world.end(newer, world.random.chance(0.5));
   world.run(passageMs);
   world.restart(newer, key);
   settle(contest);
   expectEvicted(contest, newer);
+  expectCurrent(contest, olderValue, "stale");
+  // The age of a restored value overrules nothing.
+  if (!hasHigherVersion(contest.newerValue, olderValue)) return;
+  world.end(older, world.random.chance(0.5));
+  world.run(passageMs);
+  world.restart(older);
+  settle(contest);
   expectCurrent(contest, olderValue, "stale");
 }
 

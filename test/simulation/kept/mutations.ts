@@ -192,7 +192,7 @@ export const keptMutations: readonly Mutation[] = [
     "a value stays stale when the one that replaced it is evicted",
     "conflicts.js",
     {
-      code: "addDoubts(older, { isOutdated: true });",
+      code: "this.#abandon(value);",
       broken: "{ }",
     },
   ),
