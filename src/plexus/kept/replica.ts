@@ -327,6 +327,9 @@ export class Replica {
     let max = Math.max(this.#unknownKeyVersion, this.#unusableVersions.get(key) ?? 0);
     if (stored !== undefined) max = Math.max(max, versionOf(stored.impulse) ?? 0);
     for (const { version = 0 } of this.view.all(key)) max = Math.max(max, version);
+    for (const { version = 0 } of this.view.conflicts?.unusableOf(key) ?? []) {
+      max = Math.max(max, version);
+    }
     return max;
   }
 

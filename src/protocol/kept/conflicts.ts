@@ -287,6 +287,10 @@ export class Conflicts<T> {
     this.#decideAndReport(key);
   }
 
+  unusableOf(key: string): readonly ViewedValue<unknown>[] {
+    return this.#unusable.of(key);
+  }
+
   /** Drops the unusable values that a sender no longer keeps. */
   pruneUnusable(sender: PlexusId, isKept: (sequence: number) => boolean): void {
     for (const { key, sequence } of this.#unusable.ofSender(sender)) {
@@ -314,13 +318,12 @@ export class Conflicts<T> {
   evictSender(sender: PlexusId, successor: PlexusId): void {
     for (const value of this.#table.valuesOf(sender)) {
       const values = this.#table.all(value.key);
+      const place = values.indexOf(value);
       const successorPlace = values.findIndex((each) => each.sender === successor);
-      if (successorPlace < 0) this.#abandon(value);
-      else {
-        // A crash may have lost the last write. The value that the store still has can be fresh.
-        const between = values.slice(successorPlace + 1, values.indexOf(value));
-        for (const older of between) addDoubts(older, { isOutdated: true });
+      for (const older of successorPlace > place ? [] : values.slice(0, place)) {
+        if (older.sender !== successor) addDoubts(older, { isOutdated: true });
       }
+      if (successorPlace < 0) this.#abandon(value);
       this.#evict(value);
       this.decide(value.key);
       this.#owner.changed(value.key);

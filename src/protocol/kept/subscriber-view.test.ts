@@ -111,7 +111,8 @@ test("a durable value is fresh again when a restarted sender withdraws the newer
 
 describe("after a sender has restarted without its durable value", () => {
   const durable = (version, durableId) => ({ details: { isDurable: true, version, durableId } });
-  const shown = (view) => `${view.current("a").value} ${view.current("a").stale?.reason ?? "fresh"}`;
+  const shown = (view) =>
+    `${view.current("a").value} ${view.current("a").stale?.reason ?? "fresh"}`;
 
   function viewWith(...others) {
     const view = viewOf();
@@ -142,12 +143,14 @@ describe("after a sender has restarted without its durable value", () => {
   test.each([
     ["restores", durable(20, "scheduler.1")],
     ["replaces", durable(30)],
-  ])("an older value is fresh once a later run %s and withdraws it", (_, details) => {
+  ])("an older value can be resent once a later run %s and withdraws it", (_, details) => {
     const view = viewWith(arrival("panel", 1, durable(10)));
     view.put(arrival("later", 0, details));
     expect(shown(view)).toBe("later0 fresh");
     view.withdraw("later", 0);
-    expect(shown(view)).toBe("panel1 fresh");
+    expect(shown(view)).toBe("panel1 replaced");
+    view.put(arrival("panel", 2, durable(10, "panel.1")));
+    expect(shown(view)).toBe("panel2 fresh");
   });
 
   test("the earlier value in its own store is fresh, but not another sender's", () => {

@@ -298,6 +298,36 @@ describe("a restored value", () => {
     expect(incidents).toEqual([expect.stringContaining("does not fit its neuron")]);
   });
 
+  test("that its schema refuses keeps an older value stale until a new one is sent", async () => {
+    const [Wide, Narrow] = [jsonCodec(), jsonCodec(oldSchema)].map((codec) =>
+      valve({ durable: true }, codec),
+    );
+    const [panelStore, cellarStore] = [memoryStore(), memoryStore()];
+    const office = quietPlexus({ store: memoryStore() });
+    const state = office.state(Wide);
+    const start = async (store, neuron) => {
+      const plexus = quietPlexus({ store });
+      await plexus.adapt(neuron);
+      await wire(plexus, office);
+      await sleep(5_000);
+      return plexus;
+    };
+    const panel = await start(panelStore, Wide);
+    await send(panel, Wide, "drain", "open");
+    const cellar = await start(cellarStore, Wide);
+    await send(cellar, Wide, "drain", "jammed");
+    await cellar.close();
+    await start(cellarStore, Narrow);
+    expect(shown(state)).toEqual(["drain open replaced"]);
+
+    await panel.close();
+    await start(panelStore, Wide);
+    expect(shown(state)).toEqual(["drain open replaced"]);
+
+    await send(office, Wide, "drain", "closed");
+    expect(shown(state)).toEqual(["drain closed fresh"]);
+  });
+
   test("gets the staleAfterMs of such a neuron", async () => {
     const store = await storeWith("open");
     valve({ durable: true, staleAfterMs: 50 });
