@@ -36,7 +36,8 @@ and prints the order of deployment. --need backward allows changes for which you
 update subscribers first, and --need forward those for publishers first. With
 --update, the lock file records that choice for the topics that it affects.
 --accept retires the versions that a change breaks: they stay in the file, but
-are not compared again.
+are not compared again. For Python types, name the JSON file that plexo_connect
+exports instead of a module.
 
 Examples:
   npx plexo check ./dist/types.js --update
