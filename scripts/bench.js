@@ -61,7 +61,7 @@ const others = {
     about: "what the agreement on multicast addresses costs in messages and memory",
     command: ["--expose-gc", "build/test/release/agreement-cost/main.js"],
   },
-  results: { about: "measures and replaces the tables of bench/RESULTS.md (Linux, root, an hour)" },
+  results: { about: "measures and replaces the tables of bench/RESULTS.md (Linux, root, hours)" },
 };
 
 const help = `Usage: npm run bench "--" [NAME] [OPTION...]

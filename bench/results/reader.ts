@@ -67,7 +67,6 @@ export class ResultReader {
   }
 }
 
-/** Half of the range. */
 /** The machine's speed drifts for both sides, so a difference is real if every pair of rounds shows it. */
 function isNoise(own: Figure, other: Figure): boolean {
   const [ours, theirs] = [own.rounds, other.rounds];
@@ -77,6 +76,7 @@ function isNoise(own: Figure, other: Figure): boolean {
   return Math.min(...ratios) <= 1 && Math.max(...ratios) >= 1;
 }
 
+/** Half of the range. */
 function spreadOf({ min, max }: Figure): number {
   return (max - min) / 2;
 }
