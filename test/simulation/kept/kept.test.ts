@@ -24,9 +24,9 @@ const casesMin: Record<CaseKind, number> = {
   "clock steps": 2,
 };
 
-test("followers know what is kept, in 8 schedules", { tags: "long" }, () => {
+test("followers know what is kept, in 13 schedules", { tags: "long" }, () => {
   const tally = emptyTally();
-  for (let seed = 1; seed <= 8; seed += 1) {
+  for (let seed = 1; seed <= 13; seed += 1) {
     const failure = runSchedule(seed, tally);
     if (failure !== undefined) {
       expect.fail(`npm run simulate "--" kept --seed ${seed}\n${failure.message}`);
