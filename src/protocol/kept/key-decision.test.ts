@@ -79,3 +79,15 @@ test.each([
     expect(shown.join(", ")).toBe(expected);
   }
 });
+
+test("the wrong age of a lost sender's reading does not reverse two fresh ones", () => {
+  const aged = (value, keptAtMs, uncertaintyMs) =>
+    Object.assign(value.withStaleness(), { keptAtMs, uncertaintyMs });
+  const values = [
+    aged(of("newer", 3.604e9), 4_000, 0),
+    aged(of("slow clock", 1e6, {}, silent), 5_000, 0),
+    aged(of("delayed", 3.601e9, {}, silent), 5_200, undefined),
+    aged(of("older", 3.603e9), 3_000, 0),
+  ];
+  expect(decideKey({ values, unusable: [] }, Object.is, 100).current.of.sender).toBe("newer");
+});

@@ -42,9 +42,10 @@ export function decideKey<T, V extends ViewedValue<T>>(
   isSame: IsSame<T>,
   wallMs: number,
 ): KeyDecision<V> {
-  const ordered = inOrder(values);
+  const hasDurable = values.some(isDurable);
+  const ordered = hasDurable ? inOrder(values) : withLiveInOrder(inOrder(values));
   // Readings of several senders can all be fresh. Of durable values, only the last can.
-  const onlyFresh = ordered.some(isDurable) ? ordered.at(-1) : undefined;
+  const onlyFresh = hasDurable ? ordered.at(-1) : undefined;
   // A running sender's value with another meaning is newer than those before it, though it is never fresh.
   const lastMismatch = ordered.findLastIndex(
     ({ doubts }) => doubts.mismatch?.reason === "mismatch" && !doubts.sender,
@@ -127,6 +128,18 @@ function inOrder<V extends Timing>(values: readonly V[]): readonly V[] {
     ordered.splice(ordered.findLastIndex((each) => isLater(value, each)) + 1, 0, value);
   }
   return ordered;
+}
+
+/**
+ * Orders the readings of live senders among themselves. A sender that has gone cannot correct the age
+ * from a delayed snapshot, so its reading could keep an older one behind a newer one for ever.
+ */
+function withLiveInOrder<V extends ViewedValue<unknown>>(values: readonly V[]): readonly V[] {
+  const isLive = ({ doubts }: V): boolean => doubts.sender === undefined;
+  if (values.every(isLive)) return values;
+  const live = inOrder(values.filter(isLive));
+  let next = 0;
+  return values.map((each) => (isLive(each) ? (live[next++] ?? each) : each));
 }
 
 /**

@@ -53,6 +53,7 @@ test.each([
   [31_025_825, "a repeated question overtook the first one, and asked nothing"],
   [30_042_000, "a value came back that was withdrawn, in what its sender had told before"],
   [1982069524, "a probe for one wrong clock was lost on a second sender"],
+  [771_587, "the wrong age of a closed sender's reading reversed two fresh ones"],
 ])("seed %i passes, which has found that %s", { tags: "long" }, (seed) => {
   expect(runSchedule(seed, emptyTally())?.message).toBeUndefined();
 });
