@@ -59,6 +59,8 @@ export class Programs {
       const wasReported = this.#reported.has(node);
       this.#reported.add(node);
       if (!wasReported) this.#addStart(id, node, keptAtMs);
+      // Its earlier description may have been partial.
+      if (this.#online.has(id)) this.#online.set(id, node);
       // A program may already have closed when its description is processed.
       if (!this.#online.has(id) && (stale === undefined || !wasReported)) {
         this.#online.set(id, node);
