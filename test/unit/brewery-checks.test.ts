@@ -148,6 +148,7 @@ const stories: Record<string, Story> = {
   },
   "an export has each recorded message once"({ byReader, item, exportRow }, isWrong) {
     byReader("recorded", 1, item(1));
+    byReader("recorded", 1, { ...item(0), isOvertaken: true });
     if (!isWrong) exportRow(1, 1);
   },
   "an exported row has its sender, and the time of the logger's clock"(it, isWrong) {
@@ -278,6 +279,24 @@ test.for([
     expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
   },
 );
+
+test.for([
+  ["behind a stall, with an incident", {}, 0],
+  ["on a calm path", { place: "another place" }, 1],
+  ["without an incident", { kind: "dropped" }, 1],
+  ["after the schema has arrived", { hasArrived: true }, 1],
+  ["long after the stall", { at: 40 }, 1],
+])("the brewery test judges an unchecked value %s", ([, facts, count]) => {
+  const { place = "sender", kind = "schema-unchecked", at = 3 } = facts;
+  const { history, byReader, sendInOtherUnit, show, item } = scene();
+  history.trouble(place, "stall", 2_000, 4_000);
+  sendInOtherUnit(2, 2);
+  if (facts.hasArrived) show(2, 2, mismatch);
+  byReader("incident", 3, { kind, type: "T", message: "not available" });
+  byReader("handled", at, { ...item(2), isMismatch: false });
+  const check = checks["a handler gets the right value, or sees the mismatch"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});
 
 test("the brewery test notices a mismatch of a value whose meaning has not changed", () => {
   const { history, byReader, show, item } = scene();

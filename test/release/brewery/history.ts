@@ -112,7 +112,10 @@ export interface Reports {
   /** The run writes a recording of these types. */
   records: { types: readonly string[]; command: string };
   /** A message in the run's recording, with or without its sender's schema. */
-  recorded: Item;
+  recorded: Item & {
+    /** A snapshot that arrived after its own or a later message was sent, if that is a late reading. */
+    isOvertaken?: boolean;
+  };
   undecoded: { serial: string };
   /** The recording says that the value with this serial was withdrawn. */
   recordedWithdrawal: { serial: string };

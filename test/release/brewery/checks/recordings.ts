@@ -68,11 +68,12 @@ export const recordingChecks: Checks = {
       const undecoded = groupBy(history.all("undecoded"), ({ run, serial }) => run.name + serial);
       for (const [id, items] of groupBy(history.all("recorded"), idOf)) {
         const count = rows.get(id)?.length ?? 0;
+        // A late reading moves to the time of its sending, and an older value must not follow it.
+        const countMin = items.filter(({ isOvertaken }) => !isOvertaken).length;
         // JSON is readable without its sender's schema. Another check compares such rows with the truth.
         const countMax = items.length + (undecoded.get(id)?.length ?? 0);
         const text = `has ${count} rows for ${items.length} of ${describe(items[0])}`;
-        if (items[0].value !== null)
-          expect(count >= items.length && count <= countMax, items[0], text);
+        if (items[0].value !== null) expect(count >= countMin && count <= countMax, items[0], text);
       }
     },
   },

@@ -20,9 +20,10 @@ export const valueChecks: Checks = {
 
   "a handler gets the right value, or sees the mismatch": {
     casesMin: { right: 20, Pressure: 1, Heat: 1 },
-    judge({ history, sent }, expect) {
-      for (const item of history.all("handled")) {
-        const real = sent.get(item.serial);
+    judge(truth, expect) {
+      for (const item of truth.history.all("handled")) {
+        const real = truth.sent.get(item.serial);
+        if (real?.hasOtherMeaning && !item.isMismatch && isSchemaLate(truth, item, real)) continue;
         const mark = item.isMismatch ? "as a mismatch" : "without a mismatch";
         const text = `handles ${describe(item)} ${mark}, and the truth is ${describe(real)}`;
         if (real?.hasOtherMeaning) expect(item.isMismatch, item, text, item.type);
@@ -201,6 +202,30 @@ export const valueChecks: Checks = {
     },
   },
 };
+
+/**
+ * Without the option `mismatch`, a handler gets unchecked values once their schema is a second late.
+ * That needs trouble on the path and an incident, and ends when the schema has arrived or could have.
+ */
+function isSchemaLate(truth: Truth, { run, atMs }: Where, value: Sent): boolean {
+  const isEarlier = (each: Where & { type?: string }) =>
+    each.run === run && each.type === value.type && each.atMs <= atMs;
+  const incidents = truth.history.all("incident").filter(isEarlier);
+  const last = incidents.findLast(
+    ({ kind, message }) => kind === "schema-unchecked" && message.includes("not available"),
+  );
+  const mismatches = [
+    ...truth.history.all("handled").filter(({ isMismatch }) => isMismatch),
+    ...truth.history.all("shown").filter(({ why }) => why === "mismatch"),
+  ];
+  const hasArrived = mismatches.some(
+    (each) => isEarlier(each) && truth.sent.get(each.serial)?.run === value.run,
+  );
+  if (last === undefined || hasArrived) return false;
+  const path = [value.run.place, ...truth.pathOf(run, value.run)];
+  const hadTrouble = truth.troublesOf(path, last.atMs - 1_000, last.atMs).length > 0;
+  return hadTrouble && truth.calmMs(path, last.atMs, atMs) <= delayMs;
+}
 
 function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, string]> {
   for (const shown of truth.fresh) {

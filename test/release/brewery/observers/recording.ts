@@ -7,6 +7,8 @@ import type { Program } from "../program.ts";
 import { readExports } from "./exports.ts";
 import { itemOf, recordedTopics } from "./topics.ts";
 
+type MessageEvent = Extract<MonitorEvent, { kind: "message" }>;
+
 export async function readRecording(program: Program): Promise<void> {
   const { run, history } = program;
   history.add("records", run, {
@@ -40,6 +42,9 @@ async function reportEvents(
     if (event.kind === "type" && event.schema)
       schemas.set(event.topic + event.sender, event.schema);
   }
+  const late = events
+    .filter((event) => event.kind === "message")
+    .filter(({ role, ageMs }) => role === "message" && ageMs !== undefined);
   const sentTimes = new Map(history.all("sent").map(({ serial, atMs }) => [serial, atMs]));
   /** By topic, sender and key. */
   const lastSerials = new Map<string, string>();
@@ -74,6 +79,18 @@ async function reportEvents(
     // Until its first report, a discovered sensor is listed as stale and without a value.
     const isListing = event.role === "snapshot" && item.value === null;
     if (isListing && marked.has(`${event.sender} ${event.key}`)) continue;
-    history.add("recorded", run, { ...item, key: event.key ?? item.key }, reachedMs);
+    const isOvertaken =
+      event.role === "snapshot" &&
+      event.olderThan === undefined &&
+      late.some((each) => overtakes(each, event));
+    history.add("recorded", run, { ...item, key: event.key ?? item.key, isOvertaken }, reachedMs);
   }
+}
+
+function overtakes(
+  late: MessageEvent,
+  { topic, sender, key, sequence, timeMs }: MessageEvent,
+): boolean {
+  if (late.topic !== topic || late.sender !== sender || late.key !== key) return false;
+  return Number(late.sequence) >= Number(sequence) && late.timeMs - Number(late.ageMs) <= timeMs;
 }
