@@ -42,6 +42,8 @@ export class DurableValues implements OpenStore {
   #neuronWait: ClockTimer | undefined;
   /** By topic and key: older records that a changed `keep` maps to the same key. */
   readonly #shadowed = new Map<string, Map<string, readonly LoggedValue[]>>();
+  /** By topic: the keys whose records do not fit their neuron. */
+  readonly #refusedKeys = new Map<string, Set<string>>();
   /** The last write that is watched for a failure. The changes of one tick share it. */
   #watched: Promise<void> | undefined;
   #lastFailure: unknown;
@@ -129,6 +131,7 @@ export class DurableValues implements OpenStore {
     const fields = withDurableId(value.fields, durableIdOf(this.#host.origin.text, value.sequence));
     const write = this.#watch(this.#log.put({ topic, key, payload: value.payload, fields }));
     this.#deleteShadowed(topic, key);
+    this.#endRefusal(topic, key);
     return write;
   }
 
@@ -136,6 +139,12 @@ export class DurableValues implements OpenStore {
     // First, so that a crash in between cannot uncover an older value.
     this.#deleteShadowed(topic, key);
     if (this.#get(topic, key) !== undefined) void this.#watch(this.#log.delete(topic, key));
+    this.#endRefusal(topic, key);
+  }
+
+  #endRefusal(topic: string, key: string): void {
+    const keys = this.#refusedKeys.get(topic);
+    if (keys?.delete(key)) this.#host.setRefused(topic, keys.size > 0);
   }
 
   #deleteShadowed(topic: string, key: string): void {
@@ -208,6 +217,10 @@ export class DurableValues implements OpenStore {
       const what = `the value${which} in ${this.#log.path} ${problem}, and stays there until it is replaced or withdrawn`;
       this.#host.report(what, cause, topic);
     };
+    if (misfits.length > 0) {
+      this.#refusedKeys.set(topic, new Set(misfits.map(({ value }) => value.key)));
+      this.#host.setRefused(topic, true);
+    }
     for (const { value, cause } of misfits) retire(value, "does not fit its neuron", cause);
     for (const [key, older] of shadowed) {
       const cause = new StoreError(`keep gives a newer value the same key, ${JSON.stringify(key)}`);

@@ -99,6 +99,10 @@ export class LastValueCache {
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
       replaced: (topic, key) => this.setReplaced(topic, key, undefined, true),
       remove: (topic, key) => this.#remove(synapseOf(topic), key),
+      setRefused: (topic, hasRefused) => {
+        const topicCache = this.#topics.get(topic);
+        if (topicCache !== undefined) topicCache.hasRefused = hasRefused;
+      },
       report: (what, cause, topic) => {
         const incident = failureIncident("store-failed", what, cause);
         this.#host.report({ ganglion: plexus.name, ...(topic && { topic }), ...incident });

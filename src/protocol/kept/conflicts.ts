@@ -314,8 +314,9 @@ export class Conflicts<T> {
   /**
    * Removes the values of a stale sender that its successor does not have. It sends them again if it
    * comes back. The successor may merely be unable to read one, so the values that it has replaced stay stale.
+   * @param hasRefused True if the successor says so. Older values that arrive later are then stale too.
    */
-  evictSender(sender: PlexusId, successor: PlexusId): void {
+  evictSender(sender: PlexusId, successor: PlexusId, hasRefused = false): void {
     for (const value of this.#table.valuesOf(sender)) {
       const values = this.#table.all(value.key);
       const place = values.indexOf(value);
@@ -323,7 +324,7 @@ export class Conflicts<T> {
       for (const older of successorPlace > place ? [] : values.slice(0, place)) {
         if (older.sender !== successor) addDoubts(older, { isOutdated: true });
       }
-      if (successorPlace < 0) this.#abandon(value);
+      if (hasRefused && successorPlace < 0) this.#abandon(value);
       this.#evict(value);
       this.decide(value.key);
       this.#owner.changed(value.key);

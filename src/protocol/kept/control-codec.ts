@@ -54,7 +54,14 @@ const followFlags = {
 } as const;
 export const beatFlags = { withdrawn: 1, seeks: 2, isForAll: 4, marked: 8, sentAt: 64 } as const;
 const followAckFlags = { isSure: 1, isDiscovering: 2, hasUnreachable: 4 } as const;
-const snapshotFlags = { isLast: 1, alive: 2, details: 4, omitted: 8, isPushed: 64 } as const;
+const snapshotFlags = {
+  isLast: 1,
+  alive: 2,
+  details: 4,
+  omitted: 8,
+  isPushed: 64,
+  hasRefused: 128,
+} as const;
 /** Further flags of both `beat` and `told`. */
 export const senderFlags = { name: 16, storeId: 32 } as const;
 
@@ -313,6 +320,7 @@ function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {
   writer.byte(
     (isLast ? snapshotFlags.isLast : 0) |
       (snapshot.isPushed ? snapshotFlags.isPushed : 0) |
+      (snapshot.hasRefused ? snapshotFlags.hasRefused : 0) |
       (alive ? snapshotFlags.alive : 0) |
       (marks ? snapshotFlags.details : 0) |
       (omitted.length > 0 ? snapshotFlags.omitted : 0) |
@@ -365,6 +373,7 @@ function readSnapshot(
     isLast: (flags & snapshotFlags.isLast) !== 0,
     alive,
     ...((flags & snapshotFlags.isPushed) !== 0 && { isPushed: true }),
+    ...((flags & snapshotFlags.hasRefused) !== 0 && { hasRefused: true }),
   };
   if ((flags & snapshotFlags.details) === 0) return { values, ...range };
   const aged: KeptValue[] = values.map(({ sequence, fields, payload }) => {

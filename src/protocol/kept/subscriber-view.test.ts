@@ -109,7 +109,7 @@ test("a durable value is fresh again when a restarted sender withdraws the newer
   expect(view.current("a")).toMatchObject({ value: "other1", isStale: false });
 });
 
-describe("after a sender has restarted without its durable value", () => {
+describe("after a sender has restarted and refused its durable value", () => {
   const durable = (version, durableId) => ({ details: { isDurable: true, version, durableId } });
   const shown = (view) =>
     `${view.current("a").value} ${view.current("a").stale?.reason ?? "fresh"}`;
@@ -119,7 +119,7 @@ describe("after a sender has restarted without its durable value", () => {
     view.put(arrival("scheduler", 1, durable(20)));
     view.setStale("scheduler", true);
     for (const each of others) view.put(each);
-    view.conflicts.evictSender("scheduler", "successor");
+    view.conflicts.evictSender("scheduler", "successor", true);
     return view;
   }
 

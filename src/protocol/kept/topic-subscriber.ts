@@ -61,6 +61,8 @@ interface Sender {
   readonly liveness: SenderLiveness;
   readonly gaps: GapRepair;
   readonly ages: AgeRequests;
+  /** See `Snapshot.hasRefused`. */
+  hasRefused?: boolean | undefined;
 }
 
 export class TopicSubscriber<T> {
@@ -201,7 +203,7 @@ export class TopicSubscriber<T> {
     if (this.#initialSync?.reached(from, gaps.upTo) === true) this.#checkInitialSync(nowMs);
     if (gaps.hasSnapshot && gaps.upTo >= latest) {
       this.#confirm(sender);
-      this.#evictPredecessors(from);
+      this.#evictPredecessors(sender);
     }
     this.#resyncIfNeeded(sender, latest, due, nowMs);
     this.requestAges(from, nowMs);
@@ -216,6 +218,7 @@ export class TopicSubscriber<T> {
     const { hasSnapshot: hadSnapshot, upTo: knownUpTo } = gaps;
     this.view.setName(id, part.name);
     this.#noteStore(id, part.storeId);
+    sender.hasRefused = part.hasRefused;
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
     gaps.snapshotApplied(part, knownUpTo, nowMs);
@@ -445,12 +448,12 @@ export class TopicSubscriber<T> {
     this.#stores.setRunning(id, storeId, this.isNew);
   }
 
-  /** A restarted sender has sent all that its store holds, so it has withdrawn any other value. */
-  #evictPredecessors(successor: PlexusId): void {
+  /** A restarted sender has sent all that its store holds, so it has withdrawn or refused any other value. */
+  #evictPredecessors({ id: successor, hasRefused }: Sender): void {
     if (!this.#stores.hasStore(successor) || this.view.isStale(successor)) return;
     for (const id of this.view.staleSendersWithValues()) {
       if (this.#stores.areOneProgram(successor, id))
-        this.view.conflicts?.evictSender(id, successor);
+        this.view.conflicts?.evictSender(id, successor, hasRefused);
     }
   }
 

@@ -47,7 +47,7 @@ export interface ValueDetails {
   readonly isDurable?: boolean | undefined;
   /** True if its payload has not arrived. */
   readonly isOmitted?: boolean | undefined;
-  /** True if its sender has restarted without it, and no withdrawal has arrived. */
+  /** True if its sender has restarted without it, and has refused stored values. */
   readonly isAbandoned?: boolean | undefined;
   readonly schemaId?: string | undefined;
   /** Set if it has another schema than the subscriber, and that is a mismatch or was not available. */

@@ -328,6 +328,35 @@ describe("a restored value", () => {
     expect(shown(state)).toEqual(["drain closed fresh"]);
   });
 
+  test.for([
+    ["newer", jsonCodec()],
+    ["refused", jsonCodec(oldSchema)],
+  ])("is fresh if the subscriber has missed the withdrawal of a %s one", async ([, codec]) => {
+    const Valve = valve({ durable: true });
+    const [panelStore, cellarStore] = [await storeWith("open"), memoryStore()];
+    const office = quietPlexus();
+    const state = office.state(Valve);
+    const cellar = quietPlexus({ store: cellarStore });
+    await wire(cellar, office);
+    await send(cellar, Valve, "drain", "jammed");
+    await sleep(5_000);
+    await cellar.close();
+
+    const successor = quietPlexus({ store: cellarStore });
+    const Later = valve({ durable: true }, codec);
+    await successor.adapt(Later);
+    successor.withdraw(Later, "drain");
+    await wire(successor, office);
+    await sleep(5_000);
+    expect(shown(state)).toEqual([]);
+
+    const panel = quietPlexus({ store: panelStore });
+    await panel.adapt(Valve);
+    await wire(panel, office);
+    await sleep(5_000);
+    expect(shown(state)).toEqual(["drain open fresh"]);
+  });
+
   test("gets the staleAfterMs of such a neuron", async () => {
     const store = await storeWith("open");
     valve({ durable: true, staleAfterMs: 50 });
