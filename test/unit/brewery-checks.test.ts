@@ -285,15 +285,15 @@ test.for([
   ["on a calm path", { place: "another place" }, 1],
   ["without an incident", { kind: "dropped" }, 1],
   ["after the schema has arrived", { hasArrived: true }, 1],
-  ["long after the stall", { at: 40 }, 1],
+  ["long after the stall", { second: 40 }, 1],
 ])("the brewery test judges an unchecked value %s", ([, facts, count]) => {
-  const { place = "sender", kind = "schema-unchecked", at = 3 } = facts;
+  const { place = "sender", kind = "schema-unchecked", second = 3 } = facts;
   const { history, byReader, sendInOtherUnit, show, item } = scene();
   history.trouble(place, "stall", 2_000, 4_000);
   sendInOtherUnit(2, 2);
   if (facts.hasArrived) show(2, 2, mismatch);
   byReader("incident", 3, { kind, type: "T", message: "not available" });
-  byReader("handled", at, { ...item(2), isMismatch: false });
+  byReader("handled", second, { ...item(2), isMismatch: false });
   const check = checks["a handler gets the right value, or sees the mismatch"];
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });
