@@ -33,7 +33,7 @@ function tryBug(bug: PlantedBug): CaseResult {
     const main = join(folder, "build/test/release/brewery/main.js");
     spawnSync(process.execPath, [main, "--minutes", "0", ...options], {
       stdio: "inherit",
-      env: { ...process.env, CASE_REPORT: report },
+      env: { ...process.env, CASE_REPORT: report, PLANTED_CHECK: bug.check },
     });
     const { cases } = JSON.parse(readFileSync(report, "utf8")) as { cases: CaseResult[] };
     // An inconclusive run, or a finding of an unrelated check, does not show that the test can find the bug.

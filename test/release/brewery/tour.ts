@@ -37,12 +37,16 @@ export async function tour(random: Random): Promise<void> {
   }
 }
 
+/** None once a planted bug is found, because that may keep other checks from ever getting cases. */
 function missingCases(): string[] {
   const truth = truthOf(history, nowMs());
-  return Object.entries(checks).flatMap(([name, check]) => {
+  const missing: string[] = [];
+  for (const [name, check] of Object.entries(checks)) {
     const { findings, shortfalls } = runCheck(check, truth);
-    return findings.length > 0 ? [] : shortfalls.map((shortfall) => `${name}: ${shortfall}`);
-  });
+    if (findings.length === 0) missing.push(...shortfalls.map((each) => `${name}: ${each}`));
+    else if (name === process.env["PLANTED_CHECK"]) return [];
+  }
+  return missing;
 }
 
 /** @param swapped The places that change between `plexo serve` and the command that it replaces. */
