@@ -35,12 +35,10 @@ const awaitedMax = 131_072;
 export class MessageSchemas {
   readonly #owner: MessageSchemasOwner;
   readonly #senders = new SenderSchemas();
-  /** The sources without schema ids that have had their one wait. */
+  /** The sources without schema ids that have had their one wait. A retraction allows another. */
   readonly #awaited = new Set<string>();
   /** Ends the wait of each source whose description is still expected. */
   readonly #waiting = new Map<Source, () => void>();
-  /** By source, the events without a schema that count once their sender has described itself. */
-  readonly #retractions = new Map<string, TypeEvent>();
 
   constructor(owner: MessageSchemasOwner) {
     this.#owner = owner;
@@ -68,35 +66,17 @@ export class MessageSchemas {
   }
 
   reportType(event: TypeEvent): void {
-    const key = keyOfSource(event);
-    const schema = this.#schemaBeforeOutage(event);
-    if (schema === undefined) this.#retractions.delete(key);
-    else evictOldest(this.#retractions.set(key, event), awaitedMax);
-    const reported = schema === undefined ? event : { ...event, schema };
-    this.#senders.add(reported);
-    this.#owner.queue.push(reported);
-  }
-
-  /**
-   * After an outage, the counters of a type can arrive long before the snapshot with its program and
-   * its schema. Until then, a missing schema says nothing.
-   */
-  #schemaBeforeOutage(event: TypeEvent): SchemaText | undefined {
-    if (event.schema !== undefined || event.hasSeveralSchemas) return undefined;
-    const hadSchema = this.#senders.isFinal(event);
-    return hadSchema && this.#isUndescribed(event) ? this.#senders.schemaOf(event) : undefined;
-  }
-
-  #isUndescribed({ sender }: Source): boolean {
-    return sender !== undefined && this.#owner.programs()?.isDescribed(sender) === false;
+    const wasRetracted = this.#senders.isRetracted(event);
+    this.#senders.add(event);
+    if (!wasRetracted && this.#senders.isRetracted(event)) {
+      this.#awaited.delete(keyOfSource(event));
+      this.#awaited.delete(`${event.sender}`);
+    }
+    this.#owner.queue.push(event);
   }
 
   /** Call it after the descriptions have changed. */
   endWaits(): void {
-    for (const event of this.#retractions.values()) {
-      if (!this.#isUndescribed(event))
-        this.reportType({ ...event, timeMs: this.#owner.queue.nowMs() });
-    }
     for (const [source, end] of this.#waiting) if (this.#isDecided(source)) end();
   }
 
@@ -161,7 +141,8 @@ export class MessageSchemas {
   }
 
   #isDecided(source: Source): boolean {
-    if (this.#senders.isFinal(source)) return true;
+    // After an outage, a sender describes itself again, and its type may precede its schema.
+    if (this.#senders.isFinal(source) && !this.#senders.isRetracted(source)) return true;
     if (!this.#senders.isDescribed(source)) return false;
     return (
       source.sender === undefined || this.#owner.programs()?.isDescribed(source.sender) === true

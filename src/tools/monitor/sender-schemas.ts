@@ -8,8 +8,11 @@ import type { MessageEvent, TypeEvent } from "./events.ts";
 /** One sender of one topic. The sender is undefined for non-plexo clients. */
 export type Source = Pick<MessageEvent, "topic" | "sender">;
 
-/** `several`: no one schema describes all messages of the sender. */
-type Described = SchemaText | "none" | "several";
+/**
+ * `several`: no one schema describes all messages of the sender.
+ * `retracted`: it had a schema. Earlier releases show several schemas only in this way.
+ */
+type Described = SchemaText | "none" | "several" | "retracted";
 
 const topicsMax = 65_536;
 const sendersMax = 10_000;
@@ -20,9 +23,9 @@ export class SenderSchemas {
 
   add({ topic, sender, schema, hasSeveralSchemas }: TypeEvent): void {
     const senders = obtain(this.#topics, topic, () => new Map());
-    // The recordings of earlier releases show several schemas only by a retraction.
     const hadSchema = sender !== undefined && (senders.get(sender) ?? "none") !== "none";
-    senders.set(sender, schema ?? (hasSeveralSchemas || hadSchema ? "several" : "none"));
+    const absence = hadSchema ? "retracted" : "none";
+    senders.set(sender, schema ?? (hasSeveralSchemas ? "several" : absence));
     const subscribers = senders.get(undefined);
     evictOldest(senders, sendersMax);
     if (subscribers !== undefined) senders.set(undefined, subscribers);
@@ -41,6 +44,10 @@ export class SenderSchemas {
   /** True for a non-plexo client, and for a sender that has described the type without a schema. */
   hasNoSchema(source: Source): boolean {
     return source.sender === undefined || this.#describedOf(source) === "none";
+  }
+
+  isRetracted(source: Source): boolean {
+    return this.#describedOf(source) === "retracted";
   }
 
   /** False while the sender's first schema may still follow. */

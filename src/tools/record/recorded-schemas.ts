@@ -1,14 +1,15 @@
 /**
  * Gives a schema to the recorded messages that have neither a schema nor its id, as in the files of
- * earlier releases. A description may follow its sender's first messages, so this reads ahead.
+ * earlier releases. A description may follow its sender's messages, so this reads ahead.
  */
 
 import type { SchemaText } from "../../codec/schema.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { MessageEvent, MonitorEvent } from "../monitor/events.ts";
 import { keyOfSource, SenderSchemas, type Source } from "../monitor/sender-schemas.ts";
+import { type SchemaGap, SchemaGaps } from "./schema-gaps.ts";
 
-/** How far it reads beyond the first message of a sender that has no schema yet. */
+/** How far it reads beyond the first message of a sender that has no schema yet, or beyond a gap. */
 const aheadBytes = 8 * 2 ** 20;
 const eventBytes = 200;
 const awaitedMax = 131_072;
@@ -22,6 +23,7 @@ interface Held<Event> {
   readonly events: readonly Event[];
   /** The sources whose first message it has. */
   readonly awaited: readonly Source[];
+  readonly gaps: readonly SchemaGap[];
   /** The batch is passed on at the latest when this many bytes have been read. */
   readonly dueAt: number;
 }
@@ -32,6 +34,7 @@ export class RecordedSchemas {
   readonly #current = new SenderSchemas();
   /** The first schema of each sender, which also describes its earlier messages. */
   readonly #first: SenderSchemas;
+  readonly #gaps = new SchemaGaps();
   readonly #awaited = new Set<string>();
   /** The sources whose first messages were passed on without a schema. */
   readonly #missed = new Set<Source>();
@@ -57,7 +60,7 @@ export class RecordedSchemas {
         for (const event of events) {
           byteCount += eventBytes + (event.kind === "message" ? event.payload.length : 0);
         }
-        held.push({ events, awaited: this.#readAhead(events), dueAt: byteCount + aheadBytes });
+        held.push({ events, ...this.#readAhead(events), dueAt: byteCount + aheadBytes });
         for (let first = held[0]; first && this.#isDue(first, byteCount); first = held[0]) {
           held.shift();
           for (const source of first.awaited) {
@@ -75,27 +78,34 @@ export class RecordedSchemas {
     for (const { events } of held) yield this.#withSchemas(events);
   }
 
-  /** @returns The new sources, whose schema may follow. */
-  #readAhead(events: readonly (MonitorEvent | Mark)[]): Source[] {
+  /** @returns The new sources and the gaps, whose schema may follow. */
+  #readAhead(events: readonly (MonitorEvent | Mark)[]): Pick<Held<unknown>, "awaited" | "gaps"> {
     const awaited: Source[] = [];
+    const gaps: SchemaGap[] = [];
     for (const event of events) {
-      if (event.kind === "type") this.#first.addFirst(event);
+      if (event.kind === "type") {
+        this.#first.addFirst(event);
+        const gap = this.#gaps.add(event);
+        if (gap !== undefined) gaps.push(gap);
+      }
       if (!isUndecided(event) || this.#first.isFinal(event)) continue;
       const key = keyOfSource(event);
       if (!this.#awaited.has(key)) awaited.push({ topic: event.topic, sender: event.sender });
       this.#awaited.add(key);
     }
     evictOldest(this.#awaited, awaitedMax);
-    return awaited;
+    return { awaited, gaps };
   }
 
-  #isDue({ awaited, dueAt }: Held<unknown>, byteCount: number): boolean {
-    return byteCount >= dueAt || awaited.every((each) => this.#first.isFinal(each));
+  #isDue({ awaited, gaps, dueAt }: Held<unknown>, byteCount: number): boolean {
+    if (byteCount >= dueAt) return true;
+    if (gaps.some(({ status }) => status === "open")) return false;
+    return awaited.every((each) => this.#first.isFinal(each));
   }
 
   #withSchemas<Event extends MonitorEvent | Mark>(events: readonly Event[]): Event[] {
     return events.map((event) => {
-      if (event.kind === "type") this.#current.add(event);
+      if (event.kind === "type") this.#current.add(this.#gaps.fill(event));
       const schema = isUndecided(event) ? this.#schemaOf(event) : undefined;
       if (schema === undefined) return event;
       // In Node 20, a spread that adds a member makes each later access to the copy slow.
