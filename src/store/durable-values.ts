@@ -24,6 +24,15 @@ const idTopic = `${ownPrefix}store`;
 const empty = { payload: new Uint8Array(0), fields: new Uint8Array(0) };
 /** A program has this long to create the neurons of its restored values. */
 const neuronWaitMs = 3_000;
+/** Each part of a snapshot lists the refused keys, so their total length is limited. */
+const refusedLengthMax = 4_096;
+
+/** The records of a topic that do not fit their neuron. */
+interface Refusal {
+  readonly keys: Set<string>;
+  /** True for an encrypted topic, whose keys must not be sent. */
+  readonly isSecret: boolean;
+}
 
 /** A restored topic that the program has not used yet. */
 interface UncheckedTopic {
@@ -42,8 +51,8 @@ export class DurableValues implements OpenStore {
   #neuronWait: ClockTimer | undefined;
   /** By topic and key: older records that a changed `keep` maps to the same key. */
   readonly #shadowed = new Map<string, Map<string, readonly LoggedValue[]>>();
-  /** By topic: the keys whose records do not fit their neuron. */
-  readonly #refusedKeys = new Map<string, Set<string>>();
+  /** By topic. */
+  readonly #refusals = new Map<string, Refusal>();
   /** The last write that is watched for a failure. The changes of one tick share it. */
   #watched: Promise<void> | undefined;
   #lastFailure: unknown;
@@ -143,8 +152,8 @@ export class DurableValues implements OpenStore {
   }
 
   #endRefusal(topic: string, key: string): void {
-    const keys = this.#refusedKeys.get(topic);
-    if (keys?.delete(key)) this.#host.setRefused(topic, keys.size > 0);
+    const refusal = this.#refusals.get(topic);
+    if (refusal?.keys.delete(key)) this.#host.setRefused(topic, refusedKeysOf(refusal));
   }
 
   #deleteShadowed(topic: string, key: string): void {
@@ -218,8 +227,10 @@ export class DurableValues implements OpenStore {
       this.#host.report(what, cause, topic);
     };
     if (misfits.length > 0) {
-      this.#refusedKeys.set(topic, new Set(misfits.map(({ value }) => value.key)));
-      this.#host.setRefused(topic, true);
+      const keys = new Set(misfits.map(({ value }) => value.key));
+      const refusal = { keys, isSecret: neuron.codec.isSecret === true };
+      this.#refusals.set(topic, refusal);
+      this.#host.setRefused(topic, refusedKeysOf(refusal));
     }
     for (const { value, cause } of misfits) retire(value, "does not fit its neuron", cause);
     for (const [key, older] of shadowed) {
@@ -269,4 +280,12 @@ export class DurableValues implements OpenStore {
     this.#servers.close();
     return this.#log.close();
   }
+}
+
+/** See `Snapshot.refusedKeys`. */
+function refusedKeysOf({ keys, isSecret }: Refusal): readonly string[] | undefined {
+  if (keys.size === 0) return undefined;
+  if (isSecret || keys.size > refusedLengthMax) return [];
+  const listed = [...keys];
+  return listed.reduce((sum, key) => sum + key.length, 0) > refusedLengthMax ? [] : listed;
 }

@@ -660,7 +660,10 @@ function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Ar
   const { values } = snapshot;
   const middle = values.length >> 1;
   const upTo = values[middle - 1]?.sequence;
-  if (bytes.length <= bytesMax || values.length === 0) {
+  if (bytes.length > bytesMax && upTo === undefined && snapshot.refusedKeys?.length) {
+    // The list must not take the room of a value.
+    yield* splitSnapshot({ ...snapshot, refusedKeys: [] }, bytesMax);
+  } else if (bytes.length <= bytesMax || values.length === 0) {
     yield bytes;
   } else if (upTo === undefined) {
     yield bytes;

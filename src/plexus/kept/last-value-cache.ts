@@ -99,9 +99,9 @@ export class LastValueCache {
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
       replaced: (topic, key) => this.setReplaced(topic, key, undefined, true),
       remove: (topic, key) => this.#remove(synapseOf(topic), key),
-      setRefused: (topic, hasRefused) => {
+      setRefused: (topic, refusedKeys) => {
         const topicCache = this.#topics.get(topic);
-        if (topicCache !== undefined) topicCache.hasRefused = hasRefused;
+        if (topicCache !== undefined) topicCache.refusedKeys = refusedKeys;
       },
       report: (what, cause, topic) => {
         const incident = failureIncident("store-failed", what, cause);

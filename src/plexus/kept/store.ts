@@ -37,8 +37,8 @@ export interface StoreHost {
   restore(topic: string, key: string, message: StoredMessage, metadata: RestoredMetadata): void;
   /** Undoes `restore`. */
   remove(topic: string, key: string): void;
-  /** Tells subscribers whether the store has values that do not fit their neuron. */
-  setRefused(topic: string, hasRefused: boolean): void;
+  /** Tells subscribers which stored values do not fit their neuron; see `Snapshot.refusedKeys`. */
+  setRefused(topic: string, refusedKeys: readonly string[] | undefined): void;
   /** The schema of a value that the plexus has sent. */
   schemaOf(topic: string, id: string): SchemaText | undefined;
   /** Makes the plexus announce the schema of restored values. */

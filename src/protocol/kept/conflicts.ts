@@ -314,9 +314,9 @@ export class Conflicts<T> {
   /**
    * Removes the values of a stale sender that its successor does not have. It sends them again if it
    * comes back. The successor may merely be unable to read one, so the values that it has replaced stay stale.
-   * @param hasRefused True if the successor says so. Older values that arrive later are then stale too.
+   * @param refusedKeys See `Snapshot.refusedKeys`. Their older values that arrive later are stale too.
    */
-  evictSender(sender: PlexusId, successor: PlexusId, hasRefused = false): void {
+  evictSender(sender: PlexusId, successor: PlexusId, refusedKeys?: readonly string[]): void {
     for (const value of this.#table.valuesOf(sender)) {
       const values = this.#table.all(value.key);
       const place = values.indexOf(value);
@@ -324,7 +324,8 @@ export class Conflicts<T> {
       for (const older of successorPlace > place ? [] : values.slice(0, place)) {
         if (older.sender !== successor) addDoubts(older, { isOutdated: true });
       }
-      if (hasRefused && successorPlace < 0) this.#abandon(value);
+      const isRefused = refusedKeys?.length === 0 || refusedKeys?.includes(value.key);
+      if (isRefused && successorPlace < 0) this.#abandon(value);
       this.#evict(value);
       this.decide(value.key);
       this.#owner.changed(value.key);

@@ -60,7 +60,7 @@ const snapshotFlags = {
   details: 4,
   omitted: 8,
   isPushed: 64,
-  hasRefused: 128,
+  refusedKeys: 128,
 } as const;
 /** Further flags of both `beat` and `told`. */
 export const senderFlags = { name: 16, storeId: 32 } as const;
@@ -313,14 +313,14 @@ function readBatch(
 }
 
 function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {
-  const { after, upTo, latest, isLast, alive, marks } = snapshot;
+  const { after, upTo, latest, isLast, alive, marks, refusedKeys } = snapshot;
   // Earlier releases would decode an empty payload, so these go where they do not read.
   const omitted = snapshot.values.filter(({ isOmitted }) => isOmitted && marks);
   const values = snapshot.values.filter(({ isOmitted }) => !isOmitted);
   writer.byte(
     (isLast ? snapshotFlags.isLast : 0) |
       (snapshot.isPushed ? snapshotFlags.isPushed : 0) |
-      (snapshot.hasRefused ? snapshotFlags.hasRefused : 0) |
+      (marks && refusedKeys ? snapshotFlags.refusedKeys : 0) |
       (alive ? snapshotFlags.alive : 0) |
       (marks ? snapshotFlags.details : 0) |
       (omitted.length > 0 ? snapshotFlags.omitted : 0) |
@@ -350,6 +350,7 @@ function writeSnapshot(writer: ByteWriter, snapshot: Snapshot): void {
     writer.block(fields);
     writer.varint(ageMs);
   }
+  if (refusedKeys !== undefined) writeNames(writer, refusedKeys);
 }
 
 function readSnapshot(
@@ -373,7 +374,6 @@ function readSnapshot(
     isLast: (flags & snapshotFlags.isLast) !== 0,
     alive,
     ...((flags & snapshotFlags.isPushed) !== 0 && { isPushed: true }),
-    ...((flags & snapshotFlags.hasRefused) !== 0 && { hasRefused: true }),
   };
   if ((flags & snapshotFlags.details) === 0) return { values, ...range };
   const aged: KeptValue[] = values.map(({ sequence, fields, payload }) => {
@@ -388,7 +388,8 @@ function readSnapshot(
     const [sequence, fields, ageMs] = [reader.varint(), reader.block(), reader.varint()];
     aged.push({ sequence, fields, ageMs, payload: new Uint8Array(0), isOmitted: true });
   }
-  return { values: aged, ...range, marks, ...sender };
+  const refusedKeys = flags & snapshotFlags.refusedKeys ? readNames(reader) : undefined;
+  return { values: aged, ...range, marks, ...sender, refusedKeys };
 }
 
 function senderFlagsOf({ name, storeId }: SenderInfo): number {

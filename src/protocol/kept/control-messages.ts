@@ -180,8 +180,11 @@ export interface Snapshot extends Addressed, SenderInfo {
   readonly isLast: boolean;
   /** True if it announces values that were kept without a message, and so repairs no loss. */
   readonly isPushed?: boolean | undefined;
-  /** True if the sender's neuron has refused a stored value, so a missing key need not be withdrawn. */
-  readonly hasRefused?: boolean | undefined;
+  /**
+   * The keys that are missing because the sender's neuron has refused their stored values. Empty if the
+   * sender cannot list them, so that any missing key may be one.
+   */
+  readonly refusedKeys?: readonly string[] | undefined;
   /**
    * The numbers of all messages that are still kept, ascending, so that the subscriber can remove
    * the rest. Undefined if nothing was withdrawn after `after`.

@@ -11,7 +11,7 @@ import {
 /** The fields of a `Snapshot` that the cache provides. */
 export type SnapshotPart = Pick<
   Snapshot,
-  "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks" | "storeId" | "hasRefused"
+  "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks" | "storeId" | "refusedKeys"
 >;
 
 /**
@@ -38,8 +38,8 @@ export function* snapshotParts(
     const inRange = marked.filter(({ mark }) => mark && mark.change > after && mark.change <= upTo);
     const marks = marksOf(new Set([...values, ...inRange]), nowMs);
     const aged = values.map((value) => receivedValueOf(value, nowMs));
-    const { storeId, hasRefused } = cache;
-    return { values: aged, after, upTo, latest, isLast, alive, marks, storeId, hasRefused };
+    const { storeId, refusedKeys } = cache;
+    return { values: aged, after, upTo, latest, isLast, alive, marks, storeId, refusedKeys };
   };
   let byteCount = 0;
   let sentUpTo = since;

@@ -119,7 +119,7 @@ describe("after a sender has restarted and refused its durable value", () => {
     view.put(arrival("scheduler", 1, durable(20)));
     view.setStale("scheduler", true);
     for (const each of others) view.put(each);
-    view.conflicts.evictSender("scheduler", "successor", true);
+    view.conflicts.evictSender("scheduler", "successor", ["a"]);
     return view;
   }
 

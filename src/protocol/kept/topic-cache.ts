@@ -81,8 +81,8 @@ export interface CachedValue extends Omit<KeptValue, "ageMs"> {
 export class TopicCache {
   /** Identifies the store that holds these values across restarts, if there is one. */
   storeId: string | undefined;
-  /** See `Snapshot.hasRefused`. */
-  hasRefused: boolean | undefined;
+  /** See `Snapshot.refusedKeys`. */
+  refusedKeys: readonly string[] | undefined;
   readonly nowMs: (() => number) | undefined;
   readonly #topic: string;
   readonly #budget: CacheBudget;

@@ -61,8 +61,8 @@ interface Sender {
   readonly liveness: SenderLiveness;
   readonly gaps: GapRepair;
   readonly ages: AgeRequests;
-  /** See `Snapshot.hasRefused`. */
-  hasRefused?: boolean | undefined;
+  /** See `Snapshot.refusedKeys`. */
+  refusedKeys?: readonly string[] | undefined;
 }
 
 export class TopicSubscriber<T> {
@@ -218,7 +218,7 @@ export class TopicSubscriber<T> {
     const { hasSnapshot: hadSnapshot, upTo: knownUpTo } = gaps;
     this.view.setName(id, part.name);
     this.#noteStore(id, part.storeId);
-    sender.hasRefused = part.hasRefused;
+    sender.refusedKeys = part.refusedKeys;
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
     gaps.snapshotApplied(part, knownUpTo, nowMs);
@@ -449,11 +449,11 @@ export class TopicSubscriber<T> {
   }
 
   /** A restarted sender has sent all that its store holds, so it has withdrawn or refused any other value. */
-  #evictPredecessors({ id: successor, hasRefused }: Sender): void {
+  #evictPredecessors({ id: successor, refusedKeys }: Sender): void {
     if (!this.#stores.hasStore(successor) || this.view.isStale(successor)) return;
     for (const id of this.view.staleSendersWithValues()) {
       if (this.#stores.areOneProgram(successor, id))
-        this.view.conflicts?.evictSender(id, successor, hasRefused);
+        this.view.conflicts?.evictSender(id, successor, refusedKeys);
     }
   }
 

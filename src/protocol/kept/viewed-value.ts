@@ -47,7 +47,7 @@ export interface ValueDetails {
   readonly isDurable?: boolean | undefined;
   /** True if its payload has not arrived. */
   readonly isOmitted?: boolean | undefined;
-  /** True if its sender has restarted without it, and has refused stored values. */
+  /** True if its sender has restarted and refused the stored value of its key. */
   readonly isAbandoned?: boolean | undefined;
   readonly schemaId?: string | undefined;
   /** Set if it has another schema than the subscriber, and that is a mismatch or was not available. */

@@ -105,3 +105,34 @@ test.each([
     older.codec.schema.text,
   );
 });
+
+test.each(["0.2", "0.3", "0.4", "0.5"])(
+  "%s reads and bridges a snapshot with refused keys",
+  async (version) => {
+    const folder = mkdtempSync(join(tmpdir(), "plexo-refused-"));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const setPointOf = (library, max, options) => {
+      const codec = library.jsonCodec(z.object({ tank: z.string(), degrees: z.number().max(max) }));
+      const all = { keep: ({ tank }) => tank, ...options };
+      return new library.Neuron("SetPoint", new library.Namespace("dev"), codec, all);
+    };
+    const before = plexusOf(ours, { store: fileStore(folder) });
+    const Wide = setPointOf(ours, 100, { durable: true });
+    await before.plexus.transmit(Wide, { tank: "a", degrees: 12 });
+    await before.plexus.transmit(Wide, { tank: "b", degrees: 80 });
+    await before.plexus.close();
+
+    const sender = plexusOf(ours, { store: fileStore(folder) });
+    await sender.plexus.adapt(setPointOf(ours, 30, { durable: true }));
+    const [bridge, panel] = [plexusOf(await libraryOf(version)), plexusOf(ours)];
+    await connect(sender, bridge);
+    await connect(bridge, panel);
+    for (const { library, plexus } of [bridge, panel]) {
+      const state = plexus.state(setPointOf(library, 100));
+      await expect.poll(() => state.get("a")?.degrees).toBe(12);
+      expect(state.get("b")).toBeUndefined();
+    }
+    expect(sender.incidents).toContain("store-failed");
+    expect(bridge.incidents).toEqual([]);
+  },
+);

@@ -183,7 +183,7 @@ export const keptMutations: readonly Mutation[] = [
     "a restarted sender evicts the values of its predecessor",
     "topic-subscriber.js",
     {
-      code: "this.view.conflicts?.evictSender(id, successor, hasRefused);",
+      code: "this.view.conflicts?.evictSender(id, successor, refusedKeys);",
       broken: "{ }",
     },
   ),

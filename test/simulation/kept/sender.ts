@@ -112,7 +112,8 @@ export class Sender {
   /** @param refusedKey Its value no longer fits the schema, so it stays in the store. */
   restore(refusedKey?: string): void {
     const { id, clock, store } = this.#program;
-    this.cache.hasRefused = refusedKey !== undefined && store?.records.has(refusedKey);
+    if (refusedKey !== undefined && store?.records.has(refusedKey))
+      this.cache.refusedKeys = [refusedKey];
     for (const [key, { sent, payload, fields }] of store?.records ?? []) {
       if (key === refusedKey) continue;
       const { sentAtMs = 0, isReplaced = false } = decodeFields(fields);

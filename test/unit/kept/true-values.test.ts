@@ -357,6 +357,76 @@ describe("a restored value", () => {
     expect(shown(state)).toEqual(["drain open fresh"]);
   });
 
+  test.for([
+    ["listed", "fresh", {}, "inlet"],
+    ["secret", "replaced", { isSecret: true }, "inlet"],
+    ["too long", "replaced", {}, "x".repeat(5_000)],
+  ])(
+    "after a missed withdrawal, beside a refused key that is %s, is %s",
+    async ([, status, secrecy, refused]) => {
+      const [Wide, Narrow] = [jsonCodec(), jsonCodec(oldSchema)].map((codec) =>
+        valve({ durable: true }, { ...codec, ...secrecy }),
+      );
+      const store = memoryStore();
+      const [panel, cellar] = [quietPlexus({ store: memoryStore() }), quietPlexus({ store })];
+      const office = quietPlexus();
+      const state = office.state(Wide);
+      for (const name of ["drain", refused]) await send(panel, Wide, name, "open");
+      await wire(cellar, office);
+      await send(cellar, Wide, "drain", "closed");
+      await send(cellar, Wide, refused, "jammed");
+      await sleep(5_000);
+      await cellar.close();
+
+      const successor = quietPlexus({ store });
+      await successor.adapt(Narrow);
+      successor.withdraw(Narrow, "drain");
+      for (const plexus of [successor, panel]) {
+        await wire(plexus, office);
+        await sleep(5_000);
+      }
+      expect(shown(state)).toEqual([`drain open ${status}`, `${refused} open replaced`]);
+    },
+  );
+
+  test("arrives although the refused keys exceed the limit of its transport", async () => {
+    const store = await storeWith("open");
+    const old = quietPlexus({ store });
+    await send(old, valve({ durable: true }), "x".repeat(3_000), "jammed");
+    await old.close();
+    const pair = new PairGanglion({ bind: anyPort, messageBytesMax: 2_000 });
+    const cellar = quietPlexus({ store, ganglia: [pair] });
+    await cellar.adapt(valve({ durable: true }, jsonCodec(oldSchema)));
+    await pair.opened;
+    const office = quietPlexus({ ganglia: [new PairGanglion({ connect: addressOf(pair) })] });
+    const state = office.state(valve());
+    await sleep(5_000);
+    expect(shown(state)).toEqual(["drain open fresh"]);
+  });
+
+  test("that is refused has a lower version than the next value, even from a fast clock", async () => {
+    const [Wide, store] = [valve({ durable: true }), memoryStore()];
+    const [cellar, office] = [quietPlexus({ store }), quietPlexus({ store: memoryStore() })];
+    const versions = [];
+    office.react(Wide, (_, { version }) => void versions.push(version));
+    const state = office.state(Wide);
+    await wire(cellar, office);
+    await sleep(5_000);
+    vi.setSystemTime(Date.now() + 3_600_000);
+    await send(cellar, Wide, "drain", "jammed");
+    vi.setSystemTime(Date.now() - 3_600_000);
+    await sleep(5_000);
+    await cellar.close();
+
+    const successor = quietPlexus({ store });
+    await successor.adapt(valve({ durable: true }, jsonCodec(oldSchema)));
+    await wire(successor, office);
+    await sleep(5_000);
+    expect(shown(state)).toEqual([]);
+    await send(office, Wide, "drain", "closed");
+    expect(versions).toEqual([versions[0], versions[0] + 1]);
+  });
+
   test("gets the staleAfterMs of such a neuron", async () => {
     const store = await storeWith("open");
     valve({ durable: true, staleAfterMs: 50 });
