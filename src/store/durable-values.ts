@@ -30,8 +30,8 @@ const refusedLengthMax = 4_096;
 /** The records of a topic that do not fit their neuron. */
 interface Refusal {
   readonly keys: Set<string>;
-  /** True for an encrypted topic, whose keys must not be sent. */
-  readonly isSecret: boolean;
+  /** False if the topic has no keys, or is encrypted. */
+  readonly sendsKeys: boolean;
 }
 
 /** A restored topic that the program has not used yet. */
@@ -228,7 +228,7 @@ export class DurableValues implements OpenStore {
     };
     if (misfits.length > 0) {
       const keys = new Set(misfits.map(({ value }) => value.key));
-      const refusal = { keys, isSecret: neuron.codec.isSecret === true };
+      const refusal = { keys, sendsKeys: neuron.hasKeys && neuron.codec.isSecret !== true };
       this.#refusals.set(topic, refusal);
       this.#host.setRefused(topic, refusedKeysOf(refusal));
     }
@@ -283,9 +283,9 @@ export class DurableValues implements OpenStore {
 }
 
 /** See `Snapshot.refusedKeys`. */
-function refusedKeysOf({ keys, isSecret }: Refusal): readonly string[] | undefined {
+function refusedKeysOf({ keys, sendsKeys }: Refusal): readonly string[] | undefined {
   if (keys.size === 0) return undefined;
-  if (isSecret || keys.size > refusedLengthMax) return [];
+  if (!sendsKeys || keys.size > refusedLengthMax) return [];
   const listed = [...keys];
   return listed.reduce((sum, key) => sum + key.length, 0) > refusedLengthMax ? [] : listed;
 }

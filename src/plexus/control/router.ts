@@ -660,8 +660,8 @@ function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Ar
   const { values } = snapshot;
   const middle = values.length >> 1;
   const upTo = values[middle - 1]?.sequence;
-  if (bytes.length > bytesMax && upTo === undefined && snapshot.refusedKeys?.length) {
-    // The list must not take the room of a value.
+  if (bytes.length > bytesMax && snapshot.refusedKeys?.length) {
+    // Each part would repeat the list, which takes the room of values.
     yield* splitSnapshot({ ...snapshot, refusedKeys: [] }, bytesMax);
   } else if (bytes.length <= bytesMax || values.length === 0) {
     yield bytes;

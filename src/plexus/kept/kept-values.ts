@@ -416,7 +416,7 @@ export class KeptValues implements ControlHandler {
       view.conflicts.putUnusable(key, arrival);
       return undefined;
     }
-    replica.hasOtherKeys ||= key !== (impulse.key ?? key);
+    view.hasOtherKeys ||= key !== (impulse.key ?? key);
     this.#compareKey(replica, key, value);
     const { durableId } = details;
     const isRepeat =
@@ -506,9 +506,9 @@ function waitedMsOf({ isReplayed, isBacklog, delivery, heldAtMs }: Impulse): num
 }
 
 /** Undefined if the key is unknown. JSON that only its schema refuses may still show it. */
-function keyOfUnreadable({ neuron, hasOtherKeys }: Replica, impulse: Impulse): string | undefined {
+function keyOfUnreadable({ neuron, view }: Replica, impulse: Impulse): string | undefined {
   if (!neuron.hasKeys) return "";
-  if (impulse.key !== undefined && !hasOtherKeys) return impulse.key;
+  if (impulse.key !== undefined && !view.hasOtherKeys) return impulse.key;
   try {
     const isJson = neuron.codec.name === "json";
     return isJson ? neuron.keyOf(JSON.parse(textOf(impulse.bytes))) : undefined;

@@ -93,8 +93,6 @@ export class Replica {
   isSynced = false;
   /** True once a value has arrived that it could not take. */
   isIncomplete = false;
-  /** True if a sender's keys differ from those of the neuron. */
-  hasOtherKeys = false;
   /** Resolves when the subscription to the live messages is in effect at the senders. */
   inEffect: Promise<void> = Promise.resolve();
   /** The sequence numbers of this plexus's own values, by the check that they wait for. */

@@ -317,6 +317,7 @@ export class Conflicts<T> {
    * @param refusedKeys See `Snapshot.refusedKeys`. Their older values that arrive later are stale too.
    */
   evictSender(sender: PlexusId, successor: PlexusId, refusedKeys?: readonly string[]): void {
+    const refused = new Set(refusedKeys);
     for (const value of this.#table.valuesOf(sender)) {
       const values = this.#table.all(value.key);
       const place = values.indexOf(value);
@@ -324,7 +325,7 @@ export class Conflicts<T> {
       for (const older of successorPlace > place ? [] : values.slice(0, place)) {
         if (older.sender !== successor) addDoubts(older, { isOutdated: true });
       }
-      const isRefused = refusedKeys?.length === 0 || refusedKeys?.includes(value.key);
+      const isRefused = refusedKeys?.length === 0 || refused.has(value.key);
       if (isRefused && successorPlace < 0) this.#abandon(value);
       this.#evict(value);
       this.decide(value.key);

@@ -36,6 +36,8 @@ export interface ViewOptions<T> {
 }
 
 export class SubscriberView<T> {
+  /** True if a sender's keys differ from those of the neuron. */
+  hasOtherKeys = false;
   readonly nowMs: () => number;
   readonly wallClockMs: () => number;
   /** Undefined if the values do not compete. */

@@ -218,7 +218,7 @@ export class TopicSubscriber<T> {
     const { hasSnapshot: hadSnapshot, upTo: knownUpTo } = gaps;
     this.view.setName(id, part.name);
     this.#noteStore(id, part.storeId);
-    sender.refusedKeys = part.refusedKeys;
+    sender.refusedKeys = part.refusedKeys && this.view.hasOtherKeys ? [] : part.refusedKeys;
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
     gaps.snapshotApplied(part, knownUpTo, nowMs);

@@ -29,7 +29,7 @@ describe.for([
     ["another schema follows", [undefined], [inUnit("psi"), inUnit("bar")]],
     ["several schemas follow", [undefined], [several(), inUnit("bar")]],
     ["only another sender has it", [undefined], [inUnit("bar", { sender: "other" })]],
-  ])("if %s, its readings have the units %j", async ([, units, later]) => {
+  ] as const)("if %s, its readings have the units %j", async ([, units, later]) => {
     expect(await unitsOf([inUnit("bar"), withoutSchema(), reading, ...later])).toEqual(units);
   });
 });

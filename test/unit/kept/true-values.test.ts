@@ -360,8 +360,9 @@ describe("a restored value", () => {
   test.for([
     ["listed", "fresh", {}, "inlet"],
     ["secret", "replaced", { isSecret: true }, "inlet"],
+    ["derived otherwise", "replaced", {}, "INLET"],
     ["too long", "replaced", {}, "x".repeat(5_000)],
-  ])(
+  ] as const)(
     "after a missed withdrawal, beside a refused key that is %s, is %s",
     async ([, status, secrecy, refused]) => {
       const [Wide, Narrow] = [jsonCodec(), jsonCodec(oldSchema)].map((codec) =>
@@ -370,7 +371,7 @@ describe("a restored value", () => {
       const store = memoryStore();
       const [panel, cellar] = [quietPlexus({ store: memoryStore() }), quietPlexus({ store })];
       const office = quietPlexus();
-      const state = office.state(Wide);
+      const state = office.state(valve({ keep: ({ name }) => name.toLowerCase() }, Wide.codec));
       for (const name of ["drain", refused]) await send(panel, Wide, name, "open");
       await wire(cellar, office);
       await send(cellar, Wide, "drain", "closed");
@@ -385,7 +386,10 @@ describe("a restored value", () => {
         await wire(plexus, office);
         await sleep(5_000);
       }
-      expect(shown(state)).toEqual([`drain open ${status}`, `${refused} open replaced`]);
+      expect(shown(state)).toEqual([
+        `drain open ${status}`,
+        `${refused.toLowerCase()} open replaced`,
+      ]);
     },
   );
 
