@@ -229,3 +229,21 @@ test("what is for one of several that are answered together goes to that one onl
   expect(tell.route.peer).toBe("b");
   expect(tell.messages.next().value.to).toEqual(["b"]);
 });
+
+test("a new subscription is acknowledged once, even if a bridge's repeat has overtaken it", () => {
+  const channel = channelTo("bridge");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 10, bytesMax: 1_000 }));
+  cache.keep("", { sequence: 3, payload: new Uint8Array(1), fields: new Uint8Array(0) });
+  protocol.serve(topic, cache, 0);
+  const follow = { kind: "follow", topic, from: "panel", hops: 1, leaseMs: 30_000 };
+  const acknowledgementsOf = (number, isNew) => {
+    const route = { channel, peer: "bridge" };
+    protocol.receive({ message: { ...follow, number, isNew }, route }, 1);
+    return protocol.drain().flatMap(({ message }) => (message?.kind === "here" ? message : []));
+  };
+  expect(acknowledgementsOf(7, false)).toEqual([]);
+  expect(acknowledgementsOf(7, true)).toMatchObject([{ answers: [7], latest: 3 }]);
+  expect(acknowledgementsOf(7, true)).toEqual([]);
+  expect(acknowledgementsOf(6, true)).toEqual([]);
+});

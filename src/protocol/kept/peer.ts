@@ -62,6 +62,8 @@ export class Peer {
    */
   #follow: FloodRecord | undefined;
   #beat: FloodRecord | undefined;
+  /** The number of the last `follow` that has requested an acknowledgement. */
+  #newFollowNumber = -1;
 
   /** @param firstRoute The route by which the peer's first message arrived. */
   constructor(firstRoute: Route, nowMs: number) {
@@ -151,6 +153,16 @@ export class Peer {
       this.skipsCounters = message.skipsCounters === true;
     } else this.#beat = record;
     return isUnseen ? "news" : "again";
+  }
+
+  /**
+   * Call it after `recordFlooded`. A bridge repeats a `follow` without `isNew`, and that copy may arrive first.
+   * @returns True for the first copy of the last `follow` that has `isNew`.
+   */
+  recordNew({ number, isNew }: Follow): boolean {
+    if (!isNew || number !== this.#follow?.number || number === this.#newFollowNumber) return false;
+    this.#newFollowNumber = number;
+    return true;
   }
 
   /**

@@ -490,7 +490,8 @@ export class TopicProtocol<T> {
     }
     if (message.kind === "beat" || message.kind === "follow") {
       const hopsBefore = message.kind === "beat" ? remote.snapshotHops : remote.follow?.hops;
-      const result = remote.recordFlooded(message, route, nowMs);
+      const flooded = remote.recordFlooded(message, route, nowMs);
+      const result = message.kind === "follow" && remote.recordNew(message) ? "news" : flooded;
       const startsBatches =
         hasNodeTransports &&
         message.kind === "follow" &&
