@@ -15,6 +15,8 @@ export class AgeDisputes {
   readonly #disputed = new Set<Value>();
   /** How many snapshots have given the age of a disputed value. */
   readonly #measuredCounts = new WeakMap<Value, number>();
+  /** The values with a snapshot since their last request. Further ones may have waited in the same queue. */
+  readonly #counted = new WeakSet<Value>();
 
   get isEmpty(): boolean {
     return this.#disputed.size === 0;
@@ -43,9 +45,15 @@ export class AgeDisputes {
     if ((this.#measuredCounts.get(low) ?? 0) < measuredCountMax) this.#disputed.add(low);
   }
 
+  /** The ages of a sender's disputed values have been requested. */
+  requested(sender: PlexusId): void {
+    for (const value of this.of(sender)) this.#counted.delete(value);
+  }
+
   /** A snapshot has given the age of a value. */
   measured(value: Value): void {
-    if (!this.#disputed.delete(value)) return;
+    if (!this.#disputed.delete(value) || this.#counted.has(value)) return;
+    this.#counted.add(value);
     this.#measuredCounts.set(value, (this.#measuredCounts.get(value) ?? 0) + 1);
   }
 

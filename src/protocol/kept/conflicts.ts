@@ -204,6 +204,10 @@ export class Conflicts<T> {
     return this.#disputes.of(sender).map(({ sequence }) => sequence);
   }
 
+  agesRequested(sender: PlexusId): void {
+    this.#disputes.requested(sender);
+  }
+
   /** Whether the ages of a sender's values must be counted from an acknowledged probe; see `proveAge`. */
   needsProof(sender: PlexusId): boolean {
     return this.#disputes.of(sender).some((each) => this.#needsProof(each));

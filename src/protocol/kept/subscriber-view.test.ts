@@ -211,6 +211,18 @@ test.each([
   expect(view.current("a").value).toBe("z0");
 });
 
+test("snapshots that have waited together count as one measurement of an age", () => {
+  const view = viewOf();
+  view.put(arrival("y", 0, aged(2_000, 2_000)));
+  view.put(arrival("x", 0, aged(1_000, 5_000)));
+  const disputedAfterBurst = () => {
+    view.conflicts.agesRequested("x");
+    for (let left = 5; left > 0; left--) view.measured({ sender: "x", sequence: 0 }, 5_000, 5_000);
+    return view.conflicts.disputedOf("x");
+  };
+  expect(Array.from({ length: 3 }, disputedAfterBurst)).toEqual([[0], [0], []]);
+});
+
 test("a value from a delayed snapshot is disputed when a newer unreadable one arrives", () => {
   const view = viewOf();
   view.put(arrival("x", 0, aged(1_000, 5_000)));

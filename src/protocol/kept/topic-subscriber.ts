@@ -438,6 +438,7 @@ export class TopicSubscriber<T> {
   #requestDisputed({ id, gaps }: Sender): void {
     const disputed = this.view.conflicts?.disputedOf(id) ?? [];
     const since = disputed.reduce((min, each) => Math.min(min, each - 1), gaps.upTo);
+    this.view.conflicts?.agesRequested(id);
     this.#owner.requestResync(id, since);
   }
 

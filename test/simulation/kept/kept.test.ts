@@ -24,16 +24,17 @@ const casesMin: Record<CaseKind, number> = {
   "clock steps": 2,
 };
 
-test("followers know what is kept, in 13 schedules", { tags: "long" }, () => {
+test("followers know what is kept, in at least 13 schedules", { tags: "long" }, () => {
   const tally = emptyTally();
-  for (let seed = 1; seed <= 13; seed += 1) {
+  const rareKinds = () => caseKinds.filter((kind) => (tally.checks[kind] ?? 0) < casesMin[kind]);
+  // Each change of the protocol's traffic gives other schedules, with other numbers of cases.
+  for (let seed = 1; seed <= 13 || (seed <= 26 && rareKinds().length > 0); seed += 1) {
     const failure = runSchedule(seed, tally);
     if (failure !== undefined) {
       expect.fail(`npm run simulate "--" kept --seed ${seed}\n${failure.message}`);
     }
   }
-  const rareKinds = caseKinds.filter((kind) => (tally.checks[kind] ?? 0) < casesMin[kind]);
-  expect(rareKinds).toEqual([]);
+  expect(rareKinds()).toEqual([]);
 });
 
 test("running a seed again gives the same trace", { tags: "long" }, () => {
@@ -54,6 +55,7 @@ test.each([
   [30_042_000, "a value came back that was withdrawn, in what its sender had told before"],
   [1982069524, "a probe for one wrong clock was lost on a second sender"],
   [771_587, "the wrong age of a closed sender's reading reversed two fresh ones"],
+  [704_883_722, "a burst of delayed snapshots used up the requests for an age"],
 ])("seed %i passes, which has found that %s", { tags: "long" }, (seed) => {
   expect(runSchedule(seed, emptyTally())?.message).toBeUndefined();
 });
