@@ -8,7 +8,7 @@ import { identityOf } from "../core/schema-identity.ts";
 import { type ClockTimer, systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import { durableIdOf, type OpenStore, type StoreHost } from "../plexus/kept/store.ts";
-import { schemaIdIn } from "../protocol/compact/fields.ts";
+import { decodeFields, schemaIdIn } from "../protocol/compact/fields.ts";
 import type { KeptValue } from "../protocol/kept/control-messages.ts";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
@@ -30,7 +30,7 @@ const refusedLengthMax = 4_096;
 /** The records of a topic that do not fit their neuron. */
 interface Refusal {
   readonly keys: Set<string>;
-  /** False if the topic has no keys, or is encrypted. */
+  /** False if a message lacked its key: that may be secret, and subscribers cannot compare it with theirs. */
   readonly sendsKeys: boolean;
 }
 
@@ -228,7 +228,8 @@ export class DurableValues implements OpenStore {
     };
     if (misfits.length > 0) {
       const keys = new Set(misfits.map(({ value }) => value.key));
-      const refusal = { keys, sendsKeys: neuron.hasKeys && neuron.codec.isSecret !== true };
+      const sendsKeys = misfits.every(({ value }) => decodeFields(value.fields).key !== undefined);
+      const refusal = { keys, sendsKeys };
       this.#refusals.set(topic, refusal);
       this.#host.setRefused(topic, refusedKeysOf(refusal));
     }

@@ -660,7 +660,8 @@ function* splitSnapshot(snapshot: Snapshot, bytesMax: number): Generator<Uint8Ar
   const { values } = snapshot;
   const middle = values.length >> 1;
   const upTo = values[middle - 1]?.sequence;
-  if (bytes.length > bytesMax && snapshot.refusedKeys?.length) {
+  const listLength = snapshot.refusedKeys?.join().length ?? 0;
+  if (bytes.length > bytesMax && listLength > (upTo === undefined ? 0 : bytesMax / 4)) {
     // Each part would repeat the list, which takes the room of values.
     yield* splitSnapshot({ ...snapshot, refusedKeys: [] }, bytesMax);
   } else if (bytes.length <= bytesMax || values.length === 0) {

@@ -218,7 +218,7 @@ export class TopicSubscriber<T> {
     const { hasSnapshot: hadSnapshot, upTo: knownUpTo } = gaps;
     this.view.setName(id, part.name);
     this.#noteStore(id, part.storeId);
-    sender.refusedKeys = part.refusedKeys && this.view.hasOtherKeys ? [] : part.refusedKeys;
+    sender.refusedKeys = part.refusedKeys;
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
     gaps.snapshotApplied(part, knownUpTo, nowMs);
@@ -450,8 +450,9 @@ export class TopicSubscriber<T> {
   }
 
   /** A restarted sender has sent all that its store holds, so it has withdrawn or refused any other value. */
-  #evictPredecessors({ id: successor, refusedKeys }: Sender): void {
+  #evictPredecessors({ id: successor, refusedKeys: listed }: Sender): void {
     if (!this.#stores.hasStore(successor) || this.view.isStale(successor)) return;
+    const refusedKeys = listed && this.view.hasOtherKeys ? [] : listed;
     for (const id of this.view.staleSendersWithValues()) {
       if (this.#stores.areOneProgram(successor, id))
         this.view.conflicts?.evictSender(id, successor, refusedKeys);

@@ -361,7 +361,7 @@ describe("a restored value", () => {
     ["listed", "fresh", {}, "inlet"],
     ["secret", "replaced", { isSecret: true }, "inlet"],
     ["derived otherwise", "replaced", {}, "INLET"],
-    ["too long", "replaced", {}, "x".repeat(5_000)],
+    ["too long", "replaced", {}, "X".repeat(300)],
   ] as const)(
     "after a missed withdrawal, beside a refused key that is %s, is %s",
     async ([, status, secrecy, refused]) => {
@@ -396,7 +396,9 @@ describe("a restored value", () => {
   test("arrives although the refused keys exceed the limit of its transport", async () => {
     const store = await storeWith("open");
     const old = quietPlexus({ store });
-    await send(old, valve({ durable: true }), "x".repeat(3_000), "jammed");
+    const Wide = valve({ durable: true });
+    for (let index = 0; index < 15; index++)
+      await send(old, Wide, `${index}`.padEnd(200, "x"), "jammed");
     await old.close();
     const pair = new PairGanglion({ bind: anyPort, messageBytesMax: 2_000 });
     const cellar = quietPlexus({ store, ganglia: [pair] });
