@@ -165,7 +165,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       return this.decodeFor(receptor, impulse, patience, check);
     }
     const held = (receptor.held ??= new HeldActions());
-    const copy = impulse.copy(undefined, systemClock.nowMs());
+    const copy = impulse.copy(undefined, impulse.heldAtMs ?? systemClock.nowMs());
     const { receipt, heldByteCount } = copy;
     receipt?.hold();
     this.queueDepth += 1;

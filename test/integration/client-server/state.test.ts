@@ -195,6 +195,22 @@ test("a late reading is neither fresh nor newer than another sender's", async ()
   }
 });
 
+test("a late reading keeps its age while its schema is checked", async () => {
+  const { connect, plexus } = await startServer();
+  const state = plexus.state(Celsius, { staleAfterMs: 600_000 });
+  await state.ready;
+  const reasons = new Set();
+  state.on("change", () => reasons.add(state.entry("A")?.stale?.reason));
+  const sensor = await connect();
+  const schema = schemaOf(Celsius);
+  const written = JSON.parse(schema.text);
+  written.properties.battery = { type: "number" };
+  const type = sensor.declare(Celsius, { schema: { ...schema, text: JSON.stringify(written) } });
+  await sensor.publish(type, reading("A", 1), { ageMs: 3_600_000 });
+  await expect.poll(() => reasons).toContain("expired");
+  expect([...reasons]).toEqual(["expired"]);
+});
+
 test("the client's clock reveals the time that a line has spent in the network", async () => {
   const { connect, plexus } = await startServer();
   const [sensor, state] = [await connect({ clockMs: 90_000 }), plexus.state(Celsius)];
