@@ -322,7 +322,7 @@ export class KeptTopic {
       key: key === "" ? undefined : key,
       sentAtMs: details?.sentAtMs,
       role: "snapshot",
-      ...(this.#owner.isForLog && { ageMs: ageOf(entry) }),
+      ...(this.#owner.isForLog && { ageMs: ageOf(entry, queue.readMs) }),
       schemaId: details?.schemaId,
       schema: undefined,
       olderThan,
@@ -398,7 +398,7 @@ export class KeptTopic {
 }
 
 /** Undefined unless the sender of the snapshot has sent the message itself. */
-function ageOf({ keptAtMs, details }: Entry): number | undefined {
+function ageOf({ keptAtMs, details }: Entry, nowMs: number): number | undefined {
   const isOwn = details?.age === "exact" && !details.isStored && details.durableId === undefined;
-  return isOwn && keptAtMs !== undefined ? systemClock.nowMs() - keptAtMs : undefined;
+  return isOwn && keptAtMs !== undefined ? nowMs - keptAtMs : undefined;
 }

@@ -429,6 +429,8 @@ export class Monitor implements AsyncDisposable {
     const sequence = label && this.#topics.sequenceOf(record, label);
     const sender = sequence?.sender ?? (isOwn ? this.id : undefined);
     const timeMs = this.#queue.nowMs();
+    // From the same reading of the clock, so that a pause in between cannot move the send time.
+    const ageMs = heldAtMs === undefined ? undefined : this.#queue.readMs - heldAtMs;
     const isForeign = impulse.cameWithoutId || isAnonymous(label);
     if (sequence?.last === -1 && !isForeign) this.#requestDescription(sequence.sender);
     if (call !== undefined) record.hasCalls = true;
@@ -467,7 +469,7 @@ export class Monitor implements AsyncDisposable {
       // An in-process sender may be hidden.
       schema: sentNeuron && identityOf(sentNeuron.codec).schema,
       // Last, because V8 adds the members after a spread slowly.
-      ...(heldAtMs !== undefined && { ageMs: systemClock.nowMs() - heldAtMs }),
+      ...(ageMs !== undefined && { ageMs }),
     };
     if ((delivery?.service ?? delivery?.cause) !== undefined) {
       Object.assign(event, { deadLetter: delivery });

@@ -102,7 +102,7 @@ export class Fetcher {
     }
     if (this.#isStopped) return;
     const timeMs = monitor.nowMs;
-    const waitedMs = systemClock.nowMs() - arrivedMs;
+    const waitedMs = monitor.queue.readMs - arrivedMs;
     for (const { sequence, payload, key, sentAtMs, schemaId, ageMs } of messages) {
       monitor.queue.push({
         kind: "message",
