@@ -56,9 +56,10 @@ export async function* lateWindowsOf(
 class LatePart {
   readonly stretches: Stretch[];
   readonly #part: Part;
-  /** By how much the clock was behind when the recorder started, and until when. */
-  readonly #behindMs: number;
+  /** By how much the clock was behind at most when the recorder started, and until when. */
+  readonly #behindMsMax: number;
   readonly #bootEndMs: number;
+  #behindMs: number | undefined;
 
   constructor(part: Part, before: Part | undefined) {
     const { stretches } = part.own.late;
@@ -68,15 +69,18 @@ class LatePart {
     // precede its shutdown.
     const overlapsBefore = (stretches[0]?.fromMs ?? 0) < (before?.all.endMs ?? 0);
     const stepMs = Math.max(0, correctedStartOf(part) - part.all.startMs);
-    this.#behindMs = overlapsBefore && !part.repeatsState ? stepMs : 0;
+    this.#behindMsMax = overlapsBefore && !part.repeatsState ? stepMs : 0;
     this.stretches = stretches.map((each) => {
-      return each.firstMs > this.#bootEndMs ? each : { ...each, toMs: each.toMs + this.#behindMs };
+      return each.firstMs > this.#bootEndMs
+        ? each
+        : { ...each, toMs: each.toMs + this.#behindMsMax };
     });
   }
 
   async readInto(window: Window, { startMs, toMs, isWanted }: Wanted): Promise<void> {
     const stretches = this.stretches.filter((each) => each.lastMs >= startMs && window.needs(each));
     if (stretches.length === 0) return;
+    const behindMs = (this.#behindMs ??= await this.#readBehindMs());
     // The index of the chunks has rounded times.
     const isNeeded = ({ firstMs, lastMs }: RecordedPeriod): boolean =>
       stretches.some(
@@ -90,18 +94,32 @@ class LatePart {
         if (event.timeMs < startMs || event.timeMs > lastMs || !isWanted(event)) continue;
         // Damage after the span can have cost readings within it.
         const isDamage = event.kind === "loss" && event.reason === "damaged" && event.timeMs > toMs;
-        const sentMs = isDamage ? toMs : this.#sentTimeOf(event);
+        const sentMs = isDamage ? toMs : this.#sentTimeOf(event, behindMs);
         if (sentMs !== undefined) window.add(event, sentMs);
       }
     }
   }
 
-  #sentTimeOf(event: MessageEvent | LossEvent): number | undefined {
+  /** The pause between two periods includes the time without events. The next event has the step itself. */
+  async #readBehindMs(): Promise<number> {
+    const corrected = this.#part.all.periods[1];
+    if (corrected === undefined || this.#behindMsMax === 0) return 0;
+    const span = { fromMs: corrected.firstMs - 1, toMs: corrected.firstMs + 1 };
+    for await (const { events } of this.#part.chunksWhere((times) => overlaps(times, span))) {
+      for (const { timeMs, clockStepMs } of events) {
+        if (clockStepMs !== undefined && timeMs >= span.fromMs)
+          return Math.max(0, Math.min(clockStepMs, this.#behindMsMax));
+      }
+    }
+    return this.#behindMsMax;
+  }
+
+  #sentTimeOf(event: MessageEvent | LossEvent, behindMs: number): number | undefined {
     const sentMs = earlierTimeOf(event);
     if (sentMs === undefined || event.kind === "loss" || event.storedAtMs !== undefined)
       return sentMs;
     const isBeforeBoot = event.timeMs <= this.#bootEndMs && sentMs < this.#part.all.startMs;
-    return isBeforeBoot ? sentMs + this.#behindMs : sentMs;
+    return isBeforeBoot ? sentMs + behindMs : sentMs;
   }
 }
 
