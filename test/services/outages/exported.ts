@@ -72,8 +72,17 @@ export function repeatedReadings(tables: Tables, counts: Counts): string[] {
   return findNumbers(tables, counts, (rows) => rows.length > 1);
 }
 
-/** @param untimed How many of the first readings may have any time. */
-export function mistimedReadings(tables: Tables, counts: Counts, untimed: Counts): string[] {
+/**
+ * @param untimed How many of the first readings may have any time.
+ * @param clockStepMs A step of the machine's clock. A reading and its row can be on either side of it.
+ */
+export function mistimedReadings(
+  tables: Tables,
+  counts: Counts,
+  untimed: Counts,
+  clockStepMs: number,
+): string[] {
+  const errorMsMax = timeErrorMsMax + Math.abs(clockStepMs);
   const trueTimes = new Map<string, number>();
   for (const type of types)
     for (const { room, number, trueMs } of tables[type])
@@ -83,13 +92,17 @@ export function mistimedReadings(tables: Tables, counts: Counts, untimed: Counts
     const earliestMs = Number(row.trueMs);
     const nextMs = trueTimes.get(`${type} ${row.room} ${Number(row.number) + 1}`) ?? earliestMs;
     const latestMs = Math.max(earliestMs, nextMs - sensorIntervalMs);
-    return timeOf(row) >= earliestMs - timeErrorMsMax && timeOf(row) <= latestMs + timeErrorMsMax;
+    return timeOf(row) >= earliestMs - errorMsMax && timeOf(row) <= latestMs + errorMsMax;
   };
   const isTimed = (row: Row, type: string) =>
     Number(row.number) >= (untimed[row["room"] ?? ""]?.[type] ?? 0);
-  return findNumbers(tables, counts, (rows, type) =>
-    rows.some((row) => isTimed(row, type) && !isOnTime(row, type)),
-  );
+  const isWrong = (row: Row, type: string) => isTimed(row, type) && !isOnTime(row, type);
+  const found = findNumbers(tables, counts, (rows, type) => rows.some((row) => isWrong(row, type)));
+  if (found.length === 0) return [];
+  const errorsMs = types
+    .flatMap((type) => tables[type].filter((row) => row.room && isWrong(row, type)).slice(0, 10))
+    .map((row) => Math.round(timeOf(row) - Number(row.trueMs)));
+  return [...found, `first errors: ${errorsMs.join(", ")} ms; clock step: ${clockStepMs} ms`];
 }
 
 export function reportedLosses(tables: Tables): string[] {

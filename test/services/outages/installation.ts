@@ -37,6 +37,7 @@ export class Installation {
   readonly #context: TestContext;
   readonly #site: Site;
   readonly #sensors = new Map<string, Program>();
+  readonly #wallOffsetMs = Date.now() - performance.now();
   #urls = { sensor: "", serve: "" };
   #keyFile: string | undefined;
 
@@ -58,6 +59,11 @@ export class Installation {
 
   get clientUrl(): string {
     return `ws://${this.#site.lan.host("pi").address}:5590`;
+  }
+
+  /** How far the machine's wall clock has been set since the start, as after a pause of a virtual machine. */
+  get clockStepMs(): number {
+    return Math.round(Date.now() - performance.now() - this.#wallOffsetMs);
   }
 
   startServe(...options: string[]): Promise<Program> {

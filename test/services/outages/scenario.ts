@@ -95,7 +95,7 @@ export async function expectLogCatchesUp(
  */
 export async function expectExactLog(
   { expect }: TestContext,
-  { folder }: Installation,
+  { folder, clockStepMs }: Installation,
   counts: Counts,
   untimed: Counts = {},
 ): Promise<Tables> {
@@ -103,7 +103,7 @@ export async function expectExactLog(
   expect({
     missing: missingReadings(readings, counts),
     repeated: repeatedReadings(readings, counts),
-    mistimed: mistimedReadings(readings, counts, untimed),
+    mistimed: mistimedReadings(readings, counts, untimed, clockStepMs),
     losses: reportedLosses(readings),
     wrongMeans: wrongMeans(readings, await exportLog(folder, "--every", "1m"), untimed),
   }).toEqual({ missing: [], repeated: [], mistimed: [], losses: [], wrongMeans: [] });
