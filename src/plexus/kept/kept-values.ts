@@ -215,12 +215,13 @@ export class KeptValues implements ControlHandler {
     const { name: topic } = replica.neuron;
     const label = isAnonymous(impulse.label) ? undefined : impulse.label;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
-    if (
-      hasNodeTransports &&
-      this.#isHistory(topic, impulse, id) &&
-      replica.stored.takeReplayed(impulse)
-    )
-      return;
+    if (hasNodeTransports && (impulse.isReplayed || impulse.isBacklog)) {
+      // A stream may deliver a value that has been withdrawn since. A live sender corrects that
+      // itself; otherwise only the server knows which values are current.
+      const isCovered = id !== undefined && this.#subscriberOf(topic)?.covers(id) === true;
+      const isHistory = !isCovered && serverStoresOf(this.#host, topic).length > 0;
+      if (isHistory && replica.stored.takeReplayed(impulse)) return;
+    }
     this.#router.driverOf(topic).act((protocol, nowMs) => {
       const isNew = !id || protocol.handleMessage(topic, id, nowMs, impulse.version);
       if (!isNew) return;
@@ -231,20 +232,6 @@ export class KeptValues implements ControlHandler {
         this.#subscriberOf(topic)?.requestAges(id.sender, nowMs);
       else replica.repeatCurrent(key, id?.sender);
     });
-  }
-
-  /**
-   * Whether a stream delivers a message whose value may have been withdrawn since. A live sender
-   * corrects that itself; otherwise only the server knows which values are current.
-   */
-  #isHistory(
-    topic: string,
-    { isReplayed, isBacklog }: Impulse,
-    id: MessageId | undefined,
-  ): boolean {
-    if (!isReplayed && !isBacklog) return false;
-    const isCovered = id !== undefined && this.#subscriberOf(topic)?.covers(id) === true;
-    return !isCovered && serverStoresOf(this.#host, topic).length > 0;
   }
 
   /** Caches the last sender, because nearly all messages have the same sender as the one before. */
