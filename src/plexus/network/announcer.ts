@@ -168,7 +168,8 @@ export class Announcer {
     const text = JSON.stringify(node);
     if (text === this.#node && !isRequested) return;
     this.#node = text;
-    this.#keep({ ...node, clockMs: Math.round(systemClock.nowMs()) });
+    const wallClockMs = Math.max(0, Date.now());
+    this.#keep({ ...node, clockMs: Math.round(systemClock.nowMs()), wallClockMs });
   }
 
   /** Call this when the last observer has left, so that later rates exclude old counts. */

@@ -40,6 +40,8 @@ export interface NodeDescription {
   readonly patternCount?: number | undefined;
   /** Its monotonic clock when it sent this; `ActivityDescription` uses that clock. Absent in 0.2. */
   readonly clockMs?: number | undefined;
+  /** Its wall clock at the same time; timestamps use that clock. Absent before 0.6. */
+  readonly wallClockMs?: number | undefined;
   /** True while it is still serializing its schemas. */
   readonly isPartial?: boolean | undefined;
   /** True if it announces no schemas, so that a subscriber need not expect one. */
@@ -259,6 +261,7 @@ const nodeChecks: Checks<NodeDescription> = {
   hasPatterns: optional(isFlag),
   patternCount: optional(isCount),
   clockMs: optional(isNumber),
+  wallClockMs: optional(isTime),
   isPartial: optional(isFlag),
   withholdsSchemas: optional(isFlag),
   hasOldCounts: optional(isFlag),

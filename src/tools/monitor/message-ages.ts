@@ -15,6 +15,8 @@ const lateMsMin = 250;
 const doubtfulMsMin = 750;
 /** Time for a backlog to drain, and for the next heartbeat. */
 const samplesWaitMs = 1_500;
+/** If a description and a message are further apart, the sender's clock may have been set in between. */
+const descriptionApartMsMax = 5_000;
 const sendersMax = 10_000;
 
 interface Sender {
@@ -22,6 +24,8 @@ interface Sender {
   /** True if its last message was doubtful. A backlog gets one wait. */
   isDoubtful: boolean;
   isAwaited: boolean;
+  /** True until its history or its description has been used to check its clock. */
+  isUnchecked: boolean;
 }
 
 export class MessageAges {
@@ -60,7 +64,10 @@ export class MessageAges {
     const measure = async (): Promise<void> => {
       await new Promise<void>((end) => void systemClock.startTimer(samplesWaitMs, end));
       const ageMs = await this.#log?.fetchAge(topic, id, sequence);
-      if (ageMs !== undefined) clock.correct(sentAtMs, this.#nowMs() - ageMs);
+      if (ageMs !== undefined) {
+        clock.correct(sentAtMs, this.#nowMs() - ageMs);
+        sender.isUnchecked = false;
+      }
       sender.isAwaited = false;
     };
     sender.isAwaited = true;
@@ -74,10 +81,25 @@ export class MessageAges {
     const { sender: id = "", sentAtMs, timeMs } = event;
     if (sentAtMs === undefined || (event.ageMs ?? event.storedAtMs) !== undefined) return event;
     const sender = this.#senders.get(id);
-    const ageMs = sender?.clock.delayOf(sentAtMs, timeMs - this.#steppedMs) ?? 0;
+    const arrivedMs = timeMs - this.#steppedMs;
+    if (sender?.isUnchecked) this.#checkByDescription(id, sender, arrivedMs);
+    const ageMs = sender?.clock.delayOf(sentAtMs, arrivedMs) ?? 0;
     // A sender that has not described itself may be a replay too.
     const isLate = ageMs >= lateMsMin && this.#programs()?.isReplay(id) === false;
     return isLate ? { ...event, ageMs } : event;
+  }
+
+  /**
+   * A client has no history, and may send nothing after its backlog. But on each connection it is a new
+   * sender, which describes itself at about the time of its first message.
+   */
+  #checkByDescription(id: string, sender: Sender, arrivedMs: number): void {
+    sender.isUnchecked = false;
+    const described = this.#programs()?.firstClockOf(id);
+    if (described === undefined) return;
+    const describedMs = this.#nowMs() - (this.#queue.readMs - described.localMs);
+    if (Math.abs(describedMs - arrivedMs) <= descriptionApartMsMax)
+      sender.clock.addReport(described.wallClockMs, describedMs);
   }
 
   #nowMs(): number {
@@ -87,7 +109,7 @@ export class MessageAges {
   #obtain(id: string): Sender {
     evictOldest(this.#senders, sendersMax);
     return obtain(this.#senders, id, () => {
-      return { clock: new SenderClock(), isDoubtful: false, isAwaited: false };
+      return { clock: new SenderClock(), isDoubtful: false, isAwaited: false, isUnchecked: true };
     });
   }
 }

@@ -14,14 +14,26 @@ export function replayNameOf(name: string | undefined): string {
 const replayName = /^replay$| \(replay\)$/;
 const startsMax = 10_000;
 
+/** A program's wall clock, which it read at `localMs` by the monotonic clock here, or earlier. */
+interface ClockReading {
+  readonly wallClockMs: number;
+  readonly localMs: number;
+}
+
+interface Start {
+  /** When the program started, at the latest, by the monotonic clock. */
+  readonly startMs: number;
+  readonly isReplay: boolean;
+  readonly firstClock: ClockReading | undefined;
+}
+
 export class Programs {
   readonly #queue: EventQueue;
   readonly #wasRunning: (node: NodeDescription) => boolean;
   /** The programs that are online. The state limits their number. */
   readonly #online = new Map<string, NodeDescription>();
   readonly #reported = new WeakSet<Description>();
-  /** When each program started, at the latest, by the monotonic clock. */
-  readonly #starts = new Map<string, { readonly startMs: number; readonly isReplay: boolean }>();
+  readonly #starts = new Map<string, Start>();
 
   /** @param wasRunning Whether a program that appears now was there before the monitor. */
   constructor(queue: EventQueue, wasRunning: (node: NodeDescription) => boolean) {
@@ -44,6 +56,11 @@ export class Programs {
   uptimeOf(id: string): number | undefined {
     const startMs = this.#starts.get(id)?.startMs;
     return startMs === undefined ? undefined : systemClock.nowMs() - startMs;
+  }
+
+  /** The clock in the first description that has arrived from a program. */
+  firstClockOf(id: string): ClockReading | undefined {
+    return this.#starts.get(id)?.firstClock;
   }
 
   /** Undefined if the program has not described itself. */
@@ -85,9 +102,11 @@ export class Programs {
   }
 
   #addStart(id: string, node: NodeDescription, sentMs = systemClock.nowMs()): void {
-    const { name, clockMs = Number.POSITIVE_INFINITY } = node;
+    const { name, wallClockMs, clockMs = Number.POSITIVE_INFINITY } = node;
     const startMs = Math.min(sentMs - clockMs, this.#starts.get(id)?.startMs ?? sentMs);
-    this.#starts.set(id, { startMs, isReplay: replayName.test(name) });
+    const clock = wallClockMs === undefined ? undefined : { wallClockMs, localMs: sentMs };
+    const firstClock = this.#starts.get(id)?.firstClock ?? clock;
+    this.#starts.set(id, { startMs, isReplay: replayName.test(name), firstClock });
     if (this.#starts.size <= startsMax + this.#online.size) return;
     for (const each of this.#starts.keys()) {
       if (each !== id && !this.#online.has(each)) this.#starts.delete(each);

@@ -45,3 +45,29 @@ test("a reported age tells a wrong clock from the delay of an only message", () 
   clock.correct(1_000 - hourMs, 1_000);
   expect(clock.delayOf(1_000 - hourMs, 9_000)).toBe(8_000);
 });
+
+test.each([
+  ["reveals the delay of a backlog", [[40_000, 100_000]], 60_000],
+  [
+    "does not overrule steady samples",
+    [
+      [38_000, 98_000],
+      [40_000, 100_000],
+    ],
+    0,
+  ],
+  [
+    "does not undo a step",
+    [
+      [99_900, 99_900],
+      [40_000, 100_000],
+    ],
+    0,
+  ],
+])("a reported time %s", (_, samples, delayMs) => {
+  const clock = new SenderClock();
+  for (const [number, [sentAtMs, arrivedMs]] of samples.entries())
+    clock.add({ series: "a", number, sentAtMs, arrivedMs });
+  clock.addReport(99_000, 99_000);
+  expect(clock.delayOf(40_000, 100_000)).toBe(delayMs);
+});

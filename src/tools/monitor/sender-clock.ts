@@ -59,6 +59,12 @@ export class SenderClock {
     this.#isConfirmed = false;
   }
 
+  /** The sender has reported its time. That counts only while all samples may be from one backlog. */
+  addReport(sentAtMs: number, arrivedMs: number): void {
+    if (this.#isConfirmed || this.#earlier !== undefined) return;
+    this.#offsetMs = Math.min(this.#offsetMs, arrivedMs - sentAtMs);
+  }
+
   /** How long a message was on its way; undefined before the first sample. */
   delayOf(sentAtMs: number, arrivedMs: number): number | undefined {
     if (this.#offsetMs === Number.POSITIVE_INFINITY) return undefined;

@@ -25,7 +25,10 @@ import { type SampleSeries, Samples } from "./samples.ts";
 
 /** A plexus on the network. */
 export interface NetworkNode
-  extends Omit<NodeDescription, "kind" | "clockMs" | "hasOldCounts" | "withholdsSchemas"> {
+  extends Omit<
+    NodeDescription,
+    "kind" | "clockMs" | "wallClockMs" | "hasOldCounts" | "withholdsSchemas"
+  > {
   /** As in `impulse.id.origin`, in hexadecimal. */
   readonly id: string;
 }
@@ -310,6 +313,7 @@ export class Network implements ReadableStore<NetworkSnapshot>, Disposable {
       const {
         kind: _,
         clockMs: _clockMs,
+        wallClockMs: _wallClockMs,
         hasOldCounts: _hasOldCounts,
         withholdsSchemas: _withholdsSchemas,
         ...node
