@@ -94,9 +94,9 @@ export class MessageAges {
    * sender, which describes itself at about the time of its first message.
    */
   #checkByDescription(id: string, sender: Sender, arrivedMs: number): void {
-    sender.isUnchecked = false;
     const described = this.#programs()?.firstClockOf(id);
     if (described === undefined) return;
+    sender.isUnchecked = false;
     const describedMs = this.#nowMs() - (this.#queue.readMs - described.localMs);
     if (Math.abs(describedMs - arrivedMs) <= descriptionApartMsMax)
       sender.clock.addReport(described.wallClockMs, describedMs);
