@@ -23,6 +23,8 @@ export interface FetchedMessage {
   readonly sequence: number;
   /** How long ago it was sent, at the moment when its batch is yielded. */
   readonly ageMs: number;
+  /** Its time in the history. Unlike `ageMs`, this never rises with the sequence number. */
+  readonly heldMs: number;
   /** By the sender's clock. */
   readonly sentAtMs: number;
   readonly payload: Uint8Array;
@@ -112,10 +114,12 @@ function withAges(
     from,
     to: below - 1,
     expired: expiredBelow > from ? [from, expiredBelow - 1] : undefined,
-    messages: messages.map(({ sequence, heldAtMs, sentAtMs, payload, key, schemaId }) => {
+    messages: messages.map(({ sequence, heldAtMs, queuedMs, sentAtMs, payload, key, schemaId }) => {
+      const heldMs = Math.max(0, senderNowMs - heldAtMs);
       return {
         sequence,
-        ageMs: Math.max(0, senderNowMs - heldAtMs),
+        ageMs: queuedMs + heldMs,
+        heldMs,
         sentAtMs,
         payload,
         key,

@@ -62,7 +62,9 @@ class TopicHistory implements SenderHistory {
     // Not an unclaimed message: a log may fetch it later.
     impulse.claim();
     const heldAtMs = Math.floor(systemClock.nowMs());
-    const message = { sequence, heldAtMs, sentAtMs, schemaId, key, payload: impulse.bytes };
+    const queuedMs = heldAtMs - Math.floor(impulse.heldAtMs ?? heldAtMs);
+    const { bytes: payload } = impulse;
+    const message = { sequence, heldAtMs, queuedMs, sentAtMs, schemaId, key, payload };
     if (this.buffer.add(message)) this.#reportLimit();
     if (isFirst)
       void this.#plexus.control.whenLoaded(({ history }) => history?.serve(impulse.topic));

@@ -12,6 +12,7 @@ function messageOf(sequence: number, byteCount: number): HeldMessage {
   return {
     sequence,
     heldAtMs: sequence * 1_000,
+    queuedMs: sequence % 5 === 0 ? 3_600_000 : 0,
     sentAtMs: 1.8e12 + sequence,
     schemaId: schemaIds[sequence % 3],
     key: ["kōji", "", undefined, "tank"][sequence % 4],

@@ -153,13 +153,14 @@ function readSchemaIds(reader: ByteReader): string[] {
 function readRecord(reader: ByteReader, schemaIds: readonly string[]): HeldMessage {
   const sequence = reader.varint();
   const heldAtMs = reader.varint();
+  const queuedMs = reader.varint();
   const sentAtMs = reader.varint();
   const schemaNumber = reader.varint();
   check(schemaNumber <= schemaIds.length, "an unlisted schema");
   const schemaId = schemaNumber === 0 ? undefined : schemaIds[schemaNumber - 1];
   const keyByteCount = reader.varint() - 1;
   const key = keyByteCount < 0 ? undefined : reader.text(keyByteCount);
-  return { sequence, heldAtMs, sentAtMs, schemaId, key, payload: reader.block() };
+  return { sequence, heldAtMs, queuedMs, sentAtMs, schemaId, key, payload: reader.block() };
 }
 
 function check(isValid: boolean, flaw: string): void {

@@ -6,6 +6,8 @@ export interface HeldMessage {
   readonly sequence: number;
   /** Whole milliseconds of the sender's monotonic clock. */
   readonly heldAtMs: number;
+  /** Whole milliseconds that it had waited at a client before that. */
+  readonly queuedMs: number;
   /** Whole milliseconds since 1970, by the sender's clock. */
   readonly sentAtMs: number;
   readonly schemaId: string | undefined;
@@ -28,8 +30,8 @@ export interface Section {
 const historyBytesMax: number = 32 * 1024 * 1024;
 /** A section ends when it has reached both minimums, which spread its own cost, or the maximum. */
 const sectionLimits = { bytesMin: 16 * 1024, messagesMin: 32, bytesMax: 1024 * 1024 } as const;
-/** Six varints. */
-const headBytesMax = 6 * 8;
+/** Seven varints. */
+const headBytesMax = 7 * 8;
 
 export class HistoryBuffer {
   historyMs: number;
@@ -88,13 +90,14 @@ function isFull({ byteCount, messageCount }: Section): boolean {
 
 /** @returns The length of the record. */
 function append(section: Section, message: HeldMessage): number {
-  const { sequence, heldAtMs, sentAtMs, schemaId, payload } = message;
+  const { sequence, heldAtMs, queuedMs, sentAtMs, schemaId, payload } = message;
   const { schemaIds, byteCount: start } = section;
   if (schemaId !== undefined && !schemaIds.includes(schemaId)) schemaIds.push(schemaId);
   const key = message.key === undefined ? undefined : encodeUtf8(message.key);
   const bytes = reserve(section, headBytesMax + (key?.length ?? 0) + payload.length);
   let at = writeVarint(bytes, start, sequence);
   at = writeVarint(bytes, at, heldAtMs);
+  at = writeVarint(bytes, at, queuedMs);
   at = writeVarint(bytes, at, sentAtMs);
   at = writeVarint(bytes, at, schemaId === undefined ? 0 : schemaIds.indexOf(schemaId) + 1);
   at = writeVarint(bytes, at, key === undefined ? 0 : key.length + 1);

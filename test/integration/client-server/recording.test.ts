@@ -1,9 +1,14 @@
 /** A client's messages in the recording of another program. */
-import { openGanglion, Plexus } from "plexo";
+import { Neuron, openGanglion, Plexus } from "plexo";
 import { Monitor } from "plexo/monitor";
+import { fileStore } from "plexo/store";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
-import { expect, test } from "vitest";
-import { Note, reading, startServer, Target } from "./wire.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { Logger } from "../../../src/tools/record/catch-up/logger.ts";
+import { settingsOf } from "../../../src/tools/record/recorder/options.ts";
+import { openRecorder } from "../../../src/tools/record/recorder/recorder.ts";
+import { makeFolder } from "../../support/console/running-serve.ts";
+import { brewery, Celsius, Note, reading, startServer, Target } from "./wire.ts";
 
 test("a backlog keeps its ages, although no live message or heartbeat follows it", async () => {
   const { plexus, server, url, connect } = await startServer();
@@ -29,3 +34,45 @@ test("a backlog keeps its ages, although no live message or heartbeat follows it
   await expect.poll(() => minutes).toHaveLength(2);
   expect(minutes).toEqual([20, 10]);
 });
+
+test.each(["live", "from the history"])(
+  "a durable value that has waited at its client keeps its age when it arrives %s",
+  async (way) => {
+    const options = { keep: "tank", durable: true, historyMs: 300_000 };
+    const Setpoint = new Neuron("Setpoint", brewery, Celsius.codec, options);
+    const pathOf = makeFolder();
+    const { plexus, server, url, connect } = await startServer(
+      { types: [Setpoint] },
+      { store: fileStore(pathOf("state")) },
+    );
+    plexus.infuse(new WebSocketServerGanglion({ server }));
+    await using office = new Plexus({ lingerMs: 50 });
+    const minutes = [];
+    const logger = new Logger(office, {
+      topics: [Setpoint.name],
+      waitsForDisk: false,
+      onWarning: () => {},
+      onEvent: ({ role, sequence, ageMs = 0 }) => {
+        if (role === "message") minutes[sequence] = Math.round(ageMs / 60_000);
+      },
+    });
+    const recorder = await openRecorder(settingsOf({ path: pathOf("office.mcap") }), () =>
+      logger.close(),
+    );
+    onTestFinished(() => recorder.close());
+    await logger.start(recorder);
+    const connectOffice = async () => {
+      office.infuse(await openGanglion(url));
+      await logger.monitor.ready;
+    };
+
+    if (way === "live") await connectOffice();
+    const page = await connect();
+    const type = page.declare(Setpoint, { isDurable: true });
+    // The second is older than the log and than `historyMs`, which must not hide it or the first.
+    for (const ageMs of [0, 600_000, 0]) await page.publish(type, reading("A", 1), { ageMs });
+    if (way !== "live") await connectOffice();
+    await expect.poll(() => Object.keys(minutes)).toHaveLength(3);
+    expect(minutes).toEqual([0, 10, 0]);
+  },
+);

@@ -167,9 +167,10 @@ export class SimulatedLog {
   }
 
   #batchOf(from: number, to: number) {
-    const all = this.#history
-      .slice(from, to + 1)
-      .map((held) => ({ ...held, ageMs: this.#nowMs - held.sentAtMs }));
+    const all = this.#history.slice(from, to + 1).map((held) => {
+      const ageMs = this.#nowMs - held.sentAtMs;
+      return { ...held, ageMs, heldMs: ageMs };
+    });
     const lastExpired = all.findLast(({ ageMs }) => ageMs > this.#historyMs);
     const messages = all.filter(({ ageMs, isMessage }) => isMessage && ageMs <= this.#historyMs);
     return { from, to, expired: lastExpired && [from, lastExpired.sequence], messages };

@@ -91,7 +91,7 @@ export class Coverage {
   select({ from, to, expired, messages }: HistoryBatch, logAgeMs: number): FetchedMessage[] {
     this.#hasProbed = true;
     if (to >= from) this.latest = Math.max(this.latest, to);
-    const older = messages.findLast((it) => it.sequence < this.#owedFrom && it.ageMs > logAgeMs);
+    const older = messages.findLast((it) => it.sequence < this.#owedFrom && it.heldMs > logAgeMs);
     if (older !== undefined) this.settle(0, older.sequence);
     const used = new Ranges();
     if (expired !== undefined) used.add(...expired);
