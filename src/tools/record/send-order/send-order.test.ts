@@ -209,3 +209,22 @@ test.each([
   await recording.close();
   expect((await readFile(paths[0], "utf8")).match(/probe[^"]*/g)).toEqual(senders);
 });
+
+test("two backlogs that a server has relayed one after the other keep their times", async () => {
+  const backlog = (key, firstSequence, seconds) =>
+    seconds.map((second, index) => queued(second, 100, { key, sequence: firstSequence + index }));
+  const path = await logOf([
+    live(0),
+    ...backlog("A", 1, [20, 40, 60]),
+    ...backlog("B", 4, [10, 30, 50]),
+  ]);
+  expect(await shown(path)).toEqual([
+    0,
+    "4 at 10",
+    "1 at 20",
+    "5 at 30",
+    "2 at 40",
+    "6 at 50",
+    "3 at 60",
+  ]);
+});

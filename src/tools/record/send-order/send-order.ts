@@ -14,6 +14,7 @@ import {
   type Wanted,
   windowBytes,
 } from "./late-reader.ts";
+import { errorMsMax, sortPending } from "./pending-order.ts";
 import { Source, sequenceOf } from "./source.ts";
 
 type Batch = readonly MonitorEvent[];
@@ -21,8 +22,6 @@ export type Batches = AsyncIterable<Batch> | Iterable<Batch>;
 
 const batchCount = 4_096;
 const sourcesMax = 100_000;
-/** The error of an age. If times and sequence numbers disagree by more, a clock was wrong. */
-const errorMsMax = 5_000;
 
 export class SendOrder {
   readonly #parts: readonly Part[];
@@ -151,11 +150,7 @@ export class SendOrder {
       source.pending.push(late);
       this.#queuedBytes += bytesOf(late);
     }
-    for (const { pending } of sources) {
-      pending
-        .sort((one, other) => Number(sequenceOf(one)) - Number(sequenceOf(other)) || 0)
-        .reverse();
-    }
+    for (const { pending } of sources) sortPending(pending);
     this.#queue = window.toReversed().concat(this.#queue);
   }
 
