@@ -44,7 +44,8 @@ export class Publisher {
       if (!type.isDurable) client.member?.restore(value);
       return undefined;
     }
-    if (type.isDurable) return storeValue(client.hub, value).then(() => this.#settle(header));
+    if (type.isDurable)
+      return storeValue(client.hub, value, this.#session).then(() => this.#settle(header));
     const wait = client.member?.publish(value);
     this.#settle(header);
     return wait;

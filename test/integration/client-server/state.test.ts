@@ -268,3 +268,34 @@ test("a durable value goes to the store of the plexus, if the server has its typ
   await using next = new Plexus({ store: fileStore(folder) });
   expect([...next.state(Setpoint).keys()]).toEqual(["A"]);
 });
+
+test("a durable value from a client's queue does not replace a newer one of another writer", async () => {
+  const Setpoint = new Neuron("Setpoint", brewery, Celsius.codec, { keep: "tank", durable: true });
+  const store = fileStore(makeFolder()("state"));
+  const { connect, plexus } = await startServer({ types: [Setpoint] }, { store });
+  const state = plexus.state(Setpoint);
+  const [phone, laptop] = [await connect(), await connect()];
+  const types = new Map(
+    [phone, laptop].map((it) => [it, it.declare(Setpoint, { isDurable: true })]),
+  );
+  const set = (client, tank, degrees, ageMs) =>
+    client.publish(types.get(client), reading(tank, degrees), { ageMs });
+  const valueOf = (tank, degrees) => JSON.parse(reading(tank, degrees));
+
+  await set(laptop, "A", 1, 0);
+  await plexus.transmit(Setpoint, valueOf("B", 1));
+  await set(laptop, "C", 1, 900_000);
+  for (const tank of "AB")
+    expect(await set(phone, tank, 2, 600_000)).toMatchObject({ code: "invalid", field: "ageMs" });
+  await set(phone, "C", 2, 600_000);
+  // A client's own values keep their order, whatever their ages say.
+  await set(phone, "D", 1, 0);
+  await set(phone, "D", 2, 600_000);
+  await state.ready;
+  expect([..."ABCD"].map((tank) => state.get(tank))).toEqual([
+    valueOf("A", 1),
+    valueOf("B", 1),
+    valueOf("C", 2),
+    valueOf("D", 2),
+  ]);
+});
