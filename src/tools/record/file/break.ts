@@ -37,6 +37,9 @@ export async function eventsBetween(before: Part, part: Part): Promise<MonitorEv
 export class Change {
   readonly #stale = new Map<string, StatusEvent>();
   readonly #ended = new Map<string, MonitorEvent>();
+  readonly #earlierIds = new Set<string>();
+  /** The topics and keys that have a value from a new sender after the break. */
+  readonly #continuedKeys = new Set<string>();
 
   /** @param moment With the time at which the break ends. @param lastMs When it begins. */
   constructor(moment: readonly MonitorEvent[], lastMs: number) {
@@ -47,6 +50,7 @@ export class Change {
         const [id, withdrawal] = [keptIdOf(event), withdrawalOf(event)];
         stale.set(id, { ...withdrawal, ...lost });
         ended.set(id, withdrawal);
+        this.#earlierIds.add(id);
       } else if (event.kind === "status") stale.delete(keptIdOf(event));
       else if (event.kind !== "program") continue;
       else if (isGone(event)) ended.delete(event.id);
@@ -66,7 +70,13 @@ export class Change {
     // As on a network, a program withdraws its values before it closes.
     const rank = ({ kind }: MonitorEvent): number => (kind === "program" ? 1 : 0);
     const ended = [...this.#ended.values()].sort((one, other) => rank(one) - rank(other));
-    return [...this.staleEvents, ...ended];
+    return [...this.staleEvents, ...ended.map((each) => this.#markSuperseded(each))];
+  }
+
+  /** A sender that has restarted has a new id, but has removed nothing. */
+  #markSuperseded(event: MonitorEvent): MonitorEvent {
+    if (event.kind !== "status" || !this.#continuedKeys.has(keyIdOf(event))) return event;
+    return { ...event, isSuperseded: true };
   }
 
   /** The value or program of this event still exists after the break. */
@@ -74,7 +84,13 @@ export class Change {
     if (event.kind === "program") this.#ended.delete(event.id);
     else if ((event.kind === "message" && !event.isFetched) || event.kind === "status")
       this.#ended.delete(keptIdOf(event));
+    if (event.kind === "message" && !event.isFetched && !this.#earlierIds.has(keptIdOf(event)))
+      this.#continuedKeys.add(keyIdOf(event));
   }
+}
+
+function keyIdOf({ topic, key }: Pick<StatusEvent, "topic" | "key">): string {
+  return JSON.stringify([topic, key]);
 }
 
 /** It is empty if a running recorder has deleted the part since it was read. */
