@@ -10,6 +10,8 @@ export interface LateEvent {
   /** As it was recorded. */
   readonly event: MessageEvent | LossEvent;
   readonly sentMs: number;
+  /** The event of its source and key with the next lower number. `sortPending` sets it. */
+  previousOfKey?: LateEvent | undefined;
 }
 
 export interface Wanted {

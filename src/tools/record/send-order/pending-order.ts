@@ -1,27 +1,42 @@
-/** The order in which the late events of one source are shown. */
+/** Decides which of a source's pending late events are shown together. The lowest sequence number is last. */
 import type { LateEvent } from "./late-reader.ts";
 import { sequenceOf } from "./source.ts";
 
-/** The error of an age. */
+/** The error of an age. If a key's times and sequence numbers disagree by more, a clock was wrong. */
 export const errorMsMax = 5_000;
 
-/**
- * Sorts the events so that the next to show is last. Sequence numbers decide, unless the times of different
- * keys clearly disagree: a server numbers the durable values of its clients backlog by backlog.
- * @param pending Events without numbers keep their order, reversed.
- */
+/** Sorts the events, and links those of each key. Events without numbers are only reversed. */
 export function sortPending(pending: LateEvent[]): void {
-  pending.sort((one, other) => Number(sequenceOf(one)) - Number(sequenceOf(other)) || 0).reverse();
-  const nextMsByKey = new Map<string | undefined, number>();
-  let nextMs = Infinity;
-  const timed = pending.map((late) => {
+  pending.sort((one, other) => Number(sequenceOf(one)) - Number(sequenceOf(other)) || 0);
+  const lastByKey = new Map<string | undefined, LateEvent>();
+  for (const late of pending) {
     const key = late.event.kind === "message" ? late.event.key : undefined;
-    const ownMs = Math.min(late.sentMs, nextMsByKey.get(key) ?? Infinity);
-    const dueMs = ownMs > nextMs + errorMsMax ? ownMs : Math.min(ownMs, nextMs);
-    nextMs = dueMs;
-    nextMsByKey.set(key, dueMs);
-    return { late, dueMs };
-  });
-  timed.sort((one, other) => other.dueMs - one.dueMs);
-  for (const [index, { late }] of timed.entries()) pending[index] = late;
+    late.previousOfKey = lastByKey.get(key);
+    lastByKey.set(key, late);
+  }
+  pending.reverse();
+}
+
+/**
+ * An event is due together with all lower numbers, unless some are clearly later: a server numbers the
+ * durable values of its clients backlog by backlog. Then only those of its own key are due.
+ * @returns How many events are not due. They keep their order.
+ */
+export function moveDueToEnd(pending: LateEvent[], next: LateEvent): number {
+  let index = pending.lastIndexOf(next);
+  if (!hasLaterFrom(pending, index, next.sentMs + errorMsMax)) return index;
+  const due: LateEvent[] = [];
+  while (index >= 0) {
+    due.push(...pending.splice(index, 1));
+    const previous = due.at(-1)?.previousOfKey;
+    index = previous === undefined ? -1 : pending.indexOf(previous, index);
+  }
+  for (const late of due) pending.push(late);
+  return pending.length - due.length;
+}
+
+function hasLaterFrom(pending: readonly LateEvent[], start: number, limitMs: number): boolean {
+  for (let index = start; index < pending.length; index++)
+    if ((pending[index]?.sentMs ?? 0) > limitMs) return true;
+  return false;
 }

@@ -228,3 +228,37 @@ test("two backlogs that a server has relayed one after the other keep their time
     "3 at 60",
   ]);
 });
+
+test("interleaved backlogs fill an outage", async () => {
+  const path = await logOf([
+    live(0),
+    status(5, "connection-lost"),
+    fetched(20, 100, { sequence: 1 }),
+    fetched(10, 100, { key: "B", sequence: 2 }),
+    live(100, { sequence: 3 }),
+    live(100, { key: "B", sequence: 4 }),
+    live(110, { sequence: 5 }),
+  ]);
+  expect(await shown(path)).toEqual([0, "2 at 10", "1 at 20", "3 at 100", "4 at 100", "5 at 110"]);
+});
+
+test("another key's backlog does not let an old value follow a newer one", async () => {
+  const path = await logOf([
+    live(0),
+    live(20, { sequence: 2 }),
+    fetched(21, 100, { sequence: 1 }),
+    queued(10, 100, { key: "B", sequence: 3 }),
+    queued(20.5, 100, { key: "B", sequence: 4 }),
+  ]);
+  expect(await shown(path)).toEqual([0, "3 at 10", "1 at 20", "2 at 20", "4 at 20.5"]);
+});
+
+test("the numbers of one key decide, also behind another key's backlog", async () => {
+  const path = await logOf([
+    live(0),
+    queued(11, 100, { key: "B", sequence: 1 }),
+    queued(50, 100, { sequence: 2 }),
+    queued(10, 100, { key: "B", sequence: 3 }),
+  ]);
+  expect(await shown(path)).toEqual([0, "1 at 10", "3 at 10", "2 at 50"]);
+});

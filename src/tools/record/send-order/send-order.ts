@@ -14,7 +14,7 @@ import {
   type Wanted,
   windowBytes,
 } from "./late-reader.ts";
-import { errorMsMax, sortPending } from "./pending-order.ts";
+import { errorMsMax, moveDueToEnd, sortPending } from "./pending-order.ts";
 import { Source, sequenceOf } from "./source.ts";
 
 type Batch = readonly MonitorEvent[];
@@ -121,7 +121,7 @@ export class SendOrder {
       this.#queuedBytes -= bytesOf(next);
       if (!this.#shown.has(next)) {
         const source = this.#sourceOf(next.event);
-        this.#showPending(source, source.pending.lastIndexOf(next), nextMs);
+        this.#showPending(source, moveDueToEnd(source.pending, next), nextMs);
       }
       this.#shown.delete(next);
     }

@@ -33,7 +33,7 @@ export function sequenceOf({ event }: LateEvent): number | undefined {
 }
 
 export class Source {
-  /** Its late events that are loaded and not yet shown. The next to show is last. */
+  /** Its late events that are loaded and not yet shown. The lowest sequence number is last. */
   readonly pending: LateEvent[] = [];
   isKept = false;
   isDescribed = false;
