@@ -292,7 +292,7 @@ test("a durable value from a client's queue does not replace a newer one of anot
   await set(phone, "D", 1, 0);
   await set(phone, "D", 2, 600_000);
   await state.ready;
-  expect([..."ABCD"].map((tank) => state.get(tank))).toEqual([
+  expect(["A", "B", "C", "D"].map((tank) => state.get(tank))).toEqual([
     valueOf("A", 1),
     valueOf("B", 1),
     valueOf("C", 2),
