@@ -19,6 +19,7 @@ const settledIntervalMs = 500;
 const typesPerMs = 100;
 
 export class AnnounceScheduler implements ControlHandler {
+  declare readonly info: NodeInfo;
   readonly #router: ControlRouter;
   readonly #announcer: Announcer;
   #isPublished = false;
@@ -29,6 +30,7 @@ export class AnnounceScheduler implements ControlHandler {
   #timer: ClockTimer | undefined;
 
   constructor(info: NodeInfo, router: ControlRouter) {
+    this.info = info;
     this.#router = router;
     this.#announcer = new Announcer(info);
     router.serve(networkTopic);

@@ -31,6 +31,11 @@ export interface NodeInfo {
   mayBeMissed(): boolean;
   /** Brings the counts of `troubles` up to date. */
   recountTroubles(): void;
+  /**
+   * Set only for the plexus of a client, which begins with its backlog. Another program's clock may be set
+   * between its description and its first message, which would then seem late.
+   */
+  wallClockMs?: () => number;
   /** The transports whose filters exclude a topic. */
   withheldFrom(topic: string): readonly string[];
   readonly troubles: Pick<TroubleLog, "version" | "byTopic">;
@@ -168,8 +173,11 @@ export class Announcer {
     const text = JSON.stringify(node);
     if (text === this.#node && !isRequested) return;
     this.#node = text;
-    const wallClockMs = Math.max(0, Date.now());
-    this.#keep({ ...node, clockMs: Math.round(systemClock.nowMs()), wallClockMs });
+    this.#keep({
+      ...node,
+      clockMs: Math.round(systemClock.nowMs()),
+      wallClockMs: this.#info.wallClockMs?.(),
+    });
   }
 
   /** Call this when the last observer has left, so that later rates exclude old counts. */

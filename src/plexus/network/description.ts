@@ -40,7 +40,7 @@ export interface NodeDescription {
   readonly patternCount?: number | undefined;
   /** Its monotonic clock when it sent this; `ActivityDescription` uses that clock. Absent in 0.2. */
   readonly clockMs?: number | undefined;
-  /** Its wall clock at the same time; timestamps use that clock. Absent before 0.6. */
+  /** Its wall clock at the same time; timestamps use that clock. Only for a client. */
   readonly wallClockMs?: number | undefined;
   /** True while it is still serializing its schemas. */
   readonly isPartial?: boolean | undefined;

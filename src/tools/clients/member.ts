@@ -65,7 +65,8 @@ export class Member extends Plexus {
 
   /** Resolves when it knows the subscribers, so that even a brief client is seen to come and go. */
   async join(): Promise<void> {
-    await this.internals.control.load();
+    const { announcer } = await this.internals.control.load();
+    if (announcer !== undefined) announcer.info.wallClockMs = () => Math.max(0, Date.now());
     this.#parent.infuse(this);
     await nextImmediate();
   }

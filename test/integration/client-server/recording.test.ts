@@ -3,7 +3,7 @@ import { Neuron, openGanglion, Plexus } from "plexo";
 import { Monitor } from "plexo/monitor";
 import { fileStore } from "plexo/store";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Logger } from "../../../src/tools/record/catch-up/logger.ts";
 import { settingsOf } from "../../../src/tools/record/recorder/options.ts";
 import { openRecorder } from "../../../src/tools/record/recorder/recorder.ts";
@@ -76,3 +76,27 @@ test.each(["live", "from the history"])(
     expect(minutes).toEqual([0, 10, 0]);
   },
 );
+
+test("a program whose clock is set back just after its description is not taken for a backlog", async () => {
+  const { plexus, server, url } = await startServer({}, { name: "controller", timestamps: true });
+  plexus.infuse(new WebSocketServerGanglion({ server }));
+  await using office = new Plexus({ ganglia: [await openGanglion(url)], lingerMs: 50 });
+  const [minutes, programs] = [[], []];
+  await using monitor = new Monitor(office, {
+    topics: [Celsius.name],
+    measuresAges: true,
+    onEvent: ({ kind, name, role, ageMs = 0 }) => {
+      if (kind === "program") programs.push(name);
+      if (role === "message") minutes.push(Math.round(ageMs / 60_000));
+    },
+  });
+  await monitor.ready;
+  await expect.poll(() => programs).toContain("controller");
+  const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() - 60_000);
+  const Plain = new Neuron(Celsius.typeName, brewery, Celsius.codec);
+  const sending = plexus.transmit(Plain, { tank: "A", value: 1 });
+  clock.mockRestore();
+  await sending;
+  await expect.poll(() => minutes).toHaveLength(1);
+  expect(minutes).toEqual([0]);
+});
