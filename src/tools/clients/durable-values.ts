@@ -19,7 +19,7 @@ const writers = new WeakMap<Uint8Array, Session>();
  */
 export async function storeValue(hub: Hub, value: Value, session: Session): Promise<void> {
   const [publisher, neuron] = publisherOf(hub, value.type);
-  const { host, cache } = publisher.internals;
+  const { host, cache, control } = publisher.internals;
   const synapse = host.synapseOf(neuron);
   const current = (): CachedValue | undefined =>
     cache().topics.get(neuron.name)?.byKey.get(value.key);
@@ -33,6 +33,9 @@ export async function storeValue(hub: Hub, value: Value, session: Session): Prom
     const storing = host.transmit(synapse, impulse);
     const cached = current();
     if (cached !== undefined) writers.set(cached.payload, session);
+    // A message carries no age, so other processes learn that from a snapshot.
+    if (cached !== undefined && impulse.heldAtMs !== undefined)
+      control.services?.router.publishChanges(neuron.name, cached.sequence - 1);
     await storing;
   };
   await (SentStore.of(hub.plexus)?.watch(send()) ?? send());

@@ -299,3 +299,19 @@ test("a durable value from a client's queue does not replace a newer one of anot
     valueOf("D", 2),
   ]);
 });
+
+test("a state in another process learns the age of a late durable value", async () => {
+  const options = { keep: "tank", durable: true, staleAfterMs: 300_000 };
+  const Meter = new Neuron("Meter", brewery, Celsius.codec, options);
+  const store = fileStore(makeFolder()("state"));
+  const running = await startServer({ types: [Meter] }, { store });
+  const state = (await remoteOf(running)).state(Meter);
+  const sensor = await running.connect();
+  const type = sensor.declare(Meter, { isDurable: true });
+  await sensor.publish(type, reading("A", 1));
+  await state.ready;
+  await expect.poll(() => state.get("A")).toBeDefined();
+  await sensor.publish(type, reading("B", 1), { ageMs: 600_000 });
+  await expect.poll(() => state.entry("B")?.ageMs).toBeGreaterThan(590_000);
+  await expect.poll(() => state.entry("B")?.isStale).toBe(true);
+});
