@@ -24,6 +24,8 @@ export interface CallCarrier {
   predatesCalls?(peer: string): boolean;
   /** @throws {UsageError} if the frame is too long. */
   check(frame: OutgoingFrame): void;
+  /** @internal False if a frame that `check` has accepted must go without the schema in its head. */
+  takesSchema?(frame: OutgoingFrame, schemaByteCount: number): boolean;
   /**
    * Sends a frame that `check` has accepted. No queue policy applies. A request does not overtake
    * the ordinary messages queued for the same peer.

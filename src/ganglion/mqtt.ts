@@ -23,7 +23,7 @@ import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import type { DirectOwner } from "./brokered/direct/direct-requests.ts";
 import { GroupMember } from "./brokered/group-member.ts";
-import type { Arrival } from "./brokered/marks.ts";
+import { type Arrival, schemaBytesMaxOf } from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
@@ -90,6 +90,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
     const { group, qos = 0, queueBytesMax = queueBytesMaxDefault } = options;
     checkDelivery(group, qos);
     this.backlogBytesMax = checkCount("queueBytesMax", queueBytesMax);
+    const schemaBytesMax = schemaBytesMaxOf(options);
     this.#address = linkOptions.address;
     const member = (this.#member = group === undefined ? undefined : new GroupMember(group));
     const topics = (this.#topics = new MqttTopics(options.prefix));
@@ -133,7 +134,16 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       if (isNotAuthorized(cause)) this.#control.messageRefused(synapse.topic);
       synapse.dropped("refused", 1, cause);
     };
-    this.#sender = new MqttSender({ link, traces, requests, qosOf, isAside, member, refused });
+    this.#sender = new MqttSender({
+      link,
+      traces,
+      requests,
+      qosOf,
+      isAside,
+      member,
+      refused,
+      schemaBytesMax,
+    });
     const medium = controlMediumOf(link, topics);
     // Pass the topic: permission to publish on one topic does not extend to others.
     const heard = (message: Uint8Array, peer: string, topic: string): unknown => {
@@ -162,6 +172,7 @@ export class MqttGanglion extends TransportGanglion<MqttSynapse> {
       outbox: this.#outbox,
       topics,
       traces,
+      schemaBytesMax,
       hasStream: false,
       hasGroup: member !== undefined,
       directOwner: this.#makeDirectOwner(options),

@@ -28,13 +28,18 @@ import { because } from "../util/text/failure-reason.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { BrokeredControl } from "./brokered/control-carrier.ts";
 import type { DirectOwner, Membership } from "./brokered/direct/direct-requests.ts";
-import { type Arrival, withoutKeptMarks, withSchemaMark } from "./brokered/marks.ts";
+import {
+  type Arrival,
+  schemaBytesMaxOf,
+  withoutKeptMarks,
+  withSchemaMark,
+} from "./brokered/marks.ts";
 import { OutgoingTraces } from "./brokered/outgoing-traces.ts";
 import { Refusals } from "./brokered/refusals.ts";
 import { BrokeredSynapse } from "./brokered/synapse.ts";
 import { BucketStore } from "./nats/bucket/store.ts";
 import { NatsCallCarrier } from "./nats/call-carrier.ts";
-import { streamListSubject } from "./nats/captured-requests.ts";
+import { CaptureLimits } from "./nats/capturing-streams.ts";
 import { linkOptionsOf } from "./nats/client-options.ts";
 import { ConnectionSetup } from "./nats/connection-setup.ts";
 import { controlMediumOf } from "./nats/control-medium.ts";
@@ -55,6 +60,7 @@ import {
   isControlSubject,
   isDiscoverySubject,
   Subjects,
+  streamListSubject,
 } from "./nats/subjects.ts";
 import { TransportGanglion } from "./transport.ts";
 import { Outbox } from "./wire/outbox.ts";
@@ -88,6 +94,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   readonly #control: BrokeredControl;
   readonly #calls: NatsCallCarrier;
   readonly #replies: ReplyInbox;
+  readonly #captureLimits: CaptureLimits;
+  readonly #schemaBytesMax: number;
   /** The data plane, if it has a stream. */
   readonly #stream: StreamDataPlane | undefined;
   /** The data plane, if it has no stream. */
@@ -112,6 +120,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const { prefix, inboxPrefix, queueBytesMax = queueBytesMaxDefault } = options;
     this.#subjects = new Subjects(prefix, inboxPrefix);
     checkCount("queueBytesMax", queueBytesMax);
+    this.#schemaBytesMax = schemaBytesMaxOf(options);
     this.backlogBytesMax = options.stream === undefined ? queueBytesMax : undefined;
     this.#traces = new OutgoingTraces(options.traceContext, (what, cause) =>
       this.#failed(what, cause),
@@ -132,6 +141,13 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
         this.#attemptFinished();
       },
     });
+    this.#replies = new ReplyInbox(
+      this.#link,
+      (what, cause) => this.#failed(what, cause),
+      () => this.#captureLimits.denied(),
+      inboxPrefix,
+    );
+    this.#captureLimits = new CaptureLimits(this.#link, this.#replies);
     this.#dataPlane = this.#makeDataPlane(options, linkOptions.sendHighWaterBytes);
     this.#stream = this.#dataPlane instanceof StreamDataPlane ? this.#dataPlane : undefined;
     this.#core = this.#dataPlane instanceof CoreDataPlane ? this.#dataPlane : undefined;
@@ -143,11 +159,6 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#store = this.#makeStore(options, queueBytesMax);
     this.#retries = this.#makeRetries(options);
     this.#control = this.#makeControl(options);
-    this.#replies = new ReplyInbox(
-      this.#link,
-      (what, cause) => this.#failed(what, cause),
-      inboxPrefix,
-    );
     this.#calls = new NatsCallCarrier({
       host: this.carrierHost,
       link: this.#link,
@@ -155,6 +166,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       outbox: this.#outbox,
       subjects: this.#subjects,
       traces: this.#traces,
+      schemaBytesMax: this.#schemaBytesMax,
       replies: this.#replies,
       hasStream: this.#stream !== undefined,
       hasGroup: options.group !== undefined,
@@ -177,7 +189,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     };
     if (stream === undefined) {
       if (group !== undefined) checkTopicPart(group, "group");
-      return new CoreDataPlane(this.#link, this.#subjects, group, owner);
+      return new CoreDataPlane(this.#link, this.#subjects, group, owner, this.#captureLimits);
     }
     if (group !== undefined) {
       throw new UsageError("with a stream, work is shared by its service; leave out the group");
@@ -361,6 +373,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     this.#control.disconnected();
     this.#calls.direct?.channel.disconnected();
     this.#replies.disconnected();
+    this.#captureLimits.disconnected();
     this.#store?.connectionChanged(false);
     this.readinessChanged();
     const lost = `the connection to the NATS server at ${server} was lost`;
@@ -466,7 +479,12 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const roomBytes =
       this.#link.messageBytesMax - length - this.#dataPlane.headerByteCount(synapse);
     // Omit optional headers that do not fit, so that the message can still be sent.
-    let marks = withSchemaMark(impulse, this.#traces.marksOf(impulse), roomBytes);
+    let marks = withSchemaMark(
+      impulse,
+      this.#traces.marksOf(impulse),
+      roomBytes,
+      this.#schemaBytesMax,
+    );
     let hasRoom = marksByteCount(marks) <= roomBytes;
     if (!hasRoom && marks !== undefined) {
       marks = withoutKeptMarks(marks);
@@ -488,6 +506,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
     const synapse = topic === undefined ? undefined : this.synapses.find(topic);
     if (synapse !== undefined) this.#control.messageRefused(synapse.topic);
     if (this.#dataPlane.refused(subject, cause)) return;
+    if (subject === streamListSubject) this.#captureLimits.denied();
     if (isDiscoverySubject(subject) || subject === streamListSubject) return;
     if (this.#store?.denied(subject, cause) === true) return;
     if (isControlSubject(subject)) {

@@ -30,8 +30,14 @@ import type { Outbox } from "../wire/outbox.ts";
 import type { BrokeredControl } from "./control-carrier.ts";
 import type { ControlMedium } from "./control-medium.ts";
 import { type DirectOwner, DirectRequests, type Membership } from "./direct/direct-requests.ts";
-import { type Marks, marksBytesMax, withoutKeptMarks, withSchemaMark } from "./marks.ts";
-import type { OutgoingTraces } from "./outgoing-traces.ts";
+import {
+  type Marks,
+  marksBytesMax,
+  otherHeadersBytes,
+  withoutKeptMarks,
+  withSchemaMark,
+} from "./marks.ts";
+import { type OutgoingTraces, traceByteCount } from "./outgoing-traces.ts";
 
 export interface BrokeredCallsParts<S extends WireSynapse> {
   readonly host: CarrierHost<S>;
@@ -39,6 +45,7 @@ export interface BrokeredCallsParts<S extends WireSynapse> {
   readonly control: BrokeredControl;
   readonly outbox: Outbox<S>;
   readonly traces: OutgoingTraces;
+  readonly schemaBytesMax: number;
   readonly hasStream: boolean;
   readonly hasGroup: boolean;
   /** Undefined if this connection does not use direct requests. */
@@ -107,6 +114,18 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     // In hexadecimal, this leaves half of the headers to the trace and to further responders.
     if (frame.head[0] === callKinds.request && frame.head.length > marksBytesMax / 4)
       throw new UsageError(`the metadata of a request of ${frame.topic} is too long for ${server}`);
+  }
+
+  takesSchema({ head, impulse }: OutgoingFrame, schemaByteCount: number): boolean {
+    const { link, traces, schemaBytesMax } = this.#parts;
+    if (impulse === undefined || head[0] !== callKinds.request)
+      return schemaByteCount <= schemaBytesMax;
+    // The head of a request is in hexadecimal, beside headers that `check` does not count.
+    const headersBytes = 2 * head.length + otherHeadersBytes + traces.bytesMaxOf(impulse);
+    return (
+      2 * schemaByteCount <= schemaBytesMax &&
+      headersBytes + impulse.bytes.length <= link.messageBytesMax
+    );
   }
 
   send(frame: OutgoingFrame): Wait {
@@ -187,7 +206,7 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
         marks,
         targets: [],
         directTargets: [],
-        byteCount: impulse.bytes.length,
+        byteCount: impulse.bytes.length + traceByteCount(marks?.trace),
       };
       queueMicrotask(() => this.#flush());
     }
@@ -204,13 +223,14 @@ export abstract class BrokeredCalls<S extends WireSynapse> implements CallCarrie
     if (this.#pending === undefined) return;
     const { impulse, marks, targets, directTargets, byteCount } = this.#pending;
     this.#pending = undefined;
-    const { host, link, outbox } = this.#parts;
+    const { host, link, outbox, schemaBytesMax } = this.#parts;
     const roomBytes = link.messageBytesMax - impulse.bytes.length;
     const call = encodeCallMark(callRoles.request, targets);
     const publish = this.prepare(
       host.synapseOf(impulse),
       impulse,
-      withSchemaMark(impulse, withoutKeptMarks({ ...marks, call }), roomBytes),
+      // A forwarded request may have the schema in its head too, at twice the length.
+      withSchemaMark(impulse, withoutKeptMarks({ ...marks, call }), roomBytes, schemaBytesMax / 3),
       byteCount,
     );
     const wait = outbox.after(() => {

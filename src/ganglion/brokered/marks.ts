@@ -10,6 +10,7 @@ import {
 } from "../../protocol/nats-headers.ts";
 import { callRoles } from "../../protocol/requests/call-mark.ts";
 import { idFieldsOf, isSchemaId } from "../../protocol/schema-id.ts";
+import { checkCount } from "../../util/checks/ranges.ts";
 import { sentAtFrom, sentAtHeaderName, sentAtText } from "./sent-at-header.ts";
 
 /** Optional headers. A message with nothing but a schema id has an `IdOnlyFields`. */
@@ -33,7 +34,12 @@ const schemaRecordHeaderName = "Plexo-Schema-Record";
 /** Both an MQTT string and the headers in a NATS stream end at 65,535 bytes. */
 export const marksBytesMax = 60_000;
 /** Room for the headers' names, the ids and the address for a reply. */
-const otherHeadersBytes = 1_024;
+export const otherHeadersBytes = 1_024;
+
+/** @throws {UsageError} if the option is invalid. */
+export function schemaBytesMaxOf(options: { schemaBytesMax?: number | undefined }): number {
+  return checkCount("schemaBytesMax", options.schemaBytesMax ?? Number.POSITIVE_INFINITY, 0);
+}
 
 /**
  * Adds the schema that a message carries. Readers fetch a schema that does not fit.
@@ -43,8 +49,10 @@ export function withSchemaMark<Given extends Marks | undefined>(
   { schemaRecord }: Impulse,
   marks: Given,
   roomBytes: number,
+  schemaBytesMax: number,
 ): Given | Marks {
   if (schemaRecord === undefined || marks === undefined) return marks;
+  if (schemaRecord.length > schemaBytesMax) return marks;
   const all = { ...marks, schemaRecord };
   const byteCount = headersOf(all).reduce((sum, [, value]) => sum + value.length, 0);
   return byteCount <= Math.min(marksBytesMax, roomBytes - otherHeadersBytes) ? all : marks;

@@ -4,6 +4,14 @@ import { currentTrace, type TraceContext } from "../../core/trace-context.ts";
 import { idFieldsOf } from "../../protocol/schema-id.ts";
 import type { Marks } from "./marks.ts";
 
+/** The longest `traceparent`, `tracestate` and `baggage` together. */
+const traceBytesMax = 9 * 1024;
+
+export function traceByteCount(trace: TraceContext | undefined): number {
+  const { traceparent = "", tracestate = "", baggage = "" } = trace ?? {};
+  return traceparent.length + tracestate.length + baggage.length;
+}
+
 export class OutgoingTraces {
   readonly #current: (() => Partial<TraceContext> | undefined) | undefined;
   readonly #failed: (what: string, cause: unknown) => void;
@@ -27,6 +35,13 @@ export class OutgoingTraces {
     if (this.#current === undefined || impulse.source !== undefined) return;
     const trace = currentTrace(this.#current, this.#failed);
     if (trace !== undefined) this.#own.set(impulse, trace);
+  }
+
+  /** The most bytes that the trace of a message can have after `capture`. */
+  bytesMaxOf({ source, trace }: Impulse): number {
+    return this.#current === undefined || source !== undefined
+      ? traceByteCount(trace)
+      : traceBytesMax;
   }
 
   /**

@@ -56,6 +56,12 @@ export interface MqttOptions extends GanglionOptions, MqttConnectionOptions {
   readonly queue?: QueueOptions | undefined;
   /** Maximum number of bytes in `queue`, and in the backlog of each topic. Default: 64 MiB. */
   readonly queueBytesMax?: number | undefined;
+  /**
+   * The most bytes that a schema may take in a type's first message; readers fetch a longer one. Set it
+   * for a size limit that plexo cannot learn, such as a subscriber's Maximum Packet Size.
+   * With 0, no message has a schema. Default: no limit.
+   */
+  readonly schemaBytesMax?: number | undefined;
   /** Returns the trace context of the message that this process is transmitting. */
   readonly traceContext?: (() => Partial<TraceContext> | undefined) | undefined;
   /** Translates devices' own topics to neurons and back; see `routeIn` and `routeOut`. */
@@ -102,6 +108,7 @@ export const mqttLimitTable: OptionTable<Omit<MqttOptions, "host" | "port">> = {
   qos: "a number",
   queue: queueOptionTable,
   queueBytesMax: "a number",
+  schemaBytesMax: "a number",
   traceContext: "a function",
   routes: "an array",
   discover: "a string",

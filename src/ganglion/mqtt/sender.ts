@@ -21,6 +21,7 @@ import { readingSuffix } from "./topics.ts";
 export interface SenderParts {
   readonly link: MqttLink;
   readonly traces: OutgoingTraces;
+  readonly schemaBytesMax: number;
   readonly requests: MqttRequests;
   qosOf(impulse: Impulse): 0 | 1;
   /** Whether the message goes to the reading topic of its type. */
@@ -73,13 +74,14 @@ export class MqttSender implements Carrier<MqttSynapse> {
   }
 
   carry(synapse: MqttSynapse, impulse: Impulse): void {
-    const { link, traces } = this.#parts;
+    const { link, traces, schemaBytesMax } = this.#parts;
     if (synapse.wire.isCommand && this.#connections.get(impulse) !== link.connection) {
       dropCommand(synapse);
       return;
     }
     const roomBytes = link.packetBytesMax - synapse.wire.overheadBytes - impulse.bytes.length;
-    this.publish(synapse, impulse, withSchemaMark(impulse, traces.marksOf(impulse), roomBytes));
+    const marks = withSchemaMark(impulse, traces.marksOf(impulse), roomBytes, schemaBytesMax);
+    this.publish(synapse, impulse, marks);
   }
 
   /** Call it only while `isWritable`. */

@@ -12,13 +12,14 @@ import { Registration, type Subscription } from "../../core/subscription.ts";
 import { isPattern, type TopicPattern } from "../../core/topic.ts";
 import { afterMicrotasks } from "../../io/after-microtasks.ts";
 import { bareIdBlockByteCount, idBlockByteCount } from "../../protocol/nats-headers.ts";
-import { callRoles } from "../../protocol/requests/call-mark.ts";
+import { callRoles, isCopy } from "../../protocol/requests/call-mark.ts";
 import { PeerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { GroupMember, stateCopyOf } from "../brokered/group-member.ts";
 import { type Arrival, clientHeaderName, firstOf, type Marks } from "../brokered/marks.ts";
 import { MinimalSubscriptions } from "../brokered/minimal-subscriptions.ts";
 import { OverlapFilter } from "../brokered/overlap-filter.ts";
+import type { CaptureLimits } from "./capturing-streams.ts";
 import type { DataPlane, DataPlaneOwner, NatsSynapse } from "./data-plane.ts";
 import {
   arrivalOf,
@@ -53,6 +54,7 @@ export class CoreDataPlane implements DataPlane {
   readonly #subjects: Subjects;
   readonly #member: GroupMember | undefined;
   readonly #owner: DataPlaneOwner;
+  readonly #limits: CaptureLimits;
   readonly #subscriptions: MinimalSubscriptions<NatsSubscription>;
   #overlapFilter = new OverlapFilter();
   readonly #writer = new HeaderWriter();
@@ -72,6 +74,7 @@ export class CoreDataPlane implements DataPlane {
     subjects: Subjects,
     group: string | undefined,
     owner: DataPlaneOwner,
+    limits: CaptureLimits,
   ) {
     this.#link = link;
     this.#subjects = subjects;
@@ -81,6 +84,7 @@ export class CoreDataPlane implements DataPlane {
       this.subscribeState = (topic) => this.#subscribeState(topic);
     }
     this.#owner = owner;
+    this.#limits = limits;
     this.#subscriptions = new MinimalSubscriptions(
       (target) => this.#subscribe(target, group),
       (subscription, isReplaced) => {
@@ -124,6 +128,11 @@ export class CoreDataPlane implements DataPlane {
     const { bytes, label } = impulse;
     const isDelivered = this.#member?.isOwnJob(impulse) === false;
     const marks = isDelivered ? this.#withClient(givenMarks, bytes.length) : givenMarks;
+    // A stream does not store requests and replies.
+    if (marks?.schemaRecord !== undefined && !isCopy(marks.call) && this.#limits.canFind) {
+      this.#publishWithinLimit(synapse, impulse, marks, reply);
+      return;
+    }
     const hasRoom =
       bytes.length + idBlockByteCount + marksByteCount(marks) <= this.#link.messageBytesMax;
     const mayBeShort = hasRoom && label !== undefined && reply === undefined;
@@ -136,6 +145,31 @@ export class CoreDataPlane implements DataPlane {
     });
     const byteCount = frameBytes + subject.length + headers.length + bytes.length;
     this.#link.publish(subject, bytes, publishOptionsOf(headers, reply), byteCount);
+  }
+
+  /** Omits the schema if a stream that captures the subject would drop the message with it. */
+  #publishWithinLimit(
+    { subject, topicHash }: NatsSynapse,
+    { bytes, label }: Impulse,
+    marks: Marks,
+    reply: string | undefined,
+  ): void {
+    const all = this.#writer.write({ label, topicHash, marks });
+    const fewer = this.#writer.write({
+      label,
+      topicHash,
+      marks: { ...marks, schemaRecord: undefined },
+    });
+    const byteCount = all.length + bytes.length;
+    const release = this.#link.publishHeld(
+      subject,
+      bytes,
+      publishOptionsOf(fewer, reply),
+      frameBytes + subject.length + byteCount,
+    );
+    this.#limits.find(subject, (bytesMax) =>
+      release(byteCount <= bytesMax ? publishOptionsOf(all, reply) : undefined),
+    );
   }
 
   #withClient(marks: Marks | undefined, byteCount: number): Marks | undefined {
@@ -347,7 +381,8 @@ export class CoreDataPlane implements DataPlane {
     this.#hasLeft = true;
     if (this.#grouped.size === 0) return;
     // A job that is still buffered must precede the UNSUB.
-    this.#link.writeBuffered();
+    const held = this.#link.writeBuffered();
+    if (held !== undefined) await held;
     // Unlike the link's flush, the library's drain does not settle if the connection breaks.
     for (const subscription of this.#grouped) void this.#link.unsubscribe(subscription);
     await this.#link.flushed().catch(() => {});

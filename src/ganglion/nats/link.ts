@@ -15,11 +15,13 @@ import type { Label } from "../../core/impulse-id.ts";
 import { systemClock } from "../../io/clock.ts";
 import { SocketGuard } from "../../io/socket-guard.ts";
 import { ClosedError, TransportError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { Marks } from "../brokered/marks.ts";
 import { type Dialer, RetryLoop } from "../brokered/retry-loop.ts";
 import { SendWindow } from "../brokered/send-window.ts";
 import { connectError } from "./connect-error.ts";
 import { type Coverable, CoveredSubscriptions } from "./covered-subscriptions.ts";
+import { HeldWrites } from "./held-writes.ts";
 import {
   allowShortMessages,
   discardSocket,
@@ -31,7 +33,7 @@ import type { NatsLibrary } from "./load-library.ts";
 import { parsePermissionViolation } from "./permission-violation.ts";
 import { explain, isAuthRejection } from "./server-errors.ts";
 import { ShortMessageWriter, type ShortTopic } from "./short-message-writer.ts";
-import { isControlSubject, isDiscoverySubject } from "./subjects.ts";
+import { isControlSubject, isDiscoverySubject, streamListSubject } from "./subjects.ts";
 
 export interface NatsLinkOptions {
   /** `HOST:PORT` of each server, for error messages. */
@@ -92,6 +94,7 @@ export class NatsLink {
   readonly #flushing = new Set<(cause: Error) => void>();
   /** Closes the sockets of failed attempts, which the library leaks and does not expose. */
   readonly #guard = new SocketGuard();
+  readonly #held = new HeldWrites();
   #connection: NatsConnection | undefined;
   /** The writer for the current connection. */
   #shortWriter: ShortMessageWriter | undefined;
@@ -291,6 +294,8 @@ export class NatsLink {
     for (const each of this.#subscriptions) each.refusal = undefined;
     for (const fail of this.#flushing) fail(why);
     this.#flushing.clear();
+    // The held messages are dropped, and count as unconfirmed.
+    this.#held.release();
     this.#owner.disconnected(this.#connection?.getServer() ?? "", this.#window.reset());
   }
 
@@ -313,7 +318,7 @@ export class NatsLink {
 
   /**
    * Sends a message that has an id and no reply subject. Call it only while `isWritable`.
-   * @returns False if the message is too long for this fast path, and was not sent.
+   * @returns False if the message cannot take this fast path, and was not sent.
    */
   publishShort(
     topic: ShortTopic,
@@ -321,6 +326,7 @@ export class NatsLink {
     payload: Uint8Array,
     marks: Marks | undefined,
   ): boolean {
+    if (this.#held.isHolding) return false;
     const byteCount = this.#shortWriter?.write(topic, label, payload, marks) ?? 0;
     if (byteCount > 0) this.#window.add(byteCount);
     return byteCount > 0;
@@ -332,8 +338,44 @@ export class NatsLink {
    */
   publish(subject: string, payload: Uint8Array, options: PublishOptions, bytes: number): void {
     this.#shortWriter?.flush();
-    this.#connection?.publish(subject, payload, options);
+    if (this.#held.isHolding) this.#publishAfterHeld(subject, payload, options);
+    else this.#connection?.publish(subject, payload, options);
     this.#window.add(bytes);
+  }
+
+  /**
+   * Like `publish`, but this message and all later ones wait for a call of the returned function, which
+   * may replace the options. If `close` runs out of time first, it sends them as they are.
+   */
+  publishHeld(
+    subject: string,
+    payload: Uint8Array,
+    options: PublishOptions,
+    bytes: number,
+  ): (replacement: PublishOptions | undefined) => void {
+    this.#shortWriter?.flush();
+    let chosen = options;
+    const copy = new Uint8Array(payload);
+    const release = this.#held.hold(() => this.#writeHeld(subject, copy, chosen));
+    this.#window.add(bytes);
+    return (replacement) => {
+      chosen = replacement ?? options;
+      release();
+    };
+  }
+
+  #publishAfterHeld(subject: string, payload: Uint8Array, options: PublishOptions): void {
+    // The caller may reuse its buffer.
+    const copy = new Uint8Array(payload);
+    this.#held.after(() => this.#writeHeld(subject, copy, options));
+  }
+
+  #writeHeld(subject: string, payload: Uint8Array, options: PublishOptions): void {
+    try {
+      if (this.#isConnected) this.#connection?.publish(subject, payload, options);
+    } catch (cause) {
+      this.#owner.failed(`a message to ${subject} cannot be sent`, cause, subject);
+    }
   }
 
   /**
@@ -345,12 +387,16 @@ export class NatsLink {
     const connection = this.#connection;
     if (!this.#isConnected || connection?.isDraining() !== false || connection.isClosed()) return;
     this.#shortWriter?.flush();
-    connection.publish(subject, payload, options);
+    // Held messages wait for the list of streams.
+    if (this.#held.isHolding && subject !== streamListSubject)
+      this.#publishAfterHeld(subject, payload, options);
+    else connection.publish(subject, payload, options);
   }
 
-  /** Passes the short messages of this tick to the client library, ahead of later commands. */
-  writeBuffered(): void {
+  /** Passes all earlier messages to the client library. Returns a promise if some are held. */
+  writeBuffered(): Wait {
     this.#shortWriter?.flush();
+    return this.#held.isHolding ? new Promise((resolve) => this.#held.after(resolve)) : undefined;
   }
 
   /** Subscribes on this connection and all later ones. */
@@ -389,7 +435,9 @@ export class NatsLink {
     await new Promise<void>((resolve, reject) => {
       this.#flushing.add(reject);
       const forget = (): void => void this.#flushing.delete(reject);
-      connection.flush().then(resolve, reject).finally(forget);
+      this.#held.after(() => {
+        if (this.#isConnected) connection.flush().then(resolve, reject).finally(forget);
+      });
     });
   }
 
@@ -407,6 +455,8 @@ export class NatsLink {
     this.#guard.close();
     const connection = this.#connection;
     if (connection === undefined) return;
+    if (this.#held.isHolding) await Promise.race([this.writeBuffered(), lingerOver]);
+    this.#held.release();
     this.#shortWriter?.flush();
     this.#window.requestConfirmation();
     if (this.#isConnected) await Promise.race([connection.drain().catch(() => {}), lingerOver]);

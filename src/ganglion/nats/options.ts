@@ -141,6 +141,12 @@ export interface NatsOptions extends GanglionOptions, NatsCredentials {
    */
   readonly queueBytesMax?: number | undefined;
   /**
+   * The most bytes that a schema may take in a type's first message; readers fetch a longer one. Set it
+   * for a size limit that plexo cannot learn, such as that of a stream that this user may not list.
+   * With 0, no message has a schema. Default: no limit.
+   */
+  readonly schemaBytesMax?: number | undefined;
+  /**
    * How many sent bytes may be unconfirmed by the server before messages are queued. Default: 4
    * MiB.
    */
@@ -191,6 +197,7 @@ export const natsLimitTable: OptionTable<Omit<NatsOptions, "servers">> = {
   },
   queue: queueOptionTable,
   queueBytesMax: "a number",
+  schemaBytesMax: "a number",
   sendHighWaterBytes: "a number",
   waitForServer: "a boolean",
   connectTimeoutMs: "a number",

@@ -37,13 +37,17 @@ export class ReplyInbox {
   #confirmed: Promise<void> | undefined;
   readonly #reportedCaptures = new Set<string>();
   readonly #failed: (what: string, cause: unknown) => void;
+  readonly #denied: () => void;
 
+  /** @param denied Called if the server denies the subscription to the inbox. */
   constructor(
     link: NatsLink,
     failed: (what: string, cause: unknown) => void,
+    denied: () => void,
     inboxPrefix: string = inboxPrefixDefault,
   ) {
     this.#failed = failed;
+    this.#denied = denied;
     this.#link = link;
     this.#inbox = `${inboxPrefix}.${new Origin().text}`;
   }
@@ -128,6 +132,7 @@ export class ReplyInbox {
       subject: `${this.#inbox}.*`,
       queue: undefined,
       isOptional: true,
+      denied: this.#denied,
       callback: (error, message) => {
         if (error !== null) return;
         const awaited = this.#handlers.get(message.subject.slice(this.#inbox.length + 1));

@@ -19,7 +19,7 @@ import { PeerError } from "../../util/errors.ts";
 import { version } from "../../util/version.ts";
 import type { Membership } from "../brokered/direct/direct-requests.ts";
 import { callHeaderName } from "../brokered/marks.ts";
-import { checkCapture } from "./captured-requests.ts";
+import { checkCapture } from "./capturing-streams.ts";
 import {
   arrivalOf,
   HeaderWriter,

@@ -6,6 +6,9 @@ import { UsageError } from "../../util/errors.ts";
 /** The default prefix of reply subjects, as in all NATS clients. */
 export const inboxPrefixDefault = "_INBOX";
 
+/** Lists the streams that capture a subject. Source: NATS JetStream API, "Streams". */
+export const streamListSubject = "$JS.API.STREAM.LIST";
+
 /**
  * Matches system subjects, which clients and servers use internally: inboxes, JetStream and so on.
  */

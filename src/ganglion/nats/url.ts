@@ -5,6 +5,7 @@ import { type GanglionUrls, urlError } from "../url.ts";
 import {
   asFile,
   asFlag,
+  asNumber,
   asText,
   commonParameters,
   flagIn,
@@ -69,6 +70,7 @@ const parameters = {
   prefix: asText,
   protectedState: asFlag,
   group: asText,
+  schemaBytesMax: asNumber,
   inbox: asText,
   credentials: asFile,
   nkey: asFile,

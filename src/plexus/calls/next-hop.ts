@@ -132,7 +132,7 @@ export class NextHop implements Hop {
     const longer = { ...outgoing, head: this.#writer.write(frame, hops, { ...message, fields }) };
     try {
       this.carrier.check(longer);
-      return longer;
+      return this.carrier.takesSchema?.(longer, record.length) === false ? outgoing : longer;
     } catch {
       // The peer fetches a schema that does not fit.
       return outgoing;
