@@ -4,6 +4,7 @@ import { Neuron, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import { asPassive } from "../../../src/tools/cli/connect/via.ts";
+import { readBufferedText } from "../../support/buffered-text.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import {
   Count,
@@ -60,6 +61,6 @@ test("tools join no queue group, and share no durable position", () => {
   const shell = new TestShell();
   const urls = ["nats://h?group=a", "mqtt://h?qos=1&group=a", "nats://h?stream=S&service=a"];
   expect(asPassive(urls, shell)).toEqual(["nats://h", "mqtt://h?qos=1", "nats://h?stream=S"]);
-  expect(String(shell.stderr.read())).toContain("group=a is ignored");
+  expect(readBufferedText(shell.stderr)).toContain("group=a is ignored");
   expect(asPassive(urls, shell, true)[2]).toBe("nats://h?stream=S&service=a");
 });

@@ -1,6 +1,7 @@
 import { PassThrough } from "node:stream";
 import { avroCodec } from "plexo/avro";
 import { expect, test } from "vitest";
+import { readBufferedText } from "../../../../test/support/buffered-text.ts";
 import { EventPrinter } from "./event-printer.ts";
 import { LineOutput } from "./line-output.ts";
 
@@ -21,7 +22,7 @@ function openPrinter() {
   const printer = new EventPrinter({ output, notify, isLive: true, printsStatuses: true });
   const lines = async () => {
     await output.finish();
-    return stream.read().trimEnd().split("\n").map(JSON.parse);
+    return readBufferedText(stream).trimEnd().split("\n").map(JSON.parse);
   };
   return { printer, notices, lines };
 }

@@ -1,6 +1,7 @@
 import { PassThrough } from "node:stream";
 import { type Incident, Plexus } from "plexo";
 import { describe, expect, test } from "vitest";
+import { readBufferedText } from "../../../../test/support/buffered-text.ts";
 import type { Shell } from "../shell.ts";
 import { IncidentPrinter, reportIncidents } from "./incidents.ts";
 
@@ -65,7 +66,7 @@ test("that nobody reacts is told once for each transport, not for the plexus as 
   plexus.report({ ...nobody, ganglion: plexus.name });
   plexus.report({ ...nobody, ganglion: "pair" });
   flush();
-  expect(String(stderr.read())).toBe("plexo: nobody reacts to a.B.json so far (pair)\n");
+  expect(readBufferedText(stderr)).toBe("plexo: nobody reacts to a.B.json so far (pair)\n");
 });
 
 test("a bridge reports what it does not forward, but no topic without a subscriber", () => {
@@ -76,7 +77,7 @@ test("a bridge reports what it does not forward, but no topic without a subscrib
   const unclaimed = { kind: "dropped", reason: "unclaimed", topic: "a.B.json" } as const;
   plexus.report({ ...unclaimed, message: "unwanted", ganglion: "pubsub://a:1" });
   plexus.report({ ...unclaimed, message: "ignored", ganglion: "mqtt://a", cause: new Error("") });
-  expect(String(stderr.read())).toMatch(/^plexo: ignored.*\n$/);
+  expect(readBufferedText(stderr)).toMatch(/^plexo: ignored.*\n$/);
 });
 
 test("that a pair brings messages for somebody else is told once", () => {
@@ -90,7 +91,7 @@ test("that a pair brings messages for somebody else is told once", () => {
     ganglion: "pair://a:1",
   } as const;
   for (const topic of ["a.B.json", "a.C.json"]) plexus.report({ ...stray, topic });
-  expect(String(stderr.read())).toMatch(
+  expect(readBufferedText(stderr)).toMatch(
     /^plexo: this command is now the only peer of pair:\/\/a:1: .* a\.B\.json\n$/,
   );
 });

@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { expect, test } from "vitest";
+import { readBufferedText } from "../../../../test/support/buffered-text.ts";
 import { linesOf, TestShell } from "../../../../test/support/cli/shell.ts";
 import { RowOutput } from "./row-output.ts";
 
@@ -30,7 +31,7 @@ test("of thousands of rows only those are laid out that a screen has room for", 
   const rows = Array.from({ length: 5_000 }, (_, number) => ({ number }));
   new RowOutput([{ title: "number", cell }], { json: false }, shell).update(rows);
   expect(count).toBe(30);
-  const lines = String(shell.stdout.read()).trimEnd().split("\n");
+  const lines = readBufferedText(shell.stdout).trimEnd().split("\n");
   expect(lines).toHaveLength(29);
   expect(lines.slice(-2)).toEqual(["26", "… 4973 more"]);
 });

@@ -1,12 +1,13 @@
 import { PassThrough } from "node:stream";
 import { expect, test } from "vitest";
+import { readBufferedText } from "../../../../test/support/buffered-text.ts";
 import { Screen } from "./screen.ts";
 
 /** A terminal of 10 columns and 4 rows, whose standard error is the same. */
 function terminal(env = {}) {
   const stdout = Object.assign(new PassThrough(), { isTTY: true, columns: 10, rows: 4 });
   const screen = new Screen({ stdout, stderr: stdout, env });
-  const written = () => String(stdout.read() ?? "");
+  const written = () => readBufferedText(stdout);
   return { screen, stdout, written };
 }
 
