@@ -74,7 +74,7 @@ export const ciStages = [
     },
     {
       name: "nodes",
-      proves: "sockets, codecs and the smoke tests work on the newest supported version of Node",
+      proves: "`npm test` passes on the newest Node, and sockets and codecs work on the two newest",
       command: "node scripts/test-nodes.js",
       minutesMax: 15,
     },

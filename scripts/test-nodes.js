@@ -1,5 +1,6 @@
 /**
- * Runs sockets, codecs and the smoke tests on the newest supported Node other than the one that runs this script.
+ * Runs all tests of `npm test` on the newest supported Node. Runs sockets, codecs and the smoke tests on the two
+ * newest versions other than the one that runs this script.
  * With `--all` it runs every test that another Node may break, on each other version. The versions are installed
  * from npm into .cache/nodes, and stay there until that folder is deleted.
  */
@@ -8,7 +9,8 @@ import { obtainNode } from "./obtain-node.js";
 import { finishWith } from "./reports.js";
 import { runVitest } from "./run-vitest.js";
 
-const supported = ["20", "22", "24"];
+const newest = "26";
+const supported = ["20", "22", "24", newest];
 
 const closeToNode = [
   "src/io/",
@@ -43,11 +45,19 @@ const env = { TEST_EXCLUDE: sameOnAll.join(" ") };
 const isAll = process.argv.includes("--all");
 const files = isAll ? all : closeToNode;
 
-finishWith(
-  supported
+finishWith([
+  ...runVitest({
+    label: `npm test on Node ${newest}`,
+    node: obtainNode(newest),
+    files: [],
+    options: ["--project=unit", "--project=smoke", "--tags-filter=!long"],
+    // Properties then run as many tries as in `npm test`.
+    env: { npm_lifecycle_event: "test" },
+  }),
+  ...supported
     .filter((line) => line !== process.versions.node.split(".")[0])
-    .slice(isAll ? 0 : -1)
+    .slice(isAll ? 0 : -2)
     .flatMap((line) =>
       runVitest({ label: `Node ${line}`, node: obtainNode(line), files, options, env }),
     ),
-);
+]);
