@@ -4,8 +4,9 @@
  * select other tests. Needs `cc` and `python3`.
  */
 import { execFileSync } from "node:child_process";
-import { mkdirSync } from "node:fs";
-import { resolve } from "node:path";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import process from "node:process";
 import { finishWith } from "./reports.js";
 import { runVitest } from "./run-vitest.js";
@@ -42,8 +43,10 @@ const systems = [
  * @param {readonly string[]} rules
  */
 function imitate(name, rules) {
-  mkdirSync(".cache", { recursive: true });
-  const library = resolve(`.cache/${name}-rules.so`);
+  // Outside the checkout, whose path may have a space: LD_PRELOAD takes that for a separator.
+  const built = mkdtempSync(join(tmpdir(), "plexo-rules-"));
+  process.once("exit", () => rmSync(built, { recursive: true }));
+  const library = join(built, `${name}.so`);
   const sources = rules.map((rule) => `${folder}${rule}.c`);
   execFileSync("cc", ["-shared", "-fPIC", "-o", library, ...sources], { stdio: "inherit" });
   // With io_uring, Node would rename files without the C library.

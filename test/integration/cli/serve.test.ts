@@ -389,8 +389,11 @@ test("--print-unit quotes the arguments for systemd, and creates nothing", async
     [resolve("dist/cli/main.js"), "serve", ...args],
     options,
   );
-  expect(stdout).toContain(
-    'main.js serve "mqtt://127.0.0.1?discover&prefix=a%%20b" --token-file token --name "$$HOME \\"x\\" \\\\"\n',
+  // The program is quoted too if the path of the checkout needs that.
+  const [, program, rest] = /^ExecStart=(?:"[^"]+"|\S+) ("[^"]+"|\S+) (.*\n)/m.exec(stdout);
+  expect(program.replaceAll('"', "")).toMatch(/\/dist\/cli\/main\.js$/);
+  expect(rest).toBe(
+    'serve "mqtt://127.0.0.1?discover&prefix=a%%20b" --token-file token --name "$$HOME \\"x\\" \\\\"\n',
   );
   expect(stdout).toContain(`WorkingDirectory=${file("my 100%% cellar")}\n`);
   expect(stdout).toContain(`PLEXO_KEY=${file("key")}`);

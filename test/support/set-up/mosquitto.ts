@@ -34,7 +34,7 @@ export async function setUpMosquitto(): Promise<MosquittoProgram> {
 }
 
 async function look(): Promise<MosquittoProgram | undefined> {
-  const libraries = await run("sh", ["-c", `echo ${folder}/usr/lib/*-linux-gnu`]);
+  const libraries = await run("sh", ["-c", 'echo "$0"/usr/lib/*-linux-gnu', folder]);
   const env = { ...process.env, LD_LIBRARY_PATH: libraries.trim() };
   for (const file of files) {
     // Only its help tells the version, and that ends with an error.
