@@ -1,8 +1,10 @@
 /**
  * Installs clients/python into a new virtual environment, and runs ruff, mypy and pytest on it.
+ * Then tests each released client with the current server, and the current client with each released server.
  * It needs Python 3.11 or later. The variable PYTHON names another command than python3.
  */
 import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { finishWith } from "./reports.js";
@@ -11,6 +13,9 @@ const environment = resolve(".cache/python-client");
 const python = join(environment, "bin/python");
 const inPackage = /** @type {const} */ ({ cwd: "clients/python", stdio: "inherit" });
 const checks = ["ruff check", "ruff format --check", "mypy", "pytest -q"];
+const releases = { "0.6.0": "6398ae39" };
+/** Leaves out the tests that need no server, and those of the current manual. */
+const acrossVersions = "pytest -q --ignore=tests/test_types.py --ignore=tests/test_manual.py";
 
 execFileSync(process.execPath, ["scripts/build.js", "--if-stale"], { stdio: "inherit" });
 execFileSync(process.env["PYTHON"] ?? "python3", ["-m", "venv", "--clear", environment], inPackage);
@@ -20,10 +25,54 @@ execFileSync(
   inPackage,
 );
 
-finishWith(
-  checks.map((name) => {
-    const { status, signal } = spawnSync(python, ["-m", ...name.split(" ")], inPackage);
-    const ok = status === 0;
-    return { name, ok, detail: ok ? "" : `it ended with ${status ?? signal}` };
-  }),
-);
+finishWith([
+  ...checks.map((command) => check(command, command)),
+  ...Object.entries(releases).flatMap(([version, commit]) => [
+    check(`client of ${version}, current server`, acrossVersions, withReleasedClient(commit)),
+    check(`current client, server of ${version}`, acrossVersions, withReleasedServer(commit)),
+  ]),
+]);
+
+/**
+ * @param {string} name
+ * @param {string} command A Python module and its arguments.
+ * @param {import("node:child_process").SpawnSyncOptions} [options]
+ */
+function check(name, command, options) {
+  console.log(`\n=== ${name}`);
+  const args = ["-m", ...command.split(" ")];
+  const { status, signal } = spawnSync(python, args, { ...inPackage, ...options });
+  const ok = status === 0;
+  return { name, ok, detail: ok ? "" : `it ended with ${status ?? signal}` };
+}
+
+/**
+ * The tests start the server in the `dist` beside `clients`. PYTHONPATH precedes the installed client.
+ * @param {string} commit
+ */
+function withReleasedClient(commit) {
+  const root = unpack(`plexo-connect-${commit}`);
+  symlinkSync(resolve("dist"), join(root, "dist"));
+  const cwd = join(root, inPackage.cwd);
+  return { cwd, env: { ...process.env, PYTHONPATH: join(cwd, "src") } };
+}
+
+/** @param {string} commit */
+function withReleasedServer(commit) {
+  const cwd = join(unpack(`plexo-${commit}`), "package", inPackage.cwd);
+  for (const part of ["pyproject.toml", "tests"]) {
+    cpSync(join(inPackage.cwd, part), join(cwd, part), { recursive: true });
+  }
+  return { cwd };
+}
+
+/**
+ * Unpacks an archive of test/golden into the environment, which each run clears, and returns its folder.
+ * @param {string} name
+ */
+function unpack(name) {
+  const folder = join(environment, name);
+  mkdirSync(folder);
+  execFileSync("tar", ["-xzf", `test/golden/${name}.tgz`, "-C", folder]);
+  return folder;
+}

@@ -16,12 +16,14 @@ async function openTills() {
 }
 
 test.for([
-  ["0.3", "4bf95755"],
-  ["0.5", "b96e2754"],
+  ["0.3", "4bf95755", 'does not handle the key "7"'],
+  ["0.5", "b96e2754", 'does not handle the key "7"'],
+  // This requester knows the keys of the responders, and so refuses the request itself.
+  ["0.6", "6398ae39", 'nobody answers dev.shop.Open.json for the key "7"'],
 ])(
   "a requester of plexo %s reaches the responder of its key, or fails",
   { timeout: 120_000 },
-  async ([, commit]) => {
+  async ([, commit, refusal]) => {
     const release = new ReleasedPackage(commit);
     onTestFinished(() => release.remove());
     const plexo = { ...(await release.load("index")), ...(await release.load("codec/json")) };
@@ -32,7 +34,7 @@ test.for([
     const requester = new plexo.Plexus({ ganglia: [await plexo.openGanglion(url)] });
     onTestFinished(() => requester.close());
     const ask = (till: number) => requester.ask(question, { till }, patient);
-    await expect(ask(7)).rejects.toThrow('does not handle the key "7"');
+    await expect(ask(7)).rejects.toThrow(refusal);
     const keys = [0, 1, 1, 0, 0, 0];
     expect(await Promise.all(keys.map(ask))).toEqual(keys);
   },

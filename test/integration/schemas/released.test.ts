@@ -16,6 +16,7 @@ const releases = {
   "0.3": new ReleasedPackage("4bf95755"),
   "0.4": new ReleasedPackage("ef526646"),
   "0.5": new ReleasedPackage("b96e2754"),
+  "0.6": new ReleasedPackage("6398ae39"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -64,7 +65,7 @@ test.each(Object.keys(releases))("%s reads and bridges messages with ids", async
   expect([...sender.incidents, ...bridge.incidents, ...panel.incidents]).toEqual([]);
 });
 
-describe.each(["0.3", "0.4", "0.5"])("a store of %s", (version) => {
+describe.each(["0.3", "0.4", "0.5", "0.6"])("a store of %s", (version) => {
   const durable = { keep: true, durable: true };
 
   /** Starts a program with the store, and returns its value and that value's stale reason. */
@@ -106,7 +107,7 @@ test.each([
   );
 });
 
-test.each(["0.2", "0.3", "0.4", "0.5"])(
+test.each(["0.2", "0.3", "0.4", "0.5", "0.6"])(
   "%s reads and bridges a snapshot with refused keys",
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), "plexo-refused-"));

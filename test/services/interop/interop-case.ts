@@ -36,7 +36,13 @@ export const roles: Readonly<Record<Transport, readonly [string, string]>> = {
 
 const transports: readonly Transport[] = ["pair", "pubsub"];
 const forms: readonly FormName[] = ["json", "json-alias", "string", "pickle"];
-const laterReleases = ["released-0.2", "released-0.3", "released-0.4", "released-0.5"] as const;
+const laterReleases = [
+  "released-0.2",
+  "released-0.3",
+  "released-0.4",
+  "released-0.5",
+  "released-0.6",
+] as const;
 const acts: readonly Act[] = ["sender", "responder"];
 
 /** Every plot with every two peers in every suitable setting. */

@@ -22,6 +22,7 @@ export interface Peer {
     | "released-0.3"
     | "released-0.4"
     | "released-0.5"
+    | "released-0.6"
     | "original"
     | "pyzmq"
     | "rust";

@@ -18,8 +18,9 @@ export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropC
       [setting.sender, setting.responder].every(({ name }) => !names.includes(name)),
     );
   for (const pool of [
-    without("released-0.4", "released-0.5"),
-    without("released-0.5"),
+    without("released-0.4", "released-0.5", "released-0.6"),
+    without("released-0.5", "released-0.6"),
+    without("released-0.6"),
     candidates,
   ]) {
     while (pool.some(({ missing }) => missing.length > 0)) {

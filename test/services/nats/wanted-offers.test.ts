@@ -181,7 +181,10 @@ test("with a stream, where no native request can stand in, the first ask of a fu
   expect(await requester.ask(job(1), 0, patient)).toBe(1);
 });
 
-describe.each(["e1bdc62a", "4bf95755", "ef526646", "b96e2754"])("beside release %s", (commit) => {
+const alsoOnMqtt = ["b96e2754", "6398ae39"];
+const commits = ["e1bdc62a", "4bf95755", "ef526646", ...alsoOnMqtt];
+
+describe.each(commits)("beside release %s", (commit) => {
   const release = new ReleasedPackage(commit);
   afterAll(() => release.remove());
 
@@ -200,7 +203,7 @@ describe.each(["e1bdc62a", "4bf95755", "ef526646", "b96e2754"])("beside release 
   }
 
   // With four programs or more, the queue groups leave at least one to the relays.
-  test.each(commit === "b96e2754" ? (["NATS", "MQTT"] as const) : (["NATS"] as const))(
+  test.each(alsoOnMqtt.includes(commit) ? (["NATS", "MQTT"] as const) : (["NATS"] as const))(
     "on %s, a released program that starts last reaches every replica, and each request runs once",
     async (name) => {
       const { url, join } = await openBroker(name);

@@ -63,6 +63,7 @@ const releases = {
   "0.3": new ReleasedPackage("4bf95755"),
   "0.4": new ReleasedPackage("ef526646"),
   "0.5": new ReleasedPackage("b96e2754"),
+  "0.6": new ReleasedPackage("6398ae39"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();

@@ -10,7 +10,13 @@ import {
 } from "../versions.ts";
 import { KeptProgram } from "./program.ts";
 
-const releases = ["released-0.2", "released-0.3", "released-0.4", "released-0.5"] as const;
+const releases = [
+  "released-0.2",
+  "released-0.3",
+  "released-0.4",
+  "released-0.5",
+  "released-0.6",
+] as const;
 
 export function keptVersionCasesOf(servers: Servers): readonly Playable[] {
   const cases = (release: Version, publisher: Version, subscriber: Version) =>

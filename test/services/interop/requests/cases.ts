@@ -64,6 +64,8 @@ export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Pla
     ...(isQuick ? [] : bridges("released-0.4")),
     ...casts("released-0.5"),
     ...(isQuick ? [] : bridges("released-0.5")),
+    ...casts("released-0.6"),
+    ...(isQuick ? [] : bridges("released-0.6")),
   ];
 }
 

@@ -11,6 +11,7 @@ const releases = {
   "released-0.3": { commit: "4bf95755", description: "release 0.3.0 of this package" },
   "released-0.4": { commit: "ef526646", description: "release 0.4.0 of this package" },
   "released-0.5": { commit: "b96e2754", description: "release 0.5.0 of this package" },
+  "released-0.6": { commit: "6398ae39", description: "release 0.6.0 of this package" },
 } as const;
 
 export type Release = keyof typeof releases;
