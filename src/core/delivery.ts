@@ -33,6 +33,8 @@ export interface Receipt {
   readonly isShared?: boolean;
   /** @internal Set if overlapping subscriptions each get their own copy of the message. */
   readonly pairing?: Pairing | undefined;
+  /** @internal Set by a plexus that passes the message to another network, and has no subscriber. */
+  isOnlyForwarded?: boolean;
   /** @param concurrency How many messages the holder can process at once, if it has a limit. */
   hold(concurrency?: number): void;
   release(): void;

@@ -34,7 +34,7 @@ export interface TransmitOptions {
   readonly confirm?: boolean | undefined;
   /**
    * A NATS stream stores only the first message of a topic with this key within its duplicate
-   * window, by default two minutes. At most 256 characters.
+   * window, by default five minutes. At most 256 characters.
    */
   readonly idempotencyKey?: string | undefined;
   /** @internal For `transmitRaw`: the schema that has encoded the bytes. The message gets its id. */
@@ -303,6 +303,8 @@ export interface Junction {
   asksFor?(topic: string): boolean;
   /** @internal True if a message of the topic goes to one reactant or handler, and nowhere else. */
   hasOneReactant?(topic: string): boolean;
+  /** @internal How many reactants and handlers have subscribed to the topic itself, not to a pattern. */
+  reactantCount?(topic: string): number;
   /** @internal */
   loadSchemaJudge?(): Promise<SchemaJudge> | undefined;
   /** @internal The schema of an outgoing message, to store with it; undefined if it is withheld or unknown. */

@@ -521,6 +521,12 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
   }
   /** Called when a topic or pattern gets its first local reactant, or loses its last. */
   protected interestChanged(_target: TopicPattern, _wanted: boolean): void {}
+  /** @internal See `Junction`. */
+  reactantCount(topic: string): number {
+    const receptors = this.synapses.find(topic)?.receptors ?? [];
+    return receptors.filter(({ pattern }) => pattern === undefined).length;
+  }
+
   /** @internal Called when a reactant was added or removed. */
   protected reactantsChanged(_target: TopicPattern, _count: number): void {}
   /** Registers all matching topics, including future ones. */

@@ -172,6 +172,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       hasGroup: options.group !== undefined,
       directOwner: this.#makeDirectOwner(options),
       client: this.#core?.client,
+      subscribersChanged: (topic) => this.#stream?.requestTopics.subscribersChanged(topic),
       frameReceived: (frame, peer, topic) => this.junction?.heard?.(frame, this, peer, topic),
     });
     this.#control.calls = this.#calls;
@@ -201,6 +202,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       inbox: inboxPrefix,
       bytesMax,
       owner,
+      reactantCount: (topic) => this.junction?.reactantCount?.(topic) ?? 0,
     });
   }
 
@@ -256,8 +258,8 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
       service: stream.service,
       subjects: this.#subjects,
       manager: () => this.#untilSubscribedOrClosing().then(() => dataPlane.manager),
-      targets: () => dataPlane.backlogs.map(({ subject }) => this.#subjects.topicOf(subject)),
-      synapseFor: (topic) => this.#synapseFor(topic),
+      consumers: () => dataPlane.serviceConsumers,
+      isClosing: () => this.isClosing || dataPlane.isDraining,
     });
   }
 
@@ -288,7 +290,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
   }
 
   /**
-   * Runs the dead letters of this service again, one at a time, with the handlers of this worker. No
+   * Runs the dead letters of this service again, in the job queues of this worker. No
    * other service or subscriber gets the jobs. Call it in one worker, after it has subscribed.
    * @param sequence The `delivery.sequence` of a single letter. Default: all letters.
    * @returns How many letters are `done`, and deleted from the stream, and how many stay there
@@ -452,7 +454,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal */
   protected override jobCount(): number {
-    return (this.#stream?.jobCount ?? 0) + (this.#retries?.jobCount ?? 0);
+    return this.#stream?.jobCount ?? 0;
   }
 
   /** @internal */
@@ -638,10 +640,7 @@ export class NatsGanglion extends TransportGanglion<NatsSynapse> {
 
   /** @internal */
   protected override drain(endsMs: number): Wait {
-    return joinWaits(
-      this.#dataPlane.drain(handlersEndMs(endsMs), () => this.#outbox.passed()),
-      this.#retries?.drain(handlersEndMs(endsMs)),
-    );
+    return this.#dataPlane.drain(handlersEndMs(endsMs), () => this.#outbox.passed());
   }
 
   protected override async shut(endsMs: number): Promise<void> {

@@ -54,6 +54,8 @@ export class Forwarder {
           synapse.dropped("loop");
           continue;
         }
+        if (hasNodeTransports && impulse.receipt?.isShared === true && !synapse.hasReceptors)
+          impulse.receipt.isOnlyForwarded = true;
         // A log fetches a history from the origin of its messages.
         if (hasNodeTransports && !isOurs && history === undefined) {
           impulse.label ??= anonymousLabel(this.#host.origin, synapse.anonymousSequence++);

@@ -18,6 +18,7 @@ export interface NatsCallCarrierParts extends Omit<BrokeredCallsParts<NatsSynaps
   readonly replies: ReplyInbox;
   /** In a group, the name by which the ganglion recognises the echo of a request. */
   readonly client: string | undefined;
+  readonly subscribersChanged: (topic: string) => void;
 }
 
 export class NatsCallCarrier extends BrokeredCalls<NatsSynapse> {
@@ -27,6 +28,11 @@ export class NatsCallCarrier extends BrokeredCalls<NatsSynapse> {
   constructor(parts: NatsCallCarrierParts) {
     super({ ...parts, link: controlMediumOf(parts.link, parts.subjects) });
     this.#parts = parts;
+  }
+
+  override subscribersChanged(topic: string): void {
+    super.subscribersChanged(topic);
+    this.#parts.subscribersChanged(topic);
   }
 
   protected override subscribe(topic: string): void {

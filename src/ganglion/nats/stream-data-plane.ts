@@ -39,11 +39,15 @@ import { Confirmations } from "./stream/confirmations.ts";
 import { type ConsumerOwner, StreamConsumer } from "./stream/consumer.ts";
 import { consumerNameOf } from "./stream/consumer-name.ts";
 import { ConsumerPairing } from "./stream/consumer-pairing.ts";
-import type { RunningJob } from "./stream/job-queue.ts";
+import { shortWindowError } from "./stream/duplicate-window.ts";
+import type { StartedJob } from "./stream/job-queue.ts";
 import type { CompleteStreamOptions } from "./stream/options.ts";
 import { StreamProvisioner } from "./stream/provisioner.ts";
 import { StreamPublisher } from "./stream/publisher.ts";
 import { StreamReceiver } from "./stream/receiver.ts";
+import { RequestTopics } from "./stream/request-topics.ts";
+import { type Job, RetriedLetter } from "./stream/retried-letter.ts";
+import { ServiceRecord } from "./stream/service-record.ts";
 import type { StoredMessage } from "./stream/stored-message.ts";
 import { inboxPrefixDefault, type Subjects } from "./subjects.ts";
 
@@ -56,6 +60,8 @@ export interface StreamParts {
   /** Maximum number of bytes in flight to the stream. */
   readonly bytesMax: number;
   readonly owner: DataPlaneOwner;
+  /** See `Junction.reactantCount`. */
+  readonly reactantCount: (topic: string) => number;
 }
 
 /**
@@ -93,6 +99,8 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   readonly #untried = new Set<StreamConsumer>();
   readonly #pairing = new ConsumerPairing();
   readonly #copies: CallCopies;
+  readonly requestTopics: RequestTopics;
+  readonly record: ServiceRecord | undefined;
   readonly confirmations: Confirmations = new Confirmations(() => this.#publisher.obstacle);
   readonly subscribeState: SubscribeState | undefined;
   readonly #inbox: string;
@@ -106,6 +114,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   #startUpEndMs: number | undefined;
   /** Whether `#warnIfNoConsumers` has run on this connection. */
   #hasCheckedConsumers = false;
+  #hasCheckedWindow = false;
   #connection: NatsConnection | undefined;
   /** Undefined before the first connection. */
   manager: JetStreamManager | undefined;
@@ -117,18 +126,33 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     link,
     bytesMax,
     owner,
+    reactantCount,
   }: StreamParts) {
     this.#options = options;
     this.#subjects = subjects;
     this.#link = link;
     this.#owner = owner;
     this.#inbox = `${inbox}.${this.#id}`;
-    this.#copies = new CallCopies(link, subjects, options.service, owner);
-    if (options.service !== undefined) this.subscribeState = (topic) => this.#subscribeState(topic);
+    const { name: stream, service } = options;
+    if (service !== undefined) {
+      this.subscribeState = (topic) => this.#subscribeState(topic);
+      const failed = (what: string, cause: unknown): void => owner.failed(what, cause);
+      this.record = new ServiceRecord({ stream, service, subjects, failed });
+    }
     this.#provisioner = new StreamProvisioner(options, subjects, () => {
       const cause = new TransportError("all messages in it are lost");
       owner.failed(`the stream ${options.name} was missing and has been created again`, cause);
     });
+    this.requestTopics = new RequestTopics({
+      provisioner: this.#provisioner,
+      pairing: this.#pairing,
+      manager: () => this.manager,
+      reactantCount,
+      hasPattern: (topic) =>
+        [...this.#consumers].some(({ target }) => target !== topic && matches(target, topic)),
+      start: (consumer) => this.#start(consumer),
+    });
+    this.#copies = new CallCopies(link, subjects, service, owner, this.requestTopics);
     this.#publisher = new StreamPublisher({
       link,
       provisioner: this.#provisioner,
@@ -151,6 +175,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       (target) => this.#addConsumer(target),
       (consumer) => {
         this.#pairing.delete(consumer.target);
+        this.requestTopics.delete(consumer.target);
         this.#removeConsumer(consumer);
       },
       () => false,
@@ -201,6 +226,16 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     return [...this.#consumers].flatMap(({ backlog }) => backlog ?? []);
   }
 
+  /** Those that have started. */
+  get serviceConsumers(): StreamConsumer[] {
+    return [...this.#consumers].filter(({ backlog }) => backlog !== undefined);
+  }
+
+  /** True once a worker takes no further job. */
+  get isDraining(): boolean {
+    return this.#drained !== undefined;
+  }
+
   /** How many jobs of the service are running in this program. */
   get jobCount(): number {
     return this.#options.service === undefined ? 0 : this.#receiver.inFlight.count;
@@ -214,7 +249,15 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   offered(impulse: Impulse, patience: Patience | undefined, jobCount: number): Wait {
     if (isCopy(impulse.call)) return undefined;
     this.#receiver.sending(impulse);
+    if (jobCount > 0 && patience?.idempotencyKey !== undefined) this.#warnIfWindowIsShort();
     return this.confirmations.expect(impulse, patience, jobCount);
+  }
+
+  #warnIfWindowIsShort(): void {
+    if (this.#hasCheckedWindow || this.manager === undefined) return;
+    this.#hasCheckedWindow = true;
+    const cause = shortWindowError(this.#provisioner.duplicateWindowMs, this.#options);
+    if (cause !== undefined) this.#owner.failed("a retried job may store its result twice", cause);
   }
 
   headerByteCount({ topic }: NatsSynapse): number {
@@ -301,6 +344,14 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     this.#subscriptions.unwant(target);
   }
 
+  /** Only `answer` and `ask` call it. A closing responder undoes it before it unsubscribes. */
+  hearAll(topic: string): () => void {
+    this.requestTopics.add(topic);
+    return () => {
+      if (this.#subscriptions.firstFor(topic)?.target !== topic) this.requestTopics.delete(topic);
+    };
+  }
+
   #subscribeState(topic: string): Subscription {
     const options = {
       ...this.#options,
@@ -385,6 +436,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     while (!consumer.isEnding && manager === this.manager) {
       try {
         if (this.#link.isConnected) {
+          if (await this.requestTopics.holdBack(consumer)) return;
           const filter = await this.#filterOf(consumer.subject);
           // A work queue allows only one consumer for each subject.
           if (this.#isForState(consumer) && this.#provisioner.state.retention === "workqueue")
@@ -464,12 +516,13 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   }
 
   /** For its consumers. */
-  start(consumer: StreamConsumer, message: StoredMessage): RunningJob | undefined {
+  start(consumer: StreamConsumer, message: Job): StartedJob | undefined {
     if (!this.#consumers.has(consumer)) {
       // The message was in flight when the last reactant ended.
       message.nak();
       return undefined;
     }
+    if (message instanceof RetriedLetter) return this.#receiver.retry(message);
     const { subject } = message;
     const isWanted = subject === consumer.subject || matches(consumer.subject, subject);
     const synapse = isWanted
@@ -543,7 +596,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     await (this.#drained ?? this.#finishMessages([...this.#consumers], lingerOver));
     await Promise.race([this.#publisher.flushed(), lingerOver]);
     const over = Promise.all([...this.#consumers].map((consumer) => consumer.close()));
-    await Promise.race([over, lingerOver]);
+    await Promise.race([Promise.all([over, this.record?.written]), lingerOver]);
     this.confirmations.failAll(
       new ClosedError("the ganglion was closed before the stream confirmed the message"),
     );

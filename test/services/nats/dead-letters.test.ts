@@ -4,6 +4,7 @@ import { jsonCodec } from "plexo/json";
 import { openMetrics } from "plexo/metrics";
 import { type Delivery, NatsGanglion, type NatsStreamOptions } from "plexo/nats";
 import { expect, onTestFinished, test } from "vitest";
+import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { manage } from "./brewery.ts";
@@ -138,6 +139,47 @@ test("close finishes the letter that is running, and leaves the others", async (
   await closed;
   expect(await outcome).toBeInstanceOf(ClosedError);
   expect([await countOf(`eu.${Invoice.name}`), await letterCount()]).toEqual([1, 1]);
+});
+
+test("letters run with the concurrency of their subscription, also in a worker that has had no job", async () => {
+  const { join, order, letterCount } = await openShop();
+  const old = await join("billing");
+  await old.plexus.react(Order, decline).ready;
+  await order(...numbers(12));
+  await expect.poll(letterCount).toBe(12);
+  await old.plexus.close();
+  const { plexus, nats } = await join("billing");
+  const gate = makeLatch();
+  let runCount = 0;
+  plexus.react(Order, () => (runCount++, gate.opened), { concurrency: 5 });
+  const outcome = nats.retryDeadLetters();
+  await expect.poll(() => runCount).toBe(5);
+  gate.open();
+  expect(await outcome).toEqual({ done: 12, failed: 0 });
+  expect([runCount, await letterCount()]).toEqual([12, 0]);
+});
+
+test("new jobs and retried letters share a worker's slot", async () => {
+  const { join, order, letterCount } = await openShop();
+  const { plexus, nats } = await join("billing");
+  const [started, gate] = [makeLatch(), makeLatch()];
+  let runs = "";
+  await plexus.react(Order, async (id, { delivery }) => {
+    if (id < 30 && delivery?.attempt === 1) decline();
+    runs += id < 30 ? "L" : "J";
+    started.open();
+    await gate.opened;
+    await plexus.transmit(Invoice, id);
+  }).ready;
+  await order(...numbers(30));
+  await expect.poll(letterCount).toBe(30);
+  const outcome = nats.retryDeadLetters();
+  await started.opened;
+  await order(...numbers(60).slice(30));
+  gate.open();
+  expect(await outcome).toEqual({ done: 30, failed: 0 });
+  await expect.poll(() => runs).toHaveLength(60);
+  expect(runs).toMatch(/(J+L+){3}/);
 });
 
 test("the metrics show the backlog behind a hung handler, but none without a server", async () => {

@@ -1,5 +1,5 @@
 /** The jobs of a service whose subscriptions or types change, or that has many failures. */
-import { headers } from "@nats-io/transport-node";
+import { connect, headers } from "@nats-io/transport-node";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
@@ -35,7 +35,7 @@ async function openShop(common: Options = {}, configuration = "") {
   const startWorker = (options: Options = {}) => join({ service: "billing", ...options });
   const unackedCounts = async () =>
     (await consumers.list("SHOP").next()).map((each) => each.num_ack_pending);
-  return { api, manager, consumers, incidents, store, startWorker, unackedCounts };
+  return { server, api, manager, consumers, incidents, store, startWorker, unackedCounts };
 }
 
 /** Returns the ids that the handler has seen. A negative one fails. */
@@ -115,6 +115,62 @@ test.each([
   await store(Order, 3);
   await worker.transmit(Order, 4);
   for (const ids of [late, early]) await expect.poll(() => ids).toEqual([1, 2, 3, 4]);
+});
+
+test.each([
+  [Refund.name, undefined, [3], /may skip jobs.*consumer was removed.*set from/],
+  [Refund.name, "all", [1, 2, 3], /may repeat.*removed consumer of shop.Refund.json/],
+  ["shop.Refund.*", undefined, [1, 2, 3], /may repeat.*removed consumer of shop.Refund.json/],
+] as const)(
+  "after the consumer of refunds is removed, %s with from %s gets %j",
+  async (target, from, expected, warning) => {
+    const { store, startWorker, consumers, incidents } = await openShop();
+    const old = await startWorker();
+    await take(old, Order.name);
+    const before = await take(old, Refund.name);
+    await store(Refund, 1);
+    await becomes(before, [1]);
+    await old.close();
+    const all = await consumers.list("SHOP").next();
+    await consumers.delete("SHOP", all.find(({ name }) => name.includes("Refund")).name);
+    await store(Refund, 2);
+    const refunds = await take(await startWorker({ from }), target);
+    expect(incidents).toEqual([expect.stringMatching(warning)]);
+    await store(Refund, 3);
+    await becomes(refunds, [...expected]);
+  },
+);
+
+test("a type that another service has finished skips no job, and is reported", async () => {
+  const { store, startWorker, incidents } = await openShop();
+  await take(await startWorker(), Order.name);
+  const other = await startWorker({ service: "refunds" });
+  const before = await take(other, Refund.name);
+  await store(Refund, 1, 2);
+  await becomes(before, [1, 2]);
+  await other.close();
+  await becomes(await take(await startWorker(), Refund.name), [1, 2]);
+  expect(incidents).toEqual([expect.stringMatching(/may repeat.*refunds_shop_Refund.*set from/)]);
+});
+
+test("a worker writes to its consumers only if its subscriptions have changed", async () => {
+  const { server, startWorker } = await openShop();
+  const client = await connect({ servers: server.address });
+  onTestFinished(() => client.close());
+  const countWrites = async (...targets: string[]) => {
+    const writes = ["CREATE", "DURABLE"].map((verb) =>
+      client.subscribe(`$JS.API.CONSUMER.${verb}.>`),
+    );
+    await client.flush();
+    const worker = await startWorker();
+    for (const target of targets) await take(worker, target);
+    await worker.close({ lingerMs: 60_000 });
+    await client.flush();
+    return writes[0].getReceived() + writes[1].getReceived();
+  };
+  expect(await countWrites(Order.name)).toBe(1);
+  expect(await countWrites(Order.name, Refund.name)).toBe(2);
+  expect(await countWrites(Refund.name, Order.name)).toBe(0);
 });
 
 test("a subscription at run time gets no old jobs, and reports them", async () => {
@@ -207,10 +263,10 @@ test("an inFlightMax that stops the service is reported", async () => {
   expect(ids).not.toContain(3);
 });
 
-test("a service works on a server that does not allow the default limit", async () => {
+test("a service works on a server that does not allow the default limits", async () => {
   const { store, startWorker, incidents } = await openShop(
     {},
-    "jetstream { limits { max_ack_pending: 1000 } }",
+    "jetstream { limits { max_ack_pending: 1000, duplicate_window: 1m } }",
   );
   const ids = await take(await startWorker(), Order.name);
   await store(Order, 1);

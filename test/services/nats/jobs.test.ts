@@ -1,4 +1,5 @@
 /** The jobs of a service: confirmation, one path, capacity, shutdown and dead letters. */
+import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import type { NatsOptions, NatsStreamOptions } from "../../../src/ganglion/nats.ts";
@@ -212,10 +213,11 @@ test("a bridge acks a job only when the other stream has stored it", async () =>
   const { join, open, plexusOf, consumerOf, untilAcked } = await openShop();
   const far = await openShop();
   const bridge = await plexusOf(open({ service: "bridge" }), far.open({ bytesMax: 100_000 }));
-  await bridge.react(Order, () => {}).ready;
+  await bridge.adapt(Order);
+  await untilAcked("bridge_shop_Order");
   far.server.halt();
   await store(await join(), [1]);
-  await until("the bridge has the job", () => bridge.stats().delivered > 0);
+  await expect.poll(() => consumerOf("bridge_shop_Order")).toMatchObject({ num_ack_pending: 1 });
   await store(await join(), [2]);
   await expect.poll(() => consumerOf("bridge_shop_Order")).toMatchObject({ num_ack_pending: 2 });
   far.server.go();
@@ -315,7 +317,7 @@ test("a worker with a slow handler holds no job that it cannot start", async () 
 });
 
 test.each(["hangs", "closes"])(
-  "the jobs that a worker has pulled ahead run elsewhere if it %s, even beyond attemptsMax",
+  "after many quick jobs, a worker that %s holds only the running one",
   async (end) => {
     const { server, join, incidents, consumerOf } = await openShop();
     if (end === "closes") await paceClockBy(server);
@@ -328,10 +330,8 @@ test.each(["hangs", "closes"])(
     const [api, first, second] = [await join(), await join(service), await join(service)];
     await first.react(Order, (id) => (id === 100 ? never() : undefined)).ready;
     await store(api, numbers(200));
-    await expect
-      .poll(async () => (await consumerOf("billing"))?.num_ack_pending)
-      .toBeGreaterThan(1);
     await until("it hangs", () => first.statsOf(Order).delivered === 101);
+    await expect.poll(() => consumerOf("billing")).toMatchObject({ num_ack_pending: 1 });
     if (end === "closes") await first.close({ lingerMs: 2_000 });
     const runs: number[] = [];
     second.react(Order, (id) => void runs.push(id));
@@ -391,7 +391,7 @@ test.for([
   "a worker that %s leaves each job to run once",
   async ([, count, unsubscribes, permissions]) => {
     const { server, join, incidents } = await openShop(permissions);
-    // A worker returns the jobs that have waited for a second, which costs them an attempt.
+    // A closing worker gives the server only a moment to deliver.
     await paceClockBy(server);
     const api = await join();
     const workers = await Promise.all(numbers(count).map(() => join({ service: "billing" })));
@@ -448,14 +448,14 @@ test("a closing worker runs the jobs of its last pull request", async () => {
   await expect.poll(() => consumerOf("billing")).toMatchObject({ num_ack_pending: 0 });
 });
 
-test("a worker without time to linger returns the jobs that it has pulled ahead", async () => {
+test("a worker without time to linger returns its running job", async () => {
   const { join, consumerOf } = await openShop();
   const [api, worker] = [await join(), await join({ service: "billing", ackWaitMs: 600_000 })];
   await worker.react(Order, (id) => (id === 100 ? never() : undefined)).ready;
   await store(api, numbers(200));
   await until("it hangs", () => worker.statsOf(Order).delivered === 101);
   await worker.flush();
-  await expect.poll(async () => (await consumerOf("billing"))?.num_ack_pending).toBeGreaterThan(1);
+  await expect.poll(() => consumerOf("billing")).toMatchObject({ num_ack_pending: 1 });
   await worker.close({ lingerMs: 0 });
   const ids = new Set();
   (await join({ service: "billing", ackWaitMs: 600_000 })).react(Order, (id) => void ids.add(id));
@@ -537,4 +537,80 @@ test("a job is retried although aroundHandler catches its error", async () => {
   await store(await join(), [1]);
   await expect.poll(() => attempts).toEqual([1, 2]);
   await untilAcked("billing");
+});
+
+test("a worker that also forwards its jobs to another stream holds only those of its slots", async () => {
+  const { join, open, plexusOf, consumerOf, countOf } = await openShop();
+  const copies = open({ name: "COPY" }, { prefix: "copy" });
+  const worker = await plexusOf(open({ service: "billing" }), copies);
+  await worker.react(Order, never, { concurrency: 3 }).ready;
+  await store(await join(), numbers(20));
+  await expect.poll(() => countOf({ name: `copy.${Order.name}` }, "COPY")).toBe(3);
+  expect(await consumerOf("billing")).toMatchObject({ num_ack_pending: 3, num_waiting: 0 });
+});
+
+test("a bridge without a handler pulls many jobs at once", async () => {
+  const { server, join, open, plexusOf, untilAcked } = await openShop();
+  const bridge = await plexusOf(open({ service: "bridge" }), open(undefined, { prefix: "out" }));
+  await bridge.adapt(Order);
+  await untilAcked("bridge");
+  const client = await connect({ servers: server.address });
+  onTestFinished(() => client.close());
+  const batches: number[] = [];
+  client.subscribe("$JS.API.CONSUMER.MSG.NEXT.SHOP.*", {
+    callback: (_, pull) => void batches.push(pull.json().batch),
+  });
+  await client.flush();
+  await store(await join(), numbers(5));
+  await expect.poll(() => Math.max(...batches)).toBeGreaterThan(100);
+});
+
+test.each([
+  ["a new stream outlasts the default retries", undefined, 300, []],
+  ["an existing stream stays, and is reported once", 120, 120, [/for 120 s.*take 156 s/]],
+])("the duplicate window of %s", async (_, given, seconds, messages) => {
+  const { join, streams, incidents, countOf } = await openShop();
+  const api = await join();
+  if (given !== undefined) await streams.update("SHOP", { duplicate_window: given * 1e9 });
+  const worker = await join({ service: "billing", retryDelaysMs: undefined });
+  await worker.react(Order, (id) => worker.transmit(Invoice, id, { idempotencyKey: String(id) }))
+    .ready;
+  await store(api, numbers(3));
+  await expect.poll(() => countOf(Invoice)).toBe(3);
+  expect((await streams.info("SHOP")).config.duplicate_window).toBe(seconds * 1e9);
+  expect(incidents.map(({ message }) => message)).toEqual(
+    messages.map((each) => expect.stringMatching(each)),
+  );
+});
+
+test.each([{}, { service: "catalogue" }])(
+  "answer and ask leave the stream as it is, until a subscriber needs it: %o",
+  async (stream) => {
+    const { join, streams } = await openShop();
+    const subjects = async () => (await streams.info("SHOP")).config.subjects;
+    const [requester, first, second] = [await join(), await join(stream), await join(stream)];
+    for (const responder of [first, second]) await responder.answer(Price, () => 100).ready;
+    for (const options of [{}, { match: () => true }])
+      expect(await requester.ask(Price, 1, options)).toBe(100);
+    await first.close();
+    expect(await subjects()).toEqual(["dead-letter.SHOP.>"]);
+    await second.react(Price.asked, () => {}).ready;
+    expect(await subjects()).toContain("shop.>");
+  },
+);
+
+test("a plain request runs once in a service, before and after the stream captures it", async () => {
+  const { server, join, untilAcked } = await openShop();
+  const client = await connect({ servers: server.address });
+  onTestFinished(() => client.close());
+  const runs: number[] = [];
+  for (const count of [20, 40]) {
+    const responder = await join({ service: "catalogue" });
+    await responder.answer(Price, (id) => runs.push(id)).ready;
+    for (const id of numbers(count).slice(-20)) client.publish(Price.asked.name, `${id}`);
+    await expect.poll(() => new Set(runs).size).toBe(count);
+    await store(responder, [1]);
+  }
+  await untilAcked("catalogue");
+  expect(runs.toSorted((a, b) => a - b)).toEqual(numbers(40));
 });

@@ -15,6 +15,7 @@ const releases = {
   "0.3": new ReleasedPackage("4bf95755"),
   "0.4": new ReleasedPackage("ef526646"),
   "0.5": new ReleasedPackage("b96e2754"),
+  "0.6": new ReleasedPackage("6398ae39"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -153,6 +154,7 @@ test.each([
   ["0.3", 5],
   ["0.4", 5],
   ["0.4", 1],
+  ["0.6", 1],
 ] as const)(
   "workers of %s share a service with a current one and run each job once, with attemptsMax %i",
   async (release, attemptsMax) => {
@@ -172,12 +174,11 @@ test.each([
       return { runs, incidents: worker.incidents };
     };
 
-    // After 100 quick jobs, the current worker has pulled ahead. It returns those jobs when it hangs.
     const ours = await startWorker("current", {});
     let jobCount = 200;
     await store(api, numbers(jobCount));
     await hanging.opened;
-    await expect.poll(async () => (await consumer()).num_ack_pending).toBeGreaterThan(1);
+    await expect.poll(async () => (await consumer()).num_ack_pending).toBe(1);
     const first = await startWorker(release, { inFlightMax: 400 });
     await expect.poll(consumer).toMatchObject({ num_pending: 0, num_ack_pending: 1 });
     const { description, max_ack_pending: inFlightMax } = (await consumer()).config;
@@ -249,6 +250,8 @@ describe.each([
   ["0.3", "current"],
   ["0.4", "current"],
   ["0.5", "current"],
+  ["0.6", "current"],
+  ["current", "0.6"],
 ] as const)("a requester of %s and a responder of %s", (requesterVersion, responderVersion) => {
   const match = (reply, request) => reply.id === request.id;
 

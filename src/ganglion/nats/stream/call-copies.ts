@@ -1,6 +1,7 @@
 /**
  * Receives the requests and replies of the subscribed topics over core NATS, since no stream stores
- * them. Loggers and monitors thus see them as on any other transport.
+ * them. Loggers and monitors thus see them as on any other transport. The ordinary messages of
+ * `RequestTopics` come the same way.
  */
 import { isPattern, type TopicPattern } from "../../../core/topic.ts";
 import { PeerError } from "../../../util/errors.ts";
@@ -10,6 +11,7 @@ import type { DataPlaneOwner } from "../data-plane.ts";
 import { arrivalOf, isUnstored, type ReceivedMessage } from "../headers.ts";
 import type { NatsLink, NatsSubscription } from "../link.ts";
 import type { Subjects } from "../subjects.ts";
+import type { RequestTopics } from "./request-topics.ts";
 
 /**
  * Such a subscription gets every stored message a second time. It therefore ends if a topic begins with
@@ -23,6 +25,9 @@ export class CallCopies {
   readonly #link: NatsLink;
   readonly #subjects: Subjects;
   readonly #owner: DataPlaneOwner;
+  readonly #requestTopics: RequestTopics;
+  /** By topic, the ordinary messages that wait for `RequestTopics.isConsumed`. */
+  readonly #undecided = new Map<string, ReceivedMessage[]>();
   readonly subscriptions: MinimalSubscriptions<NatsSubscription>;
 
   /** @param service Its programs share the copies, as they share stored messages. */
@@ -31,7 +36,9 @@ export class CallCopies {
     subjects: Subjects,
     service: string | undefined,
     owner: DataPlaneOwner,
+    requestTopics: RequestTopics,
   ) {
+    this.#requestTopics = requestTopics;
     this.#link = link;
     this.#subjects = subjects;
     this.#owner = owner;
@@ -53,6 +60,8 @@ export class CallCopies {
         if (isUnstored(message.headers)) {
           isNeeded = true;
           if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
+        } else if (this.#requestTopics.isStandingBy(this.#subjects.topicOf(message.subject))) {
+          void this.#receiveUnlessConsumed(message);
         } else if (!isNeeded) {
           // plexo 0.4 and earlier store their requests.
           isNeeded = message.headers?.has(callHeaderName) === true;
@@ -62,6 +71,22 @@ export class CallCopies {
     };
     this.#link.subscribe(subscription);
     return subscription;
+  }
+
+  async #receiveUnlessConsumed(message: ReceivedMessage): Promise<void> {
+    const topic = this.#subjects.topicOf(message.subject);
+    const earlier = this.#undecided.get(topic);
+    if (earlier !== undefined) {
+      const synapse = this.#owner.synapseFor(topic);
+      if (earlier.length < backlogMax) earlier.push(message);
+      else if (typeof synapse === "object") synapse.dropped("queue-full");
+      return;
+    }
+    const messages = [message];
+    this.#undecided.set(topic, messages);
+    const isConsumed = await this.#requestTopics.isConsumed(topic).catch(() => false);
+    this.#undecided.delete(topic);
+    if (!isConsumed) for (const each of messages) this.#receive(each);
   }
 
   #receive(message: ReceivedMessage): void {

@@ -19,9 +19,6 @@ export interface Expectation {
   readonly settle?: ((cause?: unknown) => void) | undefined;
 }
 
-/** Forwarding takes no handler, so a bridge may have any number of jobs on their way. */
-const forwardingConcurrency = Number.POSITIVE_INFINITY;
-
 export class Confirmations {
   readonly #expected = new Map<Impulse, Expectation>();
   readonly #obstacle: () => Error | undefined;
@@ -71,7 +68,7 @@ export class Confirmations {
   }
 
   #holdUntilStored(impulse: Impulse, receipt: Receipt): void {
-    receipt.hold(forwardingConcurrency);
+    receipt.hold();
     const settle = (cause?: unknown): void => {
       if (cause !== undefined) receipt.failed(cause);
       receipt.release();

@@ -21,9 +21,11 @@ import type { Subjects } from "../subjects.ts";
 import { hasOldLimit, isAtLimit, withLimits } from "./consumer-limits.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import { Intake } from "./intake.ts";
-import type { RunningJob } from "./job-queue.ts";
+import type { StartedJob } from "./job-queue.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
+import type { Job, RetriedLetter } from "./retried-letter.ts";
 import { hasJobs, ServiceHistory } from "./service-history.ts";
+import { descriptionOf, type ServiceRecord } from "./service-record.ts";
 import type { StoredMessage } from "./stored-message.ts";
 import { isConsumerOf, type StreamState } from "./validation.ts";
 
@@ -41,10 +43,12 @@ const overlapWaitMs = 1_000;
 export interface ConsumerOwner {
   /** How many bytes a consumer may request at once. */
   readonly requestBytesMax: number;
+  /** Undefined without a service. */
+  readonly record: ServiceRecord | undefined;
   /** Returns a prefix of reply subjects that has not been used. */
   newInbox(): string;
   /** Passes a message to its subscribers. */
-  start(consumer: StreamConsumer, message: StoredMessage): RunningJob | undefined;
+  start(consumer: StreamConsumer, message: Job): StartedJob | undefined;
   /** Whether this worker has a consumer of its service for a topic or pattern. */
   isSubscribed(target: TopicPattern): boolean;
   hasState(topic: string): boolean;
@@ -208,6 +212,17 @@ export class StreamConsumer {
     this.#intake.start(`${api}.CONSUMER.MSG.NEXT.${streamName}.${this.#name}`);
   }
 
+  /** See `Intake`. */
+  async retry(letter: RetriedLetter): Promise<void> {
+    if (this.#isEnding) letter.nak();
+    else await this.#intake.retry(letter);
+  }
+
+  /** Whether another worker of the service has created the consumer. */
+  async exists(manager: JetStreamManager): Promise<boolean> {
+    return this.isShared && (await this.#find(manager)) !== undefined;
+  }
+
   reconnected(): void {
     this.#intake.reconnected();
     // The server may have lost its store.
@@ -231,12 +246,11 @@ export class StreamConsumer {
     // A limit that cannot be raised says nothing about the other workers.
     if (hadOldLimit && !this.#hasOldLimit)
       this.#reportOverlaps(this.#history?.upgradeWarnings(known));
-    if (isNew && (await this.#history?.skipsAsLate()) === true) {
-      const cause = new TransportError(
-        "the worker has subscribed long after its start; set from to new or all",
-      );
-      this.#owner.failed(`${this.target} may skip jobs that are already stored`, cause);
-    }
+    const risk = isNew ? await this.#history?.riskOfStart(info) : undefined;
+    if (risk !== undefined)
+      this.#owner.failed(`${this.target} ${risk.what}`, new TransportError(risk.why));
+    if (this.isShared && this.#stream?.retention !== "workqueue")
+      this.#owner.record?.update(manager, isNew && this.#history !== undefined);
     return { info, isNew };
   }
 
@@ -440,7 +454,7 @@ export class StreamConsumer {
     const { service } = this.#options;
     return {
       durable_name: this.#name,
-      description: `plexo: ${this.target}`,
+      description: descriptionOf(this.target, this.#history?.siblings ?? []),
       ack_policy: "explicit",
       filter_subject: this.#filter,
       ...(service === undefined ? { inactive_threshold: inactiveMsMax * nsPerMs } : {}),

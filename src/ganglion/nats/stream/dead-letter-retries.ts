@@ -1,21 +1,13 @@
 /**
- * Runs the dead letters of a service again, in one of its workers.
- *
- * The worker reads each letter from the stream, and passes it to its own handlers. It publishes
- * nothing, so no other service or subscriber gets the job again. It deletes a letter only after the
- * handlers have finished, so a crash loses no job.
+ * Reads the dead letters of a service from the stream, and adds them to the job queues of this worker.
+ * A letter is deleted only after its handlers have finished, so a crash loses no job.
  */
 import type { JetStreamManager, StoredMsg } from "@nats-io/jetstream";
-import { audiences, type Pairing, type Receipt } from "../../../core/delivery.ts";
-import { closeWithin } from "../../../core/linger.ts";
 import { matches } from "../../../core/topic.ts";
 import { topicHashOf } from "../../../protocol/nats-headers.ts";
 import { ClosedError, PlexoError, TransportError, UsageError } from "../../../util/errors.ts";
-import type { Wait } from "../../../util/waiting/wait.ts";
-import type { DataPlaneOwner } from "../data-plane.ts";
 import {
   arrivalOf,
-  attemptsHeaderName,
   headerIn,
   jobIdHeaderName,
   type LetterOrigin,
@@ -23,11 +15,18 @@ import {
 } from "../headers.ts";
 import { consumerNotFound, explain, isServerError } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
+import type { StreamConsumer } from "./consumer.ts";
 import { consumerNameOf } from "./consumer-name.ts";
 import { deadLetterPart } from "./provisioner.ts";
+import { RetriedLetter } from "./retried-letter.ts";
 import { isConsumerOf } from "./validation.ts";
 
 type Streams = JetStreamManager["streams"];
+
+interface StoredLetter {
+  readonly stored: StoredMsg;
+  readonly origin: LetterOrigin;
+}
 
 export interface RetriesParts {
   readonly stream: string;
@@ -35,20 +34,17 @@ export interface RetriesParts {
   readonly subjects: Subjects;
   /** Resolves when the subscriptions are in effect; with undefined if the ganglion closes first. */
   readonly manager: () => Promise<JetStreamManager | undefined>;
-  /** The topics and patterns whose jobs this worker takes. */
-  readonly targets: () => readonly string[];
-  readonly synapseFor: DataPlaneOwner["synapseFor"];
+  /** The consumers whose jobs this worker takes. */
+  readonly consumers: () => readonly StreamConsumer[];
+  readonly isClosing: () => boolean;
 }
 
 export class DeadLetterRetries {
-  /** 1 while the handlers run a letter. */
-  jobCount = 0;
   readonly #parts: RetriesParts;
   /** What the subject of a letter has before the topic of its job. */
   readonly #prefix: string;
   /** Calls run one after another, so that two of them cannot take the same letter. */
   #lastCall: Promise<unknown> | undefined;
-  #isClosing = false;
 
   constructor(parts: RetriesParts) {
     this.#parts = parts;
@@ -63,24 +59,16 @@ export class DeadLetterRetries {
       return await call;
     } catch (cause) {
       if (cause instanceof PlexoError) throw cause;
+      if (this.#parts.isClosing()) throw closedError();
       const what = `a dead letter of the stream ${this.#parts.stream} cannot be read or deleted`;
       throw new TransportError(explain(what, cause), { cause });
     }
   }
 
-  /** Starts no further letter, and waits for the running one, at most until `endsMs`. */
-  drain(endsMs: number): Wait {
-    this.#isClosing = true;
-    if (this.#lastCall === undefined) return undefined;
-    return closeWithin(endsMs, async (lingerOver) => {
-      await Promise.race([this.#lastCall, lingerOver]);
-    });
-  }
-
   async #retry(sequence: number | undefined): Promise<{ done: number; failed: number }> {
-    const { stream, service } = this.#parts;
+    const { stream, isClosing } = this.#parts;
     const manager = await this.#parts.manager();
-    if (manager === undefined || this.#isClosing) throw closedError();
+    if (manager === undefined || isClosing()) throw closedError();
     const { streams } = manager;
     const { config, state } = await streams.info(stream);
     if (config.deny_delete) {
@@ -89,48 +77,83 @@ export class DeadLetterRetries {
         { details: { stream } },
       );
     }
+    return await this.#queueAll(manager, this.#letters(streams, sequence, state.last_seq));
+  }
+
+  async #queueAll(
+    manager: JetStreamManager,
+    letters: AsyncIterable<StoredLetter>,
+  ): Promise<{ done: number; failed: number }> {
     const counts = { done: 0, failed: 0 };
-    for await (const letter of this.#letters(streams, sequence ?? 1, sequence ?? state.last_seq)) {
-      if (this.#isClosing) throw closedError();
-      const origin = letterOriginOf(letter.header);
+    const unfinished = new Set<Promise<unknown>>();
+    const errors: unknown[] = [];
+    try {
+      for await (const stored of letters) {
+        const job = await this.#jobOf(manager, stored);
+        if (errors.length > 0) break;
+        if (this.#parts.isClosing()) throw closedError();
+        if (job === undefined) {
+          counts.failed += 1;
+          continue;
+        }
+        const finished = job.letter.outcome
+          .then((outcome) => (counts[outcome] += 1))
+          .catch((cause: unknown) => errors.push(cause))
+          .finally(() => unfinished.delete(finished));
+        unfinished.add(finished);
+        // The pull for a free slot precedes the next read, so new jobs and letters take turns.
+        await Promise.race([job.consumer.retry(job.letter), finished]);
+      }
+    } finally {
+      await Promise.all(unfinished);
+    }
+    if (errors.length > 0) throw errors[0];
+    if (counts.failed > 0 && this.#parts.isClosing()) throw closedError();
+    return counts;
+  }
+
+  /** The letters of the service up to `lastSequence`, or only the one with the number `sequence`. */
+  async *#letters(
+    streams: Streams,
+    sequence: number | undefined,
+    lastSequence: number,
+  ): AsyncGenerator<StoredLetter> {
+    const { stream, service, isClosing } = this.#parts;
+    const last = sequence ?? lastSequence;
+    for (let seq = sequence ?? 1; seq <= last; ) {
+      if (isClosing()) throw closedError();
+      const query = { seq, next_by_subj: `${this.#prefix}>` };
+      const stored = await streams.getMessage(stream, query);
+      if (stored === null || stored.seq > last) return;
+      const origin = letterOriginOf(stored.header);
       if (origin?.service === service) {
-        const isDone = await this.#run(manager, letter, origin);
-        if (isDone) await this.#delete(streams, letter.seq);
-        counts[isDone ? "done" : "failed"] += 1;
+        yield { stored, origin };
       } else if (sequence !== undefined) {
         throw new UsageError(
           `the dead letter ${sequence} belongs to ${origin?.service ?? "no service"}, not to ${service}`,
           { details: { sequence, service } },
         );
       }
-    }
-    return counts;
-  }
-
-  /** The letters of all services, between two sequence numbers inclusive. */
-  async *#letters(streams: Streams, first: number, last: number): AsyncGenerator<StoredMsg> {
-    for (let seq = first; seq <= last; ) {
-      const query = { seq, next_by_subj: `${this.#prefix}>` };
-      const letter = await streams.getMessage(this.#parts.stream, query);
-      if (letter === null || letter.seq > last) return;
-      yield letter;
-      seq = letter.seq + 1;
+      seq = stored.seq + 1;
     }
   }
 
-  /** Resolves with true if the handlers have finished the job. They report their own failures. */
-  async #run(manager: JetStreamManager, letter: StoredMsg, origin: LetterOrigin): Promise<boolean> {
-    const { stream, subjects, synapseFor } = this.#parts;
-    const { subject, data, header: headers } = letter;
+  /** Undefined if no subscription of this worker may run the letter. */
+  async #jobOf(
+    manager: JetStreamManager,
+    { stored, origin }: StoredLetter,
+  ): Promise<{ letter: RetriedLetter; consumer: StreamConsumer } | undefined> {
+    const { stream, subjects } = this.#parts;
+    const { subject, data, header: headers } = stored;
     const topic = subject.slice(this.#prefix.length);
-    const targets = this.#parts.targets().filter((each) => matches(each, topic));
-    if (targets.length === 0) return false;
     const { jobSequence, target = topic } = origin;
+    const consumers = this.#parts.consumers().filter((each) => matches(each.target, topic));
+    const consumer = consumers.find((each) => each.target === target) ?? consumers[0];
+    if (consumer === undefined) return undefined;
+    const targets = consumers.map((each) => each.target);
     const isSubscribed = targets.includes(target);
     // Other subscriptions inherit a letter only when the one that has failed is retired.
-    if (!isSubscribed && (await this.#hasConsumer(manager, target))) return false;
-    const synapse = synapseFor(topic);
-    if (typeof synapse === "string") return false;
+    if (!isSubscribed && (await this.#hasConsumer(manager, target))) return undefined;
     // The other subscriptions have had their own copies of the job.
     const isFor = (wanted = topic): boolean => wanted === target || !targets.includes(wanted);
     // plexo 0.5 writes no job id, and has one letter for all subscriptions.
@@ -138,20 +161,9 @@ export class DeadLetterRetries {
     const pairing =
       isSubscribed && isForOne ? { target, isMain: true, mayRepeatId: true, isFor } : undefined;
     const { notes } = arrivalOf({ subject, data, headers }, topicHashOf(subjects.topicOf(subject)));
-    const delivery = {
-      messageId: headerIn(headers, jobIdHeaderName) || `${stream}.${jobSequence}`,
-      attempt: (Number(headerIn(headers, attemptsHeaderName)) || 1) + 1,
-      sequence: jobSequence,
-      storedAt: letter.time,
-      cause: undefined,
-    };
-    this.jobCount = 1;
-    const isDone = await new Promise<boolean>((resolve) => {
-      const job = { delivery, receipt: receiptOf(pairing, resolve), audience: audiences.share };
-      synapse.backlog.take({ bytes: data, label: undefined, notes: { ...notes, ...job } });
-    });
-    this.jobCount = 0;
-    return isDone;
+    const remove = (): Promise<void> => this.#delete(manager.streams, stored.seq);
+    const parts = { stream, stored, topic, jobSequence, notes, pairing, remove };
+    return { letter: new RetriedLetter(parts), consumer };
   }
 
   async #hasConsumer({ consumers }: JetStreamManager, target: string): Promise<boolean> {
@@ -181,23 +193,4 @@ export class DeadLetterRetries {
 
 function closedError(): ClosedError {
   return new ClosedError("the ganglion was closed; the remaining dead letters stay in the stream");
-}
-
-function receiptOf(pairing: Pairing | undefined, ended: (isDone: boolean) => void): Receipt {
-  let holderCount = 1;
-  let isDone = true;
-  return {
-    isRecalled: false,
-    pairing,
-    hold: () => {
-      holderCount += 1;
-    },
-    failed: () => {
-      isDone = false;
-    },
-    release: () => {
-      holderCount -= 1;
-      if (holderCount === 0) ended(isDone);
-    },
-  };
 }

@@ -16,6 +16,7 @@ import type { CompleteStreamOptions } from "./options.ts";
 import { type Outcome, PendingAck } from "./pending-ack.ts";
 import { deadLetterPart, type StreamProvisioner } from "./provisioner.ts";
 import type { StreamPublisher } from "./publisher.ts";
+import { type Job, RetriedLetter } from "./retried-letter.ts";
 import type { StoredMessage } from "./stored-message.ts";
 
 /**
@@ -104,11 +105,10 @@ export class InFlight {
       this.#end(ended, outcome, target),
     );
     pending.isShared = this.#isShared;
-    this.#pending.set(key, pending);
+    this.#track(key, pending);
     // The server stops delivering at the limit, and counts the messages of a crashed program too.
     const isDue = attempt > 1 || this.#pending.size >= this.#parts.options.inFlightMax / 4;
     if (this.#isShared) pending.deferral = isDue || this.#isClosing ? "due" : "allowed";
-    if (this.#pending.size === 1) this.#scheduleProgress();
     if (!this.#seemsToCrash(message, deliveryCount)) return pending;
     // The programs that had this message have crashed. They also had the following messages, which
     // have as many deliveries without being tried. So abandon only the first message, and try the
@@ -118,6 +118,24 @@ export class InFlight {
     pending.failed(new Error(`none of ${deliveryCount - 1} attempts has come to an end`));
     pending.release();
     return undefined;
+  }
+
+  /** Starts tracking a dead letter, which has one attempt. It is in flight until it is deleted. */
+  beginRetry(letter: RetriedLetter): PendingAck {
+    const pending = new PendingAck(letter, letter.delivery.attempt, (_, { kind }) => {
+      if (kind === "taken") letter.ack();
+      else letter.nak();
+    });
+    pending.pairing = letter.pairing;
+    this.#track(this.#keyOf(letter), pending);
+    const done = (): void => this.#done(pending);
+    letter.outcome.then(done, done);
+    return pending;
+  }
+
+  #track(key: string, pending: PendingAck): void {
+    this.#pending.set(key, pending);
+    if (this.#pending.size === 1) this.#scheduleProgress();
   }
 
   /**
@@ -305,7 +323,9 @@ export class InFlight {
    * The key includes the timestamp, because a recreated stream restarts at sequence number 1. In a
    * service, each consumer's copy is a job of its own.
    */
-  #keyOf({ seq, info }: StoredMessage): string {
+  #keyOf(job: Job): string {
+    if (job instanceof RetriedLetter) return `letter ${job.seq}`;
+    const { seq, info } = job;
     return `${seq} ${info.timestampNanos} ${this.#isShared ? info.consumer : ""}`;
   }
 }

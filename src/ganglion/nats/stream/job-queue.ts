@@ -1,151 +1,88 @@
 /**
- * The jobs that one consumer of a service has pulled. The queue starts a job when a handler has a free
- * slot, and decides how many jobs to pull ahead: only as many as it can start soon. Other workers of
- * the service then get the rest.
+ * The slots of one consumer of a service. The worker pulls only for free slots, so a job usually starts
+ * when it arrives. It waits if a retried dead letter has taken its slot, or if the slots have become fewer.
  */
-import { systemClock } from "../../../io/clock.ts";
+import { type Latch, makeLatch } from "../../../util/waiting/latch.ts";
 
-/** The jobs that are pulled ahead should start within this time. It hides the round trip of a pull. */
-const aheadMs = 10;
-/** After a longer job, none is pulled ahead, because all slots may stay busy for that long. */
-const quickMsMax = 100;
-/** The weight of the last job in the mean duration. One delayed job should not shrink the pulls. */
-const lastJobWeight = 1 / 8;
-
-/** A job whose handlers have not all finished at once. */
-export interface RunningJob {
-  /** How many jobs its handlers can run at once; undefined if none has told. */
+/** A job that has been passed to its subscribers. */
+export interface StartedJob {
+  /** How many such jobs can run at once; undefined if that is unknown. */
   readonly concurrency: number | undefined;
-  /** Resolves when its slot is free. */
-  readonly ended: Promise<unknown>;
+  /** Resolves when its slot is free; undefined if it already is. */
+  readonly ended: Promise<unknown> | undefined;
 }
 
 export interface JobQueueOwner<Job> {
-  /** @returns Undefined if the job has already ended. */
-  start(job: Job): RunningJob | undefined;
+  /** @returns Undefined if no subscriber gets the job. */
+  start(job: Job): StartedJob | undefined;
   /** The queue has more room. */
   roomGrew(): void;
-}
-
-interface Waiting<Job> {
-  readonly job: Job;
-  readonly sinceMs: number;
 }
 
 export class JobQueue<Job> {
   readonly #owner: JobQueueOwner<Job>;
   readonly #countMax: number;
-  #waiting: Waiting<Job>[] = [];
+  #waiting: Job[] = [];
   /** The concurrency of the handlers, as the last job has shown it. */
   #slotCount = 1;
   #runningCount = 0;
-  /** How many jobs may wait. It grows by one with each quick job, and a slow one takes it back. */
-  #aheadCount = 0;
-  /** The moving average of the durations of quick jobs. */
-  #meanMs: number | undefined;
-  #isPaused = false;
-  /** Ends the wait of `started`. */
-  #started: (() => void) | undefined;
+  #vacancy: Latch | undefined;
 
-  /** @param countMax How many unfinished jobs the whole service may have. */
+  /** @param countMax How many jobs the worker may hold, whatever its concurrency. */
   constructor(countMax: number, owner: JobQueueOwner<Job>) {
     this.#countMax = countMax;
     this.#owner = owner;
   }
 
-  /** How many more jobs it can take. */
+  /** How many more jobs it can start now. */
   get room(): number {
-    const count = Math.min(this.#countMax, this.#slotCount + this.#aheadCount);
-    return count - this.#runningCount - this.#waiting.length;
-  }
-
-  /** How many jobs are worth a request, without leaving a slot idle. */
-  get batchSize(): number {
-    return Math.max(1, this.#aheadCount >> 1);
+    return this.#slotCount - this.#runningCount - this.#waiting.length;
   }
 
   get waiting(): readonly Job[] {
-    return this.#waiting.map(({ job }) => job);
-  }
-
-  /** When the oldest waiting job arrived; undefined if none waits. */
-  get waitingSinceMs(): number | undefined {
-    return this.#waiting[0]?.sinceMs;
-  }
-
-  get isPaused(): boolean {
-    return this.#isPaused;
+    return this.#waiting;
   }
 
   add(job: Job): void {
-    this.#waiting.push({ job, sinceMs: systemClock.nowMs() });
+    this.#waiting.push(job);
     this.#startJobs();
   }
 
-  /** Removes waiting jobs, oldest first, and pulls no more ahead until quick jobs justify it. */
+  /** Removes waiting jobs, oldest first. */
   takeWaiting(isTaken: (job: Job) => boolean = () => true): readonly Job[] {
-    const jobs = this.waiting.filter(isTaken);
-    this.#waiting = this.#waiting.filter(({ job }) => !isTaken(job));
-    this.#aheadCount = 0;
-    this.#checkStarted();
+    const jobs = this.#waiting.filter(isTaken);
+    this.#waiting = this.#waiting.filter((job) => !isTaken(job));
     return jobs;
   }
 
-  /** Starts no further job. */
-  pause(): void {
-    this.#isPaused = true;
-    this.#checkStarted();
-  }
-
-  /** Resolves when no job waits, or the queue is paused. Call it once, after the last `add`. */
-  started(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#started = resolve;
-      this.#checkStarted();
-    });
-  }
-
-  #checkStarted(): void {
-    if (this.#isPaused || this.#waiting.length === 0) this.#started?.();
+  /** Resolves when a slot is free. */
+  vacancy(): Promise<void> {
+    if (this.room > 0) return Promise.resolve();
+    this.#vacancy ??= makeLatch();
+    return this.#vacancy.opened;
   }
 
   #startJobs(): void {
-    while (!this.#isPaused && this.#runningCount < this.#slotCount) {
-      const next = this.#waiting.shift();
-      if (next === undefined) return;
-      const startedMs = systemClock.nowMs();
-      const running = this.#owner.start(next.job);
-      if (running === undefined) this.#measure(startedMs);
-      else this.#follow(running, startedMs);
+    while (this.#runningCount < this.#slotCount) {
+      const job = this.#waiting.shift();
+      if (job === undefined) {
+        this.#vacancy?.open();
+        this.#vacancy = undefined;
+        return;
+      }
+      const started = this.#owner.start(job);
+      if (started !== undefined) this.#follow(started);
     }
   }
 
-  #follow({ concurrency, ended }: RunningJob, startedMs: number): void {
-    this.#slotCount = concurrency ?? this.#slotCount;
+  #follow({ concurrency = this.#slotCount, ended }: StartedJob): void {
+    this.#slotCount = Math.min(concurrency, this.#countMax);
+    if (ended === undefined) return;
     this.#runningCount += 1;
     void ended.then(() => {
       this.#runningCount -= 1;
-      this.#measure(startedMs);
-      this.#continue();
+      this.#startJobs();
+      this.#owner.roomGrew();
     });
-  }
-
-  #continue(): void {
-    this.#startJobs();
-    this.#checkStarted();
-    this.#owner.roomGrew();
-  }
-
-  #measure(startedMs: number): void {
-    const durationMs = systemClock.nowMs() - startedMs;
-    if (durationMs > quickMsMax) {
-      this.#aheadCount = 0;
-      return;
-    }
-    this.#meanMs ??= durationMs;
-    this.#meanMs += lastJobWeight * (durationMs - this.#meanMs);
-    const startable = (this.#slotCount * aheadMs) / this.#meanMs;
-    // One worker leaves at least half of the service's limit to the others.
-    this.#aheadCount = Math.floor(Math.min(this.#aheadCount + 1, startable, this.#countMax / 2));
   }
 }

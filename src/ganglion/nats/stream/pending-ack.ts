@@ -2,7 +2,8 @@
 import type { Pairing, Receipt } from "../../../core/delivery.ts";
 import { ClosedError, PermanentError } from "../../../util/errors.ts";
 import { type Latch, makeLatch } from "../../../util/waiting/latch.ts";
-import type { StoredMessage } from "./stored-message.ts";
+import type { Job } from "./retried-letter.ts";
+import { StoredMessage } from "./stored-message.ts";
 
 /**
  * The outcome: processed by all reactants, failed, or returned because this program is stopping.
@@ -13,14 +14,15 @@ export type Outcome =
   | { readonly kind: "returned" };
 
 export class PendingAck implements Receipt {
-  readonly message: StoredMessage;
+  readonly message: Job;
   /** The number of this processing attempt, starting at 1. */
   readonly attempt: number;
   isRecalled = false;
   isShared = false;
   pairing: Pairing | undefined;
+  isOnlyForwarded = false;
   /** The highest concurrency of its holders; undefined while none has given one. */
-  concurrency: number | undefined;
+  #concurrency: number | undefined;
   /** How often the server has been told that it is in progress. */
   signalCount = 0;
   /** `due` if the ack should follow at once; undefined if it cannot be deferred. */
@@ -38,13 +40,18 @@ export class PendingAck implements Receipt {
   #end: Latch | undefined;
 
   constructor(
-    message: StoredMessage,
+    message: Job,
     attempt: number,
     report: (pending: PendingAck, outcome: Outcome) => void,
   ) {
     this.message = message;
     this.attempt = attempt;
     this.#report = report;
+  }
+
+  /** How many such jobs can run at once. Forwarding takes no slot. */
+  get concurrency(): number | undefined {
+    return this.#concurrency ?? (this.isOnlyForwarded ? Number.POSITIVE_INFINITY : undefined);
   }
 
   get hasEnded(): boolean {
@@ -59,11 +66,12 @@ export class PendingAck implements Receipt {
 
   hold(concurrency?: number): void {
     this.#holders += 1;
-    if (concurrency !== undefined) this.concurrency = Math.max(this.concurrency ?? 0, concurrency);
+    if (concurrency !== undefined)
+      this.#concurrency = Math.max(this.#concurrency ?? 0, concurrency);
   }
 
   defer(onDue: () => void): number | undefined {
-    if (this.deferral === undefined) return undefined;
+    if (this.deferral === undefined || !(this.message instanceof StoredMessage)) return undefined;
     this.hold(Number.MAX_SAFE_INTEGER);
     this.hurry = onDue;
     if (this.deferral === "due") onDue();

@@ -14,6 +14,7 @@ import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
 import { consumerNameOf } from "./consumer-name.ts";
+import { duplicateWindowMsDefault } from "./duplicate-window.ts";
 import { MessageSizeLimit } from "./message-size-limit.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { findDivertingTransform, type SubjectRules } from "./subject-transforms.ts";
@@ -27,6 +28,8 @@ import {
 
 const bytesMaxDefault = 1024 ** 3;
 const ageMsMaxDefault = 7 * 24 * 3_600_000;
+/** Source: `JSStreamInvalidConfigF`. */
+const invalidStreamConfig = 10_052;
 const nsPerMs = 1_000_000;
 /**
  * Concurrent stream updates overwrite each other. So each program checks after a while whether its
@@ -53,6 +56,7 @@ export class StreamProvisioner {
   #rules: SubjectRules = {};
   #domain: string | undefined;
   #sizeLimit = new MessageSizeLimit();
+  #duplicateWindowMs = 0;
   #mayRefuse = false;
   #isOwn = false;
   /** With interest retention: the subjects, of those in use, that have a durable consumer. */
@@ -74,6 +78,11 @@ export class StreamProvisioner {
   /** As the server last described it. */
   get state(): StreamState {
     return this.#state;
+  }
+
+  /** How long the stream remembers a message id. */
+  get duplicateWindowMs(): number {
+    return this.#duplicateWindowMs;
   }
 
   get identity(): StreamIdentity {
@@ -159,6 +168,12 @@ export class StreamProvisioner {
   /** Whether the stream captures messages published to the subject. */
   captures(subject: string): boolean {
     return this.#captured.some((each) => covers(each, subject));
+  }
+
+  /** Like `captures`, but asks the server. */
+  async capturesNow(subject: string): Promise<boolean> {
+    await this.#find();
+    return this.captures(subject);
   }
 
   /**
@@ -319,6 +334,7 @@ export class StreamProvisioner {
     const isForOnePrefix = all !== undefined && this.#captured.every((each) => covers(all, each));
     this.#state = { created, retention: config.retention, isForOnePrefix };
     this.#domain = domain;
+    this.#duplicateWindowMs = config.duplicate_window / nsPerMs;
     this.#sizeLimit = new MessageSizeLimit(config);
     // Newer standalone servers also describe a cluster, but without a name.
     this.#mayRefuse = config.discard === "new" || cluster?.name !== undefined;
@@ -348,18 +364,27 @@ export class StreamProvisioner {
   async #create(manager: JetStreamManager): Promise<StreamConfig> {
     const { name, given } = this.#options;
     const subjects = this.#subjects.all ?? this.#deadLetters;
+    const ageMsMax = given.ageMsMax ?? ageMsMaxDefault;
+    const windowMs = Math.min(duplicateWindowMsDefault, ageMsMax || Number.POSITIVE_INFINITY);
+    const config: Partial<StreamConfig> & { name: string } = {
+      name,
+      description: ownDescription,
+      subjects: [subjects],
+      storage: "file",
+      retention: given.keeps ?? "limits",
+      discard: given.whenFull === "block" ? "new" : "old",
+      max_bytes: given.bytesMax ?? bytesMaxDefault,
+      max_age: ageMsMax * nsPerMs,
+      num_replicas: given.replicas ?? 1,
+    };
     try {
-      const info = await manager.streams.add({
-        name,
-        description: ownDescription,
-        subjects: [subjects],
-        storage: "file",
-        retention: given.keeps ?? "limits",
-        discard: given.whenFull === "block" ? "new" : "old",
-        max_bytes: given.bytesMax ?? bytesMaxDefault,
-        max_age: (given.ageMsMax ?? ageMsMaxDefault) * nsPerMs,
-        num_replicas: given.replicas ?? 1,
-      });
+      const info = await manager.streams
+        .add({ ...config, duplicate_window: windowMs * nsPerMs })
+        .catch((cause: unknown) => {
+          // The server's limits may allow only a shorter window.
+          if (!isServerError(cause, invalidStreamConfig)) throw cause;
+          return manager.streams.add(config);
+        });
       return this.#update(info);
     } catch (cause) {
       // Another program may have created the stream concurrently.

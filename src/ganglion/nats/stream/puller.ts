@@ -33,8 +33,6 @@ const utf8 = new TextEncoder();
 export interface PullerOwner {
   /** How many more messages it can take, including those that are requested. */
   room(): number;
-  /** The size of a full request. Smaller ones are made only when the owner would otherwise wait. */
-  batchSize(): number;
   /** True if it will call `finish` before `stop`. */
   finishes(): boolean;
   /** How many bytes one request may bring. */
@@ -98,12 +96,11 @@ export class Puller {
     if (this.#isStopped && this.openCount === 0) this.#finished.open();
     if (this.#isStopped || !this.#link.isConnected) return;
     for (const lane of this.#lanes) {
-      if (lane.remaining > 0 || lane.isPausing) continue;
+      if (!isFree(lane)) continue;
       const requested = this.#lanes.reduce((sum, { remaining }) => sum + remaining, 0);
       const missing = this.#owner.room() - requested;
-      const batchSize = this.#owner.batchSize();
-      if (missing < batchSize) return;
-      this.#request(lane, missing < 2 * batchSize ? missing : Math.ceil(missing / 2));
+      if (missing <= 0) return;
+      this.#request(lane, Math.ceil(missing / this.#lanes.filter(isFree).length));
     }
   }
 
@@ -221,4 +218,8 @@ export class Puller {
     lane.isPausing = false;
     this.pull();
   }
+}
+
+function isFree({ remaining, isPausing }: Lane): boolean {
+  return remaining === 0 && !isPausing;
 }

@@ -20,9 +20,10 @@ import type { NatsLink } from "../link.ts";
 import type { Subjects } from "../subjects.ts";
 import type { StreamConsumer } from "./consumer.ts";
 import { InFlight, type InFlightParts } from "./in-flight.ts";
-import type { RunningJob } from "./job-queue.ts";
+import type { StartedJob } from "./job-queue.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { PendingAck } from "./pending-ack.ts";
+import { RetriedLetter } from "./retried-letter.ts";
 import type { StoredMessage } from "./stored-message.ts";
 
 /**
@@ -112,7 +113,7 @@ export class StreamReceiver {
     consumer: StreamConsumer,
     hasStateConsumer: boolean,
     pairing: Pairing | undefined,
-  ): RunningJob | undefined {
+  ): StartedJob | undefined {
     const { topic, topicHash } = synapse;
     const { bytes, label: id, notes } = arrivalOf(message, topicHash);
     const { service, attemptsMax } = this.#options;
@@ -152,8 +153,21 @@ export class StreamReceiver {
         ...notes,
       },
     });
-    if (service === undefined || (receipt.hasEnded && confirmed === undefined)) return undefined;
-    return { concurrency: receipt.concurrency, ended: confirmed ?? receipt.ended() };
+    return service === undefined ? undefined : startedJobOf(receipt, confirmed);
+  }
+
+  /** Delivers the job of a dead letter. It publishes nothing, so no other service gets the job again. */
+  retry(letter: RetriedLetter): StartedJob | undefined {
+    const { topic, data: bytes, delivery, notes } = letter;
+    const synapse = this.#owner.synapseFor(topic);
+    if (typeof synapse === "string") {
+      letter.nak();
+      return undefined;
+    }
+    const receipt = this.inFlight.beginRetry(letter);
+    const job = { delivery, receipt, audience: audiences.share };
+    synapse.backlog.take({ bytes, label: undefined, notes: { ...notes, ...job } });
+    return startedJobOf(receipt);
   }
 
   #isOwn(label: Label | undefined): boolean {
@@ -169,6 +183,7 @@ export class StreamReceiver {
   }
 
   #describe({ message, attempt }: PendingAck): { topic: string; delivery: Delivery } {
+    if (message instanceof RetriedLetter) return message;
     const topic = this.#subjects.topicOf(message.subject);
     return { topic, delivery: this.#deliveryOf(message, attempt, topicHashOf(topic)) };
   }
@@ -194,6 +209,12 @@ export class StreamReceiver {
   #flushed(): Promise<void> {
     return this.#link.flushed().catch(() => {});
   }
+}
+
+/** @param confirmed Frees the slot, if the end of the job does not. */
+function startedJobOf(receipt: PendingAck, confirmed?: Promise<void>): StartedJob {
+  const ended = confirmed ?? (receipt.hasEnded ? undefined : receipt.ended());
+  return { concurrency: receipt.concurrency, ended };
 }
 
 function originOf({ originHigh, originLow }: Label): string {

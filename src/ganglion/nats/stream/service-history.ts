@@ -11,11 +11,10 @@ import { isPattern, matches, type TopicPattern } from "../../../core/topic.ts";
 import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, isServerError } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
-import { consumerNameOf } from "./consumer-name.ts";
 import { ConsumerPosition } from "./consumer-position.ts";
 import type { CompleteStreamOptions, StartPolicy } from "./options.ts";
+import { recordedIn, targetOf } from "./service-record.ts";
 import type { StoredMessage } from "./stored-message.ts";
-import { isConsumerOf } from "./validation.ts";
 
 /** Source: `JSNoMessageFoundErr`. */
 const messageNotFound = 10_037;
@@ -32,6 +31,12 @@ interface Sibling {
   readonly doneSequence: number;
 }
 
+/** The two parts of an incident. */
+interface Risk {
+  readonly what: string;
+  readonly why: string;
+}
+
 interface HistoryParts {
   readonly manager: JetStreamManager;
   readonly options: CompleteStreamOptions;
@@ -44,6 +49,8 @@ interface HistoryParts {
 }
 
 export class ServiceHistory {
+  /** The other consumers of the service. */
+  readonly siblings: readonly Sibling[];
   readonly #parts: HistoryParts;
   /** When the service first started; undefined if it has no other consumer. */
   readonly #beginning: string | undefined;
@@ -52,19 +59,35 @@ export class ServiceHistory {
   readonly #wider: readonly Sibling[];
   /** The other predecessors. */
   readonly #narrower: readonly Sibling[];
+  /** The overlapping subscriptions that the service has had, and whose consumers are removed. */
+  readonly #removed: readonly TopicPattern[];
+  /** The consumers of other services. They only cause warnings, and never decide the start. */
+  readonly #foreign: readonly ConsumerInfo[];
 
   /** Rejects if the user may not list consumers. */
   static async read(parts: HistoryParts): Promise<ServiceHistory> {
-    const siblings: Sibling[] = [];
+    const own: Sibling[] = [];
+    const foreign: ConsumerInfo[] = [];
     for await (const info of parts.manager.consumers.list(parts.options.name)) {
       const sibling = siblingOf(info, parts);
-      if (sibling !== undefined && sibling.target !== parts.target) siblings.push(sibling);
+      if (sibling !== undefined) own.push(sibling);
+      else if (isWorkerOf(info, parts)) foreign.push(info);
     }
-    return new ServiceHistory(parts, siblings);
+    return new ServiceHistory(parts, own, foreign);
   }
 
-  private constructor(parts: HistoryParts, siblings: readonly Sibling[]) {
+  private constructor(
+    parts: HistoryParts,
+    own: readonly Sibling[],
+    foreign: readonly ConsumerInfo[],
+  ) {
     this.#parts = parts;
+    this.#foreign = foreign;
+    const recorded = new Set(own.flatMap(({ info }) => recordedIn(info)));
+    for (const { target } of own) recorded.delete(target);
+    this.#removed = [...recorded].filter((each) => overlaps(each, parts.target));
+    const siblings = own.filter(({ target }) => target !== parts.target);
+    this.siblings = siblings;
     this.#beginning = earliestOf(siblings.map(({ info }) => beginningOf(info)));
     this.#overlapping = siblings.filter(({ target }) => overlaps(target, parts.target));
     const predecessors = this.#overlapping.filter(({ isUsedHere }) => !isUsedHere);
@@ -74,13 +97,19 @@ export class ServiceHistory {
     this.#narrower = predecessors.filter((each) => !this.#wider.includes(each));
   }
 
+  /** True if the service has had this subscription before, as after a rollback. */
+  get #isReturning(): boolean {
+    return this.#removed.includes(this.#parts.target);
+  }
+
   /** Where a new consumer of the subscription starts. */
   async start(): Promise<StartPolicy> {
     if (this.#wider[0] !== undefined) return this.#wider[0].next;
     const { start, isStartGiven } = this.#parts.options;
     if (this.#beginning === undefined) return start;
-    const unfinished = this.#overlapping.filter(({ info }) => hasJobs(info));
-    if (!isStartGiven && !this.#parts.isLate) {
+    const isReturning = !isStartGiven && this.#isReturning;
+    const unfinished = isReturning ? [] : this.#overlapping.filter(({ info }) => hasJobs(info));
+    if (!isStartGiven && !isReturning && !this.#parts.isLate) {
       // A position says nothing about other topics: it runs past their jobs.
       return this.#earliest([fromTime(this.#beginning), ...unfinished.map(({ next }) => next)]);
     }
@@ -118,15 +147,56 @@ export class ServiceHistory {
     }
   }
 
-  /** Whether `start` may leave out stored jobs, only because the subscription is late. */
-  async skipsAsLate(): Promise<boolean> {
-    const { manager, options, subjects, target, isLate } = this.#parts;
-    if (!isLate || options.isStartGiven || this.#beginning === undefined) return false;
-    if (this.#overlapping.some((each) => covers(each.target, target))) return false;
+  /** What the new consumer `own` may skip or repeat, apart from the `warnings` about predecessors. */
+  async riskOfStart(own: ConsumerInfo): Promise<Risk | undefined> {
+    if (this.#beginning === undefined || this.#wider.length > 0) return undefined;
+    const { start, isStartGiven } = this.#parts.options;
+    // Any other `from` is the operator's choice for this very subscription.
+    if (isStartGiven && start.deliver_policy !== "all") return undefined;
+    const risk = (isStartGiven ? undefined : this.#riskOfSkips(own)) ?? this.#riskOfRepeats(own);
+    if (risk === undefined) return undefined;
+    // A removed consumer may have begun before all the remaining ones.
+    const sinceMs = this.#removed.length > 0 ? 0 : Date.parse(this.#beginning);
+    return (await this.#hasJobsSince(sinceMs)) ? risk : undefined;
+  }
+
+  #riskOfSkips(own: ConsumerInfo): Risk | undefined {
+    const { target, isLate } = this.#parts;
+    const what = "may skip jobs that are already stored";
+    if (this.#isReturning) {
+      const why =
+        "its earlier consumer was removed, so it starts with new jobs; to run stored ones, " +
+        restartAdvice(own);
+      return { what, why };
+    }
+    if (!isLate || this.#overlapping.some((each) => covers(each.target, target))) return undefined;
+    return { what, why: "the worker has subscribed long after its start; set from to new or all" };
+  }
+
+  #riskOfRepeats(own: ConsumerInfo): Risk | undefined {
+    if (!hasJobs(own)) return undefined;
+    const what = "may repeat finished jobs";
+    const remedy = `to skip them, ${restartAdvice(own)}`;
+    const [removed] = this.#removed;
+    if (removed !== undefined) {
+      const why = `it gets stored jobs that the removed consumer of ${removed} may have run; ${remedy}`;
+      return { what, why };
+    }
+    const other = this.#foreign.find((info) => hasRunJobsOf(info, own));
+    if (other === undefined) return undefined;
+    const why =
+      `it gets stored jobs that the consumer ${other.name} of another service has run, which is ` +
+      `right unless you have moved that handler here; ${remedy}`;
+    return { what, why };
+  }
+
+  /** True also if that cannot be found out. */
+  async #hasJobsSince(timeMs: number): Promise<boolean> {
+    const { manager, options, subjects, target } = this.#parts;
     try {
       const query = { last_by_subj: subjects.of(target) };
       const last = await manager.streams.getMessage(options.name, query);
-      return last !== null && last.time.getTime() >= Date.parse(this.#beginning);
+      return last !== null && last.time.getTime() >= timeMs;
     } catch (cause) {
       return !isServerError(cause, messageNotFound);
     }
@@ -158,9 +228,7 @@ export class ServiceHistory {
           `jobs can run in both; ${remedy}`
         );
       }
-      const hasAcked = info.delivered.consumer_seq > info.num_ack_pending;
-      const isAhead = own.num_pending > 0 && info.delivered.stream_seq > own.delivered.stream_seq;
-      if (!hasAcked || !isAhead) return [];
+      if (!hasRunJobsOf(info, own)) return [];
       const warning = `it may get jobs that the subscription to ${target} has already run`;
       return isUsedHere ? warning : `${warning}; ${remedy}`;
     });
@@ -186,18 +254,28 @@ export function hasJobs(info: ConsumerInfo): boolean {
   return info.num_pending + info.num_ack_pending > 0;
 }
 
+/** Whether `other` has acked jobs, and has passed some that `own` is still to get. */
+function hasRunJobsOf(other: ConsumerInfo, own: ConsumerInfo): boolean {
+  const hasAcked = other.delivered.consumer_seq > other.num_ack_pending;
+  return hasAcked && own.num_pending > 0 && other.delivered.stream_seq > own.delivered.stream_seq;
+}
+
+/** Whether a durable consumer has jobs of the subscription. One for all subjects is a logger or a bridge. */
+function isWorkerOf({ config }: ConsumerInfo, { subjects, target }: HistoryParts): boolean {
+  const { filter_subject: filter = ">", inactive_threshold: inactiveNs } = config;
+  return !inactiveNs && !covers(filter, subjects.of(">")) && overlaps(filter, subjects.of(target));
+}
+
+function restartAdvice({ stream_name: stream, name }: ConsumerInfo): string {
+  return `stop the workers, remove the consumer ${name} of the stream ${stream}, and set from to the time of the first job to run`;
+}
+
 /** Undefined for a consumer of another service or prefix. */
 function siblingOf(info: ConsumerInfo, parts: HistoryParts): Sibling | undefined {
-  const { service, subjects, isSubscribed } = parts;
-  const { filter_subject: filter = ">", description = "" } = info.config;
-  // Only the description has a pattern that begins with a wildcard. plexo 0.5 appends "; …" to it.
-  const described = description.replace(/^plexo: |; .*$/g, "");
-  const target = [subjects.topicOf(filter), described].find((each) =>
-    [subjects.of(each), each].some((named) => consumerNameOf(service, named) === info.name),
-  );
+  const { subjects, isSubscribed } = parts;
+  const target = targetOf(info, parts);
   if (target === undefined) return undefined;
   const subject = subjects.of(target);
-  if (!isConsumerOf(info.config, subject)) return undefined;
   const position = new ConsumerPosition();
   position.update(info);
   const next = position.start ?? fromAll;
