@@ -6,21 +6,18 @@ import { Site } from "./site.ts";
 
 const letters = "dead-letter.SHOP.shop.Order.json";
 const orders = { subscriptions: ["Order"] };
+const idle = { num_pending: 0, num_ack_pending: 0 };
 const firstVersions = [
-  ["this version", false],
-  ["0.5", true],
+  ["0.5", "0.5"],
+  ["0.6", "0.6"],
+  ["this version", undefined],
 ] as const;
-
-async function consumerOf({ manager }: Site) {
-  const all = await manager.consumers.list("SHOP").next();
-  return all.find(({ name }) => name.startsWith("billing_shop_Order"));
-}
 
 test.each(firstVersions)(
   "a service of %s adds, widens, narrows and removes subscriptions, and runs each job once",
-  async (_, isReleased) => {
+  async (_, release) => {
     const site = await Site.open();
-    let worker = await site.deploy({ name: "first", isReleased, ...orders });
+    let worker = await site.deploy({ name: "first", release, ...orders });
     const ids = await site.store("Order", 100);
     await expect.poll(() => site.done()).toEqual(ids);
     const both = ["Order", "Refund"];
@@ -63,6 +60,65 @@ test("a rollback to a consumer that was left behind skips no job, and warns of t
   await expect.poll(async () => [...new Set(await site.done())]).toEqual(ids);
 });
 
+test("a restart repeats no job, and costs no attempt, when slow jobs follow quick ones", async () => {
+  const site = await Site.open();
+  const build = { concurrency: 10, lingerMs: 5_000, ...orders };
+  const old = await site.deploy({ name: "old", skipsUpTo: 2_000, ...build });
+  await site.store("Order", 2_000);
+  const ids = await site.store("Order", 60, "card", 3_000);
+  await expect.poll(() => site.done()).not.toEqual([]);
+  await old.stop();
+  await site.deploy({ name: "new", ...build, concurrency: 60 });
+  await expect.poll(() => site.consumerOf("Order")).toMatchObject(idle);
+  expect(await site.done()).toEqual(ids);
+  expect(await site.done(({ attempt }) => attempt > 1)).toEqual([]);
+});
+
+test.each(firstVersions)(
+  "a rollback repeats no job that %s has finished, although its consumer is removed",
+  async (_, release) => {
+    const site = await Site.open();
+    const subscriptions = ["Order", "Refund"];
+    const first = await site.deploy({ name: "first", release, subscriptions });
+    const ids = await site.store("Refund", 50);
+    await expect.poll(() => site.done()).toEqual(ids);
+    await first.stop();
+    await (await site.deploy({ name: "removed", ...orders })).stop();
+    await site.manager.consumers.delete("SHOP", (await site.consumerOf("Refund")).name);
+    const { incidents } = await site.deploy({ name: "rolled back", subscriptions });
+    ids.push(...(await site.store("Refund", 50)));
+    await expect.poll(() => site.consumerOf("Refund")).toMatchObject(idle);
+    expect(await site.done()).toEqual(ids);
+    expect(incidents.join()).toContain("its earlier consumer was removed");
+  },
+);
+
+test("a handler moves to another service by the two steps of the guide, and runs each job once", async () => {
+  const site = await Site.open();
+  const stream = { service: "payouts" };
+  await site.deploy({ name: "payouts", stream, subscriptions: ["Voucher"] });
+  const old = await site.deploy({ name: "billing", subscriptions: ["Order", "Refund"] });
+  const ids: number[] = [];
+  const store = async () => ids.push(...(await site.store("Refund", 100, "card", 50)));
+  await store();
+  const subscriptions = ["Voucher", "Refund"];
+  const adopts = { type: "Refund", service: "billing" };
+  const adopting = await site.deploy({ name: "adopting", stream, subscriptions, adopts });
+  await store();
+  await old.stop();
+  await store();
+  await adopting.stop();
+  await store();
+
+  await expect.poll(() => site.consumerOf("Refund")).toMatchObject({ num_ack_pending: 0 });
+  const from = `${(await site.consumerOf("Refund")).ack_floor.stream_seq + 1}`;
+  const moved = await site.deploy({ name: "moved", stream: { ...stream, from }, subscriptions });
+  await store();
+  await expect.poll(() => site.consumerOf("Refund", "payouts")).toMatchObject(idle);
+  expect(await site.done()).toEqual(ids);
+  expect([...adopting.incidents, ...moved.incidents]).toEqual([]);
+});
+
 test("a logger that subscribes first takes no waiting order from its handler", async () => {
   const site = await Site.open();
   await (await site.deploy({ name: "first", ...orders })).stop();
@@ -94,7 +150,7 @@ test("5,000 failing orders hold up no others, and run once the bank is back", as
   const site = await Site.open();
   const build = { stream: { attemptsMax: 100, retryDelaysMs: [20_000] }, ...orders };
   // The consumer begins with the limits of 0.5.
-  await (await site.deploy({ name: "old", isReleased: true, ...build })).stop();
+  await (await site.deploy({ name: "old", release: "0.5", ...build })).stop();
   writeFileSync(site.outagePath, "");
   const first = await site.deploy({ name: "first", ...build });
   const failing = await site.store("Order", 5_000, "bank");
@@ -109,29 +165,35 @@ test("5,000 failing orders hold up no others, and run once the bank is back", as
 
 test("the jobs that a worker of 0.5 has returned run, from the same consumer", async () => {
   const site = await Site.open();
-  const build = { name: "old", isReleased: true, concurrency: 1, ...orders };
+  const build = { name: "old", release: "0.5", concurrency: 1, ...orders };
   await (await site.deploy(build)).stop();
   const skipped = await site.store("Order", 1_000);
   const ids = await site.store("Order", 600);
   await (await site.deploy({ skipsUpTo: skipped.length, stopsAt: ids[0], ...build })).ended;
-  const before = await consumerOf(site);
+  const before = await site.consumerOf("Order");
   expect(before?.num_ack_pending).toBeGreaterThan(0);
   await site.deploy({ name: "new", stream: { attemptsMax: 1 }, ...orders });
   await expect.poll(() => site.done()).toEqual(ids);
-  await expect.poll(() => consumerOf(site)).toMatchObject({ num_pending: 0, num_ack_pending: 0 });
+  await expect.poll(() => site.consumerOf("Order")).toMatchObject(idle);
 });
 
-test("workers of 0.5 and of this version share a service, through restarts of both", async () => {
+test("workers of 0.5, 0.6 and this version share a service, through restarts and an upgrade", async () => {
   const site = await Site.open();
-  const builds = firstVersions.map(([name, isReleased]) => ({ name, isReleased, ...orders }));
-  // If both create the consumer at once, one of them may get its first job only after two seconds.
-  const workers = [await site.deploy(builds[0]), await site.deploy(builds[1])];
+  const builds = firstVersions.map(([name, release]) => ({
+    name,
+    release,
+    subscriptions: ["Order", "Refund"],
+  }));
+  // If several create the consumer at once, one of them may get its first job only after two seconds.
+  const workers = [];
+  for (const build of builds) workers.push(await site.deploy(build));
   const ids = await site.store("Order", 500);
   await expect.poll(() => site.done()).toEqual(ids);
   for (const { name } of builds) {
     expect(await site.done(({ worker }) => worker === name)).not.toEqual([]);
   }
-  for (const [index, build] of builds.entries()) {
+  const upgraded = builds.map((build) => ({ ...build, release: undefined }));
+  for (const [index, build] of [...builds.entries(), ...upgraded.entries()]) {
     ids.push(...(await site.store("Order", 500)));
     const restart = workers[index].stop().then(() => site.deploy(build));
     ids.push(...(await site.store("Order", 500)));
@@ -144,7 +206,7 @@ test("workers of 0.5 and of this version share a service, through restarts of bo
 
 test("the letters of 0.5 name their service, and their retry spares another service of 0.5", async () => {
   const site = await Site.open();
-  const released = { isReleased: true, ...orders };
+  const released = { release: "0.5", ...orders };
   const old = await site.deploy({ name: "old", declines: "card", ...released });
   await site.deploy({ name: "shipping", stream: { service: "shipping" }, ...released });
   const ids = await site.store("Order", 10);

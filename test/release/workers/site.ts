@@ -16,20 +16,25 @@ import { NatsCluster } from "../../support/nats-cluster.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
+const commits = { "0.5": "b96e2754", "0.6": "6398ae39" } as const;
+
 /** One release of a worker's code. */
 interface Build {
   readonly name: string;
   /** Names of types in the namespace `shop`, or patterns. Each is ready before the next begins. */
   readonly subscriptions: readonly string[];
-  /** True if it uses plexo 0.5. */
-  readonly isReleased?: boolean;
+  /** Default: this version. */
+  readonly release?: keyof typeof commits;
+  /** A type whose jobs it takes as a worker of another service, through a second transport. */
+  readonly adopts?: { readonly type: string; readonly service: string };
+  readonly lingerMs?: number;
   readonly stream?: Partial<NatsStreamOptions>;
   readonly concurrency?: number;
   /** The payment methods in its schema. */
   readonly methods?: readonly string[];
   /** The payment method whose jobs fail permanently. */
   readonly declines?: string;
-  /** Jobs up to this id end at once without a result, so that the worker pulls ahead. */
+  /** Jobs up to this id end at once without a result, so that a released worker pulls ahead. */
   readonly skipsUpTo?: number;
   /** The job during which the worker closes. */
   readonly stopsAt?: number;
@@ -52,9 +57,9 @@ interface Result {
 const currentPath = fileURLToPath(new URL("worker.js", import.meta.url));
 const batchCount = 200;
 
-/** Copies the worker into the package of 0.5, where "plexo" names that release. Returns its path. */
-function installReleased(): string {
-  const release = new ReleasedPackage("b96e2754");
+/** Copies the worker into a released package, where "plexo" names that release. Returns its path. */
+function installReleased(version: keyof typeof commits): string {
+  const release = new ReleasedPackage(commits[version]);
   onTestFinished(() => release.remove());
   const path = release.file("deployed-worker");
   cpSync(currentPath, path);
@@ -89,7 +94,7 @@ export class Site {
   async deploy(build: Build): Promise<Worker> {
     const options = this.optionsOf({ service: "billing", ...build.stream });
     const argument = JSON.stringify({ build, options, outagePath: this.outagePath });
-    const child = fork(build.isReleased ? installReleased() : currentPath, [argument], {
+    const child = fork(build.release ? installReleased(build.release) : currentPath, [argument], {
       execArgv: [],
     });
     endWithUs(child);
@@ -111,13 +116,17 @@ export class Site {
   }
 
   /** Stores jobs through an API whose schema has the method. Resolves with their ids, which ascend. */
-  async store(type: string, count: number, method = "card"): Promise<number[]> {
-    const Job = z.object({ id: z.number(), method: z.enum(["card", "bank", method]) });
+  async store(type: string, count: number, method = "card", durationMs = 0): Promise<number[]> {
+    const Job = z.object({
+      id: z.number(),
+      durationMs: z.number(),
+      method: z.enum(["card", "bank", method]),
+    });
     const neuron = new Neuron(type, new Namespace("shop"), jsonCodec(Job));
     const ids = Array.from({ length: count }, () => ++this.#lastId);
     const api = new Plexus({ ganglia: [new NatsGanglion(this.optionsOf({}))] });
     const confirm = (id: number) =>
-      api.transmit(neuron, { id, method }, { confirm: true, timeoutMs: 60_000 });
+      api.transmit(neuron, { id, method, durationMs }, { confirm: true, timeoutMs: 60_000 });
     try {
       for (let from = 0; from < count; from += batchCount) {
         await Promise.all(ids.slice(from, from + batchCount).map(confirm));
@@ -143,6 +152,11 @@ export class Site {
     }
     const ids = this.#results.filter(isWanted).map(({ id }) => id);
     return ids.sort((one, other) => one - other);
+  }
+
+  async consumerOf(type: string, service = "billing") {
+    const all = await this.manager.consumers.list("SHOP").next();
+    return all.find(({ name }) => name.startsWith(`${service}_shop_${type}`));
   }
 
   async countOf(subject: string): Promise<number> {

@@ -8,7 +8,7 @@ import { setImmediate as nextTick, setTimeout as sleep } from "node:timers/promi
 import * as plexo from "plexo";
 import { jsonCodec } from "plexo/json";
 import { NatsGanglion } from "plexo/nats";
-import { failuresOf } from "./orders.js";
+import { durationMsOf, failuresOf } from "./orders.js";
 
 const { role, servers, stream, concurrency, runsPath } = JSON.parse(process.argv[2] ?? "");
 const [Order, Invoice, Shipment] = ["Order", "Invoice", "Shipment"].map(
@@ -54,7 +54,7 @@ function work(input, output) {
       report({ hung: id });
       await new Promise(() => {});
     }
-    await (id % 20 === 0 ? sleep(20) : nextTick());
+    await (durationMsOf(id) > 0 ? sleep(durationMsOf(id)) : nextTick());
     const failures = failuresOf(role, id);
     if (failures === "permanent") throw new plexo.PermanentError("the card has expired");
     if (attempt <= failures) throw new Error("the database is restarting");

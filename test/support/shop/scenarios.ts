@@ -83,7 +83,7 @@ export async function expectNoLoss({ orderCount, roundCount }: Scale): Promise<v
   await operate(shop, ids, roundCount, [kill, kill, stop, pause, add, killServer]);
   await shop.untilFinished();
 
-  // A worker with one slot hangs after a run of quick jobs, and so holds further ones.
+  // A worker with one slot hangs after a run of quick jobs.
   const hanging = await shop.start("billing", 1);
   const others = shop.programs.filter((each) => each !== hanging && each.role === "billing");
   await Promise.all(others.map((each) => shop.end(each, "SIGTERM")));
