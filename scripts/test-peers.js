@@ -1,5 +1,5 @@
 /**
- * Tests the codecs and WebSocket with the oldest versions of the libraries that users install themselves, as the ranges in
+ * Tests the codecs with the oldest versions of the libraries that users install themselves, as the ranges in
  * `peerDependencies` of package.json allow them. Their newest are those of package-lock.json, with which all
  * tests run anyway.
  *
@@ -28,9 +28,6 @@ const codecTests = [
   "src/ganglion/curve",
   "test/unit/conformance/codec",
   "test/unit/conformance/binary",
-  "test/integration/ganglion/websocket/url",
-  "test/integration/websocket/peers",
-  "test/integration/websocket/resume",
 ];
 const natsTests = ["library", "conformance", "stream.test"].map(
   (name) => `test/services/nats/${name}`,

@@ -1,6 +1,6 @@
 /**
  * "plexo/websocket/server": WebSocketServerGanglion, to which web pages and programs connect with
- * `WebSocketGanglion`. It needs the package `ws`.
+ * `WebSocketGanglion`.
  */
 
 import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
@@ -93,7 +93,7 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
   #remote: string | undefined;
   #isReferenced = true;
 
-  /** @throws {UsageError} if an option is invalid, or the package `ws` is not installed. */
+  /** @throws {UsageError} if an option is invalid. */
   constructor(options: WebSocketServerOptions<User>) {
     const settings = settingsOf(options);
     super(options, "ws");

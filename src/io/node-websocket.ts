@@ -1,4 +1,4 @@
-/** WebSockets in Node, by the optional package `ws`. */
+/** WebSockets in Node, by the package `ws`. */
 import type { WebSocket } from "ws";
 import { explainSystemError } from "./system-error.ts";
 import type { FrameSocket, FrameSocketEvents, NodeSocketOptions, OpenSocket } from "./websocket.ts";

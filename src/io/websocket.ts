@@ -23,9 +23,9 @@ export interface FrameSocketEvents {
 
 /** Options that only Node supports. */
 export interface NodeSocketOptions {
-  /** Further HTTP headers, such as `Cookie`. Only in Node, with the package `ws`. */
+  /** Further HTTP headers, such as `Cookie`. Only in Node. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
-  /** The certificate authority of a `wss://` server, in PEM. Only in Node, with the package `ws`. */
+  /** The certificate authority of a `wss://` server, in PEM. Only in Node. */
   readonly ca?: string | undefined;
 }
 

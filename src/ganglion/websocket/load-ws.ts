@@ -1,9 +1,9 @@
-/** Loads the optional package `ws` in Node. */
+/** Loads the package `ws` in Node, on first use. */
 import { createRequire } from "node:module";
 import { isBundledWithBuiltins, loadUnbundled } from "../../codec/optional-package.ts";
 import type { WsLibrary } from "../../io/node-websocket.ts";
 
-/** @throws {UsageError} if it is not installed. */
+/** @throws {UsageError} if a bundle has left it out, and runs where it is not installed. */
 export function loadWs(neededBy: string): WsLibrary {
   try {
     return (

@@ -22,8 +22,7 @@ export const webSocketUrls: GanglionUrls<
 > = {
   schemes: ["ws", "wss"],
   help: `
-  ws://HOST:PORT?bind          serves web pages and other WebSocket clients;
-                               needs the package ws
+  ws://HOST:PORT?bind          serves web pages and other WebSocket clients
     &origins=ORIGIN,ORIGIN       the pages that may connect
     &tokenFile=FILE              required beyond loopback
   ws://HOST:PORT               connects to such a server

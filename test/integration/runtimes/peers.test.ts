@@ -80,7 +80,7 @@ test("a mesh with a key works in Node, and is refused in other runtimes", async 
   expect(String(peer.stderr)).toMatch(/a mesh with a key needs Node, because (Bun|Deno)/);
 });
 
-test("a WebSocket client in Node uses the global class if ws is not installed", async ({
+test("a WebSocket client in Node uses the global class if its bundle lacks ws", async ({
   skip,
 }) => {
   if (runtime !== process.execPath) skip("only Node uses ws for clients");

@@ -16,7 +16,6 @@ const packages = [
   "@types/jest@30",
   "@types/node@20",
   "zod@4",
-  "ws@8",
 ];
 
 test("a test in a CommonJS project sends requests over sockets", async () => {

@@ -64,7 +64,7 @@ test("a brewery on a Raspberry Pi", { timeout: 900_000 }, async (context) => {
   for (const project of Object.values(projects))
     onTestFinished(() => project[Symbol.asyncDispose]());
   const { pi, laptop } = projects;
-  await pi.link(["zod", "mqtt", "ws"]);
+  await pi.link(["zod", "mqtt"]);
   const address = site.lan.host("pi").address;
   const sh = (host: keyof typeof projects, script: string) =>
     site.sh(

@@ -70,7 +70,7 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
 
   let server = start("npx plexo serve");
   let controller = start("node thermostat.mjs");
-  await expect.poll(server.output, patience).toContain("npm install ws");
+  await expect.poll(server.output, patience).toContain(`http://127.0.0.1:${port}/`);
   const origin = `http://127.0.0.1:${port}/`;
   // The server restarts. Chromium's error code depends on how far a request had come.
   const expectedErrors = /^Failed to load resource: net::ERR_/;

@@ -19,7 +19,7 @@ import { type ServeFlags, storeDefault } from "./flags.ts";
 
 const help = `
 One port has the console at /, the routes of the HTTP gateway, /health, and
-WebSocket clients (npm install ws). All but the page's files need a token, as
+WebSocket clients. All but the page's files need a token, as
 "Authorization: Bearer TOKEN". A missing token file is created.
 
 If one URL has a key and another is open, the open one carries only the device
