@@ -15,7 +15,7 @@ import { HeldActions } from "../../util/waiting/held-actions.ts";
 import { Audience, type FeedOptions, type Keys } from "./audience.ts";
 import { lineWith, type Output, type Producer, tailOf } from "./output.ts";
 import { verifiedKey } from "./trusted-keys.ts";
-import type { Writer } from "./verdicts.ts";
+import { type Writer, withOrigin } from "./verdicts.ts";
 
 type Members = Pick<MessageHeader, "sender" | "key" | "sentAtMs" | "mismatch">;
 type Arrival = Members & Writer;
@@ -31,6 +31,7 @@ export class MessageFeed {
   readonly inEffect: Promise<void>;
   readonly #plexus: Plexus;
   readonly #options: FeedOptions;
+  readonly #nameOf: (sender: string) => string | undefined;
   readonly #subscription: Subscription;
   /** By sender, the messages that wait for a schema. */
   readonly #held = new HeldActions();
@@ -38,7 +39,13 @@ export class MessageFeed {
   #lastHeader: Header | undefined;
 
   /** @param isTrusted Whether its readers get the requests and replies of others. */
-  constructor(plexus: Plexus, options: FeedOptions, isTrusted: boolean) {
+  constructor(
+    plexus: Plexus,
+    options: FeedOptions,
+    isTrusted: boolean,
+    nameOf: (sender: string) => string | undefined,
+  ) {
+    this.#nameOf = nameOf;
     this.#plexus = plexus;
     this.#options = options;
     const receive = (payload: Uint8Array, impulse: Impulse): void => {
@@ -91,9 +98,11 @@ export class MessageFeed {
     if (sent.length > messageBytesMax)
       return this.#drop(arrival.key, "unsendable", "it exceeds the messageBytesMax for clients");
     const { payload, mismatch, incident } = verdicts.read(sent, arrival.schemaId);
+    const named =
+      incident && withOrigin(incident, arrival, arrival.sender && this.#nameOf(arrival.sender));
     const tail = payload && this.tailOf(payload, arrival, mismatch);
     this.audience.visit(arrival.key, (subscriber) => {
-      subscriber.output.report(incident);
+      subscriber.output.report(named);
       if (tail !== undefined && !subscriber.offer(tail)) this.#count("queue-full", slowClient);
     });
   }

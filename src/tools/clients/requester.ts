@@ -10,7 +10,7 @@ import { type Client, errorOf } from "./client.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import { publishOnly } from "./options.ts";
-import type { Writer } from "./verdicts.ts";
+import { type Writer, withOrigin } from "./verdicts.ts";
 
 const openMax = 1_000;
 
@@ -83,7 +83,7 @@ export class Requester {
     const verdicts = await hub.verdictsOf(type);
     await verdicts.wait(writer);
     const { payload, incident } = verdicts.read(sent, writer.schemaId, true);
-    output.report(incident);
+    output.report(incident && withOrigin(incident, writer, undefined));
     if (payload === undefined) throw new Refusal("payload", incident?.message ?? "");
     const { text, isBase64 } = payloadText(payload, type.isJson);
     output.send({ op: "reply", id, sender: writer.sender, isBase64 }, text);

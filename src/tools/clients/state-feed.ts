@@ -12,7 +12,7 @@ import { Audience, type FeedOptions, type Keys } from "./audience.ts";
 import { tailOf } from "./output.ts";
 import type { Replica } from "./replicas.ts";
 import { verifiedKey } from "./trusted-keys.ts";
-import type { Reading } from "./verdicts.ts";
+import { type Reading, withOrigin } from "./verdicts.ts";
 
 type Entry = SourceEntry<Uint8Array>;
 
@@ -148,7 +148,9 @@ export class StateFeed {
       if (wait !== undefined) return undefined;
       const fits = entry.value.length <= messageBytesMax;
       const reading: Reading = fits ? verdicts.read(entry.value, schemaId) : { payload: undefined };
-      const { payload, mismatch, incident } = reading;
+      const { payload, mismatch } = reading;
+      const incident =
+        reading.incident && withOrigin(reading.incident, entry, this.#nameOf(entry.sender));
       let { stale } = entry;
       if (mismatch) stale = stalenessOf("mismatch", entry);
       else if (verdicts.isLate(schemaId)) stale = stalenessOf("delayed", entry);
@@ -180,9 +182,13 @@ export class StateFeed {
     return hasItsKey;
   }
 
+  #nameOf(sender: string | undefined): string | undefined {
+    return this.source.nameOf(sender) ?? (sender && this.#nameOfClient(sender));
+  }
+
   #tailOf({ entry, stale, payload = entry.value }: Judged, index: number | undefined): string {
     const { key, sender, details } = entry;
-    const name = this.source.nameOf(sender) ?? (sender && this.#nameOfClient(sender));
+    const name = this.#nameOf(sender);
     if (sender && name === undefined) evictOldest(this.#unnamed.add(sender), unnamedMax);
     const { text, isBase64 } = payloadText(payload, this.#options.type.isJson);
     const members = {

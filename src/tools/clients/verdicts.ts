@@ -35,8 +35,19 @@ export interface Reading {
   /** Undefined if it is withheld. */
   readonly payload: Uint8Array | undefined;
   readonly mismatch?: Mismatch | undefined;
-  /** It names no sender, whom the reader may not be permitted to know. */
+  /** It names no sender; see `withOrigin`. */
   readonly incident?: IncidentHeader | undefined;
+}
+
+/** Adds a value's sender and key to its incident. Only for readers that may read that key. */
+export function withOrigin(
+  incident: IncidentHeader,
+  { sender, key }: { readonly sender: string | undefined; readonly key?: string | undefined },
+  name: string | undefined,
+): IncidentHeader {
+  const who = name === undefined ? (sender ?? "unknown") : JSON.stringify(name);
+  const origin = key ? `sender ${who}, key ${JSON.stringify(key)}` : `sender ${who}`;
+  return { ...incident, message: `${incident.message} (${origin})` };
 }
 
 const checksMax = 256;

@@ -1,4 +1,5 @@
 /** Messages, state and schemas through the client server. */
+import { readFileSync } from "node:fs";
 import { Neuron, openGanglion, Plexus } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { Network } from "plexo/network";
@@ -145,6 +146,23 @@ test("a client's other unit is a mismatch for programs and subscriptions", async
   expect(await page.line({ op: "message" })).toMatchObject({ mismatch: { change: "unit" } });
   await expect.poll(() => state.entry("A")?.stale?.reason).toBe("mismatch");
 });
+
+test.each(["state", "subscribe"])(
+  "the manual's sample sensor is named to a %s in another unit",
+  async (op) => {
+    const manual = readFileSync("docs/protocols/client.md", "utf8");
+    const { schema } = JSON.parse(/^> (.*"op":"type".*)/m.exec(manual)?.[1] ?? "");
+    const { connect } = await startServer();
+    const [sensor, reader] = [await connect({ name: "cellar" }), await connect()];
+    const type = reader.declare(Fahrenheit, { mismatch: "strict" });
+    await (op === "state" ? reader.state(type) : reader.command({ op, type }));
+    await sensor.publish(sensor.declare(Celsius, { schema }), reading("A", 11));
+    expect(await reader.line({ op: "incident" })).toMatchObject({
+      kind: "schema-mismatch",
+      message: expect.stringMatching(/°C.*\(sender "cellar", key "A"\)$/),
+    });
+  },
+);
 
 test("Avro of another schema is encoded again for the reader", async () => {
   const [writer, reader] = [
