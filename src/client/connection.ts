@@ -28,6 +28,7 @@ import {
 import { because } from "../util/text/failure-reason.ts";
 import { makeAgeClock } from "./age-clock.ts";
 import type { Payload } from "./payload.ts";
+import { Scheduler } from "./scheduler.ts";
 
 /** Options of `connect`. */
 export interface ClientOptions
@@ -62,6 +63,7 @@ export class Connection {
   );
   readonly report: (incident: Incident) => void;
   readonly nowMs: () => number = makeAgeClock();
+  readonly scheduler: Scheduler = new Scheduler(() => this.#flushSoon());
   readonly #dialer: Dialer;
   readonly #unwatchPage: () => void;
   readonly #commands = new Map<number, Command>();
@@ -72,6 +74,7 @@ export class Connection {
   #socket: FrameSocket | undefined;
   #endedCount = 0;
   #frame = "";
+  #isFlushScheduled = false;
   #messageBytesMax = Infinity;
   #retrying: "connecting" | "reconnecting" = "connecting";
   /** Increases `gaps` at the next welcome. */
@@ -172,11 +175,21 @@ export class Connection {
   send(header: ClientHeader, payload?: Payload): void {
     if (!this.#socket) return;
     if (payload) this.checkSize(payload);
-    // Not a timer, which a hidden tab would delay.
-    if (this.#frame === "") queueMicrotask(() => this.#flush());
     const marked = payload?.isBase64 ? { ...header, isBase64: true } : header;
     this.#frame += `${lineOf(marked, payload?.text)}\n`;
     if (this.#frame.length > frameLengthMax) this.#flush();
+    else this.#flushSoon();
+  }
+
+  #flushSoon(): void {
+    if (this.#isFlushScheduled || this.#frame === "") return;
+    this.#isFlushScheduled = true;
+    // Not a timer, which a hidden tab would delay.
+    queueMicrotask(() => {
+      this.#isFlushScheduled = false;
+      // The replies of one time slice share a frame.
+      if (!this.scheduler.isRunning) this.#flush();
+    });
   }
 
   #flush(): void {
@@ -272,7 +285,7 @@ export class Connection {
     // The second round waits for what handlers have published during the first.
     for (let round = 0; round < 2; round++) {
       const draining = [...this.#commands.values()].map(async (command) => command.drain?.());
-      await Promise.race([Promise.all(draining), lingerOver]);
+      await Promise.race([Promise.all([...draining, this.scheduler.caughtUp()]), lingerOver]);
     }
     this.#flush();
     this.#unwatchPage();

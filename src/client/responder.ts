@@ -21,7 +21,8 @@ interface Run {
   readonly controller: AbortController;
   /** Opens when a stream may continue. */
   credit?: Latch;
-  finished?: Promise<void>;
+  readonly finished: Latch;
+  unschedule?: () => void;
 }
 
 export function respond(
@@ -43,7 +44,7 @@ export function respond(
   const runs = new Map<number, Run>();
   const report = (cause: unknown): void => connection.listenerFailed(cause, asked);
   const allFinished = (): Promise<unknown> =>
-    Promise.all([...runs.values()].map(async (run) => run.finished));
+    Promise.all([...runs.values()].map(async (run) => run.finished.opened));
 
   function read(header: RequestHeader, text: string | undefined): unknown {
     try {
@@ -92,6 +93,7 @@ export function respond(
   function abort(call: number): void {
     const run = runs.get(call);
     runs.delete(call);
+    run?.unschedule?.();
     run?.controller.abort();
     run?.credit?.open();
   }
@@ -106,9 +108,18 @@ export function respond(
       if (header.op === "next") runs.get(header.call)?.credit?.open();
       if (header.op === "cancel") abort(header.call);
       if (header.op !== "request") return;
-      const run: Run = { controller: new AbortController() };
+      const run: Run = { controller: new AbortController(), finished: makeLatch() };
       runs.set(header.call, run);
-      run.finished = handle(header, text, run);
+      let hasStarted = false;
+      const remove = connection.scheduler.addRequest(() => {
+        hasStarted = true;
+        void handle(header, text, run).then(run.finished.open);
+        return true;
+      });
+      run.unschedule = () => {
+        remove();
+        if (!hasStarted) run.finished.open();
+      };
     },
     interrupt() {
       for (const call of runs.keys()) abort(call);

@@ -16,6 +16,7 @@ import type { EntryHeader, ServerHeader } from "../protocol/client/frames.ts";
 import { ClosedError } from "../util/errors.ts";
 import { callSafely } from "../util/waiting/call-safely.ts";
 import { makeLatch } from "../util/waiting/latch.ts";
+import { isThenable } from "../util/waiting/thenable.ts";
 import type { Command, Connection } from "./connection.ts";
 import { decode } from "./payload.ts";
 
@@ -26,6 +27,7 @@ export interface KeyedStateOptions extends StateOptions {
 
 interface Entry<T> extends SourceEntry<T> {
   readonly name: string | undefined;
+  readonly byteCount: number | undefined;
 }
 
 /** The values of one key, and the position of the current one. */
@@ -99,6 +101,22 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
     return watcher;
   }
 
+  watchQueued(prepare: (key: string) => () => unknown): Subscription {
+    const watcher = this.watch((key) => {
+      const listener = prepare(key);
+      this.#connection.scheduler.add(() => {
+        let outcome: unknown;
+        if (this.#watchers.has(watcher)) this.#call(() => (outcome = listener()));
+        return isThenable(outcome);
+      }, this.current(key)?.byteCount);
+    });
+    return watcher;
+  }
+
+  caughtUp(): Promise<void> {
+    return this.#connection.scheduler.caughtUp();
+  }
+
   observe(changed: () => unknown): () => void {
     this.#observers.add(changed);
     return () => void this.#observers.delete(changed);
@@ -157,7 +175,8 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
 
   #becomeReady(isComplete: boolean, missingCount: number): void {
     this.readiness ??= { isComplete, missingCount };
-    this.#settled.open();
+    // After the listeners have seen the snapshot.
+    this.#connection.scheduler.add(this.#settled.open);
     this.touch();
   }
 
@@ -171,6 +190,7 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
         value: decode(this.#neuron, payload, header.isBase64),
         sender,
         name,
+        byteCount: payload?.length,
         isStale: reason !== undefined,
         stale: reason && { reason, sinceMs: Date.now() - staleMs },
         details: header,

@@ -8,15 +8,15 @@ import type { Subscription } from "../core/subscription.ts";
 import type { MessageHeader } from "../protocol/client/frames.ts";
 import { payloadBytes } from "../protocol/client/lines.ts";
 import { checkCount } from "../util/checks/ranges.ts";
+import { Deque } from "../util/collections/deque.ts";
 import { TransportError } from "../util/errors.ts";
 import { isThenable } from "../util/waiting/thenable.ts";
 import type { Command, Connection } from "./connection.ts";
 import { decode } from "./payload.ts";
 import { register } from "./register.ts";
+import { overheadBytes } from "./scheduler.ts";
 
 const queueBytesMaxDefault = 67_108_864;
-/** The memory of a queued message beside its payload. */
-const overheadBytes = 256;
 
 export function subscribe<T>(
   connection: Connection,
@@ -35,9 +35,12 @@ export function subscribe<T>(
   const { limit, policy } = completeQueueOptions(queueOptions);
   // A client cannot slow a sender down, so with `block` only the bytes are limited.
   const countMax = policy === "block" ? Infinity : limit;
-  const queue: Message[] = [];
+  const { scheduler } = connection;
+  const queue = new Deque<Message>();
   const running = new Set<Promise<void>>();
   let queuedBytes = 0;
+  /** How many of the newest messages have a task in the scheduler. Older ones wait for the handler. */
+  let scheduledCount = 0;
   let hasStarted = false;
 
   const failed = (cause: unknown): void => connection.listenerFailed(cause, neuron);
@@ -57,12 +60,31 @@ export function subscribe<T>(
         .catch(failed)
         .then(() => {
           running.delete(call);
-          while (running.size < concurrency && queue.length > 0) deliver(take(true));
+          resume();
         });
       running.add(call);
+      trim();
     } catch (cause) {
       failed(cause);
     }
+  }
+
+  function deliverNext(): boolean {
+    if (running.size >= concurrency || queue.length === 0) return false;
+    const runningCount = running.size;
+    deliver(take(true));
+    if (running.size > runningCount) return concurrency > 1;
+    resume();
+    return false;
+  }
+
+  function resume(): void {
+    if (queue.length > scheduledCount) scheduler.resume(deliverNext);
+  }
+
+  function deliverScheduled(): boolean {
+    scheduledCount -= 1;
+    return deliverNext();
   }
 
   function take(isOldest: boolean): Message {
@@ -75,6 +97,14 @@ export function subscribe<T>(
   function enqueue(message: Message): void {
     queue.push(message);
     queuedBytes += message.text.length + overheadBytes;
+    if (running.size >= concurrency) return trim();
+    scheduledCount += 1;
+    scheduler.add(deliverScheduled, message.text.length);
+  }
+
+  /** The queue's policy applies only while the handler is busy. */
+  function trim(): void {
+    if (running.size < concurrency) return;
     while (queue.length > (queuedBytes > queueBytesMax ? 1 : countMax)) {
       take(policy === "drop-oldest");
       connection.dropped("queue-full", neuron, new TransportError("the handler is too slow"));
@@ -90,9 +120,7 @@ export function subscribe<T>(
     },
     receive(header, text = "") {
       if (header.op === "message") {
-        const message = new Message(neuron, header, text);
-        if (running.size < concurrency) deliver(message);
-        else enqueue(message);
+        enqueue(new Message(neuron, header, text));
       } else if (header.op === "gap") {
         const cause = new TransportError("the server's queue for this client was full");
         connection.dropped("lost", neuron, cause, header.count);
@@ -103,13 +131,17 @@ export function subscribe<T>(
       hasStarted ||= state === "reconnecting";
     },
     async drain() {
-      // The loop also sees the calls that start meanwhile.
-      for (const call of running) await call;
+      await scheduler.caughtUp();
+      while (running.size > 0 || queue.length > scheduledCount) {
+        await Promise.all(running);
+        await scheduler.caughtUp();
+      }
     },
   };
   return register(connection, neuron, command, signal, (remove) => {
     remove();
-    const count = queue.splice(0).length;
+    const count = queue.length;
+    while (queue.length > 0) take(false);
     if (count > 0)
       connection.dropped("closed", neuron, new TransportError("the subscription has ended"), count);
   });

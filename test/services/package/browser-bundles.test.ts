@@ -9,8 +9,8 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { EmptyProject } from "./empty-project.ts";
 
 /** Minified and gzipped bytes. docs/web-pages.md and docs/websocket.md state them. */
-const bytesMax = { types: 16_500, first: 70_000, all: 137_000, client: 28_500 };
-const esbuildBytesMax = { types: 17_000, all: 152_000, client: 30_000 };
+const bytesMax = { types: 16_500, first: 70_000, all: 137_000, client: 29_500 };
+const esbuildBytesMax = { types: 17_000, all: 152_000, client: 31_000 };
 
 const types = `
   import { Namespace, Neuron } from "plexo";

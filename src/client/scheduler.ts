@@ -1,0 +1,124 @@
+/** Runs a client's handlers in time slices, so that its socket is served during a backlog. */
+
+import { systemClock } from "../io/clock.ts";
+import { scheduleImmediate } from "../io/immediate.ts";
+import { Deque } from "../util/collections/deque.ts";
+
+/**
+ * Calls at most one handler, and never throws.
+ * @returns True if the handler's promise should get time to settle before the next task.
+ */
+type Task = () => boolean | void;
+
+const sliceMs = 10;
+/** Enough for a few nested `await`s. An event-loop tick for each handler would lower the rate. */
+const settlingMicrotasks = 12;
+const backlogBytesMax = 67_108_864;
+/** The memory of a waiting message beside its payload. */
+export const overheadBytes = 256;
+
+export class Scheduler {
+  readonly #paused: () => void;
+  readonly #arrivals = new Deque<{ readonly task: Task; readonly byteCount: number }>();
+  readonly #resumed = new Deque<Task>();
+  /** Limited by the `concurrency` of the responders. */
+  readonly #requests = new Set<Task>();
+  #backlogBytes = 0;
+  #sliceEndMs: number | undefined;
+  #wasRequest = false;
+  isRunning = false;
+
+  /** @param paused Called when `isRunning` turns false. */
+  constructor(paused: () => void) {
+    this.#paused = paused;
+  }
+
+  /** Adds a task in order of arrival. Without a backlog, it runs at once. */
+  add(task: Task, payloadBytes = 0): void {
+    const byteCount = payloadBytes + overheadBytes;
+    this.#arrivals.push({ task, byteCount });
+    this.#backlogBytes += byteCount;
+    // Backpressure: the socket is not read meanwhile.
+    while (this.#backlogBytes > backlogBytesMax) this.#takeArrival()?.();
+    this.#start();
+  }
+
+  /** Adds a task for a message that has already waited, ahead of later arrivals. */
+  resume(task: Task): void {
+    this.#resumed.push(task);
+    this.#start();
+  }
+
+  /**
+   * Requests alternate with other tasks, so that neither starves.
+   * @returns A function that removes the task.
+   */
+  addRequest(task: Task): () => void {
+    this.#requests.add(task);
+    this.#start();
+    return () => void this.#requests.delete(task);
+  }
+
+  /** Resolves when the tasks that `add` has got so far have run. */
+  caughtUp(): Promise<void> {
+    return new Promise((resolve) =>
+      this.add(() => {
+        resolve();
+        return true;
+      }),
+    );
+  }
+
+  get #hasTasks(): boolean {
+    return this.#arrivals.length + this.#resumed.length + this.#requests.size > 0;
+  }
+
+  #start(): void {
+    if (!this.isRunning) this.#run();
+  }
+
+  #run(): void {
+    this.isRunning = true;
+    while (this.#hasTasks && this.#hasTime()) {
+      if (this.#take()?.()) return void this.#runAfterSettling();
+    }
+    this.isRunning = false;
+    this.#paused();
+  }
+
+  async #runAfterSettling(): Promise<void> {
+    for (let count = 0; count < settlingMicrotasks; count++) await Promise.resolve();
+    this.#run();
+  }
+
+  /** Starts a slice if there is none. */
+  #hasTime(): boolean {
+    const nowMs = systemClock.nowMs();
+    if (this.#sliceEndMs !== undefined) return nowMs < this.#sliceEndMs;
+    this.#sliceEndMs = nowMs + sliceMs;
+    // Not a timer, which a hidden tab would delay. Only a second tick follows the input that arrives during the slice.
+    scheduleImmediate(() =>
+      this.#hasTasks ? scheduleImmediate(() => this.#endSlice()) : this.#endSlice(),
+    );
+    return true;
+  }
+
+  #endSlice(): void {
+    this.#sliceEndMs = undefined;
+    this.#start();
+  }
+
+  #take(): Task | undefined {
+    this.#wasRequest = !this.#wasRequest && this.#requests.size > 0;
+    if (!this.#wasRequest) return this.#resumed.shift() ?? this.#takeArrival();
+    const [oldest] = this.#requests;
+    if (oldest) this.#requests.delete(oldest);
+    return oldest;
+  }
+
+  #takeArrival(): Task | undefined {
+    const arrival = this.#arrivals.shift();
+    this.#backlogBytes -= arrival?.byteCount ?? 0;
+    return arrival?.task;
+  }
+}

@@ -1,0 +1,94 @@
+/** The server is scripted, so that a whole backlog arrives in one frame. */
+import { once } from "node:events";
+import type { AddressInfo } from "node:net";
+import { type Client, connect } from "plexo/client";
+import { expect, onTestFinished, test } from "vitest";
+import { type WebSocket, WebSocketServer } from "ws";
+import { readLines } from "../../../src/protocol/client/lines.ts";
+import { countTo } from "../websocket/site.ts";
+import { type Reading, SetTarget, Temperature } from "./site.ts";
+
+type Work = (reading: Reading | undefined) => string;
+const numbers = countTo(10);
+
+async function startBacklog(op: string, listen: (client: Client, work: Work) => unknown) {
+  const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
+  await once(server, "listening");
+  const client = connect(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  onTestFinished(() => client.close({ lingerMs: 0 }).then(() => server.close()));
+  const [socket] = (await once(server, "connection")) as [WebSocket];
+  await once(socket, "message");
+  const handled: unknown[] = [];
+  /** For each `op`, how many handlers had run when the server first got it. */
+  const countAt = new Map<unknown, number>();
+  let id: unknown;
+  socket.on("message", (frame: Buffer) =>
+    readLines(String(frame), (header) => {
+      id = header["id"] ?? id;
+      if (!countAt.has(header["op"])) countAt.set(header["op"], handled.length);
+    }),
+  );
+  listen(client, (reading) => {
+    if (handled.push(reading?.celsius) === 1)
+      socket.send(`{"op":"ping"}\n${JSON.stringify({ op: "cancel", call: numbers.at(-1) })}`);
+    // Blocks for longer than a time slice.
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
+    return "done";
+  });
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  await once(socket, "message");
+  const lines = numbers.map(
+    (call) => `${JSON.stringify({ op, id, call, key: `${call}` })}\t{"tank":"A","celsius":${call}}`,
+  );
+  socket.send(lines.join("\n"));
+  await expect.poll(() => countAt.has("pong")).toBe(true);
+  return { client, handled, countAt };
+}
+
+const afterAwait = (work: Work) => async (reading: Reading | undefined) =>
+  work(await Promise.resolve(reading));
+
+test.each<[string, string, (client: Client, work: Work) => unknown]>([
+  ["plain handlers", "message", (client, work) => client.react(Temperature, work)],
+  ["async handlers", "message", (client, work) => client.react(Temperature, afterAwait(work))],
+  [
+    "concurrent handlers",
+    "message",
+    (client, work) => client.react(Temperature, afterAwait(work), { concurrency: 10 }),
+  ],
+  [
+    "listeners",
+    "entry",
+    (client, work) => client.state(Temperature).on("change", ({ value }) => work(value)),
+  ],
+  [
+    "async listeners",
+    "entry",
+    (client, work) =>
+      client.state(Temperature).on("change", ({ value }) => afterAwait(work)(value)),
+  ],
+  [
+    "iterations",
+    "entry",
+    async (client, work) => {
+      for await (const { value } of client.state(Temperature)) work(value);
+    },
+  ],
+])("a pong overtakes a backlog of %s, which keep their order", async (_, op, listen) => {
+  const { client, handled, countAt } = await startBacklog(op, listen);
+  expect(countAt.get("pong")).toBeLessThanOrEqual(2);
+  if (op === "message") await client.close({ lingerMs: Infinity });
+  await expect.poll(() => handled).toEqual(numbers);
+});
+
+test.each([
+  ["plain", (work: Work) => work],
+  ["async", afterAwait],
+])("a reply and a cancellation overtake a backlog of %s requests", async (_, wrap) => {
+  const { client, handled, countAt } = await startBacklog("request", (each, work) =>
+    each.answer(SetTarget, wrap(work)),
+  );
+  await client.close({ lingerMs: Infinity });
+  expect(countAt.get("result")).toBeLessThanOrEqual(2);
+  expect(handled).toEqual(numbers.slice(0, -1));
+});
