@@ -14,6 +14,7 @@ export interface SharedType {
   readonly keep?: true | string | undefined;
   readonly staleAfterMs?: number | undefined;
   readonly isDurable?: boolean | undefined;
+  readonly mismatch?: "strict" | "refuse" | "accept" | undefined;
   readonly replyTopic?: string | undefined;
   readonly key?: string | undefined;
 }

@@ -41,11 +41,14 @@ export function declarationsOf(types: readonly (Neuron | Question)[]): Map<strin
 export function networkTypesOf(
   types: readonly (Neuron | Question)[],
   pattern: string,
-): NetworkType[] {
+): (NetworkType & Pick<Neuron, "mismatch">)[] {
   checkPattern(pattern);
   return [...declarationsOf(types).values()]
     .filter(({ neuron }) => matches(pattern, neuron.name))
-    .map((declaration) => networkTypeOf(declaration));
+    .map((declaration) => ({
+      ...networkTypeOf(declaration),
+      mismatch: declaration.neuron.mismatch,
+    }));
 }
 
 /** @param used What programs announce. The declaration overrides their versions of the type. */

@@ -85,6 +85,7 @@ function optionsOf(uses: readonly KnownType[]): Partial<SharedType> {
     keep: kept && (kept.hasKeys ? (kept.keyField ?? "*") : true),
     staleAfterMs: kept?.staleAfterMs,
     isDurable: kept?.isDurable || undefined,
+    mismatch: uses.find((each) => each.mismatch)?.mismatch,
     replyTopic: request?.answerTopic,
     key: request?.requestKeyField,
   };

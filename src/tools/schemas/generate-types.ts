@@ -1,11 +1,13 @@
 /** Generates a TypeScript module with neurons from the types of a network. */
 
+import type { Neuron } from "../../core/neuron.ts";
 import {
   isKeptDescription,
   type KeptDescription,
   type SchemaText,
 } from "../../plexus/network/description.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
+import { checkChoice } from "../../util/checks/choice.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { loadLibraryCodecs } from "./load-binary-codecs.ts";
 import { checkSchemaText } from "./schema-text.ts";
@@ -28,6 +30,8 @@ export interface AnnouncedType {
     | undefined;
   /** How its values are kept, if they are. */
   readonly kept?: KeptDescription | undefined;
+  /** The option of the generated neuron. Running programs do not announce theirs. */
+  readonly mismatch?: Neuron["mismatch"];
 }
 
 /** Options of `generateTypes`. */
@@ -96,7 +100,8 @@ function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
   if (typeof type?.topic !== "string") {
     throw wrongArgument("a type given to generateTypes", type, "an object with a topic");
   }
-  const { topic, senders = [], listeners = [], kept } = type;
+  const { topic, senders = [], listeners = [], kept, mismatch } = type;
+  if (mismatch !== undefined) checkChoice("mismatch", mismatch, ["strict", "refuse", "accept"]);
   if (kept !== undefined && !isKeptDescription(kept)) {
     const what = `the member kept of ${topic} given to generateTypes`;
     throw wrongArgument(what, kept, "the member kept of a NetworkType");
@@ -113,7 +118,7 @@ function knownTypesOf(type: AnnouncedType): readonly KnownType[] {
     return [{ topic, answerTopic, requestKeyField }, withSchema(answerTopic, answerSchema)];
   });
   const own = [type, ...senders, ...listeners].map(({ schema }) => withSchema(topic, schema));
-  return [{ topic, kept }, ...own, ...replies];
+  return [{ topic, kept, mismatch }, ...own, ...replies];
 }
 
 function withSchema(topic: string, schema: SchemaText | undefined): KnownType {

@@ -37,11 +37,11 @@ function isSharedType(entry: unknown): entry is SharedType {
   return typeof topic === "string" && /.\..+\.json$/.test(topic) && isObject(schema);
 }
 
-function neuronOf({ topic, schema, keep, staleAfterMs, isDurable }: SharedType): Neuron {
+function neuronOf({ topic, schema, keep, staleAfterMs, isDurable, mismatch }: SharedType): Neuron {
   if (keep === "*") throw new Error(`a function computes the keys of ${topic}; give its module`);
   const parts = topic.split(".");
   const namespace = new Namespace(parts.slice(0, -2).join("."));
-  const options = { keep, staleAfterMs, durable: isDurable };
+  const options = { keep, staleAfterMs, durable: isDurable, mismatch };
   return new Neuron(parts.at(-2) ?? "", namespace, codecOf(schema), options);
 }
 

@@ -3,6 +3,7 @@
  * The order of the types does not affect the result.
  */
 import type { DescMessage } from "@bufbuild/protobuf";
+import type { Neuron } from "../../../core/neuron.ts";
 import type { KeptDescription } from "../../../plexus/network/description.ts";
 import { originalsAmong } from "./checkable-schema.ts";
 import { type CodecPlan, planOf } from "./codec-plan.ts";
@@ -24,6 +25,7 @@ export interface KnownType {
   /** As in `Schema`, but in base64. */
   readonly descriptorSet?: string | undefined;
   readonly kept?: KeptDescription | undefined;
+  readonly mismatch?: Neuron["mismatch"];
   /** True for the schema to use, if the topic has several. */
   readonly isWidest?: boolean;
   /** The reply topic, if a program handles requests of this type. */
@@ -46,6 +48,7 @@ interface Topic extends TopicParts {
   readonly name: string;
   readonly schemas: readonly KnownType[];
   readonly kept: KeptDescription | undefined;
+  readonly mismatch: Neuron["mismatch"];
   /** The distinct reply topics, sorted. */
   readonly answerTopics: readonly string[];
   readonly requestKeyField: string | undefined;
@@ -144,7 +147,9 @@ class TypesFile {
     const { codec, schema } = plan;
     const path = this.#namespaces.get(topic.namespace.join(".")) ?? "";
     const args = [quoted(topic.type), path, codec ?? "codec"];
-    if (keep.options !== undefined) args.push(keep.options);
+    const options = keep.options === undefined ? [] : [keep.options];
+    if (topic.mismatch !== undefined) options.push(`mismatch: ${quoted(topic.mismatch)}`);
+    if (options.length > 0) args.push(`{ ${options.join(", ")} }`);
     if (codec === undefined) return [this.#factoryOf(topic, name, plan, args, keep.notes)];
     this.#neurons.set(topic.name, name);
     const neuron = [
@@ -241,6 +246,7 @@ function topicsOf(types: readonly KnownType[]): readonly Topic[] {
       namespace: namespace.reverse(),
       schemas: schemasOf(known),
       kept: known.find(({ kept }) => kept !== undefined)?.kept,
+      mismatch: known.find(({ mismatch }) => mismatch !== undefined)?.mismatch,
       requestKeyField: known.flatMap((each) => each.requestKeyField ?? []).sort()[0],
       answerTopics: [...new Set(replies)].sort(),
     };
@@ -275,7 +281,7 @@ function call(start: string, args: readonly string[], indent: string): string {
 }
 
 interface KeepOption {
-  /** The options argument of the neuron; undefined if its `keep` cannot be written. */
+  /** The neuron's options, without braces; undefined if its `keep` cannot be written. */
   readonly options: string | undefined;
   /** What the user has to add, as paragraphs of a comment. */
   readonly notes: readonly string[];
@@ -298,7 +304,7 @@ function keepOptionOf(kept: KeptDescription | undefined, type: ValueType): KeepO
   const expiry = staleAfterMs === undefined ? "" : `, staleAfterMs: ${staleAfterMs}`;
   // With `durable`, a plexus without a store could not send the type.
   const notes = isDurable ? [durableNote] : [];
-  if (keep !== undefined) return { options: `{ keep: ${keep}${expiry} }`, notes };
+  if (keep !== undefined) return { options: `keep: ${keep}${expiry}`, notes };
   const keyNote =
     "Its programs keep one value per key, but plexo cannot tell how they compute the key. " +
     `To use \`state\`, add the options \`{ keep: (value) => …${expiry} }\`.`;
