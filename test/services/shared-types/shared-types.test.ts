@@ -12,6 +12,7 @@ import { compileTypes } from "../../integration/types-file/written-file.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import { run } from "../../support/set-up/process.ts";
 import { setUpPythonEnvironment } from "../../support/set-up/python-environment.ts";
+import { Echo, Forecast, Weather } from "./weather.js";
 import { cases, neurons as inZod } from "./zod-types.js";
 
 const here = resolve("test/services/shared-types");
@@ -41,7 +42,8 @@ beforeAll(async () => {
     PATH: [dirname(python), process.env.PATH].join(delimiter),
     PYTHONPATH: [resolve("clients/python/src"), "."].join(delimiter),
   };
-  writeFileSync(join(folder, "types.mjs"), `export * from "${here}/zod-types.js";`);
+  const modules = ["zod-types", "weather"].map((name) => `export * from "${here}/${name}.js";`);
+  writeFileSync(join(folder, "types.mjs"), modules.join("\n"));
   for (const line of commands.slice(-2)) await runLine(line);
   const payloads = Object.entries(inZod).map(([name, { codec }]) => [
     name,
@@ -65,6 +67,7 @@ describe.each([
     const values = valuesOf(name);
     expect(values.map((value) => JSON.parse(Buffer.from(codec.encode(value))))).toEqual(values);
     expect(python.payloads.map((text) => codec.decode(Buffer.from(text)))).toStrictEqual(values);
+    expect(neuron.mismatch).toBe("strict");
     const keys = values.map((value) => neuron.keyOf(value));
     expect(python).toMatchObject({ topic: neuron.name, isKept, staleAfterMs, keys });
 
@@ -107,6 +110,25 @@ test("the generated TypeScript compiles, and questions keep their keys", () => {
 
 test("a generated model has the defaults of zod", () => {
   expect(JSON.parse(inPython.defaults)).toEqual(cases.Defaults[0].parse({}));
+});
+
+test("a value of a generated model reaches its owner, or is refused with its field", async () => {
+  const { plexus, url, incidents } = await startServer();
+  const received = [];
+  const requests = [];
+  const replies = [];
+  plexus.react(Weather, (value) => void received.push(value));
+  plexus.answer(Echo, async (value) => {
+    requests.push(value);
+    replies.push(await plexus.ask(Forecast, {}));
+    return value;
+  });
+  const { expected, refusals } = JSON.parse(await runLine(`python -B "${here}/weather.py" ${url}`));
+  await expect.poll(() => received).toEqual(expected);
+  expect(requests).toEqual(expected);
+  expect(replies).toEqual(expected);
+  expect(refusals).toEqual(["/exact", "/byTank/B", "/steps/0/at"]);
+  expect(incidents).toEqual([]);
 });
 
 test("jsonSchemaCodec takes the schemas as pydantic exports them", () => {

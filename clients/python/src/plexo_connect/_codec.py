@@ -14,6 +14,7 @@ from pydantic_core import from_json
 
 from ._classes import ClassCheck
 from ._fields import FieldError, members_of
+from ._owner import OwnerSchema
 from ._schema import INTEGER_MAX, describe
 from .errors import CodecError
 
@@ -50,6 +51,12 @@ class Codec(Generic[T]):
         self._strict = None if description.converts_input else True
         self._to_json = adapter.serializer.to_json
         self._validate_json = adapter.validator.validate_json
+        self._owner: OwnerSchema | None = None
+
+    def adopt(self, schema: dict[str, Any]) -> None:
+        """Announce the schema of the type's owner, and write values as it requires."""
+        self._owner = OwnerSchema(schema, json.loads(self.schema_text))
+        self.schema_text = json.dumps(schema, ensure_ascii=False, indent=2)
 
     def encode(self, value: T) -> str:
         """Return the payload, or raise a `CodecError` that names the field."""
@@ -57,7 +64,7 @@ class Codec(Generic[T]):
             expected, given = self._model.__name__, type(value).__name__
             raise CodecError(f"value refused: it must be a {expected}, not a {given}")
         try:
-            data = self._to_json(value, by_alias=True, round_trip=True, warnings=False)
+            data = full = self._to_json(value, by_alias=True, round_trip=True, warnings=False)
             self._check_classes(value)
             shape = _shape_of(data)
             if _LONG_INTEGER in shape:
@@ -70,6 +77,8 @@ class Codec(Generic[T]):
                 )
             # A program can change a model after pydantic has validated it.
             self._validate_json(data, strict=self._strict, by_alias=True)
+            if self._owner is not None:
+                data = self._owner.fit(data, full)
         except ValueError as cause:
             raise _refusal("value", cause) from cause
         return data.decode()

@@ -12,7 +12,9 @@ INTEGER_MAX = 2**53 - 1
 
 # plexo matches these exact sentences in `$comment`.
 _COMPUTED_DEFAULT = "The program computes a default."
-_NO_FLAGS = "No pattern in this schema has flags."
+NO_FLAGS = "No pattern in this schema has flags."
+LENIENT = "The program accepts other values too."
+OWN_LIMITS = "The program checks the limits of this value in its own way."
 
 
 @dataclass(frozen=True)
@@ -30,7 +32,7 @@ def describe(adapter: TypeAdapter[Any]) -> Description:
     adapter.rebuild()
     schema = {"$schema": generator.schema_dialect, **generator.generate(adapter.core_schema)}
     if generator.pattern_flags == {re.UNICODE}:
-        schema.setdefault("$comment", _NO_FLAGS)
+        schema.setdefault("$comment", NO_FLAGS)
     return Description(
         schema,
         has_times="datetime" in generator.kinds,

@@ -33,7 +33,7 @@ def load_neuron(
     """Return the neuron of a model that datamodel-code-generator has generated from the file.
 
     The topic, the key and the schema come from the file, because a generated model lacks the first
-    two, and the units inside lists and unions.
+    two, and the units inside lists and unions. Values are written as that schema requires.
     """
     entry = _entry_for(path, model)
     if entry.get("keep") == "*":
@@ -54,7 +54,7 @@ def load_neuron(
     )
     if field := _changed_field(json.loads(neuron.codec.schema_text), entry["schema"]):
         raise ValueError(f"{model.__name__} and {path} differ in {field}; generate the model again")
-    neuron.codec.schema_text = json.dumps(entry["schema"], ensure_ascii=False, indent=2)
+    neuron.codec.adopt(entry["schema"])
     return neuron
 
 
@@ -75,6 +75,7 @@ def _entry_of(neuron: Neuron[Any], **more: str | None) -> dict[str, object]:
         "keep": neuron.keep,
         "staleAfterMs": neuron.stale_after_ms,
         "isDurable": neuron.durable,
+        "mismatch": neuron.mismatch,
         **more,
         "schema": json.loads(neuron.codec.schema_text),
     }
