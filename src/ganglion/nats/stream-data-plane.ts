@@ -145,12 +145,8 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     });
     this.requestTopics = new RequestTopics({
       provisioner: this.#provisioner,
-      pairing: this.#pairing,
-      manager: () => this.manager,
       reactantCount,
-      hasPattern: (topic) =>
-        [...this.#consumers].some(({ target }) => target !== topic && matches(target, topic)),
-      start: (consumer) => this.#start(consumer),
+      restart: (consumer) => this.#start(consumer),
     });
     this.#copies = new CallCopies(link, subjects, service, owner, this.requestTopics);
     this.#publisher = new StreamPublisher({
@@ -436,7 +432,9 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     while (!consumer.isEnding && manager === this.manager) {
       try {
         if (this.#link.isConnected) {
-          if (await this.requestTopics.holdBack(consumer)) return;
+          const startUncaptured = (): Promise<void> =>
+            consumer.start(manager, consumer.subject, this.#provisioner.state);
+          if (await this.requestTopics.tryToStart(consumer, startUncaptured)) return;
           const filter = await this.#filterOf(consumer.subject);
           // A work queue allows only one consumer for each subject.
           if (this.#isForState(consumer) && this.#provisioner.state.retention === "workqueue")

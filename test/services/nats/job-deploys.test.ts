@@ -120,6 +120,7 @@ test.each([
 test.each([
   [Refund.name, undefined, [3], /may skip jobs.*consumer was removed.*set from/],
   [Refund.name, "all", [1, 2, 3], /may repeat.*removed consumer of shop.Refund.json/],
+  [Refund.name, "1", [1, 2, 3], /may repeat.*removed consumer of shop.Refund.json/],
   ["shop.Refund.*", undefined, [1, 2, 3], /may repeat.*removed consumer of shop.Refund.json/],
 ] as const)(
   "after the consumer of refunds is removed, %s with from %s gets %j",

@@ -584,18 +584,24 @@ test.each([
 });
 
 test.each([{}, { service: "catalogue" }])(
-  "answer and ask leave the stream as it is, until a subscriber needs it: %o",
+  "answer and ask do not add their namespace to the stream: %o",
   async (stream) => {
-    const { join, streams } = await openShop();
+    const { server, join, streams } = await openShop();
+    const client = await connect({ servers: server.address });
+    onTestFinished(() => client.close());
+    const needsSubject = client.info.version.startsWith("2.9.");
     const subjects = async () => (await streams.info("SHOP")).config.subjects;
     const [requester, first, second] = [await join(), await join(stream), await join(stream)];
     for (const responder of [first, second]) await responder.answer(Price, () => 100).ready;
     for (const options of [{}, { match: () => true }])
       expect(await requester.ask(Price, 1, options)).toBe(100);
     await first.close();
-    expect(await subjects()).toEqual(["dead-letter.SHOP.>"]);
+    const allowed = needsSubject ? [Price.asked.name, Price.answered.name] : [];
+    expect((await subjects()).filter((each) => !allowed.includes(each))).toEqual([
+      "dead-letter.SHOP.>",
+    ]);
     await second.react(Price.asked, () => {}).ready;
-    expect(await subjects()).toContain("shop.>");
+    expect(await streams.find(Price.asked.name)).toBe("SHOP");
   },
 );
 
@@ -613,4 +619,16 @@ test("a plain request runs once in a service, before and after the stream captur
   }
   await untilAcked("catalogue");
   expect(runs.toSorted((a, b) => a - b)).toEqual(numbers(40));
+});
+
+test("a responder of a service gets the messages that were confirmed while it was down", async () => {
+  const { join } = await openShop();
+  const old = await join({ service: "catalogue" });
+  await old.answer(Price, () => 100).ready;
+  await old.close();
+  const api = await join();
+  for (const id of numbers(3)) await api.transmit(Price.asked, id, { confirm: true });
+  const runs: number[] = [];
+  (await join({ service: "catalogue" })).answer(Price, (id) => runs.push(id));
+  await expect.poll(() => runs).toEqual(numbers(3));
 });

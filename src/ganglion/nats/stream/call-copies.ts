@@ -26,7 +26,7 @@ export class CallCopies {
   readonly #subjects: Subjects;
   readonly #owner: DataPlaneOwner;
   readonly #requestTopics: RequestTopics;
-  /** By topic, the ordinary messages that wait for `RequestTopics.isConsumed`. */
+  /** By topic, the ordinary messages that wait for `RequestTopics.isCaptured`. */
   readonly #undecided = new Map<string, ReceivedMessage[]>();
   readonly subscriptions: MinimalSubscriptions<NatsSubscription>;
 
@@ -60,8 +60,8 @@ export class CallCopies {
         if (isUnstored(message.headers)) {
           isNeeded = true;
           if (!this.#subjects.isSystemMatch(target, message.subject)) this.#receive(message);
-        } else if (this.#requestTopics.isStandingBy(this.#subjects.topicOf(message.subject))) {
-          void this.#receiveUnlessConsumed(message);
+        } else if (this.#requestTopics.mayBeUncaptured(this.#subjects.topicOf(message.subject))) {
+          void this.#receiveUnlessCaptured(message);
         } else if (!isNeeded) {
           // plexo 0.4 and earlier store their requests.
           isNeeded = message.headers?.has(callHeaderName) === true;
@@ -73,7 +73,7 @@ export class CallCopies {
     return subscription;
   }
 
-  async #receiveUnlessConsumed(message: ReceivedMessage): Promise<void> {
+  async #receiveUnlessCaptured(message: ReceivedMessage): Promise<void> {
     const topic = this.#subjects.topicOf(message.subject);
     const earlier = this.#undecided.get(topic);
     if (earlier !== undefined) {
@@ -84,9 +84,9 @@ export class CallCopies {
     }
     const messages = [message];
     this.#undecided.set(topic, messages);
-    const isConsumed = await this.#requestTopics.isConsumed(topic).catch(() => false);
+    const isCaptured = await this.#requestTopics.isCaptured(topic).catch(() => false);
     this.#undecided.delete(topic);
-    if (!isConsumed) for (const each of messages) this.#receive(each);
+    if (!isCaptured) for (const each of messages) this.#receive(each);
   }
 
   #receive(message: ReceivedMessage): void {

@@ -218,11 +218,6 @@ export class StreamConsumer {
     else await this.#intake.retry(letter);
   }
 
-  /** Whether another worker of the service has created the consumer. */
-  async exists(manager: JetStreamManager): Promise<boolean> {
-    return this.isShared && (await this.#find(manager)) !== undefined;
-  }
-
   reconnected(): void {
     this.#intake.reconnected();
     // The server may have lost its store.
@@ -467,8 +462,8 @@ export class StreamConsumer {
   }
 
   /**
-   * Stops pulling. Resolves when the messages in flight have arrived, and all jobs have
-   * started. Messages being processed can still be acknowledged.
+   * Stops pulling. Resolves when the messages in flight have arrived.
+   * Messages being processed can still be acknowledged.
    */
   drain(): Promise<void> {
     this.#isEnding = true;

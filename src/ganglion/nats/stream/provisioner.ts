@@ -172,7 +172,7 @@ export class StreamProvisioner {
 
   /** Like `captures`, but asks the server. */
   async capturesNow(subject: string): Promise<boolean> {
-    await this.#find();
+    if ((await this.#find()) === undefined) await this.#recreate();
     return this.captures(subject);
   }
 
@@ -181,7 +181,10 @@ export class StreamProvisioner {
    * @returns False if the stream does not capture it, and plexo may not change the stream.
    * @throws {TransportError} (rejects) if this has failed, but may work later.
    */
-  async ensureCaptured(subject: string): Promise<boolean> {
+  async ensureCaptured(
+    subject: string,
+    scope: "namespace" | "subject" = "namespace",
+  ): Promise<boolean> {
     const { description } = (await this.#find()) ?? (await this.#recreate());
     if (this.captures(subject)) return true;
     // Each stream has its own dead letters, and must not take those of the others.
@@ -190,7 +193,7 @@ export class StreamProvisioner {
     }
     const namespace = this.#subjects.namespaceOf(subject);
     if (description !== ownDescription || namespace === undefined) return false;
-    await this.#add(namespace);
+    await this.#add(scope === "subject" ? subject : namespace);
     return true;
   }
 

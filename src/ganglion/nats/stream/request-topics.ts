@@ -1,28 +1,28 @@
 /**
  * The topics to which a program subscribes only for `answer` or `ask`. The stream is not widened for
- * them, because it would then ack the requests of all NATS services in their namespace. Unless it already
- * captures such a topic, the topic's consumer stands by, and its ordinary messages come over core NATS.
+ * them, because it would then ack the requests of all NATS services in their namespace. Their ordinary
+ * messages come over core NATS until a publisher widens the stream, and then from their consumer.
  */
-import type { JetStreamManager } from "@nats-io/jetstream";
+import { isServerError } from "../server-errors.ts";
 import type { StreamConsumer } from "./consumer.ts";
-import type { ConsumerPairing } from "./consumer-pairing.ts";
 import type { StreamProvisioner } from "./provisioner.ts";
+
+/** Source: `JSConsumerFilterNotSubsetErr`. */
+const filterNotCaptured = 10_093;
 
 export interface RequestTopicsParts {
   readonly provisioner: StreamProvisioner;
-  readonly pairing: ConsumerPairing;
-  readonly manager: () => JetStreamManager | undefined;
   /** See `Junction.reactantCount`. */
   readonly reactantCount: (topic: string) => number;
-  /** Whether the program has a consumer for a pattern that matches the topic. */
-  readonly hasPattern: (topic: string) => boolean;
-  readonly start: (consumer: StreamConsumer) => void;
+  /** Starts a consumer again, now with its namespace in the stream. */
+  readonly restart: (consumer: StreamConsumer) => void;
 }
 
 export class RequestTopics {
   readonly #parts: RequestTopicsParts;
   readonly #topics = new Set<string>();
-  readonly #standingBy = new Map<string, StreamConsumer>();
+  /** By topic, the consumers whose subject the stream did not capture when last seen. */
+  readonly #uncaptured = new Map<string, StreamConsumer>();
 
   constructor(parts: RequestTopicsParts) {
     this.#parts = parts;
@@ -34,55 +34,51 @@ export class RequestTopics {
 
   delete(topic: string): void {
     this.#topics.delete(topic);
-    this.#standingBy.delete(topic);
+    this.#uncaptured.delete(topic);
   }
 
-  isStandingBy(topic: string): boolean {
-    return this.#standingBy.has(topic);
+  mayBeUncaptured(topic: string): boolean {
+    return this.#uncaptured.has(topic);
   }
 
-  /** Resolves with true if the consumer must not start. */
-  async holdBack(consumer: StreamConsumer): Promise<boolean> {
+  /** Asks the server. If true, the topic's messages from core NATS are copies of stored ones. */
+  async isCaptured(topic: string): Promise<boolean> {
+    const subject = this.#uncaptured.get(topic)?.subject;
+    if (subject !== undefined && !(await this.#parts.provisioner.capturesNow(subject)))
+      return false;
+    this.#uncaptured.delete(topic);
+    return true;
+  }
+
+  /** Calls `start` if the consumer is one for requests. Resolves with false if it needs the usual start. */
+  async tryToStart(consumer: StreamConsumer, start: () => Promise<void>): Promise<boolean> {
     const { target, subject } = consumer;
+    const { provisioner } = this.#parts;
     // A ganglion that joins a plexus late learns of the responder just after the subscription.
     await Promise.resolve();
-    if (!this.#isOnlyForRequests(target)) return consumer.isEnding;
-    const isCaptured = await this.#parts.provisioner.capturesNow(subject);
+    if (!this.#isOnlyForRequests(target) || (await provisioner.capturesNow(subject)))
+      return consumer.isEnding;
+    try {
+      await start();
+    } catch (cause) {
+      if (!isServerError(cause, filterNotCaptured)) throw cause;
+      // nats-server 2.9 has no consumer without its subject. A service would then miss confirmed messages.
+      await provisioner.ensureCaptured(subject, "subject");
+      return false;
+    }
     if (consumer.isEnding) return true;
-    this.#standingBy.delete(target);
-    if (isCaptured || !this.#isOnlyForRequests(target)) return false;
-    this.#standingBy.set(target, consumer);
-    this.#parts.pairing.delete(target);
-    return true;
+    this.#uncaptured.set(target, consumer);
+    return this.#isOnlyForRequests(target);
   }
 
   /** Another subscriber of the topic needs the stream. */
   subscribersChanged(topic: string): void {
-    if (!this.#isOnlyForRequests(topic)) this.#start(topic);
-  }
-
-  /**
-   * Whether a consumer delivers the ordinary messages of a topic, so that their copies from core NATS
-   * would be duplicates. A publisher may have widened the stream meanwhile.
-   */
-  async isConsumed(topic: string): Promise<boolean> {
-    const { provisioner, hasPattern } = this.#parts;
-    const [consumer, manager] = [this.#standingBy.get(topic), this.#parts.manager()];
-    if (consumer === undefined || manager === undefined) return true;
-    const exists = await consumer.exists(manager);
-    if (!exists && !hasPattern(topic)) return false;
-    if (!(await provisioner.capturesNow(consumer.subject))) return false;
-    if (exists) this.#start(topic);
-    return true;
+    const consumer = this.#uncaptured.get(topic);
+    if (consumer === undefined || this.#isOnlyForRequests(topic)) return;
+    if (this.#topics.delete(topic)) this.#parts.restart(consumer);
   }
 
   #isOnlyForRequests(topic: string): boolean {
     return this.#topics.has(topic) && this.#parts.reactantCount(topic) <= 1;
-  }
-
-  #start(topic: string): void {
-    const consumer = this.#standingBy.get(topic);
-    this.#standingBy.delete(topic);
-    if (consumer !== undefined) this.#parts.start(consumer);
   }
 }

@@ -151,8 +151,9 @@ export class ServiceHistory {
   async riskOfStart(own: ConsumerInfo): Promise<Risk | undefined> {
     if (this.#beginning === undefined || this.#wider.length > 0) return undefined;
     const { start, isStartGiven } = this.#parts.options;
-    // Any other `from` is the operator's choice for this very subscription.
-    if (isStartGiven && start.deliver_policy !== "all") return undefined;
+    // With a time or a sequence number, the operator has allowed for what other services have run.
+    const isChosen = isStartGiven && start.deliver_policy !== "all";
+    if (isChosen && this.#removed.length === 0) return undefined;
     const risk = (isStartGiven ? undefined : this.#riskOfSkips(own)) ?? this.#riskOfRepeats(own);
     if (risk === undefined) return undefined;
     // A removed consumer may have begun before all the remaining ones.
@@ -267,7 +268,7 @@ function isWorkerOf({ config }: ConsumerInfo, { subjects, target }: HistoryParts
 }
 
 function restartAdvice({ stream_name: stream, name }: ConsumerInfo): string {
-  return `stop the workers, remove the consumer ${name} of the stream ${stream}, and set from to the time of the first job to run`;
+  return `stop the workers, remove the consumer ${name} of the stream ${stream}, and for one start set from to the sequence number or ISO time of the first job to run`;
 }
 
 /** Undefined for a consumer of another service or prefix. */
