@@ -6,7 +6,7 @@ import pytest
 from brewery import Brewery
 from support import MAIN, TOKEN, Link, serve
 
-from plexo_connect import connect
+from plexo_connect import connect, connect_blocking
 
 
 @pytest.fixture(scope="session")
@@ -53,3 +53,10 @@ def child_pid(tmp_path_factory, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(folder), prepend=os.pathsep)
     monkeypatch.chdir(tmp_path)
     return lambda: int((folder / "pid").read_text())
+
+
+@pytest.fixture
+def blocking(server):
+    with connect_blocking(server.url, token=TOKEN) as connected:
+        connected.ready()
+        yield connected

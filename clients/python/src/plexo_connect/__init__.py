@@ -1,7 +1,9 @@
 """Typed messaging with plexo: publish, subscribe, state and requests."""
 
 from ._blocking import BlockingClient, connect_blocking
+from ._blocking_commands import BlockingResponder, BlockingState, BlockingSubscription
 from ._client import Client, connect
+from ._handler import Metadata
 from ._requests import Responder
 from ._state import Entry, State
 from ._subscription import Subscription
@@ -11,9 +13,13 @@ from .types import Neuron, Question, Unit
 __all__ = [
     "AnswerError",
     "BlockingClient",
+    "BlockingResponder",
+    "BlockingState",
+    "BlockingSubscription",
     "Client",
     "CodecError",
     "Entry",
+    "Metadata",
     "Neuron",
     "NoAnswerError",
     "PlexoError",

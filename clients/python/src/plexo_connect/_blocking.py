@@ -1,74 +1,145 @@
-"""Publishing from a program without asyncio."""
+"""The client for programs without asyncio."""
 
 import asyncio
 import atexit
-from collections.abc import Coroutine, Iterator
-from contextlib import ExitStack, contextmanager
-from threading import Thread
-from typing import Any, Unpack
+from collections.abc import Iterable
+from contextlib import ExitStack
+from threading import RLock
+from typing import Any, Self, Unpack
 
+from ._blocking_commands import BlockingResponder, BlockingState, BlockingSubscription
 from ._client import TIMEOUT_MS, Client, Options
+from ._handler import Handler
 from ._keys import Key
-from .errors import TransportError
-from .types import Neuron, T
+from ._threads import HandlerThreads, Portal, is_in_handler, loop_in_thread
+from .types import Answered, Asked, Neuron, Question, T
+
+
+def connect_blocking(url: str, **options: Unpack[Options]) -> "BlockingClient":
+    """Open a client, which a thread keeps connected while the program blocks.
+
+    It closes with `close`, with its `with` block, or when the program exits.
+    """
+    client = Client(url, **options)
+    with ExitStack() as cleanup:
+        blocking = BlockingClient(client, cleanup.enter_context(loop_in_thread()))
+        blocking._portal.run(client.__aenter__())
+        atexit.register(blocking.close)
+        cleanup.callback(atexit.unregister, blocking.close)
+        blocking._cleanup = cleanup.pop_all()
+    return blocking
 
 
 class BlockingClient:
-    """The publishing methods of `Client`, for any thread."""
+    """The methods of `Client`, for any thread. Each handler has its own thread, and may block."""
 
     def __init__(self, client: Client, loop: asyncio.AbstractEventLoop) -> None:
         self._client = client
-        self._loop = loop
+        self._portal = Portal(loop)
+        self._cleanup = ExitStack()
+        self._closing = RLock()
+        self._handlers: set[HandlerThreads] = set()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, _type: object, error: BaseException | None, _trace: object) -> None:
+        self._close(error)
+
+    @property
+    def is_connected(self) -> bool:
+        """Whether the client has a connection that the server has accepted."""
+        return self._portal.is_open and self._client.is_connected
+
+    def ready(self) -> None:
+        """Wait for a connection. Raise `RefusedError` if the token is wrong."""
+        self._portal.run(self._client.ready(), may_cancel=True)
 
     def transmit(self, neuron: Neuron[T], value: T) -> None:
         """Queue a message, also while disconnected."""
-        _run(self._loop, self._client.transmit(neuron, value))
+        self._portal.run(self._client.transmit(neuron, value))
 
     def withdraw(self, neuron: Neuron[Any], key: Key | None = None) -> None:
         """Queue the removal of this client's kept value."""
-        _run(self._loop, self._client.withdraw(neuron, key))
+        self._portal.run(self._client.withdraw(neuron, key))
 
     def flush(self, *, timeout_ms: float = TIMEOUT_MS) -> None:
         """Wait until the server has published all messages so far."""
-        _run(self._loop, self._client.flush(timeout_ms=timeout_ms))
+        self._portal.run(self._client.flush(timeout_ms=timeout_ms), may_cancel=True)
 
+    def react(self, neuron: Neuron[T], handler: Handler[T, object]) -> BlockingSubscription:
+        """Call a function for each message, one at a time."""
+        threads = HandlerThreads(handler, 1)
+        subscription = self._portal.call(lambda: self._client.react(neuron, threads.as_async()))
+        self._handlers.add(threads)
+        return BlockingSubscription(self._portal, subscription, lambda: self._stop(threads))
 
-@contextmanager
-def connect_blocking(url: str, **options: Unpack[Options]) -> Iterator[BlockingClient]:
-    """Return a client for `with`. A thread keeps it connected while the program blocks."""
-    client = Client(url, **options)
-    with ExitStack() as cleanup:
-        loop = cleanup.enter_context(_loop_in_thread())
-        _run(loop, client.__aenter__())
-        cleanup.push(lambda kind, error, trace: _run(loop, client.__aexit__(kind, error, trace)))
-        # A program can end without leaving the block, as when the block is in a daemon thread.
-        atexit.register(cleanup.close)
+    def state(
+        self,
+        neuron: Neuron[T],
+        *,
+        keys: Iterable[Key] | None = None,
+        stale_after_ms: float | None = None,
+    ) -> BlockingState[T]:
+        """Follow the current values of a kept type."""
+        state = self._portal.call(
+            lambda: self._client.state(neuron, keys=keys, stale_after_ms=stale_after_ms)
+        )
+        return BlockingState(self._portal, state)
+
+    def ask(
+        self, question: Question[Asked, Answered], value: Asked, *, timeout_ms: float = TIMEOUT_MS
+    ) -> Answered:
+        """Return one responder's reply, or raise `NoAnswerError` or `AnswerError`."""
+        reply = self._client.ask(question, value, timeout_ms=timeout_ms)
+        return self._portal.run(reply, may_cancel=True)
+
+    def answer(
+        self,
+        question: Question[Asked, Answered],
+        handler: Handler[Asked, Answered],
+        *,
+        keys: Iterable[Key] | None = None,
+        concurrency: int = 1,
+        waiting_max: int | None = None,
+    ) -> BlockingResponder:
+        """Reply to requests with the result of a function, in up to `concurrency` threads."""
+        threads = HandlerThreads(handler, concurrency)
+        responder = self._portal.call(
+            lambda: self._client.answer(
+                question,
+                threads.as_async(),
+                keys=keys,
+                concurrency=concurrency,
+                waiting_max=waiting_max,
+            )
+        )
+        self._handlers.add(threads)
+        return BlockingResponder(self._portal, responder, lambda: self._stop(threads))
+
+    def close(self) -> None:
+        """Let the handlers finish, flush and disconnect. Raise what `flush` raises."""
+        self._close(None)
+
+    def _close(self, error: BaseException | None) -> None:
+        # A handler must wait neither for itself, nor for a thread that waits for the handlers.
+        may_wait = not is_in_handler()
+        if not self._portal.is_open or not self._closing.acquire(blocking=may_wait):
+            return
         try:
-            yield BlockingClient(client, loop)
+            with self._cleanup:
+                if self._portal.is_open:
+                    self._portal.run(self._finish(error, may_wait))
         finally:
-            atexit.unregister(cleanup.close)
+            self._closing.release()
+            for threads in list(self._handlers):
+                self._stop(threads)
 
+    async def _finish(self, error: BaseException | None, awaits_handlers: bool) -> None:
+        if awaits_handlers:
+            await self._client._finish_handlers()
+        await self._client.__aexit__(None, error, None)
 
-@contextmanager
-def _loop_in_thread() -> Iterator[asyncio.AbstractEventLoop]:
-    loop = asyncio.new_event_loop()
-    stopped = asyncio.Event()
-
-    def run() -> None:
-        with asyncio.Runner(loop_factory=lambda: loop) as runner:
-            runner.run(stopped.wait())
-
-    thread = Thread(target=run, name="plexo_connect", daemon=True)
-    thread.start()
-    try:
-        yield loop
-    finally:
-        loop.call_soon_threadsafe(stopped.set)
-        thread.join()
-
-
-def _run(loop: asyncio.AbstractEventLoop, work: Coroutine[Any, Any, object]) -> None:
-    if loop.is_closed():
-        work.close()
-        raise TransportError("the client is closed")
-    asyncio.run_coroutine_threadsafe(work, loop).result()
+    def _stop(self, threads: HandlerThreads) -> None:
+        self._handlers.discard(threads)
+        threads.stop()

@@ -3,18 +3,24 @@
 import asyncio
 import itertools
 import logging
+import os
 from collections.abc import Awaitable, Callable
 from copy import copy
 from typing import Any, Protocol
 from weakref import WeakKeyDictionary
 
 from ._lines import Header, format_line, now_ms
+from ._scheduler import Scheduler
 from .errors import PlexoError, RefusedError, TransportError
 from .types import Neuron
 
 logger = logging.getLogger("plexo_connect")
 
 SILENCE_SECONDS_MAX = 20
+
+
+def fork_error() -> TransportError:
+    return TransportError("a client does not survive a fork; connect in the child process")
 
 
 class Receiver(Protocol):
@@ -33,17 +39,29 @@ class Channel:
         self.is_connected = False
         self.heard_ms = 0
         self.problem = "the server has not responded"
-        self.failure: PlexoError | None = TransportError('use the client in "async with"')
+        self.failure: PlexoError | None = TransportError(
+            'await the client, or use it in "async with"'
+        )
         self.message_bytes_max = 0
         self.ids = itertools.count(1)
         self.receivers: dict[int, Receiver] = {}
         self.calls: dict[int, asyncio.Future[object]] = {}
         self.tasks: set[asyncio.Future[object]] = set()
+        self.scheduler = Scheduler(self.start_task)
+        self._pid = os.getpid()
         self._lines: list[bytes] = []
         self._has_lines = asyncio.Event()
         self._changed = asyncio.Event()
         self._declarations: dict[bytes, tuple[int, bytes]] = {}
         self._type_ids: WeakKeyDictionary[Neuron[Any], dict[str | None, int]] = WeakKeyDictionary()
+
+    def open(self) -> None:
+        self.failure = None
+        self._pid = os.getpid()
+
+    def check_process(self) -> None:
+        if os.getpid() != self._pid:
+            raise fork_error()
 
     def is_silent(self) -> bool:
         """After a suspend, or in a blocked event loop, this is known before the connection ends."""
@@ -53,6 +71,7 @@ class Channel:
         if self.failure is not None:
             # Raising the same object again and again would grow its traceback.
             raise copy(self.failure)
+        self.check_process()
 
     def check_size(self, payload: bytes) -> None:
         """The server closes the connection if a payload is far too large."""

@@ -2,7 +2,8 @@
 
 import asyncio
 import sys
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Generator, Iterable
+from contextlib import suppress
 from pathlib import Path
 from ssl import SSLContext
 from typing import Any, Self, TypedDict, Unpack
@@ -13,6 +14,7 @@ from websockets.uri import parse_uri
 
 from ._channel import Channel, logger
 from ._connection import Connection
+from ._handler import Handler
 from ._keys import Key, key_text
 from ._outbox import Outbox
 from ._private_server import PrivateServer
@@ -36,7 +38,7 @@ class Options(TypedDict, total=False):
 
 
 def connect(url: str, **options: Unpack[Options]) -> "Client":
-    """Return a client for `async with`. It connects and reconnects in the background.
+    """Return a client for `async with` or `await`. It connects and reconnects in the background.
 
     A URL other than ws:// or wss:// starts the `plexo` command as a private server.
     """
@@ -66,11 +68,24 @@ class Client:
             self._channel, self._outbox, self._private or url, token=token, name=name, ssl=ssl
         )
         self._close_timeout_ms = close_timeout_ms
+        self._ended_subscriptions: list[Subscription] = []
         self._is_used = False
+        self._is_awaited = False
         self._is_closing = False
         self._closed = asyncio.Event()
 
+    def __await__(self) -> Generator[Any, None, Self]:
+        """Open the client without a block. The caller must `close` it."""
+        yield from self._open().__await__()
+        self._is_awaited = True
+        return self
+
     async def __aenter__(self) -> Self:
+        if not self._is_awaited:
+            await self._open()
+        return self
+
+    async def _open(self) -> None:
         if self._is_used or self._is_closing:
             raise TransportError("a client opens only once; call connect() again")
         self._is_used = True
@@ -80,9 +95,8 @@ class Client:
             except asyncio.CancelledError:
                 await self._private.stop()
                 raise
-        self._channel.failure = None
+        self._channel.open()
         self._channel.start_task(self._connection.run())
-        return self
 
     async def __aexit__(self, _type: object, error: BaseException | None, _trace: object) -> None:
         if error is None or (isinstance(error, SystemExit) and not error.code):
@@ -129,7 +143,7 @@ class Client:
         _check_positive("timeout_ms", timeout_ms)
         await self._outbox.flush(timeout_ms)
 
-    def react(self, neuron: Neuron[T], handler: Callable[[T], object]) -> Subscription:
+    def react(self, neuron: Neuron[T], handler: Handler[T, object]) -> Subscription:
         """Call a plain or async function for each message, one at a time."""
         return Subscription(self._channel, neuron, handler)
 
@@ -156,7 +170,7 @@ class Client:
     def answer(
         self,
         question: Question[Asked, Answered],
-        handler: Callable[[Asked], Answered | Awaitable[Answered]],
+        handler: Handler[Asked, Answered | Awaitable[Answered]],
         *,
         keys: Iterable[Key] | None = None,
         concurrency: int | None = None,
@@ -173,7 +187,7 @@ class Client:
         )
 
     async def close(self) -> None:
-        """Flush, cancel running handlers and disconnect. Raise what `flush` raises."""
+        """Flush, finish plain handlers, cancel async ones and disconnect. Raise as `flush` does."""
         await self._close(self._close_timeout_ms)
 
     async def _close(self, timeout_ms: float) -> None:
@@ -187,13 +201,29 @@ class Client:
         finally:
             self._closed.set()
 
+    async def _finish_handlers(self) -> None:
+        """For handlers in threads, which cannot be cancelled, and may still publish."""
+        self._stop_intake()
+        await _wait_at_most(self._channel.scheduler.finished(), self._close_timeout_ms)
+
+    def _stop_intake(self) -> None:
+        for command_id, receiver in list(self._channel.receivers.items()):
+            if isinstance(receiver, Subscription):
+                self._ended_subscriptions.append(receiver)
+            if isinstance(receiver, Subscription | Responder):
+                self._channel.end(command_id)
+
     async def _flush_and_stop(self, timeout_ms: float) -> None:
         try:
             await self._outbox.flush(timeout_ms)
-            # The reply of a handler that has just returned needs two ticks to reach the socket.
-            await asyncio.sleep(0)
-            await asyncio.sleep(0)
+            self._stop_intake()
+            await _wait_at_most(self._channel.scheduler.started(), timeout_ms)
+            # The reply of a handler that has just returned must reach the socket.
+            await self._channel.scheduler.pause()
         finally:
+            self._stop_intake()
+            for subscription in self._ended_subscriptions:
+                subscription._report_unhandled()
             self._channel.fail(TransportError("the client is closed"))
             tasks = [task for task in self._channel.tasks if task is not asyncio.current_task()]
             for task in tasks:
@@ -215,6 +245,12 @@ class Client:
                 "run plexo serve, and connect with ws://",
                 "unavailable",
             )
+
+
+async def _wait_at_most(work: Awaitable[None], timeout_ms: float) -> None:
+    with suppress(TimeoutError):
+        async with asyncio.timeout(timeout_ms / 1000):
+            await work
 
 
 def _is_websocket(url: str, token: str | None, ssl: SSLContext | None) -> bool:

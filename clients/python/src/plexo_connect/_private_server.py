@@ -133,7 +133,7 @@ def _find_command() -> str:
     if command is None:
         raise TransportError(
             "this URL needs the plexo command, which is neither in node_modules/.bin nor on the "
-            "PATH. Install Node and the npm packages plexo and ws (see plexo's docs/install.md), "
+            "PATH. Install Node and the npm package plexo (see plexo's docs/install.md), "
             "or connect to a running plexo serve with ws://HOST:5590"
         )
     return os.path.abspath(command)

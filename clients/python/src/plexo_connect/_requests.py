@@ -2,14 +2,16 @@
 
 import asyncio
 from collections.abc import Callable
+from dataclasses import dataclass
 from inspect import isawaitable
 from typing import Any
 
 from ._channel import Channel, logger
 from ._codec import Codec
 from ._command import Command
+from ._handler import metadata_of, takes_metadata
 from ._lines import Header, format_line, now_ms
-from .errors import AnswerError, NoAnswerError, PlexoError
+from .errors import AnswerError, NoAnswerError, PlexoError, TransportError
 from .types import Answered, Asked, Question
 
 _ERROR_CHARACTERS_MAX = 1000
@@ -75,6 +77,14 @@ class _Request:
             self.outcome.set_result(error)
 
 
+@dataclass(slots=True)
+class _WaitingCall:
+    header: Header
+    payload: bytes
+    # Stands for the handler's task among the channel's calls, where it can be cancelled.
+    placeholder: asyncio.Future[object]
+
+
 class Responder(Command):
     """Runs a handler for each request. The server limits how many run at once."""
 
@@ -82,9 +92,10 @@ class Responder(Command):
         self,
         channel: Channel,
         question: Question[Any, Any],
-        handler: Callable[[Any], object],
+        handler: Callable[..., object],
         **options: object,
     ) -> None:
+        self._takes_metadata = takes_metadata(handler)
         types = _declare(channel, question)
         super().__init__(channel, question.asked.topic, "answer", **types, **options)
         self._question = question
@@ -92,20 +103,31 @@ class Responder(Command):
 
     def _receive(self, header: Header, payload: bytes) -> None:
         if header["op"] == "request":
-            self._run(header["call"], payload)
+            waiting = _WaitingCall(header, payload, asyncio.Future())
+            self._channel.calls[header["call"]] = waiting.placeholder
+            self._channel.scheduler.add_request(self._start, waiting)
         elif header["op"] == "ok":
             self._set_ready()
 
-    def _run(self, call: int, payload: bytes) -> None:
+    def _start(self, waiting: _WaitingCall) -> asyncio.Future[object] | None:
+        if waiting.placeholder.cancelled():
+            return None
+        call = waiting.header["call"]
+        del self._channel.calls[call]
         try:
-            result = self._handler(self._question.asked.codec.decode(payload))
+            if self._is_closed:
+                raise TransportError("the responder has closed before the handler started")
+            value = self._question.asked.codec.decode(waiting.payload)
+            metadata = [metadata_of(waiting.header)] if self._takes_metadata else []
+            result = self._handler(value, *metadata)
             if isawaitable(result):
                 task = self._channel.calls[call] = self._channel.start_task(result)
                 task.add_done_callback(lambda _: self._finish(call, task))
-            else:
-                self._send_reply(call, result)
-        except Exception as error:
+                return task
+            self._send_reply(call, result)
+        except (Exception, asyncio.CancelledError) as error:
             self._send_failure(call, error)
+        return None
 
     def _finish(self, call: int, task: asyncio.Future[object]) -> None:
         # The call may have ended, and a new connection may use its number for another request.

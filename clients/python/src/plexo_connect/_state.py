@@ -59,6 +59,7 @@ class State(Command, Generic[T]):
 
     def entry(self, key: Key = "") -> Entry[T] | None:
         """Return the key's entry, fresh or stale."""
+        self._channel.check_process()
         entry = self._entries.get(key_text(key))
         return _as_lost(entry) if entry and self._channel.is_silent() else entry
 
@@ -69,9 +70,12 @@ class State(Command, Generic[T]):
 
     def entries(self) -> dict[str, Entry[T]]:
         """Return a copy of all entries, by key."""
+        self._channel.check_process()
+        # A blocking client calls this from another thread, for which only `copy` is atomic.
+        entries = self._entries.copy()
         if self._channel.is_silent():
-            return {key: _as_lost(entry) for key, entry in self._entries.items()}
-        return dict(self._entries)
+            return {key: _as_lost(entry) for key, entry in entries.items()}
+        return entries
 
     async def changes(self) -> AsyncIterator[dict[str, Entry[T]]]:
         """Yield the entries now and after each change. A slow loop gets only the latest."""

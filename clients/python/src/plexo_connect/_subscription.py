@@ -8,56 +8,72 @@ from typing import Any
 
 from ._channel import Channel, logger
 from ._command import Command
+from ._handler import Metadata, metadata_of, takes_metadata
 from ._lines import Header
 from .types import Neuron
 
 _BACKLOG_BYTES_MAX = 16 * 2**20
 _OVERHEAD_BYTES = 40
 
+_Message = tuple[bytes, Metadata | None]
+
 
 class Subscription(Command):
     """`gaps` increases whenever the handler may have missed messages."""
 
     def __init__(
-        self, channel: Channel, neuron: Neuron[Any], handler: Callable[[Any], object]
+        self, channel: Channel, neuron: Neuron[Any], handler: Callable[..., object]
     ) -> None:
+        self._takes_metadata = takes_metadata(handler)
         super().__init__(channel, neuron.topic, "subscribe", type=channel.declare(neuron))
         self.gaps = 0
         self._decode = neuron.codec.decode
         self._handler = handler
-        self._backlog: deque[bytes] = deque()
-        self._backlog_bytes = 0
+        # The messages behind an async call. The two sums include those in the scheduler.
+        self._backlog: deque[_Message] = deque()
+        self._waiting_count = 0
+        self._waiting_bytes = 0
         self._is_busy = False
 
     def _receive(self, header: Header, payload: bytes) -> None:
         match header["op"]:
-            case "message" if self._is_busy:
-                self._queue(payload)
             case "message":
-                if running := self._call(payload):
-                    self._is_busy = True
-                    self._channel.start_task(self._drain(running))
+                self._queue(header, payload)
             case "gap":
                 self._count_gap("the program reads too slowly")
             case "ok":
                 self._set_ready()
 
-    def _queue(self, payload: bytes) -> None:
-        if self._backlog_bytes >= _BACKLOG_BYTES_MAX:
+    def _queue(self, header: Header, payload: bytes) -> None:
+        if self._waiting_bytes >= _BACKLOG_BYTES_MAX:
             self._count_gap("the handler is too slow")
             return
-        self._backlog.append(payload)
-        self._backlog_bytes += len(payload) + _OVERHEAD_BYTES
+        self._waiting_count += 1
+        self._waiting_bytes += len(payload) + _OVERHEAD_BYTES
+        metadata = metadata_of(header) if self._takes_metadata else None
+        self._channel.scheduler.add_message(self._start, (payload, metadata))
 
-    def _call(self, payload: bytes) -> Awaitable[object] | None:
+    def _start(self, message: _Message) -> asyncio.Future[object] | None:
+        if self._is_busy:
+            self._backlog.append(message)
+        elif running := self._call(*message):
+            self._is_busy = True
+            return self._channel.start_task(self._drain(running))
+        return None
+
+    def _call(self, payload: bytes, metadata: Metadata | None) -> Awaitable[object] | None:
+        self._waiting_count -= 1
+        self._waiting_bytes -= len(payload) + _OVERHEAD_BYTES
+        if self._is_closed:
+            return None
         try:
             value = self._decode(payload)
         except Exception as error:  # A model's own validator can raise anything.
             self._count_gap(str(error))
             return None
         try:
-            result = self._handler(value)
-        except Exception:
+            result = self._handler(value) if metadata is None else self._handler(value, metadata)
+        except (Exception, asyncio.CancelledError):
             logger.exception("a handler of %s has failed", self._topic)
             return None
         return result if result is not None and isawaitable(result) else None
@@ -71,12 +87,18 @@ class Subscription(Command):
                 if _is_cancelling():
                     raise
                 logger.exception("a handler of %s has failed", self._topic)
-            if self._is_closed or not self._backlog:
+            if self._channel.scheduler.must_pause():
+                await self._channel.scheduler.pause()
+            if not self._backlog or self._channel.failure is not None:
                 break
-            payload = self._backlog.popleft()
-            self._backlog_bytes -= len(payload) + _OVERHEAD_BYTES
-            running = self._call(payload)
+            running = self._call(*self._backlog.popleft())
         self._is_busy = False
+
+    def _report_unhandled(self) -> None:
+        if self._waiting_count > 0 and not self._is_closed:
+            self.gaps += 1
+            count = self._waiting_count
+            logger.warning("closing has left messages of %s unhandled: %d", self._topic, count)
 
     def _count_gap(self, reason: str) -> None:
         self.gaps += 1

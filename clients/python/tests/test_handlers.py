@@ -1,0 +1,116 @@
+"""Handlers beside the connection. The peer has its own thread, so it works while they block."""
+
+import asyncio
+import time
+
+import pytest
+from brewery import A, B
+from support import TOKEN, until
+
+from plexo_connect import NoAnswerError, connect
+
+
+@pytest.fixture(params=["plain", "async"])
+def kind(request):
+    def as_async(handler):
+        async def run(value):
+            return handler(value)
+
+        return run
+
+    return as_async if request.param == "async" else lambda handler: handler
+
+
+async def test_requests_and_replies_overtake_a_backlog(client, blocking, types, kind):
+    seen = []
+    subscription = client.react(types.count, kind(lambda n: seen.append(n) or time.sleep(0.1)))
+    await client.answer(types.cool, lambda _: "on").ready()
+    await subscription.ready()
+    for count in range(300):
+        blocking.transmit(types.count, count)
+    blocking.flush()
+    assert await client.ask(types.cool, A) == "on"
+    subscription.close()
+    assert 0 < len(seen) < 300
+    assert seen == list(range(len(seen)))
+
+
+async def test_a_reply_leaves_before_the_next_handler(client, blocking, types, kind):
+    runs, replies = [], []
+
+    def handle(_):
+        while len(replies) < len(runs):
+            time.sleep(0.01)
+        runs.append(time.sleep(0.1))
+        return "on"
+
+    await client.answer(types.cool, kind(handle)).ready()
+
+    def ask():
+        replies.append(blocking.ask(types.cool, A))
+
+    await asyncio.gather(*(asyncio.to_thread(ask) for _ in range(4)))
+    assert replies == ["on"] * 4
+
+
+async def test_a_waiting_request_does_not_start_after_its_timeout(client, blocking, types, kind):
+    runs, reasons = [], []
+
+    def handle(value):
+        runs.append(value)
+        while value == A and len(reasons) < 3:
+            time.sleep(0.01)
+        # After this round trip, the server has sent the cancellations.
+        blocking.react(types.note, print).ready()
+        return "on"
+
+    def ask():
+        with pytest.raises(NoAnswerError) as caught:
+            blocking.ask(types.cool, A, timeout_ms=500)
+        reasons.append(caught.value.reason)
+
+    client.answer(types.cool, kind(handle))
+    await client.ask(types.cool, B)
+    await asyncio.gather(*(asyncio.to_thread(ask) for _ in range(3)))
+    await client.ask(types.cool, B)
+    assert runs.count(A) <= 1
+
+
+async def test_plain_handlers_keep_the_order_across_types_and_finish_at_close(server, types):
+    seen = []
+    client = await connect(server.url, token=TOKEN)
+    for neuron in (types.count, types.note):
+        await client.react(neuron, lambda value: seen.append(value) or time.sleep(0.01)).ready()
+    sent = [1, 2, "a", 3, "b", "c"] * 4
+    for value in sent:
+        await client.transmit(types.note if isinstance(value, str) else types.count, value)
+    await client.close()
+    assert seen == sent
+
+
+async def test_closing_reports_the_backlog_of_an_async_handler(client, types, caplog):
+    await client.react(types.count, lambda _: asyncio.Future()).ready()
+    for count in range(3):
+        await client.transmit(types.count, count)
+    await client.close()
+    assert "unhandled: 2" in caplog.text
+
+
+async def test_a_handler_gets_the_sender_and_the_time(client, remote, link, types):
+    seen, defaults = [], []
+    for neuron in (types.heat, types.count):
+        await client.react(neuron, lambda _, metadata: seen.append(metadata)).ready()
+    await client.react(types.count, lambda _, tank="A": defaults.append(tank)).ready()
+    link.cut()
+    await until(lambda: not remote.is_connected)
+    await remote.transmit(types.count, 1)
+    await asyncio.sleep(1)
+    await remote.transmit(types.heat, A)
+    await asyncio.sleep(0.2)
+    link.is_up = True
+    await until(lambda: len(seen) == 2)
+    state = client.state(types.heat)
+    entry = await until(lambda: state.entry("A"))
+    assert [each.sender for each in seen] == [entry.sender] * 2
+    assert seen[1].sent_at_ms - seen[0].sent_at_ms > 500
+    assert defaults == ["A"]
