@@ -4,7 +4,6 @@
  * to find, read and compile each file separately: with twenty files, that import took twice as long.
  */
 import { rolldown } from "rolldown";
-import { inlineNumbers } from "./bundle-constants.js";
 import { markPure } from "./bundle-pure.js";
 import { commandName, entryPoints, sourceOf } from "./entry-points.js";
 
@@ -14,7 +13,7 @@ const browserReplacements = [
   "on-demand/browser",
   "ganglion/browser-client",
 ];
-/** It stays a file of its own with its own export names, so that it can be replaced. It also provides `hasNodeTransports`. */
+/** It stays a file of its own with its own export names, so that it can be replaced. */
 const replaced = "on-demand/node";
 
 /**
@@ -58,22 +57,18 @@ export async function bundle(folder) {
     // must not match the paths of plexo's own modules, which begin with a drive on Windows.
     external: /^[^./\\](?!:[\\/])/,
     transform: { target: "node20" },
-    // For imported constants; `inlineNumbers` handles the others.
     optimization: { inlineConst: { mode: "all", pass: 3 } },
-    // Parsing the code twice is a large part of this build, which rolldown would warn about.
+    // Parsing the code for `markPure` is a large part of this build, which rolldown would warn about.
     checks: { bundlerTimings: false },
     plugins: [
       {
         name: "replaceable module",
         resolveId: {
-          filter: { id: /\/(?:on-demand\/node|util\/node-transports)\.ts$/ },
+          filter: { id: /\/on-demand\/node\.ts$/ },
           handler: (_, importer) =>
-            importer === undefined || isSourceOf(importer, sourceOf(replaced))
-              ? null
-              : { id: replaced, external: true },
+            importer === undefined ? null : { id: replaced, external: true },
         },
       },
-      { name: "inline numbers", renderChunk: inlineNumbers },
       {
         name: "pure constants",
         generateBundle: (_, files) => {

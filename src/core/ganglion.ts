@@ -380,6 +380,6 @@ export interface Attachment {
    * this ganglion.
    */
   readonly talk?: Talk | undefined;
-  /** The transport's native request/reply with non-plexo clients, if it has one. Not used in pages. */
+  /** The transport's native request/reply with non-plexo clients, if it has one. */
   readonly requests?: Requests | undefined;
 }

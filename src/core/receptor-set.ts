@@ -2,7 +2,6 @@
 
 import type { Codec } from "../codec/codec.ts";
 import { systemClock } from "../io/clock.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { HeldActions } from "../util/waiting/held-actions.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { noRoomError, roles } from "./delivery.ts";
@@ -101,7 +100,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
   /** Like `transduce`, for a message that may have an audience because it has been at a transport. */
   transduceToAudience(impulse: Impulse, patience?: Patience): Wait {
     const { audience } = impulse;
-    if (hasNodeTransports && impulse.receipt?.pairing !== undefined) {
+    if (impulse.receipt?.pairing !== undefined) {
       const { pairing } = impulse.receipt;
       if (this.hasReceptors || !pairing.isMain) impulse.claim();
       const paired = this.receptors.filter(
@@ -139,7 +138,7 @@ export abstract class ReceptorSet extends Counters implements DeliveryRecorder {
       else input = check === undefined ? impulse.valueBy(neuron) : check.read(neuron, impulse);
     } catch (cause) {
       // Another worker may have the sender's schema, so the failure is not permanent.
-      if (hasNodeTransports && check !== undefined && impulse.receipt?.isShared === true)
+      if (check !== undefined && impulse.receipt?.isShared === true)
         impulse.receipt.failed(cause, false);
       if (!this.#unreadable?.has(original)) this.unreadable(impulse, cause);
       if (this.#several !== undefined) (this.#unreadable ??= new WeakSet()).add(original);

@@ -1,6 +1,5 @@
 /** The message and request counters that `stats()` returns. */
 import type { NoAnswerReason } from "../util/errors.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import type { DropReason } from "./incident.ts";
 
 /** Counts since the ganglion was created. */
@@ -178,10 +177,8 @@ export function sumOf(all: readonly Stats[]): Stats {
     }
   }
   const sum = { ...addUp(all), topics: Object.fromEntries(topics) };
-  if (hasNodeTransports) {
-    const backlogs = all.flatMap((each) => each.backlogs ?? []);
-    if (backlogs.length > 0) Object.assign(sum, { backlogs });
-  }
+  const backlogs = all.flatMap((each) => each.backlogs ?? []);
+  if (backlogs.length > 0) Object.assign(sum, { backlogs });
   const requests = all.flatMap((each) => (each.requests ? [each.requests] : []));
   return requests.length === 0
     ? sum

@@ -3,7 +3,6 @@
 import type { SchemaText } from "../codec/schema.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { encoding, type Path } from "../util/encoding-context.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { audiences, describeDelivery } from "./delivery.ts";
 import type { Ganglion } from "./ganglion.ts";
 import type { Impulse } from "./impulse.ts";
@@ -174,8 +173,7 @@ export class Synapse extends ReceptorSet {
     const { audience } = impulse;
     if (audience === audiences.returned || audience === audiences.broadcast) return "fresh";
     const isOwn = self.isOriginOf(label);
-    if (hasNodeTransports && !isOwn && impulse.receipt?.pairing?.mayRepeatId === true)
-      return "fresh";
+    if (!isOwn && impulse.receipt?.pairing?.mayRepeatId === true) return "fresh";
     const verdict = isOwn ? "duplicate" : this.#accept(label);
     if (verdict === "fresh" || (impulse.isRedelivered && !isOwn)) return "fresh";
     // No incident: nothing is lost, and with redundant paths every message has duplicates.

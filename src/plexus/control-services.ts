@@ -1,6 +1,7 @@
 /**
  * Connects the control router to the features that any peer may use at any time: kept values, the
- * network description, the schemas of others and the forwarding of call frames. They are loaded on demand, as one chunk.
+ * network description, the schemas of others, histories and the forwarding of call frames. They are
+ * loaded on demand, as one chunk.
  */
 
 import type { Ganglion } from "../core/ganglion.ts";
@@ -8,9 +9,10 @@ import { networkTopic } from "../protocol/kept/network-topic.ts";
 import { isCallFrame } from "../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../protocol/requests/control-priority.ts";
 import type { Wait } from "../util/waiting/wait.ts";
+import { CallReporter } from "./calls/call-reporter.ts";
 import { CallRouter } from "./calls/call-router.ts";
 import { ControlRouter } from "./control/router.ts";
-import type { HistoryRouter } from "./history/history-router.ts";
+import { HistoryRouter } from "./history/history-router.ts";
 import type { PlexusHost } from "./host.ts";
 import { KeptValues } from "./kept/kept-values.ts";
 import type { LastValueCache } from "./kept/last-value-cache.ts";
@@ -29,8 +31,7 @@ export class ControlServices {
   readonly calls: CallRouter;
   readonly schemas: SchemaTable;
   readonly judge: Judge;
-  /** Undefined in a page. */
-  declare readonly history: HistoryRouter | undefined;
+  readonly history: HistoryRouter;
   readonly announcer: AnnounceScheduler | undefined;
   readonly #host: PlexusHost;
 
@@ -60,6 +61,9 @@ export class ControlServices {
       channelOf: (ganglion, peer) => router.channelOf(ganglion, peer),
       routeTo: (id) => router.routeTo(answersTopic, id),
     });
+    this.history = new HistoryRouter(host, router);
+    router.register(this.history);
+    router.register(new CallReporter(host, router));
   }
 
   /** Whether another plexus subscribes to the description of this one. */

@@ -4,7 +4,6 @@ import type { Ganglion, Junction } from "../core/ganglion.ts";
 import type { Impulse } from "../core/impulse.ts";
 import { anonymousLabel } from "../core/impulse-id.ts";
 import type { Patience } from "../core/queue.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import type { AttachedGanglia } from "./attached-ganglia.ts";
@@ -49,15 +48,15 @@ export class Forwarder {
       const { external } = attached.ganglion;
       if (external) {
         // Another copy of the job is forwarded, so this one must not use up an id.
-        if (hasNodeTransports && impulse.receipt?.pairing?.isMain === false) continue;
+        if (impulse.receipt?.pairing?.isMain === false) continue;
         if (loopCheck?.mayForwardTo(attached.network) === false) {
           synapse.dropped("loop");
           continue;
         }
-        if (hasNodeTransports && impulse.receipt?.isShared === true && !synapse.hasReceptors)
+        if (impulse.receipt?.isShared === true && !synapse.hasReceptors)
           impulse.receipt.isOnlyForwarded = true;
         // A log fetches a history from the origin of its messages.
-        if (hasNodeTransports && !isOurs && history === undefined) {
+        if (!isOurs && history === undefined) {
           impulse.label ??= anonymousLabel(this.#host.origin, synapse.anonymousSequence++);
         } else if (impulse.label === undefined) {
           impulse.label = this.#host.origin.label(synapse.sequence++);
@@ -65,12 +64,11 @@ export class Forwarder {
           history?.hold(impulse);
         }
       }
-      const own =
-        hasNodeTransports && patience?.dropsInOutage
-          ? patienceInOutage(attached, synapse.topic, patience)
-          : patience;
+      const own = patience?.dropsInOutage
+        ? patienceInOutage(attached, synapse.topic, patience)
+        : patience;
       const each = isOurs
-        ? attached.transmit(impulse, history?.patienceAt?.(attached, own) ?? own, synapse)
+        ? attached.transmit(impulse, history?.patienceAt(attached, own) ?? own, synapse)
         : attached.forward(impulse, this.#forwardPatience, synapse);
       if (each !== undefined) {
         wait = joinWaits(wait, each);

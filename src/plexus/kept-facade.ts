@@ -20,7 +20,6 @@ import { checkOptions } from "../util/checks/options.ts";
 import { checkRange } from "../util/checks/ranges.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
 import { StoreError } from "../util/errors.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { TrackedRejection } from "../util/waiting/tracked-rejection.ts";
 import { joinWaits, settleAll, type Wait } from "../util/waiting/wait.ts";
 import { isReserved } from "./control/reserved-topics.ts";
@@ -81,7 +80,6 @@ export class KeptFacade {
    * @throws {UsageError} if the key of the message cannot be found.
    */
   adopt(synapse: PlexusSynapse, { neuron: given, topic }: Impulse): void {
-    if (!hasNodeTransports) return;
     const neuron = durableNeurons.get(topic);
     if (neuron !== undefined) this.#host.synapseOf(neuron);
     else if (given === undefined) throw noNeuronError(topic);
@@ -116,7 +114,6 @@ export class KeptFacade {
 
   /** Returns a promise while the store is being compared with a server, at most until `endsMs`. */
   synced(endsMs: number): Wait {
-    if (!hasNodeTransports) return undefined;
     const syncing = this.cache?.store?.syncing;
     return syncing && waitAtMost(Math.max(0, endsMs - systemClock.nowMs()), syncing);
   }

@@ -12,7 +12,6 @@ import { systemClock } from "../io/clock.ts";
 import type { HistoryBuffer } from "../protocol/history/buffer.ts";
 import { callRoles } from "../protocol/requests/call-mark.ts";
 import { evictOldest } from "../util/collections/evict-oldest.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import type { AttachedGanglion } from "./attached-ganglion.ts";
 import type { ArrivalSample } from "./loops/arrival-sample.ts";
 import { LoopBreaker } from "./loops/loop-breaker.ts";
@@ -23,15 +22,15 @@ interface Responding {
   readonly responder: { serves(topic: string): boolean };
 }
 
-/** The history of a topic with `historyMs`. In a page, it has none of the optional members. */
+/** The history of a topic with `historyMs`. */
 export interface SenderHistory {
-  readonly buffer?: HistoryBuffer;
+  readonly buffer: HistoryBuffer;
   /** The `historyMs` in the type's description; undefined until a message is held. */
-  readonly announcedMs?: number | undefined;
+  readonly announcedMs: number | undefined;
   /** Holds a message, unless another plexus has given it its id. @throws {CodecError} */
   hold(impulse: Impulse): void;
   /** How a message of this process waits for the queue of a ganglion. */
-  patienceAt?(attached: AttachedGanglion, patience: Patience | undefined): Patience | undefined;
+  patienceAt(attached: AttachedGanglion, patience: Patience | undefined): Patience | undefined;
 }
 
 /** How many schemas of one topic are remembered. */
@@ -138,7 +137,6 @@ export class PlexusSynapse extends Synapse {
 
   /** Updates `calledMs` if a message that has arrived is such a request, or its copy. */
   noteCall(impulse: Impulse): void {
-    if (!hasNodeTransports) return;
     const { call } = impulse;
     if (call?.[0] === callRoles.request && this.routes.networks.length > 1)
       this.calledMs = systemClock.nowMs();
@@ -146,7 +144,6 @@ export class PlexusSynapse extends Synapse {
 
   /** A bridge counts each native request that it does not pass to a responder, and reports the first. */
   nativeRequestArrived(services: readonly (Responding | undefined)[]): void {
-    if (!hasNodeTransports) return;
     const isServed = services.some((service) => service?.responder.serves(this.topic));
     if (isServed || this.routes.networks.length < 2) return;
     if (this.#hasReportedRequest) return this.countDropped("unclaimed", 1);

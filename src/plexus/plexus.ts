@@ -34,7 +34,6 @@ import { isCopy } from "../protocol/requests/call-mark.ts";
 import type { Watching } from "../protocol/zmtp/metadata.ts";
 import { checkChoice } from "../util/checks/choice.ts";
 import { ClosedError, UsageError } from "../util/errors.ts";
-import { hasNodeTransports } from "../util/node-transports.ts";
 import { inspectAs } from "../util/text/inspect-as.ts";
 import { stoppable } from "../util/waiting/stoppable-generator.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
@@ -43,21 +42,24 @@ import type { AttachedGanglion } from "./attached-ganglion.ts";
 import { ControlLoader } from "./control/loader.ts";
 import { Deduplicator } from "./deduplicator.ts";
 import { Forwarder } from "./forwarder.ts";
+import { addHistory } from "./history/topic-history.ts";
 import { encloses, type PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
 import { completeKeptOptions } from "./kept/options.ts";
 import { KeptFacade } from "./kept-facade.ts";
+import { localSenderOf } from "./local-sender.ts";
 import { ArrivalSample } from "./loops/arrival-sample.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import { mayLoop } from "./loops/loop-guard.ts";
 import type { Segment } from "./loops/segment.ts";
 import { type IntrospectedPlexus, Introspection } from "./network/introspection.ts";
-import { addHistory, importControl, localSenderOf, schemaToStore } from "./on-demand/node.ts";
+import { importControl } from "./on-demand/node.ts";
 import { checkPlexusOptions, type PlexusOptions, visibilities, watchModes } from "./options.ts";
 import { PlexusSynapse } from "./plexus-synapse.ts";
 import { programName } from "./program-name.ts";
 import { Reachability } from "./reachability.ts";
 import { RequestLoader } from "./requests/loader.ts";
+import { schemaToStore } from "./schemas/schema-to-store.ts";
 import { Stamper } from "./stamper.ts";
 
 export type { PlexusOptions };
@@ -429,7 +431,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** @internal Applies unless the program has given the option `traceContext`. */
   setDefaultTraceContext(traceContext: PlexusOptions["traceContext"]): void {
-    if (!hasNodeTransports || this.#stamper?.options.traceContext !== undefined) return;
+    if (this.#stamper?.options.traceContext !== undefined) return;
     this.#stamper = new Stamper({ ...this.#stamper?.options, traceContext }, this.#host);
     this.#wrapConduct();
   }

@@ -4,7 +4,6 @@ import { encryptedCodec } from "../../src/codec/encrypted.ts";
 import { jsonCodec } from "../../src/codec/json.ts";
 import { ClosedError, Neuron, openGanglion, UsageError } from "../../src/index.ts";
 import { fetchHistory } from "../../src/plexus/history/fetch.ts";
-import { addHistory } from "../../src/plexus/on-demand/browser.ts";
 import {
   fetchAll,
   findSender,
@@ -166,13 +165,4 @@ test("a fetch ends with its signal, and with its plexus", async () => {
   expect(await aborted).toBe("enough");
   await reader.close();
   expect(await closed).toBeInstanceOf(ClosedError);
-});
-
-test("a page that sends the type reports that it holds no history", async () => {
-  const page = await plexusOn();
-  page.reactRaw(Reading.name, () => {});
-  page.infuse(await plexusOn());
-  addHistory(page.internals, page.internals.obtainSynapse(Reading.name));
-  await page.transmitRaw(Reading.name, Uint8Array.of(0x37));
-  expect(page.reported).toMatchObject([{ kind: "option-ignored", topic: Reading.name }]);
 });

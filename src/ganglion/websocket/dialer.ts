@@ -10,8 +10,7 @@ import {
   pageLocation,
 } from "../../io/websocket.ts";
 import { closeCodes } from "../../protocol/websocket/handshake.ts";
-import { PeerError, PlexoError, TransportError, UsageError } from "../../util/errors.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
+import { PeerError, PlexoError, TransportError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
 import type { WebSocketOptions } from "./options.ts";
@@ -75,9 +74,6 @@ export class Dialer {
 
   async #connect(attempt: object): Promise<void> {
     this.#open ??= await loadOpenSocket(this.#options, async () => {
-      // Without the import, Vite leaves its preload helper out of a page.
-      if (!hasNodeTransports)
-        throw new UsageError("a bundle for browsers cannot use the package ws");
       const { openSocketInNode } = await import("./node-client.ts");
       return openSocketInNode(this.#options);
     });

@@ -3,7 +3,7 @@ import { checkTopic } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import { type Batch, decodeBatch, requestedBytesMax } from "../../protocol/history/batch.ts";
 import { checkRange } from "../../util/checks/ranges.ts";
-import { ClosedError, UsageError } from "../../util/errors.ts";
+import { ClosedError } from "../../util/errors.ts";
 import { unlessAborted } from "../../util/waiting/abort.ts";
 import type { Plexus } from "../plexus.ts";
 import { HistorySession } from "./history-session.ts";
@@ -67,7 +67,6 @@ export async function* fetchHistory(
   checkRange("to", to, from, sequenceMax);
   const { host, control } = plexus.internals;
   const { history } = await control.load();
-  if (history === undefined) throw new UsageError("a page cannot fetch a history");
   host.checkOpen();
   const session = new HistorySession(history, { from: host.origin.text, to: sender, topic });
   try {

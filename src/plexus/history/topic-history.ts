@@ -16,7 +16,7 @@ export function addHistory(
   synapse.history ??= new TopicHistory(plexus, synapse, historyMs);
   synapse.isLocal = false;
   const { buffer } = synapse.history;
-  if (buffer !== undefined) buffer.historyMs = Math.max(buffer.historyMs, historyMs);
+  buffer.historyMs = Math.max(buffer.historyMs, historyMs);
 }
 
 class TopicHistory implements SenderHistory {
@@ -67,7 +67,7 @@ class TopicHistory implements SenderHistory {
     const message = { sequence, heldAtMs, queuedMs, sentAtMs, schemaId, key, payload };
     if (this.buffer.add(message)) this.#reportLimit();
     if (isFirst)
-      void this.#plexus.control.whenLoaded(({ history }) => history?.serve(impulse.topic));
+      void this.#plexus.control.whenLoaded(({ history }) => history.serve(impulse.topic));
   }
 
   /** A sensor that waited for a full queue in an outage would take no readings for its history. */

@@ -29,7 +29,6 @@ import type { MessageId, TopicSubscriber } from "../../protocol/kept/topic-subsc
 import { unknownAgeMs, versionOf } from "../../protocol/kept/version.ts";
 import type { ArrivalDetails } from "../../protocol/kept/viewed-value.ts";
 import { ClosedError } from "../../util/errors.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { isReserved } from "../control/reserved-topics.ts";
@@ -215,7 +214,7 @@ export class KeptValues implements ControlHandler {
     const { name: topic } = replica.neuron;
     const label = isAnonymous(impulse.label) ? undefined : impulse.label;
     const id = label && { sender: this.#senderOf(label), sequence: label.sequence };
-    if (hasNodeTransports && (impulse.isReplayed || impulse.isBacklog)) {
+    if (impulse.isReplayed || impulse.isBacklog) {
       // A stream may deliver a value that has been withdrawn since. A live sender corrects that
       // itself; otherwise only the server knows which values are current.
       const isCovered = id !== undefined && this.#subscriberOf(topic)?.covers(id) === true;

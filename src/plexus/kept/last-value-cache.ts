@@ -23,7 +23,6 @@ import {
 } from "../../protocol/kept/topic-cache.ts";
 import { loggedAtMsOf, unknownVersion, versionToSend } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { defer } from "../defer.ts";
 import type { PlexusHost } from "../host.ts";
@@ -78,7 +77,6 @@ export class LastValueCache {
 
   /** Restores the values of a store. @throws {StoreError | UsageError} */
   open(store: Store, synapseOf: (topic: string) => PlexusSynapse): void {
-    if (!hasNodeTransports) throw new UsageError("a bundle for browsers has no stores");
     const { plexus, origin } = this.#host;
     this.store = store.open({
       origin,
@@ -117,8 +115,7 @@ export class LastValueCache {
    * @throws {CodecError} if it cannot be encoded.
    * @throws {UsageError} if it has no key, the cache is full, or a durable value has no store.
    */
-  keep(synapse: PlexusSynapse, impulse: Impulse, fromDevice?: Replay): Wait {
-    const replay = hasNodeTransports ? fromDevice : undefined;
+  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
     const { topic, sequence, kept: first } = synapse;
     if (first === undefined) return undefined;
     const neuron = this.#neuronFor(first, impulse);
@@ -134,10 +131,10 @@ export class LastValueCache {
     if (isUnreported && this.isLogged(topic, key)) return undefined;
     const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
     const known = this.watcher?.versionOf(topic, key) ?? 0;
-    const heardMs = hasNodeTransports ? (replay?.heardMs ?? impulse.heldAtMs) : undefined;
+    const heardMs = replay?.heardMs ?? impulse.heldAtMs;
     const ageMs = heardMs === undefined ? undefined : systemClock.nowMs() - heardMs;
     const version =
-      hasNodeTransports && (replay || ageMs !== undefined)
+      replay || ageMs !== undefined
         ? replayVersion(own, ageMs, replay?.isUnknown)
         : versionToSend(nextVersion(), own, known);
     addMetadata(impulse, neuron, {
@@ -156,7 +153,7 @@ export class LastValueCache {
           schemaId: impulse.schemaId,
         })
       : (fieldsOf(impulse) ?? noFields);
-    const sent = hasNodeTransports && !replay ? this.#sentOf(topic) : undefined;
+    const sent = !replay ? this.#sentOf(topic) : undefined;
     // A copy, because the bytes may be a part of a larger buffer. The `slice` of a Buffer is a view.
     const message = { payload: new Uint8Array(impulse.bytes), fields, sentIndex: sent?.nextIndex };
     const value = this.#add(synapse, key, message, version + 1, ageMs, false);
@@ -165,7 +162,6 @@ export class LastValueCache {
     impulse.label = this.#host.origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
-    if (!hasNodeTransports) return undefined;
     const onServers = servers.map((server) => server.put(topic, key, impulse));
     if (!isDurable) {
       // A value from the time when the type was durable must not return after a restart.
@@ -187,14 +183,12 @@ export class LastValueCache {
     message: Pick<CachedValue, "payload" | "fields">,
     ageMs: number,
   ): void {
-    if (!hasNodeTransports) return;
     this.#add(synapse, key, message, unknownVersion + 1, ageMs, false);
     this.#announceReplay(synapse, key, { isStale: true });
   }
 
   /** Whether the value of a key is one of `keepLogged`. */
   isLogged(topic: string, key: string): boolean {
-    if (!hasNodeTransports) return false;
     const fields = this.#topics.get(topic)?.byKey.get(key)?.fields ?? noFields;
     return fields.length > 0 && loggedAtMsOf(decodeFields(fields)) !== undefined;
   }
@@ -207,7 +201,6 @@ export class LastValueCache {
 
   /** Drops the value that a broker has denied. A durable value stays stored, and turns stale. */
   denied(topic: string): void {
-    if (!hasNodeTransports) return;
     const [synapse, topicCache] = [this.#host.findSynapse(topic), this.#topics.get(topic)];
     if (synapse === undefined || topicCache === undefined) return;
     // The value may be valid on another transport, or the message may have been a forwarded one.
@@ -230,7 +223,6 @@ export class LastValueCache {
 
   /** Holds a message under the given key, and gives it its id. No store learns of it. */
   keepInMemory(synapse: PlexusSynapse, key: string, impulse: Impulse): void {
-    if (!hasNodeTransports) return;
     const label = this.#host.origin.label(synapse.sequence);
     const fields = fieldsOf(impulse) ?? noFields;
     this.#add(synapse, key, { payload: new Uint8Array(impulse.bytes), fields }, 0);
@@ -262,7 +254,6 @@ export class LastValueCache {
 
   /** Replays come in bursts, so those of one tick share a snapshot. */
   #announceReplay(synapse: PlexusSynapse, key: string, { isStale }: Replay): void {
-    if (!hasNodeTransports) return;
     const { topic } = synapse;
     const topicCache = this.#topics.get(topic);
     const value = topicCache?.byKey.get(key);
@@ -279,7 +270,6 @@ export class LastValueCache {
 
   /** None may see the keys of an encrypted type. */
   #serversFor({ name, hasKeys, codec }: Neuron): ServerStore[] {
-    if (!hasNodeTransports) return [];
     return hasKeys && codec.isSecret === true ? [] : serverStoresOf(this.#host, name);
   }
 
@@ -289,7 +279,6 @@ export class LastValueCache {
    * @param sequence That of the value; undefined for the present one.
    */
   setReplaced(topic: string, key: string, sequence: number | undefined, isReplaced: boolean): void {
-    if (!hasNodeTransports) return;
     const [synapse, value] = [
       this.#host.findSynapse(topic),
       this.#topics.get(topic)?.byKey.get(key),
@@ -323,7 +312,6 @@ export class LastValueCache {
   }
 
   #markReplaced(synapse: PlexusSynapse, key: string): void {
-    if (!hasNodeTransports) return;
     const markOf = (): object | undefined => this.#topics.get(synapse.topic)?.byKey.get(key)?.mark;
     if (markOf() !== undefined) return;
     this.markStale(synapse, key);
@@ -332,7 +320,6 @@ export class LastValueCache {
 
   /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
   withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
-    if (!hasNodeTransports) return this.#remove(synapse, key);
     const deletions = this.#serversFor(neuron).map((server) => server.delete(synapse.topic, key));
     if (neuron.isDurable) this.store?.noteWithdrawal(synapse.topic, key, deletions);
     this.store?.delete(synapse.topic, key);
@@ -354,7 +341,6 @@ export class LastValueCache {
    * @throws {StoreError} (rejects) if the withdrawal of a durable value was not stored.
    */
   async confirmWithdrawals(settled: Promise<void>): Promise<void> {
-    if (!hasNodeTransports) return await settled;
     const failed = this.#failedWithdrawal;
     await settled;
     if (failed.error === undefined) return;

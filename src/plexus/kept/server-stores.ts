@@ -1,6 +1,5 @@
 /** Finds the transports and the servers of a kept topic, also through nested plexuses. */
 import type { ServerStore } from "../../core/server-store.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 
@@ -19,7 +18,6 @@ export function gangliaOf(host: PlexusHost, topic: string): AttachedGanglion[] {
 }
 
 export function serverStoresOf(host: PlexusHost, topic: string): ServerStore[] {
-  if (!hasNodeTransports) return [];
   const stores = new Set<ServerStore>();
   // This runs for each kept message, and a server has a nested plexus for each publishing client.
   const collect = (each: PlexusHost): void => {

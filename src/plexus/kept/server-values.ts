@@ -15,7 +15,6 @@ import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
 import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
   readonly impulse: Impulse;
@@ -79,9 +78,7 @@ export class ServerValues {
   /** Reads what servers have stored. Resolves when the existing values have arrived. */
   async read(stores: readonly ServerStore[], carriers: readonly Talk[]): Promise<void> {
     if (this.#isClosed) return;
-    const watches = Promise.all(
-      hasNodeTransports ? stores.map((store) => this.#watch(store).ready) : [],
-    );
+    const watches = Promise.all(stores.map((store) => this.#watch(store).ready));
     await Promise.all(carriers.flatMap((each) => (each.store ? [] : this.#fetchLast(each))));
     const areRead = (await watches).every(Boolean);
     for (const { ended } of [...this.#held.values()]) await ended;
@@ -96,7 +93,6 @@ export class ServerValues {
    * @returns False if it is an ordinary message, as those of non-plexo clients and plexo 0.2 are.
    */
   takeReplayed(impulse: Impulse): boolean {
-    if (!hasNodeTransports) return false;
     const { key = this.#owner.neuron.hasKeys ? undefined : "", label } = impulse;
     if (key === undefined || (key !== "" && label === undefined)) return false;
     if (this.#areServersRead === false) {

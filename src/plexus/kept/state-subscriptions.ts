@@ -4,7 +4,6 @@
  */
 
 import type { Subscription } from "../../core/subscription.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
 import { gangliaOf } from "./server-stores.ts";
@@ -22,13 +21,11 @@ export class StateSubscriptions {
 
   /** Resolves when all are in effect. */
   async ready(): Promise<void> {
-    if (!hasNodeTransports) return;
     await Promise.all([...this.#subscriptions.values()].map(({ ready }) => ready));
   }
 
   /** Subscribes at the transports that have joined the plexus since the last call. */
   update(): void {
-    if (!hasNodeTransports) return;
     for (const attached of gangliaOf(this.#host, this.#topic)) {
       const { subscribeState } = attached;
       if (subscribeState === undefined || this.#subscriptions.has(attached)) continue;
@@ -37,7 +34,6 @@ export class StateSubscriptions {
   }
 
   close(): void {
-    if (!hasNodeTransports) return;
     for (const subscription of this.#subscriptions.values()) subscription.unsubscribe();
   }
 }

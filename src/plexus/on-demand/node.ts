@@ -2,16 +2,10 @@
 import type * as control from "../control-services.ts";
 import type * as requests from "../requests/request-service.ts";
 
-export { addHistory } from "../history/topic-history.ts";
-export { localSenderOf } from "../local-sender.ts";
-export { schemaToStore } from "../schemas/schema-to-store.ts";
+export const importControl = (): Promise<typeof control> => import("../control-services.ts");
 
-export const importControl = (): Promise<typeof control> => import("./node-services.ts");
-
-export const importRequests = (): Promise<typeof requests> => import("./node-requests.ts");
+export const importRequests = (): Promise<typeof requests> =>
+  import("../requests/request-service.ts");
 
 /** Files are always there. */
 export function prefetch(): void {}
-
-/** In the built package, all modules import it from here. */
-export { hasNodeTransports } from "../../util/node-transports.ts";

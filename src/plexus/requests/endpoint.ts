@@ -13,11 +13,11 @@ import { type Failure, stallMs } from "../../protocol/requests/call-frame.ts";
 import { sentAtIn, timeoutIn } from "../../protocol/requests/call-mark.ts";
 import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/call-queue.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import type { RequestCounters } from "./counters.ts";
 import { type HandlerParts, HandlerRun, type Handlers } from "./handler.ts";
+import { ServiceCall } from "./service-call.ts";
 import type { ServiceParts } from "./service-parts.ts";
 import { PlainCall } from "./sessionless-calls.ts";
 
@@ -55,7 +55,6 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly queue: CallQueue<Impulse>;
   readonly #owner: EndpointOwner;
   readonly #counters: RequestCounters;
-  readonly #native: ServiceParts["native"];
   readonly #isRequester: ServiceParts["isRequester"];
   /** For the calls with another schema. The synapse may evict a check while its call waits. */
   readonly #checks = new WeakMap<Call<Impulse>, SchemaCheck>();
@@ -71,7 +70,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     question: Question,
     handlers: Handlers,
     limits: CallLimits,
-    { host, router, countersOf, isRequester, native }: ServiceParts,
+    { host, router, countersOf, isRequester }: ServiceParts,
     owner: EndpointOwner,
   ) {
     this.host = host;
@@ -82,7 +81,6 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     this.replySynapse = host.synapseOf(question.answered);
     this.replyTopic = question.answered.name;
     this.#owner = owner;
-    this.#native = native;
     this.#isRequester = isRequester;
     const counters = countersOf(question.asked.name);
     this.#counters = counters;
@@ -161,10 +159,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     const id = `${call.sender} ${call.message.label?.sequence}`;
     const count = this.#handBackCounts.get(id) ?? 0;
     const isRetried =
-      call.canHandBack ||
-      (this.#native !== undefined &&
-        call instanceof this.#native.ServiceCall &&
-        call.sender !== undefined);
+      call.canHandBack || (call instanceof ServiceCall && call.sender !== undefined);
     const refuse = (): void => {
       if (isRetried && count < handBacksMax) return call.refuse("handed-back");
       const message = `this responder does not handle the key ${JSON.stringify(key)}, and has not started the request`;
@@ -209,7 +204,6 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 
   take(request: Request): void {
-    if (!hasNodeTransports || this.#native === undefined) return;
     const { payload, label, notes, expiresInMs = Number.POSITIVE_INFINITY } = request;
     const message = Impulse.ofBytes(this.question.asked, payload, undefined, label, notes);
     const arrivedMs = systemClock.nowMs();
@@ -229,7 +223,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
       }
     };
     const times = { arrivedMs, leftMs, waitMsMax, ageMs };
-    const call = new this.#native.ServiceCall(message, sender, times, request, publish);
+    const call = new ServiceCall(message, sender, times, request, publish);
     if (timeoutMs === undefined || Math.abs(delayMs) <= stallMs) return this.queue.add(call);
     // The request is late, or the clocks differ. A plexus sends it again if its caller still waits.
     this.#counters.handled["handed-back"] += 1;

@@ -11,7 +11,6 @@ import { nextImmediate } from "../../io/immediate.ts";
 import type { Failure } from "../../protocol/requests/call-frame.ts";
 import type { AbortReason, Call, CallQueue } from "../../protocol/requests/call-queue.ts";
 import { SessionCall } from "../../protocol/requests/session-call.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { isAsyncIterable, isThenable } from "../../util/waiting/thenable.ts";
 import { replyMetadata } from "../calls/call-router.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
@@ -241,7 +240,7 @@ class CallView implements QuestionCall {
     this.sender = sender;
     this.#run = run;
     this.#request = message;
-    if (hasNodeTransports) this.#caller = callerOf(message);
+    this.#caller = callerOf(message);
   }
 
   get caller(): object | undefined {

@@ -2,13 +2,11 @@
 
 import type { HandlerHook } from "../../core/handler-hook.ts";
 import { type ArrivalMetadata, Impulse } from "../../core/impulse.ts";
-import { ignoredOptionIncident } from "../../core/incident.ts";
 import type { Requests } from "../../core/native-requests.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { Receptor } from "../../core/receptor.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { systemClock } from "../../io/clock.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
 import type { PlexusHost } from "../host.ts";
@@ -29,8 +27,6 @@ export class RequestHost {
     this.givenName = host.givenName;
     this.aroundHandler = host.aroundHandler;
     this.#host = host;
-    if (!hasNodeTransports && this.#ganglia.some(({ requests }) => requests))
-      host.report(ignoredOptionIncident("requests", "a page has no native requests"));
   }
 
   /** The id of the outermost plexus around this one, or of this one. */
@@ -128,7 +124,7 @@ export class RequestHost {
   /** The native request/reply support of all ganglia that accept the topic. */
   readonly requests = (topic: string): readonly Requests[] =>
     this.#ganglia.flatMap(({ ganglion, requests }) =>
-      hasNodeTransports && requests !== undefined && ganglion.capable(topic) ? requests : [],
+      requests !== undefined && ganglion.capable(topic) ? requests : [],
     );
 
   /** A nested plexus reaches its peers through the ganglia of the outermost one. */

@@ -18,7 +18,7 @@ import { Directory } from "./directory.ts";
 import { RequestHost } from "./host.ts";
 import { Requester } from "./requester.ts";
 import { Responder } from "./responder.ts";
-import type { NativeCode, ServiceParts } from "./service-parts.ts";
+import type { ServiceParts } from "./service-parts.ts";
 
 export class RequestService implements CallEndpoint {
   readonly responder: Responder;
@@ -31,11 +31,9 @@ export class RequestService implements CallEndpoint {
     plexus: PlexusHost,
     { router: control, kept, calls }: ControlServices,
     peersChangedMs: number,
-    native?: NativeCode,
   ) {
     const host = new RequestHost(plexus);
     const parts: ServiceParts = {
-      native,
       host,
       router: calls,
       directory: new Directory(control, kept, host.id, () => this.#requester.changed()),
@@ -89,7 +87,7 @@ export class RequestService implements CallEndpoint {
     }
   }
 
-  /** For `serveAsProxy`, which is not a method so that web pages do not download it. */
+  /** For `serveAsProxy`. */
   get proxyParts(): ServiceParts & { readonly requester: Requester } {
     return { ...this.#parts, requester: this.#requester };
   }

@@ -13,7 +13,6 @@ import {
 } from "../../protocol/requests/next-step.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { NoAnswerError } from "../../util/errors.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { RequestHost } from "./host.ts";
 import type { PendingRequest } from "./pending-request.ts";
 import { noResponderError, otherReplyTypeError } from "./request-errors.ts";
@@ -87,13 +86,12 @@ export class Selection {
         obtain(this.#byKey, key, () => ({ links: [], nextIndex })).links.push(link);
       }
     }
-    if (!hasNodeTransports) return;
     const [field, other] = new Set(links.flatMap(({ listing }) => listing.keyField ?? []));
     this.#keyField = other === undefined ? field : undefined;
   }
 
   #keyOf({ key, impulse }: PendingRequest): string | undefined {
-    if (!hasNodeTransports || this.#keyField === undefined) return key;
+    if (this.#keyField === undefined) return key;
     return key ?? keyInPayload(impulse, this.#keyField);
   }
 
@@ -218,7 +216,7 @@ export class Selection {
       count,
       hasOtherReplyType: this.links.length === 0 && directory.respondersOf(topic).length > 0,
       completedMs: directory.completedMsOf(topic),
-      mayLackKey: hasNodeTransports && this.links.length > count && !directory.isSure,
+      mayLackKey: this.links.length > count && !directory.isSure,
       awaitsLocal: host.awaitsOffer(topic),
       awaitsLate: directory.awaitsLateOffers,
       hasAbsent: isForAll && directory.hasAbsentResponder(topic),

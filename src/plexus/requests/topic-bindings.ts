@@ -1,7 +1,6 @@
 /** Binds a topic at every ganglion with native request/reply, including ganglia attached later. */
 
 import type { Requests } from "../../core/native-requests.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
 /** Undoes a binding. It may return a promise that resolves when that is in effect. */
@@ -39,7 +38,6 @@ export class TopicBindings {
   }
 
   gangliaChanged(): void {
-    if (!hasNodeTransports) return;
     for (const [topic, bindings] of this.#bindings) {
       const all = this.#requestsOf(topic);
       for (const [requests, unbind] of bindings) {

@@ -13,7 +13,6 @@ import { systemClock } from "../../io/clock.ts";
 import { encodeOpenMark, isOfCall } from "../../protocol/requests/call-mark.ts";
 import type { NativeServices } from "../../protocol/requests/next-step.ts";
 import { NoAnswerError, UsageError } from "../../util/errors.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { HeldActions } from "../../util/waiting/held-actions.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { LegacyRequester } from "../legacy-requests/legacy-requester.ts";
@@ -21,18 +20,16 @@ import { anyUsesNotes, NotedRequests } from "../legacy-requests/noted-requests.t
 import type { PlexusSynapse } from "../plexus-synapse.ts";
 import { addCaller } from "./callers.ts";
 import type { RequestCounters } from "./counters.ts";
-import type { InboxLeg, InboxOwner } from "./inbox-leg.ts";
+import { InboxLeg, type InboxOwner } from "./inbox-leg.ts";
 import { MatchLeg } from "./match-leg.ts";
 import type { PendingRequest, RequestOwner } from "./pending-request.ts";
 import { noReplyError } from "./request-errors.ts";
 import { type Repeat, ResponderLeg } from "./responder-leg.ts";
 import type { ResponderLink } from "./responder-link.ts";
 import { Selection, type SelectionParts } from "./selection.ts";
-import type { NativeCode } from "./service-parts.ts";
 import type { TopicBindings } from "./topic-bindings.ts";
 
 export interface RequesterParts extends SelectionParts {
-  readonly native: NativeCode | undefined;
   readonly notes: LegacyRequester;
   /** Subscribes to all messages of a reply topic, even in a NATS queue group. */
   readonly wholeTopics: TopicBindings;
@@ -142,7 +139,7 @@ export class TypeRequester implements RequestOwner {
     const { impulse } = request;
     this.#parts.host.identify(this.synapse, impulse);
     const { caller } = request.options;
-    if (hasNodeTransports && caller !== undefined && !request.isOver)
+    if (caller !== undefined && !request.isOver)
       request.removeCaller ??= addCaller(impulse, caller);
     this.#start(request, links, nowMs);
     if (!links.every(({ isOpening }) => isOpening)) return this.#publishCopy(request, links);
@@ -225,7 +222,7 @@ export class TypeRequester implements RequestOwner {
       openedMs: systemClock.nowMs(),
       hasInbox: inboxes.length > 0,
     };
-    if (hasNodeTransports && host.requests(asked.name).some((each) => !each.repliesToMessages)) {
+    if (host.requests(asked.name).some((each) => !each.repliesToMessages)) {
       this.#silentSinceMs ??= opened.openedMs;
       opened = { ...opened, silentSinceMs: this.#silentSinceMs };
     }
@@ -236,7 +233,7 @@ export class TypeRequester implements RequestOwner {
     if (step === "fail") return await this.#handleNoResponders(request);
     host.identify(this.synapse, request.impulse);
     if (isMatched) this.#expectMatches(request, inboxes).isOpen = true;
-    else if (hasNodeTransports) this.#expectReplies(request, inboxes);
+    else this.#expectReplies(request, inboxes);
     request.isPublished ||= isMatched;
     this.#transmit(request, withCallMark(request.impulse, this.#openMarkOf(request)));
     if (!isMatched || request.isOver || host.hasStrangers()) return;
@@ -286,7 +283,7 @@ export class TypeRequester implements RequestOwner {
 
   async #sendToSubject(request: PendingRequest, subject: string): Promise<void> {
     const all = this.#parts.host.requests(this.synapse.topic);
-    if (!hasNodeTransports || all.length === 0) {
+    if (all.length === 0) {
       const text = `the option subject needs a NATS ganglion or an MQTT ganglion that carries ${this.synapse.topic}`;
       throw new UsageError(text, { details: { subject } });
     }
@@ -311,19 +308,15 @@ export class TypeRequester implements RequestOwner {
       this.#steadyDelayMs = request.steadyDelayMs ?? 0;
       this.#nativeReplyMs = systemClock.nowMs();
     };
-    // "as": only brokers have inboxes, and a page has no broker.
-    const native = this.#parts.native as NativeCode;
-    return new native.InboxLeg(request, { replied, unanswered });
+    return new InboxLeg(request, { replied, unanswered });
   }
 
   #inboxes(): readonly Requests[] {
-    if (!hasNodeTransports) return [];
     const all = this.#parts.host.requests(this.synapse.topic);
     return all.filter(({ repliesToMessages }) => repliesToMessages);
   }
 
   async #openInboxes(all: readonly Requests[]): Promise<readonly Requests[]> {
-    if (!hasNodeTransports) return [];
     const obstacles = await Promise.all(all.map((each) => each.openInbox()));
     this.#selection.isInboxDenied = obstacles.includes("denied");
     return all.filter((_, index) => obstacles[index] === undefined);
@@ -332,7 +325,7 @@ export class TypeRequester implements RequestOwner {
   #expectMatches(request: PendingRequest, inboxes: readonly Requests[]): MatchLeg {
     this.#parts.host.identify(this.synapse, request.impulse);
     const leg = this.#matchLegs.get(request) ?? new MatchLeg(request, this.#matchLegs);
-    if (hasNodeTransports && inboxes.length > 0) leg.inbox = this.#expectReplies(request, inboxes);
+    if (inboxes.length > 0) leg.inbox = this.#expectReplies(request, inboxes);
     return leg;
   }
 

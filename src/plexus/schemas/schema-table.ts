@@ -10,7 +10,6 @@ import { lengthOfSchema, verifiedSchema } from "../../core/schema-record.ts";
 import type { StateSource } from "../../core/state.ts";
 import { background, type ClockTimer, systemClock } from "../../io/clock.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { ControlHandler, ControlRouter } from "../control/router.ts";
@@ -227,7 +226,6 @@ export class SchemaTable implements ControlHandler {
   }
 
   #readServers({ topic, id }: Lack): void {
-    if (!hasNodeTransports) return;
     for (const server of serverStoresOf(this.#host, topic)) {
       void server.schemaOf?.(topic, id).then((schema) => this.add(id, schema));
     }

@@ -3,7 +3,6 @@
  * was.
  */
 
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { type Channel, type Route, relays } from "./channel.ts";
 import type { Heartbeat } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
@@ -103,7 +102,6 @@ export class Heartbeats {
 
   /** The routes for the batch that is being sent. Other routes get their own heartbeats from now on. */
   batchedRoutes(nowMs: number): Route[] {
-    if (!hasNodeTransports) return [];
     const routes = this.#peerTable.batchedRoutes(nowMs);
     this.#batched = new Map();
     for (const { channel, peer } of routes) {

@@ -1,6 +1,5 @@
 /** Another plexus, as seen for one topic: whether it subscribes, and the best routes to it. */
 
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Channel, Route } from "./channel.ts";
 import type { Follow, Heartbeat } from "./control-messages.ts";
 import { WantedKeys } from "./wanted-keys.ts";
@@ -170,7 +169,6 @@ export class Peer {
    * takes batches, and a redundant bridge forwards its own copy.
    */
   recordNeighbour({ number, takesBatches }: Follow, route: Route): void {
-    if (!hasNodeTransports) return;
     const last = this.#follow;
     if (last?.number !== number) return;
     const isSame = ({ channel, peer }: Route): boolean =>

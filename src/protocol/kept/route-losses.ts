@@ -3,7 +3,6 @@
  * notice on to the subscribers behind this plexus.
  */
 
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import type { Route } from "./channel.ts";
 import { keptHopsMax, type PlexusId, type RouteLost } from "./control-messages.ts";
 import type { ControlSink } from "./control-sink.ts";
@@ -34,7 +33,6 @@ export class RouteLosses {
 
   /** Returns a notice for each sender that was reached through a peer whose connection has broken. */
   detectBehind({ channel, peer }: Route, nowMs: number): RouteLost[] {
-    if (!hasNodeTransports) return [];
     const notices: RouteLost[] = [];
     for (const [from, remote] of this.#peerTable) {
       const route = remote.routeToSender;

@@ -1,6 +1,5 @@
 /** Decides what a request does next while it has no responder. */
 
-import { hasNodeTransports } from "../../util/node-transports.ts";
 import { restartMsMax } from "./recent-calls.ts";
 
 /** After the first offer or `welcome`, the others get this long, so that the load is shared. */
@@ -110,7 +109,7 @@ export function nextStep(search: Search, nowMs: number): Step {
   if (offers.hasOtherReplyType && !isMatched) return { kind: "fail", reason: "other-reply-type" };
   if (search.isDisconnected && !isMatched) return untilChange;
   let untilMs = returnEndsMs(search);
-  if (hasNodeTransports && offers.mayLackKey) {
+  if (offers.mayLackKey) {
     const halfMs = (search.startedMs + search.endsMs) / 2;
     untilMs = Math.max(untilMs, Math.min(halfMs, offers.completedMs + lateKeysMs));
   }
@@ -143,11 +142,11 @@ function nativeStep(search: Search, services: NativeServices, nowMs: number): St
   const { startedMs, endsMs, offers, loss, calledMs = Number.NEGATIVE_INFINITY } = search;
   const { openedMs, hasInbox, repliedMs } = services;
   if (search.isMatched) return { kind: "native" };
-  if (hasNodeTransports && !hasInbox && services.silentSinceMs !== undefined) {
+  if (!hasInbox && services.silentSinceMs !== undefined) {
     const pauseEndsMs = Math.min(endsMs, services.silentSinceMs + pauseMsMax);
     if (nowMs < pauseEndsMs) return { kind: "wait", untilMs: pauseEndsMs };
   }
-  if (!hasNodeTransports || !hasInbox) return { kind: "fail", reason: "nobody" };
+  if (!hasInbox) return { kind: "fail", reason: "nobody" };
   const isRestarting = loss !== undefined && nowMs < loss.atMs + restartMsMax;
   // An earlier native reply may have come from the responder that has left.
   if (repliedMs !== undefined && (!isRestarting || repliedMs > loss.atMs))

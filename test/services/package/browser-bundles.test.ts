@@ -8,9 +8,8 @@ import * as vite from "vite";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EmptyProject } from "./empty-project.ts";
 
-/** Minified and gzipped bytes. docs/web-pages.md and docs/websocket.md state them. */
-const bytesMax = { types: 16_500, first: 70_000, all: 137_000, client: 29_500 };
-const esbuildBytesMax = { types: 17_000, all: 152_000, client: 31_000 };
+/** Minified and gzipped, as docs/web-pages.md states it. */
+const clientBytesMax = 32_000;
 
 const types = `
   import { Namespace, Neuron } from "plexo";
@@ -114,36 +113,17 @@ const esbuildModes: readonly (readonly [string, esbuild.BuildOptions])[] = [
 ];
 
 describe("without the optional packages", () => {
-  test("a module with only message types stays below its size", async () => {
-    expect(gzippedBytes((await viteBuild(types)).all)).toBeLessThan(bytesMax.types);
-  });
+  describe.each([
+    ["Vite", async (source: string) => (await viteBuild(source)).all],
+    ["esbuild", (source: string) => esbuildBundle(source, { format: "esm", minify: true })],
+  ])("%s", (_, build) => {
+    test("leaves the plexus out of a module with only message types", async () => {
+      expect(gzippedBytes(await build(types))).toBeLessThan(gzippedBytes(await build(page)) / 6);
+    });
 
-  test("esbuild also leaves the plexus out of such a module", async () => {
-    const withPlexus = await esbuildBundle(page, { minify: true });
-    const alone = await esbuildBundle(types, { minify: true });
-    expect(gzippedBytes(alone)).toBeLessThan(gzippedBytes(withPlexus) / 6);
-  });
-
-  test("a page with the client stays below its size", async () => {
-    expect(gzippedBytes((await viteBuild(clientPage)).all)).toBeLessThan(bytesMax.client);
-  });
-
-  test.each([
-    ["types", types, false],
-    ["client", clientPage, false],
-    ["all", page, true],
-  ] as const)(
-    "with the manual's options, esbuild stays below the size for %s",
-    async (name, source, splitting) => {
-      const scripts = await esbuildBundle(source, { format: "esm", minify: true, splitting });
-      expect(gzippedBytes(scripts)).toBeLessThan(esbuildBytesMax[name]);
-    },
-  );
-
-  test("a page with a plexus stays below its sizes, at first and with state and requests", async () => {
-    const { first, all } = await viteBuild(page);
-    expect(gzippedBytes(first)).toBeLessThan(bytesMax.first);
-    expect(gzippedBytes(all)).toBeLessThan(bytesMax.all);
+    test("keeps a page with the client below its size", async () => {
+      expect(gzippedBytes(await build(clientPage))).toBeLessThan(clientBytesMax);
+    });
   });
 
   test("a page loads the comparison of units only when it needs it", async () => {
@@ -172,7 +152,7 @@ describe("without the optional packages", () => {
       "ganglion/websocket",
       "network/index",
     ];
-    const onDemand = ["shared/node-services", "shared/request-service"];
+    const onDemand = ["shared/control-services", "shared/request-service"];
     const files = new Set([...entries, ...onDemand].map((name) => resolve(dist, `${name}.js`)));
     for (const file of files) {
       const { staticImports } = parseSync(file, await readFile(file, "utf8")).module;
