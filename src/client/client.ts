@@ -22,6 +22,7 @@ import { scheduleImmediate } from "../io/immediate.ts";
 import { checkFunction, wrongArgument } from "../util/checks/arguments.ts";
 import { checkOptions } from "../util/checks/options.ts";
 import { checkMilliseconds, checkRange } from "../util/checks/ranges.ts";
+import { UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import { callSafely } from "../util/waiting/call-safely.ts";
 import { makeLatch } from "../util/waiting/latch.ts";
@@ -59,11 +60,13 @@ export function connect(url: string, options: ClientOptions = {}): Client {
     {
       token: "a secret",
       name: "a string",
+      sleeps: "a boolean",
       queue: queueOptionTable,
       retryMinMs: "a number",
       retryMaxMs: "a number",
     },
   );
+  if (options.sleeps && !options.name) throw new UsageError("the option sleeps needs a name");
   return new Client(checkedSocketUrl("the URL given to connect", url), options);
 }
 

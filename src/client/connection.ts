@@ -35,6 +35,11 @@ export interface ClientOptions
   extends Pick<WebSocketOptions, "token" | "queue" | "retryMinMs" | "retryMaxMs"> {
   /** The `senderName` of this client's values, unless the server assigns one. */
   readonly name?: string | undefined;
+  /**
+   * For a sensor that connects only to send: its kept values stay fresh without a connection, until
+   * their `staleAfterMs`. It needs a `name`, by which the server recognises its visits.
+   */
+  readonly sleeps?: boolean | undefined;
 }
 
 /** A subscription, state, request or responder, or the outbox. */
@@ -64,6 +69,7 @@ export class Connection {
   readonly report: (incident: Incident) => void;
   readonly nowMs: () => number = makeAgeClock();
   readonly scheduler: Scheduler = new Scheduler(() => this.#flushSoon());
+  readonly sleeps: boolean | undefined;
   readonly #dialer: Dialer;
   readonly #unwatchPage: () => void;
   readonly #commands = new Map<number, Command>();
@@ -82,6 +88,7 @@ export class Connection {
 
   constructor(url: URL, options: ClientOptions, report: (incident: Incident) => void) {
     this.report = report;
+    this.sleeps = options.sleeps;
     const session = Array.from({ length: 32 }, () => (randomUint32() % 16).toString(16)).join("");
     this.#dialer = new Dialer(
       {
@@ -92,7 +99,8 @@ export class Connection {
           op: "hello",
           name: options.name,
           session,
-          clockMs: Math.round(this.nowMs()),
+          sleeps: this.sleeps,
+          clockMs: this.clockMs,
         }),
         received: (frame, socket) => this.#receive(frame, socket),
         ended: (error, code, isFinal) => this.#ended(error, code, isFinal),
@@ -104,6 +112,10 @@ export class Connection {
     const flush = (): void => this.#flush();
     this.#unwatchPage = watchPage({ changed: dial, resumed: dial, suspended: flush, left: flush });
     dial();
+  }
+
+  get clockMs(): number {
+    return Math.round(this.nowMs());
   }
 
   get isConnected(): boolean {
@@ -207,8 +219,14 @@ export class Connection {
       const header = line as unknown as ServerHeader & { readonly id?: number };
       if (header.id) return this.#commands.get(header.id)?.receive(header, payload);
       for (const command of this.#commands.values()) command.receive(header, payload);
-      if (header.op === "ping") this.send({ op: "pong" });
+      if (header.op === "ping")
+        this.send({ op: "pong", clockMs: this.clockMs, serverMs: header.serverMs });
       if (header.op === "welcome") this.#welcomed(socket, header.messageBytesMax);
+      if (header.op === "welcome" && this.sleeps && !header.sleeps) {
+        const message =
+          "the server is too old for the option sleeps, so values turn stale at close";
+        this.report({ kind: "option-ignored", message });
+      }
       if (header.op === "error" && !header.seq)
         this.report({ kind: "peer-refused", message: header.message });
       if (header.op === "incident") {

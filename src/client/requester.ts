@@ -49,7 +49,15 @@ export function ask<Answered>(
         const replyType = connection.typeId(answered);
         try {
           connection.send(
-            { op: "ask", id: given, type, replyType, timeoutMs: leftMs, key },
+            {
+              op: "ask",
+              id: given,
+              type,
+              replyType,
+              timeoutMs: leftMs,
+              key,
+              clockMs: connection.clockMs,
+            },
             payload,
           );
           isWritten = true;

@@ -102,7 +102,14 @@ export function respond(
     start(id) {
       const type = connection.typeId(asked, question);
       const replyType = connection.typeId(answered);
-      connection.send({ op: "answer", id, type, replyType, ...options });
+      connection.send({
+        op: "answer",
+        id,
+        type,
+        replyType,
+        clockMs: connection.clockMs,
+        ...options,
+      });
     },
     receive(header, text) {
       if (header.op === "next") runs.get(header.call)?.credit?.open();
@@ -112,6 +119,12 @@ export function respond(
       runs.set(header.call, run);
       let hasStarted = false;
       const remove = connection.scheduler.addRequest(() => {
+        // On a stalled link, the cancellation comes later than the request.
+        if (connection.nowMs() > (header.deadlineMs ?? Infinity)) {
+          runs.delete(header.call);
+          run.finished.open();
+          return true;
+        }
         hasStarted = true;
         void handle(header, text, run).then(run.finished.open);
         return true;

@@ -121,6 +121,8 @@ export interface QuestionCall {
   readonly sentAt?: Date | undefined;
   /** @internal That of the request. */
   readonly schemaId?: string | undefined;
+  /** @internal The handler must not start after this time, by the monotonic clock. */
+  readonly startByMs?: number;
   /** @internal See `AskOptions.caller`. */
   readonly caller?: object | undefined;
 }

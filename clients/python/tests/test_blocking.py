@@ -9,9 +9,9 @@ from threading import Barrier, Event
 
 import pytest
 from brewery import A, B
-from support import TOKEN
+from support import ROOT, TOKEN
 
-from plexo_connect import AnswerError, NoAnswerError, TransportError, connect_blocking
+from plexo_connect import AnswerError, Neuron, NoAnswerError, TransportError, connect_blocking
 
 
 def test_a_state_follows_its_publisher(server, blocking, types):
@@ -136,3 +136,16 @@ client.transmit(Count, 2)
     output = subprocess.check_output([sys.executable, "-c", program], text=True)
     assert output.count("connect in the child") == 2
     assert seen.get() == 2
+
+
+def test_a_sleeper_needs_a_name_a_limit_and_a_server_that_knows_it(server, types, caplog):
+    with pytest.raises(ValueError, match="needs a name"):
+        connect_blocking(server.url, sleeps=True)
+    with pytest.raises(ValueError, match="ws://"):
+        connect_blocking(server.mesh, name="probe", sleeps=True)
+    with connect_blocking(server.url, token=TOKEN, name="probe", sleeps=True) as probe:
+        with pytest.raises(ValueError, match="stale_after_ms"):
+            probe.transmit(types.heat, A)
+        probe.transmit(Neuron("Level", types.namespace, int, keep=True, stale_after_ms=1000), 1)
+    is_release_0_6 = ROOT.parent.name == "plexo-6398ae39"
+    assert ("too old" in caplog.text) == is_release_0_6

@@ -117,6 +117,10 @@ export class HandlerRun {
     return isAsyncIterable(result) ? this.#stream(result).then(() => streamed) : result;
   }
 
+  get startByMs(): number {
+    return this.#call.startByMs;
+  }
+
   get signal(): AbortSignal {
     if (this.#controller === undefined) {
       this.#controller = new AbortController();
@@ -241,6 +245,10 @@ class CallView implements QuestionCall {
     this.#run = run;
     this.#request = message;
     this.#caller = callerOf(message);
+  }
+
+  get startByMs(): number {
+    return this.#run.startByMs;
   }
 
   get caller(): object | undefined {

@@ -18,4 +18,18 @@ export class ClientClock {
     this.#lastMs = arrivedMs;
     return clockMs + this.#offsetMs;
   }
+
+  /**
+   * A pong is written after its ping, which tells a client clock that has paused from a slow link.
+   * @param pingedMs When the ping was sent, by the local clock.
+   */
+  ponged(clockMs: number, pingedMs: number): void {
+    this.#offsetMs = Math.max(this.#offsetMs, pingedMs - clockMs);
+  }
+
+  /** A local time by the client's clock, too early rather than too late. Undefined if it is unknown. */
+  clientMsOf(localMs: number): number | undefined {
+    const clientMs = Math.floor(localMs - this.#offsetMs);
+    return Number.isSafeInteger(clientMs) ? clientMs : undefined;
+  }
 }

@@ -100,9 +100,14 @@ export class Commands {
         return openState(client, header);
       case "ask":
         this.#requester ??= new Requester(client);
-        return this.#requester.ask(header, payload, arrivedMs);
+        return this.#requester.ask(
+          header,
+          payload,
+          this.#clock.writtenMsOf(header.clockMs, arrivedMs),
+        );
       case "answer":
-        this.#responder ??= new Responder(client);
+        this.#clock.writtenMsOf(header.clockMs, arrivedMs);
+        this.#responder ??= new Responder(client, this.#clock);
         return this.#responder.answer(header);
       case "result":
       case "fail":
@@ -112,9 +117,13 @@ export class Commands {
         this.#requester?.open.get(header.id)?.abort();
         client.commands.get(header.id)?.();
         return void client.commands.delete(header.id);
+      case "pong": {
+        const { clockMs, serverMs } = header;
+        if (clockMs !== undefined && serverMs !== undefined) this.#clock.ponged(clockMs, serverMs);
+        return void this.#clock.writtenMsOf(clockMs, arrivedMs);
+      }
       case "hello":
       case "type":
-      case "pong":
         return undefined;
     }
   }

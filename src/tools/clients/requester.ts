@@ -27,10 +27,14 @@ export class Requester {
   }
 
   /** Resolves when the request has been sent. */
-  async ask(header: AskHeader, text: string | undefined, arrivedMs: number): Promise<void> {
+  async ask(header: AskHeader, text: string | undefined, writtenMs: number): Promise<void> {
     const client = this.#client;
     const { hub } = client;
     const { id } = header;
+    const serverMs = Math.floor(systemClock.nowMs());
+    // The client's clock may have paused, which would otherwise shorten all its timeouts.
+    if (header.clockMs !== undefined && serverMs - writtenMs > header.timeoutMs / 10)
+      client.output.send({ op: "ping", serverMs });
     if (client.grant.user === publishOnly)
       throw new Refusal("forbidden", "a publish token cannot make requests");
     const type = client.typeOf(header.type);
@@ -43,9 +47,9 @@ export class Requester {
     const key = checkedKeyOf(access, payload, field, header.key);
     if (this.open.size >= openMax || this.#openBytes >= hub.settings.queueBytesMax)
       return this.#fail(id, new NoAnswerError("busy", "this client has too many open requests"));
-    const timeoutMs = Math.ceil(header.timeoutMs - (systemClock.nowMs() - arrivedMs));
+    const timeoutMs = Math.ceil(header.timeoutMs - (systemClock.nowMs() - writtenMs));
     if (timeoutMs <= 0)
-      return this.#fail(id, new NoAnswerError("unheard", "the request has expired in the server"));
+      return this.#fail(id, new NoAnswerError("unheard", "the request has expired on its way"));
     const question = hub.questionOf(type, replyType.topic);
     const aborter = new AbortController();
     const { signal } = aborter;

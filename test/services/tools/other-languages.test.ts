@@ -20,7 +20,9 @@ import { run } from "../../support/set-up/process.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 
 const page = readFileSync("docs/other-languages.md", "utf8");
-const [pythonSensor, microPythonProbe] = page.match(/(?<=```python\n).*?(?=```)/gs);
+const [pythonSensor, microPythonSleeper, microPythonProbe] = page.match(
+  /(?<=```python\n).*?(?=```)/gs,
+);
 const orSkip = (setUp, skip) =>
   setUp().catch((error) => {
     if (error instanceof MissingPeer && !peersArePromised()) skip(error.message);
@@ -79,6 +81,36 @@ test("the page's Python sensor reaches the cellar", async ({ skip }) => {
   const script = pythonSensor.replace("ws://127.0.0.1:5590", serve.socketUrl);
   await run(python, ["-Bc", script], { cwd: pathOf("."), env: pythonClientEnv });
   await cellar.prints("tank A has 11.4 °C");
+  expect(await serve.json("/state/dev.brewery.Temperature.json/A")).toMatchObject({
+    isStale: false,
+  });
+});
+
+test("the page's MicroPython sensor is fresh while it sleeps, and declares its unit", async ({
+  skip,
+}) => {
+  const { file, env } = await orSkip(setUpMicroPython, skip);
+  const pathOf = makeFolder();
+  const url = `mesh://sleeper-${process.pid}?interface=127.0.0.1`;
+  const serve = await startServe([url, "--token-file", pathOf("admin.token")]);
+  const script = microPythonSleeper
+    .replace("5590", new URL(serve.socketUrl).port)
+    .replace("time.sleep(60)", "break");
+  const visit = (source: string) => run(file, ["-c", source], { cwd: pathOf("."), env });
+  expect(await visit(script)).toContain("confirmed");
+  expect(await visit(script.replace('"tank": "M", ', ""))).toContain("not sent");
+  expect(await visit(script.replace("11.4", "11.5"))).toContain("confirmed");
+  for (const unit of ["°C", "°F"]) {
+    const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number().meta({ unit }) }));
+    const type = new Neuron("Temperature", new Namespace("dev.brewery"), codec, { keep: "tank" });
+    const reader = new Plexus({ ganglia: [await openGanglion(url)] });
+    reader.on("incident", () => {});
+    onTestFinished(() => reader.close());
+    const state = reader.state(type);
+    await expect
+      .poll(() => state.all("M"))
+      .toMatchObject([{ value: { celsius: 11.5 }, senderName: "probe-m", isStale: unit === "°F" }]);
+  }
 });
 
 test("a generated Python client publishes, reads state and asks, with checked types", async ({

@@ -70,7 +70,7 @@ class BlockingClient:
     def react(self, neuron: Neuron[T], handler: Handler[T, object]) -> BlockingSubscription:
         """Call a function for each message, one at a time."""
         threads = HandlerThreads(handler, 1)
-        subscription = self._portal.call(lambda: self._client.react(neuron, threads.as_async()))
+        subscription = self._portal.call(lambda: self._client.react(neuron, threads.submit))
         self._handlers.add(threads)
         return BlockingSubscription(self._portal, subscription, lambda: self._stop(threads))
 
@@ -108,7 +108,7 @@ class BlockingClient:
         responder = self._portal.call(
             lambda: self._client.answer(
                 question,
-                threads.as_async(),
+                threads.submit,
                 keys=keys,
                 concurrency=concurrency,
                 waiting_max=waiting_max,

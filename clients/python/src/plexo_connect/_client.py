@@ -32,6 +32,7 @@ class Options(TypedDict, total=False):
 
     token: str | None
     name: str | None
+    sleeps: bool
     ssl: SSLContext | None
     queue_bytes_max: int
     close_timeout_ms: float
@@ -54,18 +55,30 @@ class Client:
         *,
         token: str | None = None,
         name: str | None = None,
+        sleeps: bool = False,
         ssl: SSLContext | None = None,
         queue_bytes_max: int = 16 * 2**20,
         close_timeout_ms: float = TIMEOUT_MS,
     ) -> None:
         _check_positive("queue_bytes_max", queue_bytes_max)
         _check_positive("close_timeout_ms", close_timeout_ms)
+        if sleeps and not name:
+            raise ValueError("sleeps needs a name, by which the server recognises the sensor")
+        if sleeps and not _is_websocket(url, token, ssl):
+            raise ValueError("sleeps needs a server that stays; connect to plexo serve with ws://")
+        self._sleeps = sleeps
         name = name or Path(sys.argv[0]).stem or "python"
         self._private = None if _is_websocket(url, token, ssl) else PrivateServer(url, name)
         self._channel = Channel()
         self._outbox = Outbox(self._channel, queue_bytes_max)
         self._connection = Connection(
-            self._channel, self._outbox, self._private or url, token=token, name=name, ssl=ssl
+            self._channel,
+            self._outbox,
+            self._private or url,
+            token=token,
+            name=name,
+            sleeps=sleeps,
+            ssl=ssl,
         )
         self._close_timeout_ms = close_timeout_ms
         self._ended_subscriptions: list[Subscription] = []
@@ -124,6 +137,8 @@ class Client:
         Raise `CodecError` for a wrong value, and `RefusedError` if the queue is full.
         """
         self._check_publishing(neuron)
+        if self._sleeps and neuron.keep and not neuron.durable and neuron.stale_after_ms is None:
+            raise ValueError(f"{neuron.topic} needs stale_after_ms, because this client sleeps")
         payload = neuron.codec.encode(value).encode()
         await self._outbox.add(neuron, neuron.key_of(value), payload)
 

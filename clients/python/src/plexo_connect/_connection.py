@@ -34,13 +34,14 @@ class Connection:
         *,
         token: str | None,
         name: str,
+        sleeps: bool,
         ssl: SSLContext | None,
     ) -> None:
         self._channel = channel
         self._outbox = outbox
         self._server = server
         self._token = token
-        self._identity = {"name": name, "session": secrets.token_hex(16)}
+        self._identity = {"name": name, "session": secrets.token_hex(16), "sleeps": sleeps or None}
         self._tls: dict[str, Any] = {} if ssl is None else {"ssl": ssl}
         self._silent_seconds = 0
         self._reported: str | None = None
@@ -147,12 +148,14 @@ class Connection:
             case "ack":
                 self._outbox.confirm(header["seq"])
             case "ping":
-                channel.send(format_line("pong"))
+                channel.send(format_line("pong", clockMs=now_ms(), serverMs=header.get("serverMs")))
             case "cancel":
                 if call := channel.calls.pop(header["call"], None):
                     call.cancel()
             case "welcome":
                 self._reported = None
+                if self._identity["sleeps"] and not header.get("sleeps"):
+                    logger.warning("the server is too old for sleeps; values turn stale at close")
                 channel.connected(header["messageBytesMax"])
                 self._outbox.resume(header["seq"])
             case "incident" | "error":

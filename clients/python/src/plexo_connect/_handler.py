@@ -1,11 +1,11 @@
 """The arguments of a handler."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from inspect import signature
 from typing import Any, TypeAlias, TypeVar
 
-from ._lines import Header
+from ._lines import Header, now_ms
 from .types import T
 
 Result = TypeVar("Result")
@@ -17,13 +17,19 @@ class Metadata:
 
     sender: str | None
     sent_at_ms: float | None
+    _deadline_ms: float | None = field(default=None, repr=False, compare=False)
 
 
 Handler: TypeAlias = Callable[[T], Result] | Callable[[T, Metadata], Result]
 
 
 def metadata_of(header: Header) -> Metadata:
-    return Metadata(header.get("sender"), header.get("sentAtMs"))
+    return Metadata(header.get("sender"), header.get("sentAtMs"), header.get("deadlineMs"))
+
+
+def has_expired(metadata: Metadata) -> bool:
+    """On a stalled link, a cancellation comes later than its request."""
+    return metadata._deadline_ms is not None and now_ms() > metadata._deadline_ms
 
 
 def takes_metadata(handler: Callable[..., Any]) -> bool:

@@ -9,7 +9,7 @@ from typing import Any
 from ._channel import Channel, logger
 from ._codec import Codec
 from ._command import Command
-from ._handler import metadata_of, takes_metadata
+from ._handler import has_expired, metadata_of, takes_metadata
 from ._lines import Header, format_line, now_ms
 from .errors import AnswerError, NoAnswerError, PlexoError, TransportError
 from .types import Answered, Asked, Question
@@ -34,7 +34,8 @@ async def ask(
             channel.receivers[request_id] = request = _Request()
             types = _declare(channel, question)
             left_ms = max(1, deadline_ms - now_ms())
-            channel.send(format_line("ask", payload, id=request_id, timeoutMs=left_ms, **types))
+            times = {"timeoutMs": left_ms, "clockMs": now_ms()}
+            channel.send(format_line("ask", payload, id=request_id, **times, **types))
             wait_s = (left_ms + _REASON_DELAY_MS) / 1000
             limit.reschedule(asyncio.get_running_loop().time() + wait_s)
             outcome = await request.outcome
@@ -107,6 +108,8 @@ class Responder(Command):
             self._channel.calls[header["call"]] = waiting.placeholder
             self._channel.scheduler.add_request(self._start, waiting)
         elif header["op"] == "ok":
+            # The hello may have been slow, which would make the first deadlines too early.
+            self._channel.send(format_line("pong", clockMs=now_ms()))
             self._set_ready()
 
     def _start(self, waiting: _WaitingCall) -> asyncio.Future[object] | None:
@@ -114,12 +117,15 @@ class Responder(Command):
             return None
         call = waiting.header["call"]
         del self._channel.calls[call]
+        metadata = metadata_of(waiting.header)
+        if has_expired(metadata):
+            return None
         try:
             if self._is_closed:
                 raise TransportError("the responder has closed before the handler started")
             value = self._question.asked.codec.decode(waiting.payload)
-            metadata = [metadata_of(waiting.header)] if self._takes_metadata else []
-            result = self._handler(value, *metadata)
+            arguments = (value, metadata) if self._takes_metadata else (value,)
+            result = self._handler(*arguments)
             if isawaitable(result):
                 task = self._channel.calls[call] = self._channel.start_task(result)
                 task.add_done_callback(lambda _: self._finish(call, task))

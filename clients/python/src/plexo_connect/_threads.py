@@ -11,8 +11,8 @@ from threading import Thread, current_thread
 from typing import Any
 
 from ._channel import fork_error
-from ._handler import Handler, Result, takes_metadata
-from .errors import TransportError
+from ._handler import Metadata, Result, has_expired, takes_metadata
+from .errors import AnswerError, TransportError
 
 
 @contextmanager
@@ -97,44 +97,42 @@ class HandlerThreads:
         if count_max < 1:
             raise ValueError(f"concurrency must be positive, not {count_max}")
         self._handler = handler
+        self._takes_metadata = takes_metadata(handler)
         self._count_max = count_max
         self._count = 0
         self._unfinished: set[Future[object]] = set()
-        self._calls: SimpleQueue[tuple[Future[object], tuple[object, ...]] | None] = SimpleQueue()
-
-    def as_async(self) -> Handler[Any, Any]:
-        """Return a handler with the same parameters. A cancelled call does not start."""
-        if takes_metadata(self._handler):
-            return lambda value, metadata: self._submit(value, metadata)
-        return self._submit
+        self._calls: SimpleQueue[tuple[Future[object], object, Metadata] | None] = SimpleQueue()
 
     def stop(self) -> None:
         """End the threads after their present calls."""
         for _ in range(self._count):
             self._calls.put(None)
 
-    def _submit(self, *arguments: object) -> asyncio.Future[object]:
+    def submit(self, value: object, metadata: Metadata) -> asyncio.Future[Any]:
+        """The handler for the asyncio client. A cancelled call does not start."""
         future: Future[object] = Future()
         self._unfinished.add(future)
         future.add_done_callback(self._unfinished.discard)
         if self._count < min(len(self._unfinished), self._count_max):
             _HandlerThread(target=self._work, name="plexo_connect handler", daemon=True).start()
             self._count += 1
-        self._calls.put((future, arguments))
+        self._calls.put((future, value, metadata))
         return asyncio.wrap_future(future)
 
     def _work(self) -> None:
         while call := self._calls.get():
-            future, arguments = call
+            future, value, metadata = call
             if future.set_running_or_notify_cancel():
                 try:
-                    future.set_result(self._call(arguments))
+                    future.set_result(self._call(value, metadata))
                 except BaseException as error:
                     future.set_exception(error)
 
-    def _call(self, arguments: tuple[object, ...]) -> object:
+    def _call(self, value: object, metadata: Metadata) -> object:
+        if has_expired(metadata):
+            raise AnswerError("the request has expired before its handler started", status=503)
         try:
-            return self._handler(*arguments)
+            return self._handler(value, metadata) if self._takes_metadata else self._handler(value)
         except (SystemExit, KeyboardInterrupt, StopIteration) as error:
             # The first two would end the event loop, and asyncio cannot pass on the third.
             raise RuntimeError(f"a handler's thread has raised {error!r}") from error
