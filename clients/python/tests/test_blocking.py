@@ -68,7 +68,7 @@ def test_an_expired_request_does_not_start_behind_a_blocked_handler(blocking, ty
     for _ in range(3):
         with pytest.raises(NoAnswerError):
             blocking.ask(types.cool, A, timeout_ms=200)
-    blocking.react(types.note, print).ready()
+    blocking.react(types.note, len).ready()
     gate.set()
     blocking.ask(types.cool, B)
     assert runs.count(A) <= 1
@@ -104,13 +104,39 @@ def test_closing_lets_a_handler_publish_and_reply(server, blocking, types):
     assert (reply.result(), notes.get()) == ("done", "stopped")
 
 
-def test_a_handler_can_close_its_client(server, types):
-    closed = Event()
-    client = connect_blocking(server.url, token=TOKEN, close_timeout_ms=600_000)
-    client.react(types.count, lambda _: client.close() or closed.set()).ready()
-    client.transmit(types.count, 1)
-    closed.wait()
-    assert not client.is_connected
+def test_closing_waits_for_a_handler_whose_request_has_ended(server, types):
+    started, ended, steps = Event(), Event(), []
+
+    def handle(_):
+        started.set()
+        ended.wait()
+        time.sleep(0.2)
+        steps.append("off")
+        return "done"
+
+    with connect_blocking(server.url, token=TOKEN) as pump, pump.answer(types.cool, handle):
+        while not started.is_set():
+            with pytest.raises(NoAnswerError):
+                pump.ask(types.cool, A, timeout_ms=300)
+        pump.react(types.note, len).ready()
+        ended.set()
+    assert steps == ["off"]
+
+
+def test_closing_delivers_the_own_messages(server, types):
+    seen = []
+    with connect_blocking(server.url, token=TOKEN) as client:
+        client.react(types.count, seen.append)
+        client.transmit(types.count, 1)
+    assert seen == [1]
+
+
+def test_a_handler_can_close_its_client_and_still_reply(server, blocking, types):
+    with connect_blocking(server.url, token=TOKEN, close_timeout_ms=600_000) as client:
+        client.answer(types.cool, lambda _: client.close() or "closing").ready()
+        assert blocking.ask(types.cool, A) == "closing"
+        while client.is_connected:
+            time.sleep(0.01)
 
 
 def test_a_forked_child_gets_an_error_and_the_parent_flushes_at_exit(server, blocking, types):

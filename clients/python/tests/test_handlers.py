@@ -61,7 +61,7 @@ async def test_a_waiting_request_does_not_start_after_its_timeout(client, blocki
         while value == A and len(reasons) < 3:
             time.sleep(0.01)
         # After this round trip, the server has sent the cancellations.
-        blocking.react(types.note, print).ready()
+        blocking.react(types.note, len).ready()
         return "on"
 
     def ask():
@@ -86,6 +86,15 @@ async def test_plain_handlers_keep_the_order_across_types_and_finish_at_close(se
         await client.transmit(types.note if isinstance(value, str) else types.count, value)
     await client.close()
     assert seen == sent
+
+
+async def test_a_flush_follows_the_plain_handlers_of_its_messages(client, types):
+    seen = []
+    with client.react(types.count, lambda count: seen.append(count) or time.sleep(0.002)):
+        for count in range(50):
+            await client.transmit(types.count, count)
+        await client.flush()
+    assert seen == list(range(50))
 
 
 async def test_closing_reports_the_backlog_of_an_async_handler(client, types, caplog):

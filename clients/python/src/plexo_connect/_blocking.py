@@ -2,16 +2,19 @@
 
 import asyncio
 import atexit
+import sys
 from collections.abc import Iterable
 from contextlib import ExitStack
-from threading import RLock
+from threading import RLock, Thread, current_thread
 from typing import Any, Self, Unpack
 
 from ._blocking_commands import BlockingResponder, BlockingState, BlockingSubscription
+from ._channel import logger
 from ._client import TIMEOUT_MS, Client, Options
 from ._handler import Handler
 from ._keys import Key
-from ._threads import HandlerThreads, Portal, is_in_handler, loop_in_thread
+from ._threads import HandlerCalls, HandlerThreads, Portal, loop_in_thread
+from .errors import PlexoError
 from .types import Answered, Asked, Neuron, Question, T
 
 
@@ -24,8 +27,8 @@ def connect_blocking(url: str, **options: Unpack[Options]) -> "BlockingClient":
     with ExitStack() as cleanup:
         blocking = BlockingClient(client, cleanup.enter_context(loop_in_thread()))
         blocking._portal.run(client.__aenter__())
-        atexit.register(blocking.close)
-        cleanup.callback(atexit.unregister, blocking.close)
+        atexit.register(blocking._close_unattended)
+        cleanup.callback(atexit.unregister, blocking._close_unattended)
         blocking._cleanup = cleanup.pop_all()
     return blocking
 
@@ -39,6 +42,8 @@ class BlockingClient:
         self._cleanup = ExitStack()
         self._closing = RLock()
         self._handlers: set[HandlerThreads] = set()
+        self._calls = HandlerCalls()
+        client._join_threads = self._calls.finished
 
     def __enter__(self) -> Self:
         return self
@@ -69,7 +74,7 @@ class BlockingClient:
 
     def react(self, neuron: Neuron[T], handler: Handler[T, object]) -> BlockingSubscription:
         """Call a function for each message, one at a time."""
-        threads = HandlerThreads(handler, 1)
+        threads = HandlerThreads(handler, 1, self._calls)
         subscription = self._portal.call(lambda: self._client.react(neuron, threads.submit))
         self._handlers.add(threads)
         return BlockingSubscription(self._portal, subscription, lambda: self._stop(threads))
@@ -104,7 +109,7 @@ class BlockingClient:
         waiting_max: int | None = None,
     ) -> BlockingResponder:
         """Reply to requests with the result of a function, in up to `concurrency` threads."""
-        threads = HandlerThreads(handler, concurrency)
+        threads = HandlerThreads(handler, concurrency, self._calls)
         responder = self._portal.call(
             lambda: self._client.answer(
                 question,
@@ -118,27 +123,34 @@ class BlockingClient:
         return BlockingResponder(self._portal, responder, lambda: self._stop(threads))
 
     def close(self) -> None:
-        """Let the handlers finish, flush and disconnect. Raise what `flush` raises."""
+        """Let the handlers finish, flush and disconnect. Raise what `flush` raises.
+
+        In a handler, it returns at once, because closing waits for that handler too.
+        """
         self._close(None)
 
     def _close(self, error: BaseException | None) -> None:
-        # A handler must wait neither for itself, nor for a thread that waits for the handlers.
-        may_wait = not is_in_handler()
-        if not self._portal.is_open or not self._closing.acquire(blocking=may_wait):
-            return
-        try:
-            with self._cleanup:
+        if current_thread() in self._calls.threads:
+            Thread(target=self._close_unattended, daemon=False).start()
+        elif self._portal.is_open:
+            with self._closing, self._cleanup:
                 if self._portal.is_open:
-                    self._portal.run(self._finish(error, may_wait))
-        finally:
-            self._closing.release()
-            for threads in list(self._handlers):
-                self._stop(threads)
+                    self._cleanup.callback(self._stop_all)
+                    self._portal.run(self._client.__aexit__(None, error, None))
 
-    async def _finish(self, error: BaseException | None, awaits_handlers: bool) -> None:
-        if awaits_handlers:
-            await self._client._finish_handlers()
-        await self._client.__aexit__(None, error, None)
+    def _close_unattended(self) -> None:
+        """No caller can catch a loss here. After Ctrl-C, `sys.last_value` has the interrupt."""
+        is_interactive = hasattr(sys, "ps1")
+        try:
+            self._close(None if is_interactive else getattr(sys, "last_value", None))
+        except PlexoError as loss:
+            logger.error("%s", loss)
+
+    def _stop_all(self) -> None:
+        if count := len(self._calls.unfinished):
+            logger.error("closing has left handlers running: %d", count)
+        for threads in list(self._handlers):
+            self._stop(threads)
 
     def _stop(self, threads: HandlerThreads) -> None:
         self._handlers.discard(threads)

@@ -2,7 +2,7 @@
 
 import asyncio
 import sys
-from collections.abc import Awaitable, Generator, Iterable
+from collections.abc import Awaitable, Callable, Generator, Iterable
 from contextlib import suppress
 from pathlib import Path
 from ssl import SSLContext
@@ -16,6 +16,7 @@ from ._channel import Channel, logger
 from ._connection import Connection
 from ._handler import Handler
 from ._keys import Key, key_text
+from ._lines import now_ms
 from ._outbox import Outbox
 from ._private_server import PrivateServer
 from ._requests import Responder, ask
@@ -82,9 +83,12 @@ class Client:
         )
         self._close_timeout_ms = close_timeout_ms
         self._ended_subscriptions: list[Subscription] = []
+        # Set by a blocking client: waits for the calls that run in its threads.
+        self._join_threads: Callable[[], Awaitable[None]] | None = None
         self._is_used = False
         self._is_awaited = False
         self._is_closing = False
+        self._may_publish = True
         self._closed = asyncio.Event()
 
     def __await__(self) -> Generator[Any, None, Self]:
@@ -156,7 +160,9 @@ class Client:
         Raise the first `RefusedError` since the last flush, or `TransportError` after the timeout.
         """
         _check_positive("timeout_ms", timeout_ms)
+        ends_ms = now_ms() + timeout_ms
         await self._outbox.flush(timeout_ms)
+        await _wait_at_most(self._channel.scheduler.caught_up(), ends_ms - now_ms())
 
     def react(self, neuron: Neuron[T], handler: Handler[T, object]) -> Subscription:
         """Call a plain or async function for each message, one at a time."""
@@ -216,10 +222,11 @@ class Client:
         finally:
             self._closed.set()
 
-    async def _finish_handlers(self) -> None:
-        """For handlers in threads, which cannot be cancelled, and may still publish."""
+    async def _finish_threads(self, join: Callable[[], Awaitable[None]]) -> None:
+        """Handlers in threads cannot be cancelled, and may still publish."""
         self._stop_intake()
-        await _wait_at_most(self._channel.scheduler.finished(), self._close_timeout_ms)
+        await self._channel.scheduler.finished()
+        await join()
 
     def _stop_intake(self) -> None:
         for command_id, receiver in list(self._channel.receivers.items()):
@@ -230,6 +237,14 @@ class Client:
 
     async def _flush_and_stop(self, timeout_ms: float) -> None:
         try:
+            if self._join_threads is not None:
+                ends_ms = now_ms() + timeout_ms
+                with suppress(PlexoError):  # The flush raises it again.
+                    await _wait_at_most(self._outbox.settled(), timeout_ms)
+                timeout_ms = max(0, ends_ms - now_ms())
+                finishing = self._finish_threads(self._join_threads)
+                await _wait_at_most(finishing, self._close_timeout_ms)
+            self._may_publish = False
             await self._outbox.flush(timeout_ms)
             self._stop_intake()
             await _wait_at_most(self._channel.scheduler.started(), timeout_ms)
@@ -252,7 +267,7 @@ class Client:
 
     def _check_publishing(self, neuron: Neuron[Any]) -> None:
         self._channel.check_open()
-        if self._is_closing:
+        if not self._may_publish:
             raise TransportError("the client is closing")
         if neuron.durable and self._private is not None:
             raise RefusedError(

@@ -80,13 +80,18 @@ class Outbox:
             await asyncio.sleep(0)
             self._yielded_ms = now_ms()
 
+    async def settled(self) -> None:
+        """Wait until the server has confirmed or refused the changes so far."""
+        last = self._seq
+        await self._channel.until(lambda: next(iter(self._unsettled), last + 1) > last)
+
     async def flush(self, timeout_ms: float) -> None:
         channel, last = self._channel, self._seq
         flush = _Flush(last, self._refusal)
         self._flushes.add(flush)
         try:
             async with asyncio.timeout(timeout_ms / 1000):
-                await channel.until(lambda: next(iter(self._unsettled), last + 1) > last)
+                await self.settled()
         except TimeoutError:
             problem = "the server is slow" if channel.is_connected else channel.problem
             message = f"unconfirmed messages: {len(self._unsettled)}; {problem}"

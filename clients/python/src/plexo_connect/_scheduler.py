@@ -51,6 +51,13 @@ class Scheduler:
                 await asyncio.sleep(0)
             self._slice_end = monotonic() + _SLICE_SECONDS
 
+    async def caught_up(self) -> None:
+        """Wait until the messages that have arrived so far have reached their subscriptions."""
+        if self._messages and self._starter is not None:
+            marker: asyncio.Future[object] = asyncio.Future()
+            self.add_message(marker.set_result, None)
+            await asyncio.wait([marker, self._starter], return_when=asyncio.FIRST_COMPLETED)
+
     async def started(self) -> None:
         """Wait until the plain handlers have run, and the async ones have their tasks."""
         if self._starter is not None:

@@ -35,6 +35,11 @@ class Subscription(Command):
         self._waiting_bytes = 0
         self._is_busy = False
 
+    def close(self) -> None:
+        """Start the handler no more. A call that is running can finish."""
+        self._report_unhandled()
+        super().close()
+
     def _receive(self, header: Header, payload: bytes) -> None:
         match header["op"]:
             case "message":

@@ -7,8 +7,9 @@ from concurrent.futures import CancelledError, Future
 from contextlib import contextmanager, suppress
 from inspect import iscoroutinefunction
 from queue import SimpleQueue
-from threading import Thread, current_thread
+from threading import Thread
 from typing import Any
+from weakref import WeakSet
 
 from ._channel import fork_error
 from ._handler import Metadata, Result, has_expired, takes_metadata
@@ -80,18 +81,24 @@ def _closed_error() -> TransportError:
     return TransportError("the client is closed")
 
 
-class _HandlerThread(Thread):
-    pass
+class HandlerCalls:
+    """The calls of all handlers of a client. One can outlast its request and its responder."""
 
+    def __init__(self) -> None:
+        self.unfinished: set[Future[object]] = set()
+        self.threads: WeakSet[Thread] = WeakSet()
 
-def is_in_handler() -> bool:
-    return isinstance(current_thread(), _HandlerThread)
+    async def finished(self) -> None:
+        waits = [asyncio.wrap_future(each) for each in self.unfinished.copy()]
+        await asyncio.gather(*waits, return_exceptions=True)
 
 
 class HandlerThreads:
     """Runs one handler. Unlike in a ThreadPoolExecutor, a hung call lets the program exit."""
 
-    def __init__(self, handler: Callable[..., object], count_max: int) -> None:
+    def __init__(
+        self, handler: Callable[..., object], count_max: int, all_calls: HandlerCalls
+    ) -> None:
         if iscoroutinefunction(handler):
             raise ValueError("a blocking client takes plain functions; for asyncio, use connect()")
         if count_max < 1:
@@ -99,6 +106,7 @@ class HandlerThreads:
         self._handler = handler
         self._takes_metadata = takes_metadata(handler)
         self._count_max = count_max
+        self._all_calls = all_calls
         self._count = 0
         self._unfinished: set[Future[object]] = set()
         self._calls: SimpleQueue[tuple[Future[object], object, Metadata] | None] = SimpleQueue()
@@ -111,10 +119,13 @@ class HandlerThreads:
     def submit(self, value: object, metadata: Metadata) -> asyncio.Future[Any]:
         """The handler for the asyncio client. A cancelled call does not start."""
         future: Future[object] = Future()
-        self._unfinished.add(future)
-        future.add_done_callback(self._unfinished.discard)
+        for unfinished in (self._unfinished, self._all_calls.unfinished):
+            unfinished.add(future)
+            future.add_done_callback(unfinished.discard)
         if self._count < min(len(self._unfinished), self._count_max):
-            _HandlerThread(target=self._work, name="plexo_connect handler", daemon=True).start()
+            thread = Thread(target=self._work, name="plexo_connect handler", daemon=True)
+            self._all_calls.threads.add(thread)
+            thread.start()
             self._count += 1
         self._calls.put((future, value, metadata))
         return asyncio.wrap_future(future)
