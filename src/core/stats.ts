@@ -186,7 +186,7 @@ export function sumOf(all: readonly Stats[]): Stats {
 }
 
 /** Adds two trees of numbers, member by member. */
-function addNumbers<Tree>(one: Tree, other: Tree): Tree {
+export function addNumbers<Tree>(one: Tree, other: Tree): Tree {
   // "as": both have the same shape, but either may lack a member.
   if (typeof one === "number") return (one + (other as number)) as Tree;
   const sum = new Map<string, unknown>(Object.entries(one as object));

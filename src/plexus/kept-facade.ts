@@ -93,13 +93,19 @@ export class KeptFacade {
    * @param from The ganglion that it came from, and does not go to.
    * @throws as `transmit` does.
    */
-  keepAndSend(synapse: PlexusSynapse, impulse: Impulse, send: () => Wait, from?: Ganglion): Wait {
+  keepAndSend(
+    synapse: PlexusSynapse,
+    impulse: Impulse,
+    send: () => Wait,
+    from?: Ganglion,
+    knownKey?: string,
+  ): Wait {
     // A message with an id comes from a nested plexus, which keeps it.
     if (impulse.label !== undefined) return send();
     synapse.encode(impulse);
     const refusal = refusalOf(this.#host.outermost(), impulse, from);
     if (refusal) throw refusal;
-    const stored = this.keep(synapse, impulse);
+    const stored = this.keep(synapse, impulse, undefined, knownKey);
     const sending = send();
     const sent = sending?.catch((cause: unknown) => {
       // The value is kept, so this is no refusal, but the sender has waited for a stream.
@@ -124,9 +130,9 @@ export class KeptFacade {
     return this.cache?.confirmWithdrawals(settled) ?? settled;
   }
 
-  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
+  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay, knownKey?: string): Wait {
     const wasPublisher = this.isPublisher;
-    const wait = this.obtainCache().keep(synapse, impulse, replay);
+    const wait = this.obtainCache().keep(synapse, impulse, replay, knownKey);
     if (!wasPublisher && this.isPublisher) this.#control.loadIfNeeded(true);
     return wait;
   }

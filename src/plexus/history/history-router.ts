@@ -33,6 +33,8 @@ export interface HistoryReader {
   close(cause: Error): void;
 }
 
+type Routes = Pick<ControlRouter, "serve" | "routeTo">;
+
 /** The size limit of a unicast if no transport on the way has a lower one. */
 const unicastBytesMax = 32 * 1024;
 const messageHead = { sequence: 0, fields: undefined } as const;
@@ -41,7 +43,7 @@ export class HistoryRouter implements ControlHandler {
   /** By session number. */
   readonly readers: Map<number, HistoryReader> = new Map();
   readonly #host: PlexusHost;
-  readonly #router: ControlRouter;
+  readonly #router: Routes;
   readonly #writer = new FrameWriter();
   // A copy, because the transport may reuse its buffer.
   readonly #reader = new FrameReader<CallMessage>((_, { bytes }) => ({
@@ -50,7 +52,7 @@ export class HistoryRouter implements ControlHandler {
   #responder: HistoryResponder | undefined;
   #sessionCount = 0;
 
-  constructor(host: PlexusHost, router: ControlRouter) {
+  constructor(host: PlexusHost, router: Routes) {
     this.#host = host;
     this.#router = router;
   }

@@ -4,15 +4,20 @@ import type { Patience } from "../../core/queue.ts";
 import { systemClock } from "../../io/clock.ts";
 import { HistoryBuffer } from "../../protocol/history/buffer.ts";
 import type { AttachedGanglion } from "../attached-ganglion.ts";
-import type { PlexusInternals } from "../internals.ts";
+import type { PlexusHost } from "../host.ts";
 import type { PlexusSynapse, SenderHistory } from "../plexus-synapse.ts";
+import type { HistoryRouter } from "./history-router.ts";
+
+/** What a history needs from its sender. */
+export interface HistoryOwner {
+  readonly host: PlexusHost;
+  readonly control: {
+    whenLoaded(use: (services: { readonly history: HistoryRouter }) => void): unknown;
+  };
+}
 
 /** Gives a topic a history. Of several neurons, the one with the longest history counts. */
-export function addHistory(
-  plexus: PlexusInternals,
-  synapse: PlexusSynapse,
-  historyMs: number,
-): void {
+export function addHistory(plexus: HistoryOwner, synapse: PlexusSynapse, historyMs: number): void {
   synapse.history ??= new TopicHistory(plexus, synapse, historyMs);
   synapse.isLocal = false;
   const { buffer } = synapse.history;
@@ -21,11 +26,11 @@ export function addHistory(
 
 class TopicHistory implements SenderHistory {
   readonly buffer: HistoryBuffer;
-  readonly #plexus: PlexusInternals;
+  readonly #plexus: HistoryOwner;
   readonly #synapse: PlexusSynapse;
   #hasReportedLimit = false;
 
-  constructor(plexus: PlexusInternals, synapse: PlexusSynapse, historyMs: number) {
+  constructor(plexus: HistoryOwner, synapse: PlexusSynapse, historyMs: number) {
     this.#plexus = plexus;
     this.#synapse = synapse;
     this.buffer = new HistoryBuffer(historyMs);

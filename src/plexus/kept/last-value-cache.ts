@@ -111,11 +111,12 @@ export class LastValueCache {
 
   /**
    * Stores a message that is transmitted on this plexus, if its topic is kept.
+   * @param knownKey Replaces the key that the neuron would find.
    * @returns A promise until a durable value is stored.
    * @throws {CodecError} if it cannot be encoded.
    * @throws {UsageError} if it has no key, the cache is full, or a durable value has no store.
    */
-  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay): Wait {
+  keep(synapse: PlexusSynapse, impulse: Impulse, replay?: Replay, knownKey?: string): Wait {
     const { topic, sequence, kept: first } = synapse;
     if (first === undefined) return undefined;
     const neuron = this.#neuronFor(first, impulse);
@@ -125,7 +126,7 @@ export class LastValueCache {
       throw noStoreError(neuron);
     }
     synapse.encode(impulse);
-    const key = neuron.hasKeys ? neuron.keyOf(asReceived(neuron, impulse)) : "";
+    const key = neuron.hasKeys ? (knownKey ?? neuron.keyOf(asReceived(neuron, impulse))) : "";
     // That a device has not reported yet says less than its last reading.
     const isUnreported = replay?.isUnknown && replay.heardMs === undefined;
     if (isUnreported && this.isLogged(topic, key)) return undefined;

@@ -13,7 +13,7 @@ import {
   LegacyRequestMatcher,
 } from "../../protocol/requests/legacy/request-matcher.ts";
 import type { Endpoint } from "../requests/endpoint.ts";
-import type { ServiceParts } from "../requests/service-parts.ts";
+import type { ResponderParts } from "../requests/service-parts.ts";
 import { type CallTimes, PublishedCall } from "../requests/sessionless-calls.ts";
 
 /** Requesters announce themselves within this time after a connection opens. */
@@ -22,7 +22,7 @@ const settlingMs = 300;
 const heldMax = 1_000;
 
 export class LegacyResponder {
-  readonly #parts: ServiceParts;
+  readonly #parts: ResponderParts;
   readonly #endpointOf: (topic: string) => Endpoint | undefined;
   readonly #matcher: LegacyRequestMatcher<Impulse>;
   readonly #calls = new Map<string, IncomingLegacyCall>();
@@ -31,7 +31,7 @@ export class LegacyResponder {
   #settledAtMs = 0;
   #timer: ClockTimer | undefined;
 
-  constructor(parts: ServiceParts, endpointOf: (topic: string) => Endpoint | undefined) {
+  constructor(parts: ResponderParts, endpointOf: (topic: string) => Endpoint | undefined) {
     this.#parts = parts;
     this.#endpointOf = endpointOf;
     this.#matcher = new LegacyRequestMatcher({
@@ -125,7 +125,7 @@ export class LegacyResponder {
 class IncomingLegacyCall extends PublishedCall {
   readonly request: LegacyRequest;
   readonly #endpoint: Endpoint;
-  readonly #sendNote: ServiceParts["sendNote"];
+  readonly #sendNote: ResponderParts["sendNote"];
   #part = 0;
   #wasRequesterKnown = false;
 
@@ -134,7 +134,7 @@ class IncomingLegacyCall extends PublishedCall {
     message: Impulse,
     times: CallTimes,
     endpoint: Endpoint,
-    sendNote: ServiceParts["sendNote"],
+    sendNote: ResponderParts["sendNote"],
   ) {
     super(message, request.from, times);
     this.request = request;

@@ -1,4 +1,5 @@
 /** The counters behind `RequestStats`, for one request type. */
+import type { EndpointStats } from "../../core/native-requests.ts";
 import type { Histogram, RequestStats } from "../../core/stats.ts";
 
 const boundsMs = [0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000];
@@ -63,4 +64,14 @@ export class RequestCounters {
       handlerTime: this.handlerTime.snapshot(),
     };
   }
+}
+
+/** The statistics of a native service. */
+export function endpointStatsOf(
+  { handled, handlerTime }: RequestStats | RequestCounters,
+  lastError: string,
+): EndpointStats {
+  const requestCount = Object.values(handled).reduce((sum, count) => sum + count);
+  const errorCount = handled.error + handled.busy + handled.expired;
+  return { requestCount, errorCount, lastError, processingMs: handlerTime.sumMs };
 }

@@ -15,10 +15,10 @@ import { type Call, type CallLimits, CallQueue } from "../../protocol/requests/c
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { PlexusSynapse } from "../plexus-synapse.ts";
-import type { RequestCounters } from "./counters.ts";
+import { endpointStatsOf, type RequestCounters } from "./counters.ts";
 import { type HandlerParts, HandlerRun, type Handlers } from "./handler.ts";
 import { ServiceCall } from "./service-call.ts";
-import type { ServiceParts } from "./service-parts.ts";
+import type { ResponderParts } from "./service-parts.ts";
 import { PlainCall } from "./sessionless-calls.ts";
 
 /** What an endpoint needs from its responder. */
@@ -45,8 +45,8 @@ const settled = Promise.resolve();
 export class Endpoint implements ServiceEndpoint, HandlerParts {
   /** True if it takes only native requests, and passes them on; see `ProxyEndpoint`. */
   readonly isProxy: boolean = false;
-  readonly host: ServiceParts["host"];
-  readonly router: ServiceParts["router"];
+  readonly host: ResponderParts["host"];
+  readonly router: ResponderParts["router"];
   readonly question: Question;
   readonly handlers: Handlers;
   readonly synapse: PlexusSynapse;
@@ -55,7 +55,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   readonly queue: CallQueue<Impulse>;
   readonly #owner: EndpointOwner;
   readonly #counters: RequestCounters;
-  readonly #isRequester: ServiceParts["isRequester"];
+  readonly #isRequester: ResponderParts["isRequester"];
   /** For the calls with another schema. The synapse may evict a check while its call waits. */
   readonly #checks = new WeakMap<Call<Impulse>, SchemaCheck>();
   /** The waits for schemas whose end wakes the queue. */
@@ -70,7 +70,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     question: Question,
     handlers: Handlers,
     limits: CallLimits,
-    { host, router, countersOf, isRequester }: ServiceParts,
+    { host, router, countersOf, isRequester }: ResponderParts,
     owner: EndpointOwner,
   ) {
     this.host = host;
@@ -231,10 +231,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
   }
 
   stats(): EndpointStats {
-    const { handled, lastError, handlerTime } = this.#counters;
-    const requestCount = Object.values(handled).reduce((sum, count) => sum + count);
-    const errorCount = handled.error + handled.busy + handled.expired;
-    return { requestCount, errorCount, lastError, processingMs: handlerTime.sumMs };
+    return endpointStatsOf(this.#counters, this.#counters.lastError);
   }
 }
 

@@ -5,12 +5,16 @@ import type { RequestCounters } from "./counters.ts";
 import type { Directory } from "./directory.ts";
 import type { RequestHost } from "./host.ts";
 
-export interface ServiceParts {
+export interface ResponderParts {
   readonly host: RequestHost;
   readonly router: CallRouter;
-  readonly directory: Directory;
+  readonly directory: Pick<Directory, "add" | "announce" | "withdraw">;
   readonly sendNote: (to: string, note: Note) => void;
   /** True for a plexus that is known to use `ask`. */
   readonly isRequester: (id: string) => boolean;
   readonly countersOf: (topic: string) => RequestCounters;
+}
+
+export interface ServiceParts extends ResponderParts {
+  readonly directory: Directory;
 }

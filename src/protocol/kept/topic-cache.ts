@@ -108,6 +108,10 @@ export class TopicCache {
     return this.#byteCount <= partBytesMax;
   }
 
+  get byteCount(): number {
+    return this.#byteCount;
+  }
+
   /** The values as a subscriber would receive them now. */
   get values(): ReceivedValue[] {
     const nowMs = this.nowMs?.();

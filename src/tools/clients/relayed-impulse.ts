@@ -1,6 +1,22 @@
 /** A payload that this process publishes for a client. */
+import type { SchemaText } from "../../codec/schema.ts";
 import { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { PlexusSynapse } from "../../plexus/plexus-synapse.ts";
+import type { DeclaredType } from "./declared-type.ts";
+
+/** A payload that a client has published. */
+export interface Value {
+  readonly type: DeclaredType;
+  readonly payload: Uint8Array;
+  readonly key: string;
+  /** When the client's program published it, by the server's monotonic clock. */
+  readonly sentMs: number;
+}
+
+/** A quicker message keeps its time of arrival. */
+const lateMsMin = 100;
 
 export class RelayedImpulse extends Impulse {
   static override readonly name = "Impulse";
@@ -25,4 +41,25 @@ export class RelayedImpulse extends Impulse {
   override valueBy<V>(neuron: Neuron<V>): V {
     return neuron === this.#sender ? neuron.codec.decode(this.bytes) : super.valueBy(neuron);
   }
+}
+
+/** The message for a value, with its schema and its time. */
+export function impulseOf(value: Value, neuron: Neuron, synapse: PlexusSynapse): RelayedImpulse {
+  const { type, payload, sentMs } = value;
+  const ageMs = systemClock.nowMs() - sentMs;
+  const isLate = ageMs >= lateMsMin;
+  const impulse = new RelayedImpulse(neuron, payload, isLate ? sentMs : undefined);
+  markSchema(impulse, synapse, type.schema);
+  if (isLate || type.historyMs !== undefined)
+    impulse.mark({ sentAtMs: Math.max(0, Math.round(Date.now() - ageMs)) });
+  return impulse;
+}
+
+export function markSchema(
+  impulse: RelayedImpulse,
+  synapse: PlexusSynapse,
+  schema?: SchemaText,
+): void {
+  if (schema === undefined) synapse.noteSent(undefined, undefined);
+  else synapse.markSchema(impulse, schema);
 }
