@@ -1,7 +1,7 @@
 /** Decides which topics the monitor requests the kept values of. */
 
 import type { StateReadiness } from "../../core/state.ts";
-import { isSender } from "../../plexus/network/description.ts";
+import { isSender, type TypeDescription } from "../../plexus/network/description.ts";
 import { UsageError } from "../../util/errors.ts";
 import { KeptTopic, type KeptTopicOwner } from "./kept-topic.ts";
 import type { TypeDescriptions } from "./types.ts";
@@ -52,7 +52,7 @@ export class KeptTopics {
     for (const [sender, description] of descriptions) {
       const { kept } = description;
       const sends = isSender(description);
-      if (kept && sends) this.#owner.topics.sequenceOfSender(topic, sender).isKept = true;
+      this.senderDescribed(topic, sender, description);
       if (kept && sends && kept.hasKeys) isKeyed = true;
       // Earlier versions do not report whether they keep a type.
       const mayKeep = kept === undefined && sends;
@@ -60,6 +60,11 @@ export class KeptTopics {
       hasKeys ||= mayKeep || (kept ? kept.hasKeys : false);
     }
     if (isKept) this.subscribe(topic, hasKeys, isKeyed);
+  }
+
+  senderDescribed(topic: string, sender: string, description: TypeDescription): void {
+    if (description.kept && isSender(description))
+      this.#owner.topics.sequenceOfSender(topic, sender).isKept = true;
   }
 
   /** Resolves when the snapshots of the topics so far have arrived. */
