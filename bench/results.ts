@@ -21,6 +21,7 @@ const runs = [
   "mqtt",
   "validated",
   "websocket",
+  "devices",
   "python-client",
   "console",
   "record",

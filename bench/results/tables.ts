@@ -2,6 +2,7 @@
 
 import { catchUpTitle } from "../catch-up/table.ts";
 import { consoleTables } from "../console/table.ts";
+import { devicesTitle } from "../devices/table.ts";
 import { historyTitle } from "../history/table.ts";
 import { machine } from "../machine.ts";
 import { meshTables } from "../mesh/table.ts";
@@ -109,6 +110,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     }),
     validated: validatedTable(read),
     clients: clientsTable(read),
+    devices: read.text(devicesTitle),
     websocket: webSocketTable(read),
     console: consoleTables(read),
     fleet: ["Fleet", "Fleet: restart", "Fleet: restart-mqtt"]

@@ -1,5 +1,6 @@
 /** Starts `end.ts`, and calls its jobs. */
 import { type ChildProcess, fork } from "node:child_process";
+import { once } from "node:events";
 import { createInterface } from "node:readline";
 import type { Jobs } from "./end.ts";
 
@@ -7,11 +8,11 @@ export class EndProcess implements Disposable {
   readonly #child: ChildProcess;
 
   /** @param command Arguments of `plexo`. The process runs that command, and the jobs measure it. */
-  constructor(command?: readonly string[]) {
+  constructor(command?: readonly string[], nodeOptions: readonly string[] = []) {
     const end = new URL("end.js", import.meta.url);
     this.#child = command
       ? fork("dist/cli/main.js", command, {
-          execArgv: ["--expose-gc", "--import", end.href],
+          execArgv: [...nodeOptions, "--expose-gc", "--import", end.href],
           stdio: ["ignore", "pipe", "inherit", "ipc"],
         })
       : fork(end, { execArgv: ["--expose-gc"] });
@@ -38,6 +39,11 @@ export class EndProcess implements Disposable {
       });
       this.#child.send([name, ...args]);
     });
+  }
+
+  /** Resolves when its ports are free. */
+  async kill(): Promise<void> {
+    if (this.#child.kill("SIGKILL")) await once(this.#child, "exit");
   }
 
   [Symbol.dispose](): void {

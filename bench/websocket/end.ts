@@ -2,6 +2,7 @@
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
+import { deviceJobs } from "../devices/jobs.ts";
 import { clients } from "./clients.ts";
 import { Fleet, followTanks } from "./devices.ts";
 import type { RivalName } from "./rivals.ts";
@@ -12,6 +13,7 @@ let demands: ((count: number) => void)[] = [];
 const fleet = new Fleet();
 
 const jobs = {
+  ...deviceJobs,
   serve: startServer,
 
   /** @returns The bytes of the heap and of buffers after a collection. */

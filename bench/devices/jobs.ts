@@ -1,0 +1,90 @@
+/** What the processes of the benchmark do: one is the server, one has the devices, and one both readers. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { setTimeout as sleep } from "node:timers/promises";
+import { plexo } from "./plexo.ts";
+import type { Addresses, Ask } from "./rival.ts";
+import { socketIo } from "./socket-io.ts";
+
+const rivals = { "Socket.IO": socketIo, ClientServer: plexo, "plexo serve --log": plexo };
+export type ServerName = keyof typeof rivals;
+
+const publishIntervalMs = 5_000;
+const requestIntervalMs = 200;
+
+const readers: { readonly fresh: Set<string>; readonly ask: Ask }[] = [];
+let staleCount = 0;
+
+const idOf = (index: number): string => `device-${index}`;
+
+export const deviceJobs = {
+  async serveDevices(name: ServerName, addresses: Addresses): Promise<void> {
+    const server = createServer();
+    await rivals[name].serve(server, addresses);
+    await once(server.listen(addresses.port, "127.0.0.1"), "listening");
+  },
+
+  /** Starts up to 1,000 devices a second, and spreads their later readings evenly. */
+  async startDevices(name: ServerName, addresses: Addresses, count: number): Promise<void> {
+    for (let index = 0; index < count; index++) {
+      const id = idOf(index);
+      const publish = rivals[name].connectDevice(id, addresses);
+      const measure = (): void => publish({ id, celsius: Math.round(200 * Math.random()) / 10 });
+      measure();
+      setTimeout(() => setInterval(measure, publishIntervalMs), Math.random() * publishIntervalMs);
+      if (index % 100 === 99) await sleep(100);
+    }
+  },
+
+  async startReaders(name: ServerName, addresses: Addresses): Promise<void> {
+    for (const kind of ["node", "page"] as const) {
+      const fresh = new Set<string>();
+      const ask = await rivals[name].follow(kind, addresses, (id, isFresh) => {
+        if (isFresh) fresh.add(id);
+        else if (fresh.delete(id)) staleCount += 1;
+      });
+      readers.push({ fresh, ask });
+    }
+  },
+
+  /** @returns The seconds until all devices are fresh at both readers; null after `limitSeconds`. */
+  async untilFresh(count: number, limitSeconds: number): Promise<number | null> {
+    const startMs = performance.now();
+    const seconds = (): number => (performance.now() - startMs) / 1_000;
+    while (readers.some(({ fresh }) => fresh.size < count)) {
+      if (seconds() > limitSeconds) return null;
+      await sleep(20);
+    }
+    return seconds();
+  },
+
+  /** How often a fresh reading has turned stale. */
+  async staleCount(): Promise<number> {
+    return staleCount;
+  },
+
+  async forgetReadings(): Promise<void> {
+    for (const { fresh } of readers) fresh.clear();
+  },
+
+  /** Both readers send requests to random devices. @returns Whether each got its reply. */
+  async askDevices(count: number, seconds: number): Promise<boolean[]> {
+    const outcomes: Promise<boolean>[] = [];
+    const endMs = performance.now() + 1_000 * seconds;
+    while (performance.now() < endMs) {
+      for (const { ask } of readers)
+        outcomes.push(isAnswered(ask, idOf(Math.floor(Math.random() * count))));
+      await sleep(requestIntervalMs);
+    }
+    return await Promise.all(outcomes);
+  },
+};
+
+async function isAnswered(ask: Ask, id: string): Promise<boolean> {
+  try {
+    return (await ask({ id, celsius: 12 })).id === id;
+  } catch (cause) {
+    console.error(`${id}: ${String(cause)}`);
+    return false;
+  }
+}

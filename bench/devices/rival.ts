@@ -1,0 +1,27 @@
+/** What the benchmark needs from each library. */
+import type { Server } from "node:http";
+import { z } from "zod";
+
+export const readingSchema = z.object({ id: z.string(), celsius: z.number() });
+export type Reading = z.infer<typeof readingSchema>;
+
+export const requestTimeoutMs = 10_000;
+
+export interface Addresses {
+  /** Where the server listens for WebSockets. */
+  readonly port: number;
+  /** The transport between plexo's server and the Node reader. */
+  readonly networkUrl: string;
+}
+
+export type ReaderKind = "node" | "page";
+export type Changed = (id: string, isFresh: boolean) => void;
+export type Ask = (request: Reading) => Promise<Reading>;
+
+export interface Rival {
+  serve(server: Server, addresses: Addresses): Promise<unknown>;
+  /** Connects a device that echoes the requests for its id. @returns A function that publishes. */
+  connectDevice(id: string, addresses: Addresses): (reading: Reading) => void;
+  /** Subscribes to all devices. */
+  follow(kind: ReaderKind, addresses: Addresses, changed: Changed): Promise<Ask>;
+}

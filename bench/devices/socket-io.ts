@@ -1,0 +1,57 @@
+/** The server keeps each device's last reading, reports disconnects, and forwards requests. */
+import { Server, type Socket } from "socket.io";
+import { io } from "socket.io-client";
+import { type Reading, type Rival, requestTimeoutMs } from "./rival.ts";
+
+type Reply = (reading?: Reading) => void;
+
+function connect(port: number, id?: string): ReturnType<typeof io> {
+  return io(`ws://127.0.0.1:${port}/`, { transports: ["websocket"], forceNew: true, auth: { id } });
+}
+
+export const socketIo: Rival = {
+  async serve(httpServer) {
+    const server = new Server(httpServer, { transports: ["websocket"], serveClient: false });
+    const devices = new Map<string, Socket>();
+    const readings = new Map<string, Reading>();
+    const addDevice = (socket: Socket, id: string): void => {
+      devices.set(id, socket);
+      socket.on("disconnect", () => server.to("readers").emit("offline", id));
+      socket.on("reading", (reading: Reading) => {
+        readings.set(id, reading);
+        server.to("readers").emit("reading", reading);
+      });
+    };
+    const addReader = (socket: Socket): void => {
+      void socket.join("readers");
+      for (const reading of readings.values()) socket.emit("reading", reading);
+      socket.on("adjust", (request: Reading, reply: Reply) => {
+        devices.get(request.id)?.emit("adjust", request, reply);
+      });
+    };
+    server.on("connection", (socket) => {
+      const { id } = socket.handshake.auth;
+      if (typeof id === "string") addDevice(socket, id);
+      else addReader(socket);
+    });
+  },
+
+  connectDevice(id, { port }) {
+    const socket = connect(port, id);
+    let last: Reading | undefined;
+    socket.on("adjust", (request: Reading, reply: Reply) => reply(request));
+    socket.on("connect", () => socket.emit("reading", last));
+    return (reading) => {
+      last = reading;
+      if (socket.connected) socket.emit("reading", reading);
+    };
+  },
+
+  async follow(_kind, { port }, changed) {
+    const socket = connect(port);
+    socket.on("reading", ({ id }: Reading) => changed(id, true));
+    socket.on("offline", (id: string) => changed(id, false));
+    await new Promise<void>((resolve) => socket.once("connect", resolve));
+    return (request) => socket.timeout(requestTimeoutMs).emitWithAck("adjust", request);
+  },
+};
