@@ -26,7 +26,7 @@ test.each([
   pacer.run("b");
   await vi.advanceTimersByTimeAsync(pauseMs - 1);
   expect(runs).toEqual(["a", "b"]);
-  await vi.advanceTimersByTimeAsync(2);
+  await vi.advanceTimersByTimeAsync(1);
   expect(runs).toEqual(["a", "b", "a"]);
   await vi.runAllTimersAsync();
   expect(runs).toHaveLength(3);

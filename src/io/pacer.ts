@@ -1,12 +1,12 @@
 /** Throttles work whose cost grows with the number of senders. */
-import { background, type ClockTimer } from "./clock.ts";
+import { type ClockTimer, systemClock } from "./clock.ts";
 
 /** Up to this size, work always runs at once. */
 const promptSizeMax = 64;
 const pauseMsMax = 5_000;
 
 interface Pause {
-  readonly timer: Pick<ClockTimer, "cancel">;
+  readonly timer: ClockTimer;
   isDue: boolean;
 }
 
@@ -58,10 +58,11 @@ export class Pacer {
   }
 
   #pause(key: string, pauseMs: number): void {
-    const timer = background.startTimer(pauseMs, () => {
+    const timer = systemClock.startTimer(pauseMs, () => {
       this.#pauses.delete(key);
       if (pause.isDue) this.run(key);
     });
+    timer.unref();
     const pause: Pause = { timer, isDue: false };
     this.#pauses.set(key, pause);
   }
