@@ -124,7 +124,7 @@ export class ConnectionControl implements Talk {
 
   #linksTo(peer: string | undefined): ControlLink[] {
     const links = peer === undefined ? [...this.#owner.sources()] : [this.#owner.linkTo(peer)];
-    return links.flatMap((link) => (link?.supportsControl ? link : []));
+    return links.filter((link): link is ControlLink => link?.supportsControl === true);
   }
 }
 
