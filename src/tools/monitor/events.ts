@@ -151,6 +151,8 @@ export interface ProgramEvent extends Timed {
   readonly status: "running" | "joined" | "closed" | "silent";
   /** @internal In send order: true if the recorder saw the program only later. Recordings do not store it. */
   readonly isBackdated?: true | undefined;
+  /** @internal In the log of `plexo serve`: true for a client of that server. */
+  readonly isOwnClient?: true | undefined;
 }
 
 /** Messages did not reach the monitor, or its consumer. */

@@ -24,6 +24,8 @@ export interface LoggerOptions extends Pick<MonitorOptions, "topics" | "parent">
   readonly waitsForDisk: boolean;
   /** Default: all events are logged. */
   readonly accepts?: (event: MonitorEvent) => boolean;
+  /** Whether a program is a client of the server that writes the log. */
+  readonly isOwnClient?: (id: string) => boolean;
   /** Gets the events of the log, fetched messages included. */
   readonly onEvent: (event: MonitorEvent) => void;
   readonly onWarning: (text: string) => void;
@@ -184,6 +186,8 @@ export class Logger {
       this.#ledger.programChanged(event);
       if (isGone(event)) this.#fetcher.abort(event.id);
       else void this.#ledgerRestored?.then(() => this.#fetcher.poll());
+      if (this.#options.isOwnClient?.(event.id))
+        return this.#write({ ...event, isOwnClient: true }, true);
     } else if (event.kind === "type" && event.sender !== undefined) {
       this.#ledger.sources.obtain(event.topic, event.sender).isKept = event.kept !== undefined;
       void this.#ledgerRestored?.then(() => this.#fetcher.poll());
@@ -208,7 +212,14 @@ export class Logger {
     if (admitted === undefined) return this.#omit(event);
     const { isFetched, sequence = -1 } = event;
     const wasShown = isFetched && this.#ledger.sources.of(event)?.postponed.has(sequence);
-    return this.#write(admitted, wasShown !== true);
+    return this.#write(this.#withClientTime(admitted), wasShown !== true);
+  }
+
+  /** A checkpoint repeats a kept value without its arrival, and a restored value needs its age. */
+  #withClientTime(event: MessageEvent): MessageEvent {
+    const { sender, sentAtMs, role, timeMs } = event;
+    if (sender === undefined || sentAtMs !== undefined || role !== "message") return event;
+    return this.#options.isOwnClient?.(sender) ? { ...event, sentAtMs: Math.floor(timeMs) } : event;
   }
 
   #omit({ clockStepMs = 0 }: MonitorEvent): undefined {

@@ -60,7 +60,8 @@ export function eventOfJson(
     }
     case "program": {
       const [id, name, host] = [text(json["id"]), text(json["name"]), text(json["host"])];
-      return { kind, timeMs, id, name, host, status: text(json["status"]) as "running" };
+      const event = { kind, timeMs, id, name, host, status: text(json["status"]) as "running" };
+      return json["isOwnClient"] === true ? { ...event, isOwnClient: true } : event;
     }
     case "type": {
       const event = { kind, timeMs, topic: text(topic), sender, ...descriptionOfJson(json) };

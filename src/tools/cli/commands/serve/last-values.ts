@@ -1,4 +1,4 @@
-/** Restores the kept values that an earlier `plexo serve` has published, such as readings, from its log. */
+/** Restores the kept values that an earlier `plexo serve` and its clients have published, such as readings, from its log. */
 import { hostname } from "node:os";
 import { setImmediate } from "node:timers/promises";
 import type { Plexus } from "plexo";
@@ -7,14 +7,16 @@ import type { SchemaText } from "../../../../codec/schema.ts";
 import { Fallback } from "../../../../devices/discovery/fallback-types.ts";
 import { decodeFields, encodeFields } from "../../../../protocol/compact/fields.ts";
 import { unknownVersion } from "../../../../protocol/kept/version.ts";
-import type { MessageEvent, MonitorEvent } from "../../../monitor/events.ts";
+import { evictOldest } from "../../../../util/collections/evict-oldest.ts";
+import type { MessageEvent, MonitorEvent, ProgramEvent } from "../../../monitor/events.ts";
+import { readingTimeOf } from "../../../monitor/reading-time.ts";
 
 /** Counted from the end of the log. Without a limit, a sensor that was removed would return for ever. */
 const ageMsMax = 7 * 86_400_000;
 /** Of a busy log, only about this many messages are read. */
 const messagesMax = 250_000;
 
-/** A value that an earlier run of this program has sent. */
+/** A value that an earlier run of this program or one of its clients has sent. */
 interface LoggedValue {
   readonly topic: string;
   readonly key: string | undefined;
@@ -31,30 +33,63 @@ interface Found {
   isOfRun: boolean;
 }
 
-/** Opens as much of a log as `restoreLastValues` reads. */
+/** Opens as much of a log as `RestoredValues` reads. */
 export function openEnd(path: string): Promise<Recording> {
   return openRecording(path, { span: ({ lastMs }) => ({ fromMs: lastMs - ageMsMax }) });
 }
 
-/** @throws {StoreError | UsageError} (rejects) if the log cannot be read, or the cache is full. */
-export async function restoreLastValues(plexus: Plexus, recording: Recording): Promise<void> {
+/** The values that a plexus keeps from its log, until a client replaces them. */
+export class RestoredValues {
+  readonly #plexus: Plexus;
+  /** While the log is read: the topics and keys that clients have sent meanwhile. */
+  #replaced: Set<string> | undefined;
+
+  constructor(plexus: Plexus) {
+    this.#plexus = plexus;
+  }
+
+  /** @throws {StoreError | UsageError} (rejects) if the log cannot be read, or the cache is full. */
+  async restore(recording: Recording): Promise<void> {
+    const plexus = this.#plexus;
+    this.#replaced = new Set();
+    try {
+      for (const value of await readLastValues(plexus, recording)) {
+        if (plexus.internals.host.isClosing()) return;
+        if (!this.#replaced.has(idOf(value))) restore(plexus, value);
+      }
+    } finally {
+      this.#replaced = undefined;
+    }
+  }
+
+  /** Takes a client's message. The old value must not return when the client leaves, or withdraws the key. */
+  replace(message: MessageEvent): void {
+    const { cache, obtainSynapse } = this.#plexus.internals;
+    const { topic, key = "" } = message;
+    if (this.#replaced !== undefined) evictOldest(this.#replaced.add(idOf(message)), messagesMax);
+    if (cache().isLogged(topic, key)) cache().forget(obtainSynapse(topic), key);
+  }
+}
+
+async function readLastValues(
+  plexus: Plexus,
+  recording: Recording,
+): Promise<Iterable<LoggedValue>> {
   const { info } = recording;
   const { host } = plexus.internals;
   // Durable values have a store, and a fallback ends with its adapter.
   const topics = info.topics
     .filter(({ topic, kept }) => kept?.isDurable === false && topic !== Fallback.name)
     .map(({ topic }) => topic);
-  if (topics.length === 0) return;
+  if (topics.length === 0) return [];
   const values = new LastValues(plexus.name);
   const options = { fromMs: startOf(info), topics, onBreak: () => values.endRun() };
   for await (const batch of recording.batches(options)) {
     for (const event of batch) values.add(event);
     await setImmediate();
-    if (host.isClosing()) return;
+    if (host.isClosing()) return [];
   }
-  for (const value of values.since(info.lastMs - ageMsMax)) {
-    if (!host.isClosing()) restore(plexus, value);
-  }
+  return values.since(info.lastMs - ageMsMax);
 }
 
 /** Keeps the value as stale, unless the plexus has one for its key. */
@@ -75,10 +110,10 @@ function startOf({ firstMs, lastMs, messageCount }: RecordingInfo): number {
   return lastMs - (Math.min(ageMsMax, lastMs - firstMs) * messagesMax) / messageCount;
 }
 
-/** The last value of each key, if a program of one name on this host has sent it. */
+/** The last value of each key, if a program of one name on this host or one of its clients has sent it. */
 class LastValues {
   readonly #name: string;
-  /** The ids of that program in the run that is being read. */
+  /** The ids of those programs in the run that is being read. */
   readonly #running = new Set<string | undefined>();
   readonly #ids = new Set<string | undefined>();
   /** By topic and key. */
@@ -94,7 +129,7 @@ class LastValues {
       for (const each of this.#found.values()) if (each.isOfRun) each.sentAtMs += clockStepMs;
     }
     if (event.kind === "message" && !event.isFetched) this.#addMessage(event);
-    else if (event.kind === "program" && event.name === this.#name && event.host === hostname()) {
+    else if (event.kind === "program" && this.#isOwn(event)) {
       this.#ids.add(event.id);
       this.#running.add(event.id);
     } else if (event.kind === "status" && event.status === "withdrawn") {
@@ -116,10 +151,14 @@ class LastValues {
     }
   }
 
+  #isOwn({ name, host, isOwnClient }: ProgramEvent): boolean {
+    return isOwnClient === true || (name === this.#name && host === hostname());
+  }
+
   #addMessage(event: MessageEvent): void {
     const isOfRun = event.role === "message";
     // A snapshot without a time repeats a message, or is one that the broker still retains.
-    const sentAtMs = isOfRun ? event.timeMs : event.sentAtMs;
+    const sentAtMs = isOfRun ? readingTimeOf(event) : event.sentAtMs;
     if (sentAtMs === undefined || event.olderThan !== undefined) return;
     // The payload is a view, which would keep its whole chunk in memory.
     const message = { ...event, payload: new Uint8Array(event.payload) };

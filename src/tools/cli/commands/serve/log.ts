@@ -6,7 +6,7 @@ import { reasonOf } from "../../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { OwnLogOptions } from "../console/server-module.ts";
 import type { ServeFlags } from "./flags.ts";
-import { openEnd, restoreLastValues } from "./last-values.ts";
+import { openEnd, RestoredValues } from "./last-values.ts";
 
 export class Log implements OwnLogOptions {
   readonly names: readonly string[];
@@ -46,12 +46,14 @@ export class Log implements OwnLogOptions {
       : undefined);
 
   /** Call it before the first event is written. It resolves once the log is open, and reads in the background. */
-  async restore(plexus: Plexus, shell: Shell): Promise<void> {
+  async restore(plexus: Plexus, shell: Shell): Promise<RestoredValues> {
     const fail = (cause: unknown): void =>
       report(shell, `the last values of the log are not restored: ${reasonOf(cause)}`);
     // A recording holds no file open between reads, so it needs no closing.
     const recording = await openEnd(this.#path).catch(fail);
-    if (recording) restoreLastValues(plexus, recording).catch(fail);
+    const values = new RestoredValues(plexus);
+    if (recording) values.restore(recording).catch(fail);
+    return values;
   }
 
   async close(): Promise<void> {

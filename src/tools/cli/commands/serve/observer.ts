@@ -17,7 +17,12 @@ export class Observer implements SharedMonitor {
   readonly #started = makeLatch();
 
   /** Create it before the bridge has transports. The events wait for `start`. */
-  constructor(parent: Plexus, log: Log | undefined, shell: Shell) {
+  constructor(
+    parent: Plexus,
+    log: Log | undefined,
+    shell: Shell,
+    isOwnClient: (id: string) => boolean,
+  ) {
     const { plexus } = this;
     parent.infuse(plexus);
     const onEvent = (event: MonitorEvent): void => {
@@ -25,7 +30,8 @@ export class Observer implements SharedMonitor {
     };
     const onWarning = (text: string): void => report(shell, text);
     this.#log = log;
-    this.#logger = log && new Logger(plexus, { parent, waitsForDisk: false, onEvent, onWarning });
+    this.#logger =
+      log && new Logger(plexus, { parent, waitsForDisk: false, isOwnClient, onEvent, onWarning });
     const options = { skipsCounters: true, measuresAges: true, startsAfter: this.#started.opened };
     this.monitor = this.#logger?.monitor ?? new Monitor(plexus, { ...options, parent, onEvent });
   }
