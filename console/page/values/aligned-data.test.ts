@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { alignedData, withHolds } from "./aligned-data.ts";
+import { alignedData, pointsWithoutLine, withHolds } from "./aligned-data.ts";
 
 test("a gap lasts until the next value of its own line, whatever other lines have", () => {
   const [times, broken, whole] = alignedData([
@@ -16,4 +16,10 @@ test("a kept value holds until the next one or a gap, however soon that comes", 
     times: [0, 30, 30, 34, 34, 40, 40, 50],
     values: [20, 20, 120, 120, 20, 20, null, 120],
   });
+});
+
+test("a value that was fresh for a moment gets a dot, and one with a visible line does not", () => {
+  const { times, values } = withHolds({ times: [0, 0.1, 50, 90], values: [4, null, 5, null] });
+  const dots = pointsWithoutLine(values, (index) => times[index]);
+  expect(new Set(dots.map((index) => values[index]))).toEqual(new Set([4]));
 });

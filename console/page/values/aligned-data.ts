@@ -6,6 +6,7 @@ type Points = Pick<PlotLine, "times" | "values">;
 
 /** uPlot's `JoinNullMode.Expand`. Without it, a gap ends at the next point of any other line. */
 const expandGaps = 2;
+const linePixelsMin = 3;
 
 export function alignedData(lines: readonly Points[]): uPlot.AlignedData {
   if (lines.length === 0) return [[]];
@@ -27,4 +28,23 @@ export function withHolds<Line extends Points>(line: Line): Line {
   const values = line.values.flatMap((value, index) => [line.values[index - 1] ?? null, value]);
   const isNeeded = (_: unknown, at: number): boolean => at % 2 === 1 || values[at] !== null;
   return { ...line, times: times.filter(isNeeded), values: values.filter(isNeeded) };
+}
+
+/**
+ * The indexes of the values that need a dot, because their line between two gaps is too short to see.
+ * @param values Undefined stands where only another line has a point.
+ */
+export function pointsWithoutLine(
+  values: readonly (number | null | undefined)[],
+  xOf: (index: number) => number,
+): number[] {
+  const lone: number[] = [];
+  let run: number[] = [];
+  for (const [index, value] of values.entries()) {
+    if (typeof value === "number") run.push(index);
+    if (value !== null || run.length === 0) continue;
+    if (xOf(run.at(-1) ?? 0) - xOf(run[0] ?? 0) < linePixelsMin) lone.push(...run);
+    run = [];
+  }
+  return lone;
 }

@@ -1,7 +1,7 @@
 /** Draws the lines and the time axis of a scene with uPlot. Its legend and cursor are off: labels are SVG. */
 import uPlot from "uplot";
 import { resolveColor } from "../theme.ts";
-import { alignedData } from "./aligned-data.ts";
+import { alignedData, pointsWithoutLine } from "./aligned-data.ts";
 import { clamp, type Scene, type Trace } from "./scene.ts";
 import { type Tick, timeTicks } from "./ticks.ts";
 
@@ -118,15 +118,8 @@ function series({ tint, scale, isCompared, isStep }: Trace, width: number): uPlo
   };
 }
 
-/** A value between two gaps has no line, so it gets a dot. */
 function lonePoints(plot: uPlot, seriesIndex: number): number[] | null {
-  const lone: number[] = [];
-  let [runLength, lastIndex] = [0, 0];
-  // Undefined stands where only another line has a point.
-  for (const [index, value] of Array.from(plot.data[seriesIndex] ?? []).entries()) {
-    if (value === undefined) continue;
-    if (value === null && runLength === 1) lone.push(lastIndex);
-    [runLength, lastIndex] = [value === null ? 0 : runLength + 1, index];
-  }
+  const xOf = (index: number): number => plot.valToPos(plot.data[0][index] ?? 0, "x");
+  const lone = pointsWithoutLine(Array.from(plot.data[seriesIndex] ?? []), xOf);
   return lone.length === 0 ? null : lone;
 }

@@ -8,8 +8,8 @@ import { Source } from "./source.ts";
 export interface LinesOptions {
   readonly share: Share;
   readonly onChange: () => void;
-  /** Called for each forgotten source, and with undefined for each forgotten sender. */
-  readonly onForget: (source: Source | undefined) => void;
+  /** Called for each forgotten source, and without one for each forgotten sender. */
+  readonly onForget: (sender: Sender, source?: Source) => void;
 }
 
 export class Lines {
@@ -95,7 +95,7 @@ export class Lines {
       this.#options.share.charge(-senderBytes);
       const line = this.#lines.get(sender);
       if (line !== undefined) this.#forgetLine(sender, line);
-      this.#options.onForget(undefined);
+      this.#options.onForget(sender);
     }
   }
 
@@ -107,7 +107,7 @@ export class Lines {
 
   #forgetSource(source: Source): void {
     source.release();
-    this.#options.onForget(source);
+    this.#options.onForget(source.sender, source);
   }
 
   #changed(): void {

@@ -153,6 +153,7 @@ export class Plots {
     const latest = new Map<string | undefined, Track>();
     return tracks.filter((track) => {
       const { sender, schema } = track.origin;
+      if (track.isOnlyRestored) return true;
       const name = programs.nameOf(sender.id);
       if (name === undefined || !programs.hadGone(sender.id, Infinity)) return true;
       const before = latest.get(name);

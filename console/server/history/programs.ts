@@ -67,6 +67,13 @@ export class Programs {
     return last === undefined || (hasGone(last) && last.timeMs - silenceMs <= atMs);
   }
 
+  /** Whether a program had gone when the recorder first saw `other`, which may have sent before. */
+  endedBeforeSeen(id: string | undefined, other: string | undefined): boolean {
+    const changes = other === undefined ? undefined : this.#changes.get(other);
+    if (changes?.[0]?.isBackdated !== true) return false;
+    return this.hadGone(id, changes[1]?.timeMs ?? Infinity);
+  }
+
   /** When it was first seen. */
   firstMsOf(id: string | undefined): number | undefined {
     return id === undefined ? undefined : this.#changes.get(id)?.[0]?.timeMs;

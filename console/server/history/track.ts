@@ -36,6 +36,10 @@ export class Track {
   /** The time and number of its last message, snapshots aside. */
   readingMs: number = -Infinity;
   readingSequence: number = Number.NaN;
+  /** The time between its last two messages. */
+  readingPauseMs: number = Infinity;
+  /** True while it has only the stale value that a server has restored, which any sender may have sent. */
+  isOnlyRestored = false;
   /** When its last late message arrived. */
   backlogMs: number = -Infinity;
   isReleased = false;

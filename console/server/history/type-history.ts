@@ -1,6 +1,7 @@
 /** Everything that is known about one topic. */
 import {
   isLate,
+  isUsualPause,
   type MessageEvent,
   readingTimeOf,
   type StatusEvent,
@@ -15,7 +16,7 @@ import { type Line, placementAmong } from "./line.ts";
 import { Lines } from "./lines.ts";
 import { MessageLog } from "./message-log.ts";
 import { Plots } from "./plots.ts";
-import type { Programs } from "./programs.ts";
+import { hasGone, type Programs } from "./programs.ts";
 import { memberOf } from "./schema-hints.ts";
 import type { Format, KnownSchema } from "./schemas.ts";
 import type { Sender } from "./sender.ts";
@@ -88,11 +89,11 @@ export class TypeHistory {
         if (this.lines.shrink()) thinning.note("truncated", topic);
       }, resources),
       onChange,
-      onForget: (source) => {
+      onForget: (sender, source) => {
         if (source !== undefined) this.#waiting.delete(source);
         if (source?.isFresh && this.isKept) this.plots.addGap(source.track, source.lastMs);
         this.#lastSource = undefined;
-        thinning.note("lines", topic);
+        if (!this.#isEarlierRun(sender, source)) thinning.note("lines", topic);
       },
     });
     const share = pools.series.join(() => this.plots.shrink(), resources);
@@ -271,6 +272,7 @@ export class TypeHistory {
   /** Adds the gaps that had no series to go into. */
   #finishWaiting(source: Source): void {
     for (const { status, timeMs, isImplied } of source.changes) {
+      this.#markRestored(source.track, status);
       if (status !== "fresh") this.plots.addGap(source.track, timeMs);
       else if (isImplied !== true) this.plots.resume(source.track, timeMs);
     }
@@ -313,6 +315,7 @@ export class TypeHistory {
       source.track = track;
     }
     track.lastSequence = sequence;
+    track.isOnlyRestored = false;
     if (role !== "snapshot") this.#continueLine(track, message, timeMs);
     const skipped = "skipped" in message ? message.skipped : undefined;
     this.plots.add(track, timeMs, value, this.isKept, skipped);
@@ -323,14 +326,17 @@ export class TypeHistory {
     if (timeMs < track.readingMs) return;
     const { sequence = Number.NaN } = message;
     const { run } = track.origin.sender;
+    const pauseMs = timeMs - track.readingMs;
     if (sequence !== run.last + 1) run.first = sequence;
     run.last = sequence;
     if (isLate(message)) track.backlogMs = message.timeMs;
     if (message.timeMs < track.backlogMs + heartbeatMsMax) {
-      const isComplete = track.readingSequence >= run.first;
+      const isComplete =
+        track.readingSequence >= run.first || isUsualPause(pauseMs, track.readingPauseMs);
       this.plots.rewind(track, isComplete ? track.readingMs : timeMs);
     }
     track.readingMs = timeMs;
+    track.readingPauseMs = pauseMs;
     track.readingSequence = sequence;
   }
 
@@ -410,8 +416,20 @@ export class TypeHistory {
     } else if (!source.isFresh && status === "fresh" && isImplied !== true) {
       this.plots.resume(track, timeMs);
     }
+    this.#markRestored(track, status);
     if (!source.change(change)) this.#resources.store.thinning.note("changes", this.topic);
     this.#changed();
+  }
+
+  /** Forgetting an earlier run of a program changes neither a plot nor a current value. */
+  #isEarlierRun({ id }: Sender, source: Source | undefined): boolean {
+    if (source === undefined) return hasGone(this.#resources.programs.statusOf(id, Infinity));
+    return !source.isFresh && source.key !== undefined && this.lines.get(source.key) !== undefined;
+  }
+
+  #markRestored(track: Track | undefined, status: StatusChange["status"]): void {
+    if (track?.snapshot === undefined || track.count > 1 || this.kept?.isDurable) return;
+    if (status === "restored" || status === "fresh") track.isOnlyRestored = status === "restored";
   }
 
   #changed(): void {

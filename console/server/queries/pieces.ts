@@ -64,11 +64,16 @@ export function chainsOf(pieces: readonly Piece[]): readonly (readonly Piece[])[
   const sorted = pieces.toSorted((one, other) => one.series.firstMs - other.series.firstMs);
   const lastMs = new Map(sorted.map(({ senderId, series }) => [senderId, series.firstMs]));
   const groups = new Map<string, Piece[][]>();
-  for (const piece of sorted) {
+  const restored = sorted.filter(({ whole }) => whole.isOnlyRestored);
+  for (const piece of [...sorted.filter(({ whole }) => !whole.isOnlyRestored), ...restored]) {
     const { context, senderId, series } = piece;
     const id = JSON.stringify([piece.key, piece.text, piece.unit]);
     const chains = groups.get(id) ?? [];
     groups.set(id, chains);
+    if (piece.whole.isOnlyRestored) {
+      addRestored(chains, piece);
+      continue;
+    }
     const continues = (last: Piece | undefined): boolean => {
       if (last === undefined || last.senderId !== senderId) return false;
       return last.series.lastMs <= series.firstMs + (last.context === context ? 0 : seamMs);
@@ -79,7 +84,12 @@ export function chainsOf(pieces: readonly Piece[]): readonly (readonly Piece[])[
         return false;
       if (last.context.nameOf(last.senderId) !== name) return false;
       if (last.context !== context) return (lastMs.get(last.senderId) ?? 0) < series.firstMs;
-      return context.history.programs.hadGone(last.senderId, series.firstMs);
+      const { programs } = context.history;
+      // A client's queued readings precede the restart of its server, which ends its old id.
+      return (
+        programs.hadGone(last.senderId, series.firstMs) ||
+        programs.endedBeforeSeen(last.senderId, senderId)
+      );
     };
     const chain =
       chains.find((each) => continues(each.at(-1))) ?? chains.find((each) => succeeds(each.at(-1)));
@@ -92,6 +102,20 @@ export function chainsOf(pieces: readonly Piece[]): readonly (readonly Piece[])[
       ([one], [other]) =>
         byKey(one?.key ?? "", other?.key ?? "") || byKey(one?.text ?? "", other?.text ?? ""),
     );
+}
+
+/** A restored value repeats the last reading, so it ends that line, unless the line has gone on. */
+function addRestored(chains: Piece[][], piece: Piece): void {
+  const lastMsOf = (chain: readonly Piece[]): number => chain.at(-1)?.series.lastMs ?? 0;
+  const [latest] = chains.toSorted((one, other) => lastMsOf(other) - lastMsOf(one));
+  const last = latest?.at(-1);
+  const { firstMs } = piece.series;
+  if (last === undefined) chains.push([piece]);
+  else if (last.series.lastMs <= firstMs && !isFreshAt(last, firstMs)) latest?.push(piece);
+}
+
+function isFreshAt({ context, series }: Piece, atMs: number): boolean {
+  return atMs < context.history.endMs && !Number.isNaN(series.at(atMs)?.value);
 }
 
 /** Continues the line of the same program from before a step of the clock, or else begins a line. */

@@ -159,3 +159,41 @@ test("the senders of a durable value share one line, with the value in force", (
     { values: [18, 2, 18, null], stale: { reason: "silent" } },
   ]);
 });
+
+test("a sensor that connects for each reading has one line, and nothing is reported as thinned", () => {
+  const { history, queries, send, program, status } = openHistory();
+  for (let index = 0; index < 2_100; index += 1) {
+    const [ms, sender] = [1_000 * index, `run ${index}`];
+    program(ms, sender, "cron", "joined");
+    send(ms, { degrees: index }, { sender, key: "A" });
+    status(ms + 5, "closed", { sender, key: "A" });
+    program(ms + 5, sender, "cron", "closed");
+  }
+  expect(plotOf(queries)).toMatchObject({ lineCount: 1, pointCount: 2_100 });
+  expect(history.thinning.sentences()).toEqual([]);
+});
+
+test.each([true, false])("1,000 devices each have a line (keys: %s)", (hasKeys) => {
+  const { history, queries, send, program } = openHistory();
+  for (let index = 0; index < 1_000; index += 1) {
+    const sender = `device ${index}`;
+    program(index, sender, sender, "joined");
+    send(index, { degrees: index }, { sender, key: hasKeys ? sender : undefined });
+  }
+  expect(plotOf(queries).lineCount).toBe(1_000);
+  expect(history.thinning.sentences()).toEqual([]);
+});
+
+test.each([
+  ["no gap if its queue continues at the usual time", 3_000, [1, 2, 3]],
+  ["a gap if its queue has dropped a reading", 4_000, [1, 2, null, 3]],
+])("a client's outage leaves %s", (_, sentMs, values) => {
+  const { queries, send, status } = openHistory();
+  const key = "A";
+  send(1_000, { degrees: 1 }, { key, sequence: 0 });
+  send(2_000, { degrees: 2 }, { key, sequence: 1 });
+  status(2_100, "connection-lost", { key });
+  send(9_000, { degrees: 2 }, { key, sequence: 3, role: "snapshot" });
+  send(9_000, { degrees: 3 }, { key, sequence: 4, ageMs: 9_000 - sentMs });
+  expect(plotOf(queries).lines).toMatchObject([{ values }]);
+});

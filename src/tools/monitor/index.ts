@@ -9,4 +9,4 @@ export type {
 } from "./events.ts";
 export { Monitor, type MonitorOptions, type MonitorSendOptions } from "./monitor.ts";
 /** @internal */
-export { isLate, readingTimeOf } from "./reading-time.ts";
+export { isLate, isUsualPause, readingTimeOf } from "./reading-time.ts";

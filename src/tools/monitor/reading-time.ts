@@ -21,3 +21,11 @@ export function isLate(message: Times): boolean {
   const ageMs = message.timeMs - readingTimeOf(message);
   return message.isFetched ?? (message.storedAtMs === undefined ? ageMs > 0 : ageMs >= lateMsMin);
 }
+
+/**
+ * @internal Whether no reading of a key is missing in a pause, to judge by the pause before it. Sequence
+ * numbers cannot show that after a client's reconnect, which takes numbers too.
+ */
+export function isUsualPause(pauseMs: number, previousPauseMs: number): boolean {
+  return Number.isFinite(previousPauseMs) && pauseMs < 1.5 * previousPauseMs;
+}

@@ -40,7 +40,8 @@ export class Catalog {
   add(event: MonitorEvent): boolean {
     this.#eventCount += 1;
     if (event.kind === "program") {
-      // A client has a new id after an outage, and its queued readings precede the end of its old id.
+      // A client has a new id after a restart of its server, and with 0.6 after any outage. Its
+      // queued readings precede the end of its old id.
       const seenMs = event.isBackdated ? Infinity : event.timeMs;
       const program = this.#programOf(event.id, seenMs);
       if (program.firstMs === Infinity) program.firstMs = seenMs;

@@ -109,6 +109,18 @@ test("a queue that has dropped the rest of an outage leaves it stale", async () 
   expect(await shown(path)).toEqual([0, 1, 2, "silent at 7", 61]);
 });
 
+test("a client's reconnect takes two numbers, so times show whether its queue fills the outage", async () => {
+  const outageUntil = (n) =>
+    logOf([
+      ...lives(0, 3),
+      status(2.5, "connection-lost"),
+      live(2, { role: "snapshot", timeMs: at(5), sequence: 4 }),
+      queued(n, 5, { sequence: 5 }),
+    ]);
+  expect(await shown(await outageUntil(3))).toEqual([0, 1, 2, "5 at 3"]);
+  expect(await shown(await outageUntil(4))).toEqual([0, 1, 2, "connection-lost at 2.5", "5 at 4"]);
+});
+
 test("a sender that still counts as silent just after its backlog leaves no gap", async () => {
   const backlog = [live(0), queued(1, 3), queued(2, 3), live(3), status(3.1, "silent")];
   expect(await shown(await logOf([...backlog, live(4)]))).toEqual(range(0, 5));

@@ -5,7 +5,7 @@
  */
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MessageEvent, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
-import { isLate } from "../../monitor/reading-time.ts";
+import { isLate, isUsualPause, readingTimeOf } from "../../monitor/reading-time.ts";
 import { discoveryMs } from "../file/break.ts";
 import { withdrawalOf } from "../moment.ts";
 import type { LateEvent } from "./late-reader.ts";
@@ -17,6 +17,9 @@ interface Value {
   /** What the reader has got. */
   isShownFresh: boolean;
   shownSequence: number;
+  /** The time of its last shown message, snapshots aside, and the pause before that. */
+  readingMs: number;
+  pauseMs: number;
   /** True if the shown value was moved to an earlier time. */
   isMoved: boolean;
   /** The messages that were shown, and that the recorder has yet to receive. Fetched ones do not count. */
@@ -54,7 +57,11 @@ export class Source {
     if (next?.kind !== "message" || !isLate(next)) return false;
     // Withdrawals take numbers too. Between fetched messages, a real hole has a loss.
     if (this.#wasFetched && next.isFetched) return true;
-    return next.sequence !== undefined && next.sequence <= this.#sequence + 1;
+    if (next.sequence !== undefined && next.sequence <= this.#sequence + 1) return true;
+    const value = next.isFetched ? undefined : this.#values.get(next.key);
+    return (
+      value !== undefined && isUsualPause(readingTimeOf(next) - value.readingMs, value.pauseMs)
+    );
   }
 
   /** When `settle` must be called. */
@@ -170,6 +177,10 @@ export class Source {
     if (value === undefined) return undefined;
     value.isShownFresh = true;
     value.shownSequence = sequence;
+    if (event.role !== "snapshot") {
+      value.pauseMs = timeMs - value.readingMs;
+      value.readingMs = timeMs;
+    }
     return value;
   }
 
@@ -183,6 +194,8 @@ export class Source {
       recordedSequence: -1,
       isShownFresh: false,
       shownSequence: -1,
+      readingMs: -Infinity,
+      pauseMs: Infinity,
       isMoved: false,
       inFlightCount: 0,
     };

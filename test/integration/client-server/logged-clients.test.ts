@@ -1,0 +1,99 @@
+/** What the log and the console of `plexo serve` show of clients that sleep, reconnect or die. */
+import { statSync } from "node:fs";
+import { openRecording } from "plexo/record";
+import { expect, test } from "vitest";
+import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { needs } from "../../support/platform.ts";
+import { Celsius, reading, session, Wire } from "./wire.ts";
+
+const topic = Celsius.name;
+
+async function startLogging(file: (name: string) => string) {
+  needs("POSIX signals");
+  const log = ["--log", file("log.mcap"), "--max-size", "1GB"];
+  const serve = await startServe(["pair://127.0.0.1:0?bind", ...log]);
+  return {
+    ...serve,
+    async connect(hello: object) {
+      const wire = await Wire.connect(serve.socketUrl, { token: serve.token, ...hello });
+      wire.declare(Celsius, { staleAfterMs: 3_600_000 });
+      return wire;
+    },
+    state: async () => {
+      const { entries = [] } = await serve.json(`/state/${topic}`);
+      return entries.map(({ key, value, stale }) => [key, value.value, stale?.reason]).sort();
+    },
+    async lines() {
+      const plot = await serve.call("plot", { topic, field: "value", bucketCount: 10_000 });
+      return plot.lines.map(({ label, values }) => [label, values.filter((it) => it !== null)]);
+    },
+    async stop() {
+      serve.command.child.kill("SIGTERM");
+      expect(await serve.command.exitCode).toBe(0);
+    },
+  };
+}
+
+test("the last values of clients survive restarts as stale, and each key has one line", async () => {
+  const file = makeFolder();
+  const first = await startLogging(file);
+  const dead = await first.connect({ name: "dead" });
+  await dead.publish(1, reading("A", 1));
+  dead.socket.terminate();
+  const before = await first.connect({ name: "cellar", session });
+  for (const tank of "BCD") await before.publish(1, reading(tank, 2));
+  await first.stop();
+  // Of a busy log, the next run reads only the end, which repeats the earlier values.
+  await using recording = await openRecording(file("log.mcap"));
+  const times: unknown[] = [];
+  for await (const event of recording.events({ fromMs: recording.info.lastMs }))
+    if (event.kind === "message" && event.key === "A") times.push(event.sentAtMs);
+  expect(times).toEqual([expect.any(Number)]);
+
+  const second = await startLogging(file);
+  await expect.poll(second.state).toHaveLength(4);
+  const after = await second.connect({ name: "cellar", session });
+  for (const tank of "BCD") after.send({ op: "restore", type: 1, ageMs: 10 }, reading(tank, 2));
+  await expect.poll(second.state).toContainEqual(["D", 2, undefined]);
+  after.send({ op: "withdraw", type: 1, key: "D", seq: 4 });
+  after.seq = 4;
+  await after.publish(1, reading("B", 3));
+  await expect.poll(second.state).toEqual([
+    ["A", 1, "restored"],
+    ["B", 3, undefined],
+    ["C", 2, undefined],
+  ]);
+  await second.stop();
+
+  const third = await startLogging(file);
+  await expect.poll(third.state).toEqual([
+    ["A", 1, "restored"],
+    ["B", 3, "restored"],
+    ["C", 2, "restored"],
+  ]);
+  const distinct = async () => (await third.lines()).map(([key, all]) => [key, ...new Set(all)]);
+  await expect.poll(distinct).toEqual([
+    ["A", 1],
+    ["B", 2, 3],
+    ["C", 2],
+    ["D", 2],
+  ]);
+});
+
+test("a sensor that sleeps is fresh and one line, and a visit takes at most 150 B of log", async () => {
+  const [file, visitCount] = [makeFolder(), 100];
+  const serve = await startLogging(file);
+  for (let value = 1; value <= visitCount; value++) {
+    const sensor = await serve.connect({ name: "cellar", sleeps: true });
+    await sensor.publish(1, reading("A", value));
+    sensor.socket.close(1000);
+    await sensor.closed;
+  }
+  await expect.poll(serve.state).toEqual([["A", visitCount, undefined]]);
+  expect(await serve.lines()).toHaveLength(1);
+  const overview = await serve.call("overview", { search: "", limit: 9, selected: [] });
+  expect(overview).toMatchObject({ foundCount: 1, problemCount: 0 });
+  expect(await (await serve.request("/metrics")).text()).toMatch(/^plexo_value\{.*\} 100$/m);
+  await serve.stop();
+  expect(statSync(file("log.part-000001.mcap")).size / visitCount).toBeLessThanOrEqual(150);
+});
