@@ -71,6 +71,15 @@ export class Relay {
     });
   }
 
+  /** Holds up what comes from now on. The returned function lets that pass, even during a stall. */
+  hold(): () => void {
+    const sockets = [...this.#sockets.keys()];
+    for (const socket of sockets) socket.cork();
+    return () => {
+      for (const socket of sockets) socket.uncork();
+    };
+  }
+
   /** Ends a stall. What was held up arrives now. */
   resume(): void {
     for (const [socket, other] of this.#sockets) socket.pipe(other);

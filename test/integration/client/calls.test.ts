@@ -148,22 +148,6 @@ describe("state", () => {
     expect(state.all("A")).toHaveLength(2);
   });
 
-  test("a value that the client's codec refuses makes the previous one stale", async () => {
-    const site = await serve();
-    const cool = z.object({ tank: z.string(), celsius: z.number().max(15) });
-    const { client, incidents } = await visit(site);
-    await site.plexus.transmit(Temperature, a);
-    const state = client.state(
-      new Neuron("Temperature", namespace, jsonCodec(cool), { keep: "tank" }),
-    );
-    await state.ready;
-    await site.plexus.transmit(Temperature, { ...a, celsius: 99 });
-    await expect
-      .poll(() => state.entry("A"))
-      .toMatchObject({ value: a, stale: { reason: "unreadable" } });
-    expect(dropReasons(incidents)).toContain("undecodable");
-  });
-
   test("closing the client ends its loops and its waits", async () => {
     const { client } = await visit(await serve());
     const state = client.state(Temperature);

@@ -19,21 +19,7 @@ describe("publishing", () => {
     expect(incidents.map(({ kind }) => kind)).toContain("connection-lost");
   });
 
-  test("a reading that has waited keeps its age", async () => {
-    const site = await serve();
-    const state = site.plexus.state(Temperature, { staleAfterMs: 200 });
-    const changes: boolean[] = [];
-    state.on("change", ({ isStale }) => changes.push(isStale));
-    const { client, cut, restore } = await visit(site);
-    await cut();
-    await client.transmit(Temperature, a);
-    await expect.poll(() => performance.now()).toBeGreaterThan(performance.now() + 500);
-    await restore();
-    await expect.poll(() => changes[0]).toBe(true);
-    expect(state.entry("A")?.ageMs).toBeGreaterThan(490);
-  });
-
-  test("so does one that has waited in a stalled network", async () => {
+  test("a reading that has waited in a stalled network keeps its age", async () => {
     const site = await serve();
     const state = site.plexus.state(Temperature);
     const startMs = performance.now();
@@ -152,19 +138,6 @@ describe("reading", () => {
 });
 
 describe("requests", () => {
-  test("a client never repeats a request", async () => {
-    const site = await serve();
-    const { client, relay } = await visit(site);
-    const runs: string[] = [];
-    await site.plexus.answer(SetTarget, ({ tank }) => {
-      if (runs.push(tank) === 1) relay.cut();
-      return tank;
-    }).ready;
-    await expect(client.ask(SetTarget, a)).rejects.toMatchObject({ reason: "gone" });
-    expect(await client.ask(SetTarget, b)).toBe("B");
-    expect(runs).toEqual(["A", "B"]);
-  });
-
   test("one that waits for the connection follows earlier messages, and an expired one never runs", async () => {
     const site = await serve();
     const events: unknown[] = await collect(site.plexus, Tick);

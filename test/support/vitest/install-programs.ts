@@ -48,6 +48,7 @@ const tools: Readonly<Record<string, () => Promise<unknown>>> = {
   "tools/other-languages.": () =>
     Promise.all([setUpOpenApi(), setUpMicroPython(), setUpPythonClient()]),
   "tools/prometheus.": setUpPrometheus,
+  "ways/": setUpPythonClient,
 };
 
 /** @returns The teardown. */

@@ -1,0 +1,118 @@
+"""A blocking client that runs the calls of python-driver.ts, each in its own thread."""
+
+import itertools
+import json
+import os
+import sys
+import threading
+from concurrent.futures import Future
+from typing import Annotated
+
+from plexo_connect import Neuron, Question, Unit, connect_blocking
+from pydantic import BaseModel, Field
+
+
+class Reading(BaseModel):
+    tank: str
+    value: Annotated[float, Field(le=1000), Unit("°C")]
+
+
+types = {}
+
+
+def declare(name, **options):
+    neuron = Neuron(name, "dev.brewery", Reading, **options)
+    types[neuron.topic] = neuron
+    return neuron
+
+
+declare("Probe")
+declare("Sample")
+declare("Hourly", keep="tank", stale_after_ms=3_600_000)
+declare("Brief", keep="tank", stale_after_ms=5_000)
+declare("Setting", keep="tank", durable=True)
+Heat = declare("Heat", keep="tank")
+Cool = Question(declare("Cool"), declare("Cooled"))
+
+output_lock = threading.Lock()
+call_ids = itertools.count()
+handler_results = {}
+
+
+def send(**line):
+    with output_lock:
+        print(json.dumps(line, default=Reading.model_dump), flush=True)
+
+
+def call_handler(handler, reading):
+    call_id = next(call_ids)
+    future = handler_results[call_id] = Future()
+    send(id=call_id, call={"handler": handler, "reading": reading})
+    line = future.result()
+    if "error" in line:
+        raise RuntimeError(line["error"])
+    return line.get("result")
+
+
+def show(entry):
+    shown = {"value": entry.value, "isStale": entry.is_stale}
+    return {**shown, "reason": entry.stale} if entry.is_stale else shown
+
+
+class Program:
+    def connect(self, url, sleeps):
+        self.client = connect_blocking(url, name="device", sleeps=sleeps, close_timeout_ms=60_000)
+        self.heat = None
+
+    def transmit(self, topic, readings):
+        for reading in readings:
+            # The client must refuse an invalid value, so pydantic does not validate it here.
+            self.client.transmit(types[topic], Reading.model_construct(**reading))
+        if types[topic].durable:
+            self.flush()
+
+    def withdraw(self, topic, key):
+        self.client.withdraw(types[topic], key)
+
+    def flush(self):
+        self.client.flush(timeout_ms=60_000)
+
+    def react(self, topic, handler):
+        self.client.react(types[topic], lambda reading: call_handler(handler, reading)).ready()
+
+    def state(self):
+        if self.heat is None:
+            self.heat = self.client.state(Heat)
+            self.heat.ready()
+        return {key: show(entry) for key, entry in self.heat.entries().items()}
+
+    def ask(self, reading, timeout_ms):
+        return self.client.ask(Cool, Reading(**reading), timeout_ms=timeout_ms)
+
+    def answer(self, handler):
+        self.client.answer(Cool, lambda reading: Reading(**call_handler(handler, reading))).ready()
+
+    def close(self):
+        self.client.close()
+
+
+def run(program, line):
+    try:
+        send(id=line["id"], result=getattr(program, line["method"])(*line["args"]))
+    except Exception as error:
+        name, reason = type(error).__name__, getattr(error, "reason", None)
+        send(id=line["id"], error={"name": name, "message": str(error), "reason": reason})
+
+
+def main():
+    program = Program()
+    for line in map(json.loads, sys.stdin):
+        if "method" in line:
+            threading.Thread(target=run, args=(program, line)).start()
+        else:
+            handler_results.pop(line["id"]).set_result(line)
+    # The test has gone, so running handlers would wait for ever.
+    os._exit(1)
+
+
+main()
