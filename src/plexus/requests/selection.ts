@@ -223,9 +223,11 @@ export class Selection {
       peersChangedMs: directory.peersChangedMs,
     };
     const last = directory.lossOf(topic, this.#keyOf(request));
+    // A client is behind its server, also for a requester that is that server, or has never called it.
+    const isDevice = last?.root !== undefined && last.keys !== undefined;
     const loss = last && {
       ...last,
-      isBridged: this.#formerLinks.some(({ isBridged }) => isBridged),
+      isBridged: isDevice || this.#formerLinks.some(({ isBridged }) => isBridged),
     };
     const isMatched = options.match !== undefined;
     const isDisconnected = host.disconnected() !== undefined;

@@ -1,0 +1,165 @@
+/** The clients of a server, as seen over each transport, by earlier releases and by NATS clients. */
+import { connect as connectNats } from "@nats-io/transport-node";
+import * as plexo from "plexo";
+import * as json from "plexo/json";
+import { afterAll, expect, inject, onTestFinished, test } from "vitest";
+import {
+  Celsius,
+  reading,
+  SetTarget,
+  session,
+  startServer,
+  Target,
+  type Wire,
+} from "../../integration/client-server/wire.ts";
+import { freePort } from "../../support/free-port.ts";
+import { Mosquitto } from "../../support/mosquitto.ts";
+import { NatsServer } from "../../support/nats-server.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { setUpMosquitto } from "../../support/set-up/mosquitto.ts";
+
+const nats = await NatsServer.start(inject("natsServer"), { jetstream: true });
+const mosquitto = await Mosquitto.start(await setUpMosquitto());
+afterAll(() => Promise.all([nats[Symbol.asyncDispose](), mosquitto[Symbol.asyncDispose]()]));
+
+const urls = {
+  MQTT: mosquitto.url,
+  multicast: `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`,
+  NATS: `nats://${nats.address}`,
+  "a stream": `nats://${nats.address}?stream=FLEET&prefix=fleet`,
+};
+const commits = {
+  "0.2": "e1bdc62a",
+  "0.3": "4bf95755",
+  "0.4": "ef526646",
+  "0.5": "b96e2754",
+  "0.6": "6398ae39",
+} as const;
+const patiently = { timeoutMs: 60_000 };
+
+/** The library of a version, and the types as its programs declare them. */
+async function load(version: keyof typeof commits | "today") {
+  const released = version === "today" ? undefined : new ReleasedPackage(commits[version]);
+  onTestFinished(() => released?.remove());
+  const library: typeof plexo = (await released?.load("index")) ?? plexo;
+  const { jsonCodec }: typeof json = (await released?.load("codec/json")) ?? json;
+  const neuronOf = (name: string, options = {}) =>
+    new library.Neuron(name, new library.Namespace("dev.brewery"), jsonCodec(), options);
+  const kept = neuronOf("Temperature", { keep: ({ tank }) => tank });
+  return {
+    released,
+    library,
+    kept,
+    question: new library.Question(neuronOf("Target"), neuronOf("Done")),
+  };
+}
+
+/** Answers each request for a tank with a value. */
+async function answer(device: Wire, tank: string | undefined, value: number): Promise<void> {
+  let count = 0;
+  device.socket.on("message", () => {
+    const requests = device.all({ op: "request" });
+    for (const { call } of requests.slice(count))
+      device.send({ op: "result", call }, reading(tank ?? "", value));
+    count = requests.length;
+  });
+  await device.command({ op: "answer", ...device.question(), keys: tank && [tank] });
+}
+
+test.each([
+  ["today", "MQTT"],
+  ["today", "multicast"],
+  ["today", "a stream"],
+  ["0.2", "NATS"],
+  ["0.3", "NATS"],
+  ["0.4", "NATS"],
+  ["0.5", "NATS"],
+  ["0.6", "MQTT"],
+] as const)("a reader of %s on %s follows a device and a sleeper", async (version, transport) => {
+  const { library, kept, question } = await load(version);
+  const { plexus, connect } = await startServer();
+  await using reader = new library.Plexus({ name: "reader", lingerMs: 100 });
+  reader.on("incident", () => {});
+  plexus.infuse(await plexo.openGanglion(urls[transport]));
+  reader.infuse(await library.openGanglion(urls[transport]));
+  const state = reader.state(kept);
+  const senders = new Set<string>();
+  for (const value of [1, 2]) {
+    const fresh = { isStale: false, value: { value } };
+    const sensor = await connect({ name: "cellar", sleeps: true });
+    await sensor.publish(sensor.declare(Celsius, { staleAfterMs: 600_000 }), reading("S", value));
+    sensor.socket.terminate();
+    const device = await connect({ name: "pump", session });
+    device.seq = value;
+    await answer(device, "A", value);
+    await device.publish(device.declare(Celsius), reading("A", value));
+    await expect.poll(() => state.entry("A")).toMatchObject(fresh);
+    // On a broker, a request can fail with `nobody` before the offer has arrived.
+    await expect
+      .poll(() => reader.ask(question, { tank: "A", value }, patiently))
+      .toEqual({ tank: "A", value });
+    expect(device.all({ op: "request" })).toHaveLength(1);
+    if (value === 1) device.socket.terminate();
+    else device.socket.close(1000);
+    await expect.poll(() => state.entry("A")).toMatchObject({ isStale: true });
+    await expect.poll(() => state.entry("S")).toMatchObject(fresh);
+    for (const tank of "AS") senders.add(state.entry(tank).sender);
+  }
+  expect(senders.size).toBe(2);
+});
+
+test("a client of 0.6 is one sender through a reconnect", async () => {
+  const { released, kept, question } = await load("0.6");
+  const { plexus, server, url } = await startServer();
+  const [state, sockets] = [plexus.state(Celsius), []];
+  server.on("connection", (socket) => sockets.push(socket));
+  await using client = (await released.load("client/index")).connect(url);
+  client.on("incident", () => {});
+  await client.answer(question, (request: unknown) => request).ready;
+  const senders = new Set<string>();
+  for (const tank of "AB") {
+    const value = { tank, value: 1 };
+    if (tank === "B") sockets[0].destroy();
+    await client.transmit(kept, value);
+    await expect.poll(() => state.entry(tank)?.isStale).toBe(false);
+    expect(await plexus.ask(SetTarget, value, patiently)).toEqual(value);
+    senders.add(state.entry(tank).sender);
+  }
+  expect(senders.size).toBe(1);
+  expect(state.all("A")).toMatchObject([{ isStale: false }]);
+});
+
+test("a NATS client reaches the device with its key, and the service counts all devices", async () => {
+  const { plexus, connect } = await startServer();
+  for (const [value, tank] of [undefined, "A", "B"].entries())
+    await answer(await connect(), tank, value);
+  plexus.infuse(await plexo.openGanglion(urls.NATS));
+  const client = await connectNats({ servers: nats.address });
+  onTestFinished(() => client.close());
+  const request = async (subject: string, text = "") =>
+    (await client.request(subject, text, { timeout: 60_000 })).json();
+  await expect
+    .poll(() => request("$SRV.STATS"))
+    .toMatchObject({ endpoints: [{ num_requests: 0 }] });
+  for (const tank of "ABABC")
+    expect(await request(Target.name, reading(tank, 0))).toMatchObject({
+      value: "CAB".indexOf(tank),
+    });
+  await expect
+    .poll(() => request("$SRV.STATS"))
+    .toMatchObject({ endpoints: [{ num_requests: 5, num_errors: 0 }] });
+});
+
+test("on NATS, a command for a closed device fails without waiting for its timeout", async () => {
+  const { plexus, connect } = await startServer();
+  plexus.infuse(await plexo.openGanglion(urls.NATS));
+  const [state, device] = [plexus.state(Celsius), await connect()];
+  await answer(device, "A", 1);
+  await answer(await connect(), "B", 1);
+  await device.publish(device.declare(Celsius), reading("A", 1));
+  await plexus.ask(SetTarget, { tank: "B", value: 1 }, patiently);
+  device.socket.close(1000);
+  await expect.poll(() => state.entry("A").isStale).toBe(true);
+  const asking = plexus.ask(SetTarget, { tank: "A", value: 1 }, { timeoutMs: 3_600_000 });
+  await expect(asking).rejects.toMatchObject({ reason: "nobody" });
+});
