@@ -22,7 +22,11 @@ export function seamOf(live: () => History, timeMs: number): Seam {
     if (event.kind === "loss") return event.timeMs >= timeMs;
     if (event.kind === "program") return event.timeMs >= timeMs && event.status !== "running";
     const source = sourceOf(event);
-    if (source === undefined) return false;
+    if (source === undefined) {
+      // The live plot still has the readings of a forgotten source, such as an earlier run of a cron job.
+      const fromMs = live().types.get(event.topic)?.lines.forgottenFromMs ?? Infinity;
+      return event.timeMs >= fromMs - jitterMs;
+    }
     const isLater = event.timeMs >= source.firstMs - jitterMs;
     // Like a status, because without its status a snapshot would pass as fresh.
     if (isLater && event.kind === "message" && event.role === "snapshot") return true;

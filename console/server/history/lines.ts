@@ -14,6 +14,8 @@ export interface LinesOptions {
 
 export class Lines {
   readonly senders: Map<string | undefined, Sender> = new Map();
+  /** The time of the first message whose source has been forgotten. */
+  forgottenFromMs: number = Infinity;
   /** By key, or else by sender. */
   readonly #lines = new Map<string | Sender, Line>();
   readonly #options: LinesOptions;
@@ -106,6 +108,7 @@ export class Lines {
   }
 
   #forgetSource(source: Source): void {
+    this.forgottenFromMs = Math.min(this.forgottenFromMs, source.firstMs);
     source.release();
     this.#options.onForget(source.sender, source);
   }
