@@ -14,6 +14,7 @@ import {
   type Wanted,
   windowBytes,
 } from "./late-reader.ts";
+import { OvertakenSnapshots } from "./overtaken-snapshots.ts";
 import { errorMsMax, moveDueToEnd, sortPending } from "./pending-order.ts";
 import { Source, sequenceOf } from "./source.ts";
 
@@ -33,6 +34,7 @@ export class SendOrder {
   /** The programs that have had no event yet. */
   readonly #unnamed: Map<string | undefined, ProgramEvent>;
   readonly #sources = new Map<string, Source>();
+  readonly #overtaken = new OvertakenSnapshots();
   /** The sources that withhold a status for a limited time. None is due before `#dueMs`. */
   readonly #unsettled = new Set<Source>();
   #dueMs = Infinity;
@@ -160,6 +162,7 @@ export class SendOrder {
       this.#emit(event);
       return;
     }
+    if (event.kind !== "type" && this.#overtaken.hides(event)) return;
     const source = this.#sourceOf(event);
     if (event.kind === "type") {
       source.isDescribed = true;
@@ -195,6 +198,7 @@ export class SendOrder {
       this.#shown.add(late);
       source.showLate(late, timeMs);
       if (event.kind === "message") {
+        this.#overtaken.addLate(event, timeMs);
         this.#introduce(source, event, timeMs);
         const { ageMs: _ageMs, isFetched: _isFetched, clockStepMs: _clockStepMs, ...rest } = event;
         this.#emit(Object.assign(rest, { timeMs }, source.isContinued && { isContinued: true }));
