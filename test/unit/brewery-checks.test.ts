@@ -298,6 +298,20 @@ test.for([
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });
 
+test.for([
+  ["just before a crash of its server", { isKilled: true, endMs: 2_000 }, 0],
+  ["long before a crash", { isKilled: true, endMs: 20_000 }, 1],
+  ["just before a restart", { isKilled: false, endMs: 2_000 }, 1],
+])("the brewery test judges a duplicate that a client has sent %s", ([, end, count]) => {
+  const { history, sender, byReader, item } = scene();
+  history.runs.push({ ...sender, name: "server", place: "server", ...end });
+  Object.assign(sender, { server: "server" });
+  byReader("subscribes", 0, { type: "T" });
+  for (const second of [1, 30]) byReader("received", second, item(1));
+  const check = checks["a message arrives once, or is counted as lost"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});
+
 test("the brewery test notices a mismatch of a value whose meaning has not changed", () => {
   const { history, byReader, show, item } = scene();
   byReader("incident", 2, mismatchIncident);

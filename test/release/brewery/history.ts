@@ -11,6 +11,8 @@ export interface Run {
   readonly network: string;
   /** The places of the servers and bridges through which it reaches its network. */
   readonly needs: readonly string[];
+  /** For a client, the place of its server. */
+  readonly server?: string | undefined;
   /** The folder of its store, and the largest value that its schema allows. */
   readonly store?: string | undefined;
   readonly valueMax?: number | undefined;
@@ -19,6 +21,7 @@ export interface Run {
   /** When it was told to end, and when it was gone. */
   endMs: number;
   exitMs?: number;
+  isKilled?: boolean;
 }
 
 /** A time in which a place did not work normally. `stall`: it sent no heartbeats. `isPartial`: it was only slow. */

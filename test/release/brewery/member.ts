@@ -1,6 +1,8 @@
 /** Member: one of the brewery's own programs. Its argument is a `Launch`, which names its role. */
+import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Neuron, NoAnswerError, openGanglion, Plexus } from "plexo";
+import type { Client } from "plexo/client";
 import * as mqtt from "plexo/mqtt";
 import { fileStore } from "plexo/store";
 import { Random } from "plexo/testing";
@@ -21,14 +23,21 @@ import type { Message } from "./types.ts";
 import * as types from "./types.ts";
 import { roleOf } from "./versions.ts";
 
+/** What a plexus and a client have in common. */
+type Calls = Pick<
+  Client,
+  "transmit" | "withdraw" | "react" | "state" | "ask" | "answer" | "on" | "close"
+>;
+
 // plexo 0.3 has no `FailSafe`, so a named import would fail there.
 const { FailSafe, Reading, SetFlag } = mqtt;
-const { name, place, version, url, store, valueMax, seed } = JSON.parse(process.argv[2]) as Launch;
+const { name, place, version, url, server, clients, store, valueMax, seed } = JSON.parse(
+  process.argv[2],
+) as Launch;
 const random = new Random(seed);
 let serialCount = 0;
-const ganglia = [await openGanglion(url)];
-const plexus = new Plexus({ name, ganglia, store: store ? fileStore(store) : undefined });
-plexus.on("incident", ({ kind, message, topic, count = 1 }) => {
+const node: Calls = server === undefined ? await openPlexus() : await openClient();
+node.on("incident", ({ kind, message, topic, count = 1 }) => {
   const type = topic && typeOfTopic(topic);
   report("incident", { kind, message, type, lostCount: kind === "dropped" ? count : 0 });
 });
@@ -39,7 +48,9 @@ console.log("up");
 /** A program closes when the function of its role resolves. */
 const roles: Record<string, () => Promise<unknown>> = {
   controller,
-  tank,
+  tank: () => tank(place.slice(-1).toUpperCase()),
+  sensor: () => tank("C"),
+  pump,
   thermostat,
   panel,
   visitor,
@@ -47,8 +58,20 @@ const roles: Record<string, () => Promise<unknown>> = {
 };
 await roles[roleOf(place)]();
 host.isResting = true;
-await plexus.close();
+await node.close();
 clearInterval(keepAlive);
+
+async function openPlexus(): Promise<Plexus> {
+  const ganglia = [await openGanglion(url)];
+  return new Plexus({ name, ganglia, store: store ? fileStore(store) : undefined });
+}
+
+async function openClient(): Promise<Client> {
+  // plexo 0.3 has no such entry point.
+  const { connect } = await import("plexo/client");
+  const token = readFileSync(clients.tokenFile, "utf8");
+  return connect(`ws://127.0.0.1:${clients.port}`, { name, token });
+}
 
 /** Keeps the set-points in its store. The second controller uses that type only in a handler. */
 function controller() {
@@ -58,7 +81,7 @@ function controller() {
     return send(SetPoint, { tank: key, value: Math.min(value, valueMax ?? 99), note }, facts);
   };
   if (place === "controller-a") {
-    const restored = [...plexus.state(SetPoint).entries()];
+    const restored = [...node.state(SetPoint).entries()];
     report("restored", { serials: restored.map(({ value }) => value.serial) });
   }
   if (place !== "controller-b") {
@@ -87,8 +110,8 @@ function controller() {
  * The version `jams` has a valve position that the readers lack, `psi` has another unit, and `moved` has
  * other field numbers.
  */
-async function tank() {
-  const own = { tank: place.slice(-1).toUpperCase() };
+async function tank(key: string) {
+  const own = { tank: key };
   const positions = version === "jams" ? ["open", "closed", "jammed"] : ["open", "closed"];
   const unit = version === "psi" ? "psi" : "bar";
   const [Valve, Pressure] = [types.valveWith(positions), types.pressureIn(unit)];
@@ -116,17 +139,22 @@ async function tank() {
   return terminated;
 }
 
+function pump() {
+  handle(types.Pump);
+  return terminated;
+}
+
 /** The tank is always too warm, so the chiller runs while the reading is fresh. */
 function thermostat() {
   const onChange = (status: object) =>
     report("incident", { message: JSON.stringify(status), lostCount: 0 });
-  const chiller = new FailSafe(plexus, SetFlag, {
+  const chiller = new FailSafe(node as Plexus, SetFlag, {
     entity: "switch/chiller",
     fallback: false,
     restMs,
     onChange,
   });
-  const readings = plexus.state(Reading);
+  const readings = node.state(Reading);
   const control = () => chiller.set(readings.entry("sensor/thermometer-a")?.isStale === false);
   const timer = setInterval(() => void control(), 500);
   return terminated.then(() => clearInterval(timer));
@@ -157,11 +185,12 @@ function panel() {
     staleAfterMs: readingLimitMs,
   };
   void watch(new Neuron(typeName, namespace, codec, options), { limitMs: options.staleAfterMs });
-  plexus.react(types.Bubble, (message) => report("received", itemOf("Bubble", message)));
+  node.react(types.Bubble, (message) => report("received", itemOf("Bubble", message)));
   report("subscribes", { type: "Bubble" });
   repeat(6_000, () => ask(types.Adjust));
   repeat(1_500, () => ask(types.Dose));
   repeat(1_000, () => ask(types.Rinse));
+  repeat(1_000, () => ask(types.Pump));
   return terminated;
 }
 
@@ -202,7 +231,7 @@ async function send<T>(neuron: Neuron<T>, content: Omit<T, "serial">, facts = {}
   const serial = `${name}/${++serialCount}`;
   const message = { ...content, serial } as T;
   report("sent", { ...itemOf(neuron.typeName, message), ...facts, clockMs: Date.now() });
-  const sending = plexus.transmit(neuron, message).then(() => undefined, String);
+  const sending = node.transmit(neuron, message).then(() => undefined, String);
   report("settled", { serial, error: await sending });
   return serial;
 }
@@ -212,9 +241,10 @@ async function withdraw<T>(neuron: Neuron<T>, key: string, withdraws: string | u
   const serial = `${name}/${++serialCount}`;
   const item = { type: neuron.typeName, key, serial, value: undefined };
   report("sent", { ...item, isWithdrawal: true, withdraws, clockMs: Date.now() });
-  plexus.withdraw(neuron, key);
+  node.withdraw(neuron, key);
   // Only then is the deletion of a durable value on disk. Without that, it stays unconfirmed.
-  const isFlushed = await plexus.flush().then(
+  const flushing = node instanceof Plexus ? node.flush() : Promise.resolve();
+  const isFlushed = await flushing.then(
     () => true,
     () => false,
   );
@@ -228,7 +258,7 @@ async function watch<T>(
 ) {
   const type = neuron.typeName;
   const view = limitMs === undefined ? type : `${type} with staleAfterMs`;
-  const [openedMs, state] = [nowMs(), plexus.state(neuron)];
+  const [openedMs, state] = [nowMs(), node.state(neuron)];
   report("watches", { type, view, reader: "state" });
   const last = new Map<string, unknown>();
   const look = (): void => {
@@ -255,13 +285,13 @@ async function watch<T>(
 }
 
 function reactTo<T>(neuron: Neuron<T>): void {
-  plexus.react(neuron, (message, { mismatch }) => {
+  node.react(neuron, (message, { mismatch }) => {
     report("handled", { ...itemOf(neuron.typeName, message), isMismatch: mismatch !== undefined });
   });
 }
 
 function handle(question: typeof types.Dose, act?: (request: Message) => Promise<void>): void {
-  plexus.answer(question, async (request) => {
+  node.answer(question, async (request) => {
     report("ran", { serial: request.serial });
     await act?.(request);
     return request;
@@ -275,7 +305,7 @@ async function ask(question: typeof types.Dose) {
   const timeoutMs = random.pick([1_000, 2_500, 15_000]);
   const signal = random.onceIn(3) ? AbortSignal.timeout(random.below(1_500)) : undefined;
   report("asked", { type: question.asked.typeName, serial, timeoutMs });
-  const result: unknown = await plexus
+  const result: unknown = await node
     .ask(question, request, { timeoutMs, signal })
     .catch((error: unknown) => error);
   let outcome = (result as Message).serial === serial ? "replied" : "wrong-reply";

@@ -14,6 +14,8 @@ export interface Launch extends Run {
   /** Its URL in its own network, and in each of them. */
   readonly url: string;
   readonly urls: Readonly<Record<"cellar" | "office" | "devices", string>>;
+  /** What the server for clients keeps through its restarts. */
+  readonly clients: Readonly<{ port: number; tokenFile: string; log: string }>;
   /** The folder of its code, and a path for its own use. */
   readonly folder: string;
   readonly path: string;
@@ -26,6 +28,8 @@ export interface Place {
   readonly args?: (launch: Launch) => readonly string[];
   /** What the operator can deploy. The first one runs at the start. */
   readonly versions?: readonly string[];
+  /** For a client, the place of its server, which must be listed earlier. */
+  readonly server?: string;
   readonly hasStore?: boolean;
   /** It runs only during an action. */
   readonly isGuest?: boolean;
@@ -77,6 +81,15 @@ export const places: Readonly<Record<string, Place>> = {
   "tank-a": { ...tank, network: "cellar" },
   "tank-b": { ...tank, network: "office" },
   thermostat: {},
+  "client-server": {
+    args: ({ url, clients: { port, tokenFile, log } }) => [
+      ...[plexo, "serve", url, "--port", `${port}`, "--token-file", tokenFile],
+      ...["--log", log, "--max-size", "1GB"],
+    ],
+    isUp: ({ run, output }) => output.includes(`:${run.clients.port}`),
+  },
+  sensor: { server: "client-server", versions: versions.sensor },
+  pump: { server: "client-server" },
   "panel-a": { network: "cellar" },
   "panel-b": { network: "office" },
   "visitor-a": { network: "cellar", isGuest: true },

@@ -32,6 +32,12 @@ const observers: Promise<void>[] = [];
 const uninspected = new Set<Program>();
 const bytesMax = 65_536;
 const limit = `messageBytesMax=${bytesMax}`;
+const clients = {
+  port: await freePort(),
+  tokenFile: join(folder, "clients.token"),
+  log: join(folder, "clients.mcap"),
+};
+writeFileSync(clients.tokenFile, randomUUID(), { mode: 0o600 });
 
 // In a package of their own, the programs import the release.
 const here = fileURLToPath(new URL(".", import.meta.url));
@@ -57,6 +63,7 @@ export const transports: Record<string, (network: string) => Promise<Wiring>> = 
   async pubsub(network) {
     const at = new Map<string, string>();
     for (const [place, where] of networkOf) {
+      if (places[place].server !== undefined) continue;
       if (where === network || place === "bridge") at.set(place, `127.0.0.1:${await freePort()}`);
     }
     const peersOf = (place: string) => [...at.values()].filter((each) => each !== at.get(place));
@@ -89,8 +96,9 @@ export const transports: Record<string, (network: string) => Promise<Wiring>> = 
 };
 
 export async function open(cellar: string, office: string, random: Random): Promise<void> {
-  for (const [place, { network }] of Object.entries(places)) {
-    networkOf.set(place, network ?? random.pick(["cellar", "office"]));
+  for (const [place, { network, server }] of Object.entries(places)) {
+    const given = server === undefined ? network : networkOf.get(server);
+    networkOf.set(place, given ?? random.pick(["cellar", "office"]));
     downs.set(place, history.trouble(place, "down"));
   }
   history.transports.push(cellar, office);
@@ -108,7 +116,7 @@ export function versionsAt(place: string): readonly string[] {
 
 /** Resolves when the program is up. Without a `version`, it has that of its predecessor. */
 export async function start(place: string, random: Random, version?: string, delayMs = 0) {
-  const { args, versions, hasStore, isGuest, isUp, observe } = places[place] as Place;
+  const { args, versions, server, hasStore, isGuest, isUp, observe } = places[place] as Place;
   const name = `${place}#${history.runs.filter((run) => run.place === place).length + 1}`;
   const network = networkOf.get(place) as "cellar" | "office";
   const [cellar, office] = [...wirings.values()].map(({ urlOf }) => urlOf(place));
@@ -120,9 +128,10 @@ export async function start(place: string, random: Random, version?: string, del
   version ??= programs.get(place)?.run.version ?? versions?.[0] ?? "";
   // The URLs of plexo 0.3 have no size limit.
   if (version === "released") urls[network] = urls[network].replace(`&${limit}`, "");
+  const needs = [wirings.get(network)?.needs ?? [], server ?? []].flat();
   const run = {
     ...{ name, place, version, valueMax: valueMaxOf[version], seed: random.uint32() },
-    ...{ network, needs: wirings.get(network)?.needs ?? [], urls, url: urls[network] },
+    ...{ network, needs, server, clients, urls, url: urls[network] },
     ...{ folder: version === "released" ? released : here, path: join(folder, name) },
     ...{ startMs: nowMs(), upMs: Infinity, endMs: Infinity },
     store: hasStore ? join(folder, place) : undefined,
@@ -143,6 +152,7 @@ export async function stop(place: string, signal: "SIGTERM" | "SIGKILL"): Promis
   const program = programs.get(place) as Program;
   program.mayEnd = true;
   program.run.endMs = (downs.get(place) as Trouble).fromMs = Math.min(program.run.endMs, nowMs());
+  program.run.isKilled ??= signal === "SIGKILL";
   if (signal === "SIGKILL") history.trouble(place, "fault", nowMs(), nowMs());
   program.child.kill(signal);
   await program.until("end");

@@ -9,7 +9,7 @@ import { checks } from "./checks.ts";
 import { nowMs } from "./history.ts";
 import { act } from "./operator.ts";
 import { history, inspectEnded, versionsAt } from "./site.ts";
-import { truthOf } from "./truth.ts";
+import { recoveryMs, truthOf } from "./truth.ts";
 
 /** Long enough for a jammed valve and a withdrawal to be judged in every reader. */
 const calmMs = 20_000;
@@ -68,6 +68,8 @@ async function lap(random: Random, swapped: readonly string[]): Promise<void> {
     perform("kill", "thermostat", { ms: outageMs }),
     perform("kill", oldTank, { ms: outageMs }),
     perform("pause", "controller-a", { ms: 5_000 }),
+    perform("kill", "sensor", { ms: outageMs }),
+    perform("pause", "pump", { ms: 5_000 }),
     perform("set back the clock of", "logger", { ms: 4_000 }).then(() =>
       perform("set forward the clock of", "logger", { ms: 4_000 }),
     ),
@@ -76,6 +78,8 @@ async function lap(random: Random, swapped: readonly string[]): Promise<void> {
   await perform("kill", "controller-a", { ms: 0 });
   await perform("deploy", oldTank, { version: "jams" });
   await perform("deploy", newTank, { version: "moved" });
+  await perform("deploy", "sensor", { version: "jams" });
+  await perform("restart", "client-server", { ms: 2_000 });
   for (const place of swapped) await perform("deploy", place);
   await calm(["visitor-b"], ["tool", "why"], ["job-b"], ["visitor-a"]);
 
@@ -83,6 +87,10 @@ async function lap(random: Random, swapped: readonly string[]): Promise<void> {
     perform("silence", "thermometer-a", { ms: 5_000 }),
     perform("deploy", oldTank, { version: "released" }),
     perform("deploy", newTank, { version: "psi" }),
+    perform("cut the link of", "pump", { ms: 6_000 }),
+    perform("cut the link of", "sensor", { ms: outageMs })
+      .then(() => sleep(recoveryMs))
+      .then(() => perform("deploy", "sensor", { version: "psi" })),
     perform("deploy", "controller-b", { version: "narrow" }),
     perform("restart", random.pick(["panel-a", "panel-b"]), { ms: 2_000 }),
   ]);

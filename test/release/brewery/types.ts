@@ -45,4 +45,4 @@ export async function heat(hasMoved = false) {
 
 const questionOf = (name: string) =>
   new Question(typeOf(name, z.number()), typeOf(`${name}Done`, z.number()));
-export const [Adjust, Dose, Rinse] = ["Adjust", "Dose", "Rinse"].map(questionOf);
+export const [Adjust, Dose, Rinse, Pump] = ["Adjust", "Dose", "Rinse", "Pump"].map(questionOf);

@@ -4,6 +4,7 @@ export const versions = {
   "device-bridge": ["serve", "bridge"],
   controller: ["wide", "narrow"],
   tank: ["plain", "jams", "psi", "moved", "released"],
+  sensor: ["plain", "jams", "psi"],
   logger: ["record", "serve"],
   console: ["serve", "console"],
   gateway: ["serve", "bridge"],

@@ -9,8 +9,13 @@ export const silenceMs = 4_000;
 
 export type Where = { run: Run; atMs: number; type?: string };
 export type Finding = Where & { text: string };
-/** Judges one case. It counts for `all`, and for its `kind`. */
-type Expect = (isRight: boolean, where: Where, text: string, kind?: string) => void;
+/** Judges one case. It counts for `all`, and for each of its `kinds`. */
+type Expect = (
+  isRight: boolean,
+  where: Where,
+  text: string,
+  ...kinds: (string | undefined)[]
+) => void;
 
 export interface Check {
   /** By kind, the number of cases below which a run is inconclusive. */
@@ -35,9 +40,9 @@ export function runCheck(check: Check, truth: Truth): Verdict {
   const findings: Finding[] = [];
   const counts = new Map<string, number>();
   const countOf = (kind: string): number => counts.get(kind) ?? 0;
-  check.judge(truth, (isRight, where, text, kind) => {
-    counts.set("all", countOf("all") + 1);
-    if (kind !== undefined) counts.set(kind, countOf(kind) + 1);
+  check.judge(truth, (isRight, where, text, ...kinds) => {
+    for (const kind of ["all", ...kinds])
+      if (kind !== undefined) counts.set(kind, countOf(kind) + 1);
     if (!isRight) findings.push({ ...where, text });
   });
   const isPossible = check.isPossible?.(truth.history.transports) ?? true;
@@ -46,6 +51,11 @@ export function runCheck(check: Check, truth: Truth): Verdict {
     .map(([kind, min]) => `${countOf(kind)} of ${min} cases for "${kind}"`);
   findings.sort((one, other) => one.atMs - other.atMs);
   return { findings, count: countOf("all"), shortfalls };
+}
+
+/** The kind of a case whose sender or responder is a client. */
+export function clientKind(run: Run | undefined): "client" | undefined {
+  return run?.server === undefined ? undefined : "client";
 }
 
 export function describe(item: (Item & { isWithdrawal?: boolean }) | undefined): string {

@@ -1,7 +1,7 @@
 /** On a calm path, a message is accepted and arrives. */
 import type { Report, Run } from "../history.ts";
 import { groupBy, type Sent, type Truth } from "../truth.ts";
-import { type Checks, delayMs, describe } from "./check.ts";
+import { type Checks, clientKind, delayMs, describe } from "./check.ts";
 
 /** A loss is reported within this time of the message. */
 const lossMs = 10_000;
@@ -33,7 +33,7 @@ export const messageChecks: Checks = {
   },
 
   "a message arrives once, or is counted as lost": {
-    casesMin: { all: 100, posted: 10, "in /events": 20 },
+    casesMin: { all: 100, posted: 10, "in /events": 20, client: 20 },
     judge(truth, expect) {
       const received = groupBy(
         truth.history.all("received"),
@@ -47,14 +47,16 @@ export const messageChecks: Checks = {
           if (isMissing && (!isDue(value, run, truth) || isCounted(value))) continue;
           const origin = value.run.place === "gateway" ? "posted" : undefined;
           const kind = run.place === "gateway" ? "in /events" : origin;
-          expect(count === 1, { ...value, run }, `got ${describe(value)} ${count} times`, kind);
+          const isRight = !isMissing && count <= 1 + crashCountOf(value, truth);
+          const text = `got ${describe(value)} ${count} times`;
+          expect(isRight, { ...value, run }, text, kind, clientKind(value.run));
         }
       }
     },
   },
 
   "a recording has each message and withdrawal of a calm path, or counts it as lost": {
-    casesMin: { "plexo record": 20, "plexo serve": 20, withdrawal: 1 },
+    casesMin: { "plexo record": 20, "plexo serve": 20, withdrawal: 1, client: 20 },
     judge(truth, expect) {
       const { history } = truth;
       const idOf = ({ run, serial }: { run: Run; serial: string }): string => run.name + serial;
@@ -68,7 +70,8 @@ export const messageChecks: Checks = {
           const text = `has not recorded ${describe(value)}`;
           if (!value.isWithdrawal) {
             const isRecorded = recorded.has(run.name + value.serial);
-            if (isRecorded || !isCounted(value)) expect(isRecorded, where, text, command);
+            if (isRecorded || !isCounted(value))
+              expect(isRecorded, where, text, command, clientKind(value.run));
           } else if (recorded.has(run.name + value.withdraws)) {
             expect(withdrawn.has(run.name + value.withdraws), where, text, "withdrawal");
           }
@@ -77,6 +80,17 @@ export const messageChecks: Checks = {
     },
   },
 };
+
+/** How often a client's server was killed while it may have owed the acknowledgement of a message. */
+function crashCountOf({ run, atMs }: Sent, { history, calmMs }: Truth): number {
+  return history.runs.filter(
+    ({ place, isKilled, endMs }) =>
+      place === run.server &&
+      isKilled &&
+      endMs > atMs &&
+      calmMs([place, run.place], atMs, endMs) < delayMs,
+  ).length;
+}
 
 /** Delivery is at most once, and nobody counts what a disconnected subscriber misses. */
 function isDue(value: Sent, reader: Run, { isConfirmed, isConnected }: Truth): boolean {

@@ -1,7 +1,7 @@
 /** Recordings and their exports have what was sent. */
 import { type Item, intervalMs, type Row, type Trouble } from "../history.ts";
 import { groupBy, type Sent } from "../truth.ts";
-import { type Checks, delayMs, describe, type Where } from "./check.ts";
+import { type Checks, clientKind, delayMs, describe, type Where } from "./check.ts";
 
 /** A logger notices a step of its clock within this time. */
 const stepMs = 1_500;
@@ -79,7 +79,7 @@ export const recordingChecks: Checks = {
   },
 
   "an exported row has its sender, and the time of the logger's clock": {
-    casesMin: { all: 200 },
+    casesMin: { all: 200, client: 50 },
     judge(truth, expect) {
       const { history, sent, calmMs, troublesOf, pathOf } = truth;
       for (const row of history.all("exported")) {
@@ -98,7 +98,7 @@ export const recordingChecks: Checks = {
         const isNamed = sender === value.run.name || !history.runs.some((at) => at.name === sender);
         const lateMs = Math.round(row.timeMs - row.originMs - value.atMs);
         const text = `exports ${describe(value)} from ${sender}, ${lateMs} ms after it was sent`;
-        expect(isOnTime && isNamed, { ...value, run }, text);
+        expect(isOnTime && isNamed, { ...value, run }, text, clientKind(value.run));
       }
     },
   },

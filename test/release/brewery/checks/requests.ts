@@ -1,7 +1,7 @@
 /** A request runs at most once, and on a calm path it gets its reply. */
 import type { History, Report, Run } from "../history.ts";
 import { groupBy, type Truth } from "../truth.ts";
-import { type Checks, delayMs, silenceMs } from "./check.ts";
+import { type Checks, clientKind, delayMs, silenceMs } from "./check.ts";
 
 /** A request may start this long after its end, since the cancellation has to travel. */
 const cancelMs = 1_500;
@@ -13,26 +13,26 @@ const reportMs = 60_000;
 
 export const requestChecks: Checks = {
   "a request runs at most once, and as its outcome says": {
-    casesMin: { all: 200 },
+    casesMin: { all: 200, client: 50 },
     judge({ history }, expect) {
       for (const { asked, starts, outcome, text } of requestsOf(history)) {
         const countMax = ["nobody", "busy", "unheard"].includes(outcome) ? 0 : 1;
         const isCountRight =
           outcome === "replied" ? starts.length === 1 : starts.length <= countMax;
-        expect(isCountRight && outcome !== "wrong-reply", asked, text);
+        expect(isCountRight && outcome !== "wrong-reply", asked, text, clientKind(starts[0]?.run));
       }
     },
   },
 
   "a request does not start after it was cancelled or has timed out": {
-    casesMin: { all: 3 },
+    casesMin: { all: 3, "disturbed client": 3 },
     judge(truth, expect) {
       for (const { asked, starts, outcome, endMs, text } of requestsOf(truth.history)) {
         if (outcome !== "cancelled" && outcome !== "timed-out") continue;
         const late = starts.find(({ atMs, run }) => {
-          // A responder cannot know of a cancellation that is still on its delayed link.
+          // A responder cannot know of a cancellation that is still on its delayed link, or its server's.
           const isDelayed = truth
-            .troublesOf([run.place], endMs, atMs)
+            .troublesOf([run.place, run.server ?? []].flat(), endMs, atMs)
             .some((each) => each.isPartial);
           return (
             atMs > endMs + cancelMs + (isDelayed && outcome === "cancelled" ? linkDelayMsMax : 0)
@@ -46,13 +46,21 @@ export const requestChecks: Checks = {
         // The backlog of a bridge that is short of CPU time delays a cancellation as a slow link does.
         const isInBacklog =
           outcome === "cancelled" && late?.run.network !== asked.run.network && isStalled("bridge");
-        expect(!late || isStalled("machine", late.run.place) || isInBacklog, asked, text);
+        const isAtDisturbedClient = respondersOf(truth.history, asked, endMs).some(
+          ({ place, server }) =>
+            server !== undefined &&
+            truth
+              .troublesOf([place], endMs, endMs)
+              .some(({ cause, toMs }) => cause === "fault" && toMs > endMs + cancelMs),
+        );
+        const isRight = !late || isStalled("machine", late.run.place) || isInBacklog;
+        expect(isRight, asked, text, isAtDisturbedClient ? "disturbed client" : undefined);
       }
     },
   },
 
   "a request reaches a responder that is there": {
-    casesMin: { all: 200 },
+    casesMin: { all: 200, client: 50 },
     judge(truth, expect) {
       const { history, connectedMs } = truth;
       // On a broker, a request goes to native services while the first bridge is still finding its peers.
@@ -66,13 +74,13 @@ export const requestChecks: Checks = {
         if (present.length === 0) continue;
         const waitedMs = starts.length > 0 ? 0 : connectedMs(asked.run, present, asked.atMs, endMs);
         if (waitedMs > delayMs && isOnBroker && isForServices(truth, request, requests)) continue;
-        expect(waitedMs <= delayMs, asked, text);
+        expect(waitedMs <= delayMs, asked, text, clientKind(present[0]));
       }
     },
   },
 
   "a request on a calm path gets its reply": {
-    casesMin: { all: 30, "through the bridge": 5, "over HTTP": 3 },
+    casesMin: { all: 30, "through the bridge": 5, "over HTTP": 3, client: 10 },
     judge({ history, isConnected }, expect) {
       for (const { asked, outcome, endMs, text } of requestsOf(history)) {
         const isImpatient = asked.timeoutMs < replyMs || outcome === "cancelled";
@@ -87,6 +95,7 @@ export const requestChecks: Checks = {
           asked,
           text,
           asked.run.place === "gateway" ? "over HTTP" : route,
+          clientKind(responders[0]),
         );
       }
     },

@@ -1,7 +1,7 @@
 /** Every reader gets the state. A reader that shows nothing, or only stale values, fails these checks. */
 import type { Report } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
-import { type Checks, delayMs, describe } from "./check.ts";
+import { type Checks, clientKind, delayMs, describe } from "./check.ts";
 
 type View = Report<"watches">;
 
@@ -20,7 +20,7 @@ const readerKinds = [
 
 export const stateChecks: Checks = {
   "a reader on a calm path shows the current value as fresh": {
-    casesMin: Object.fromEntries([...readerKinds, "restored"].map((kind) => [kind, 10])),
+    casesMin: Object.fromEntries([...readerKinds, "restored", "client"].map((kind) => [kind, 10])),
     judge(truth, expect) {
       for (const { view, due, later, showings, fromMs } of calmSpansOf(truth)) {
         const values = [due, ...later];
@@ -31,7 +31,7 @@ export const stateChecks: Checks = {
         const hasEntry = showings[0]?.atMs <= fromMs;
         const text = `shows ${describeShown(wrong)} in ${view.view}, instead of ${describe(due)}`;
         const kind = due.run.endMs < fromMs ? "restored" : view.reader;
-        expect(hasEntry && !wrong, { ...view, atMs: fromMs }, text, kind);
+        expect(hasEntry && !wrong, { ...view, atMs: fromMs }, text, kind, clientKind(due.run));
       }
     },
   },
@@ -52,23 +52,29 @@ export const stateChecks: Checks = {
   },
 
   "a reader on a calm path shows the unit": {
-    casesMin: Object.fromEntries(readerKinds.map((kind) => [kind, 5])),
+    casesMin: Object.fromEntries([...readerKinds, "client"].map((kind) => [kind, 5])),
     judge(truth, expect) {
-      for (const { view, showings, fromMs } of calmSpansOf(truth)) {
+      for (const { view, due, showings, fromMs } of calmSpansOf(truth)) {
         for (const shown of showings) {
           if (!shown.isFresh || truth.sent.get(shown.serial)?.unit === undefined) continue;
           // A program that has just restored the value may not have described itself yet.
           const server = truth.history.runs.find(({ name }) => name === shown.senderName);
           if (server && !truth.isConnected(view.run, [server], fromMs - delayMs, fromMs)) continue;
           const text = `shows ${describe(shown)} without a unit in ${view.view}`;
-          expect(shown.unit !== undefined, { ...shown, atMs: fromMs }, text, view.reader);
+          expect(
+            shown.unit !== undefined,
+            { ...shown, atMs: fromMs },
+            text,
+            view.reader,
+            clientKind(due.run),
+          );
         }
       }
     },
   },
 
   "a withdrawn value is gone": {
-    casesMin: Object.fromEntries(readerKinds.map((kind) => [kind, 1])),
+    casesMin: Object.fromEntries([...readerKinds, "client"].map((kind) => [kind, 1])),
     judge(truth, expect) {
       for (const { view, due, later, showings, fromMs } of calmSpansOf(truth)) {
         if (!due.isWithdrawal || later.length > 0) continue;
@@ -77,13 +83,13 @@ export const stateChecks: Checks = {
           ({ isFresh, serial }) => isFresh || truth.sent.get(serial)?.run === due.run,
         );
         const text = `shows ${describeShown(left)} in ${view.view}, despite ${describe(due)}`;
-        expect(!left, { ...view, atMs: fromMs }, text, view.reader);
+        expect(!left, { ...view, atMs: fromMs }, text, view.reader, clientKind(due.run));
       }
     },
   },
 
   "every reader ends with every key, and all agree": {
-    casesMin: { all: 50 },
+    casesMin: { all: 50, client: 5 },
     judge(truth, expect) {
       const { history, series, endMs, isConfirmed, isNewer, holdersOf, showingsOf } = truth;
       const views = history.all("watches").filter(({ run }) => run.endMs >= endMs);
@@ -105,7 +111,12 @@ export const stateChecks: Checks = {
           const wanted = candidates.length === 1 ? last : (agreed ?? last);
           const text = `ends with ${describeShown(shown)} in ${view.view}, instead of ${describe(wanted)}`;
           const where = { ...view, atMs: endMs };
-          expect(shown?.isFresh === true && shown.serial === wanted.serial, where, text);
+          expect(
+            shown?.isFresh === true && shown.serial === wanted.serial,
+            where,
+            text,
+            clientKind(last.run),
+          );
         }
       }
     },

@@ -1,11 +1,11 @@
 /** No reader shows a wrong value. */
 import { readingLimitMs } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
-import { type Checks, delayMs, describe, silenceMs, type Where } from "./check.ts";
+import { type Checks, clientKind, delayMs, describe, silenceMs, type Where } from "./check.ts";
 
 export const valueChecks: Checks = {
   "a value arrives as it was sent, with its key and unit": {
-    casesMin: { all: 1_000, Heat: 20, Gravity: 20, Sample: 3 },
+    casesMin: { all: 1_000, Heat: 20, Gravity: 20, Sample: 3, client: 100 },
     judge({ history, fresh, sent }, expect) {
       for (const item of [...fresh, ...history.all("received", "recorded", "exported")]) {
         const real = sent.get(item.serial);
@@ -13,7 +13,7 @@ export const valueChecks: Checks = {
           real?.type === item.type && real.key === item.key && real.value === item.value;
         const text = `has ${describe(item)}, but the truth is ${describe(real)}`;
         const hasItsUnit = item.unit === undefined || item.unit === real?.unit;
-        expect(isSame && hasItsUnit, item, text, item.type);
+        expect(isSame && hasItsUnit, item, text, item.type, clientKind(real?.run));
       }
     },
   },
@@ -80,7 +80,7 @@ export const valueChecks: Checks = {
   },
 
   "an old value never replaces a newer one": {
-    casesMin: { all: 500, SetPoint: 50 },
+    casesMin: { all: 500, SetPoint: 50, client: 50 },
     judge({ views, sent, isConfirmed, isNewer }, expect) {
       for (const view of views) {
         let newest: Sent | undefined;
@@ -89,7 +89,7 @@ export const valueChecks: Checks = {
           if (!value || !isConfirmed(value)) continue;
           const isOlder = newest !== undefined && isNewer(newest, value);
           const text = `shows ${describe(value)} as fresh after the newer ${describe(newest)}`;
-          expect(!isOlder || !shown.isFresh, shown, text, shown.type);
+          expect(!isOlder || !shown.isFresh, shown, text, shown.type, clientKind(value.run));
           if (!isOlder) newest = value;
         }
       }
@@ -110,7 +110,7 @@ export const valueChecks: Checks = {
   },
 
   "a value is stale when its sender has gone": {
-    casesMin: { all: 10, "without a successor": 2 },
+    casesMin: { all: 10, "without a successor": 2, client: 2 },
     judge(truth, expect) {
       for (const [shown, value, text] of lastingLongerThan(0, truth)) {
         const named = truth.history.runs.find(({ name }) => name === shown.senderName);
@@ -122,7 +122,13 @@ export const valueChecks: Checks = {
         const isReplaced = truth.newerThan(value, fromMs + silenceMs + delayMs).length > 0;
         const kind = isReplaced ? undefined : "without a successor";
         const isRight = calmMs <= silenceMs + delayMs;
-        expect(isRight, shown, `${text}, long after the end of ${sender.name}`, kind);
+        expect(
+          isRight,
+          shown,
+          `${text}, long after the end of ${sender.name}`,
+          kind,
+          clientKind(sender),
+        );
       }
     },
   },
