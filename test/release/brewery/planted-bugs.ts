@@ -51,8 +51,8 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "released-schema-ignored",
     check: "a recording has the schema of each sender",
-    code: "|| isStale !== areStale",
-    broken: "|| isStale !== areStale || value.id === undefined",
+    code: "#schemaIn(value) {",
+    broken: "#schemaIn(value) { if (value.id === undefined) return undefined;",
   },
 ];
 
