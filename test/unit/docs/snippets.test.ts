@@ -24,6 +24,7 @@ const assumed: Readonly<Record<string, string>> = {
     declare const brewery: import("plexo").Namespace;
     declare const Temperature: import("plexo").Neuron<Reading>;
     declare const Order: import("plexo").Neuron<{ beer: string }>;
+    declare const Refund: import("plexo").Neuron<{ cents: number }>;
     declare const plexus: import("plexo").Plexus;
     declare const cellar: import("plexo").Plexus;
     declare const office: import("plexo").Plexus;
