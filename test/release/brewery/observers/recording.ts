@@ -79,18 +79,19 @@ async function reportEvents(
     // Until its first report, a discovered sensor is listed as stale and without a value.
     const isListing = event.role === "snapshot" && item.value === null;
     if (isListing && marked.has(`${event.sender} ${event.key}`)) continue;
-    const isOvertaken =
-      event.role === "snapshot" &&
-      event.olderThan === undefined &&
-      late.some((each) => overtakes(each, event));
+    const isOvertaken = event.role === "snapshot" && late.some((each) => overtakes(each, event));
     history.add("recorded", run, { ...item, key: event.key ?? item.key, isOvertaken }, reachedMs);
   }
 }
 
 function overtakes(
   late: MessageEvent,
-  { topic, sender, key, sequence, timeMs }: MessageEvent,
+  { topic, sender, key, sequence, timeMs, sentAtMs, olderThan }: MessageEvent,
 ): boolean {
-  if (late.topic !== topic || late.sender !== sender || late.key !== key) return false;
-  return Number(late.sequence) >= Number(sequence) && late.timeMs - Number(late.ageMs) <= timeMs;
+  if (late.topic !== topic || late.key !== key) return false;
+  if (late.timeMs - Number(late.ageMs) > timeMs) return false;
+  // A restarted server restores a client's value before the client sends its queue.
+  if (late.sender !== sender)
+    return Number(late.sentAtMs) > Number(sentAtMs) && late.timeMs > timeMs;
+  return olderThan === undefined && Number(late.sequence) >= Number(sequence);
 }
