@@ -24,7 +24,7 @@ export async function bundleConsole(folder) {
 /** @param {string} file */
 async function bundleServer(file) {
   const server = await rolldown({
-    input: "console/server/index.ts",
+    input: "src/server/console/index.ts",
     platform: "node",
     external: /^(?:node:|plexo(?:\/|$))/,
     transform: { target: "node20" },

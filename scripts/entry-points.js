@@ -6,13 +6,12 @@ import { readFileSync } from "node:fs";
 
 /** The folder in src, for the entry points whose path there differs from that in dist. */
 const parents = new Map([
-  ["cli", "tools"],
-  ["clients", "tools"],
+  ["clients", "server"],
   ["curve", "ganglion"],
   ["epgm", "ganglion"],
   ["home-assistant", "devices"],
   ["metrics", "tools"],
-  ["http", "tools"],
+  ["http", "server"],
   ["monitor", "tools"],
   ["network", "tools"],
   ["on-demand", "plexus"],

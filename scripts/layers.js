@@ -7,9 +7,10 @@
 const layers = [
   ["index.ts"],
   ["testing/"],
-  ["tools/cli/"],
-  ["tools/clients/"],
-  ["tools/record/", "tools/http/"],
+  ["cli/"],
+  ["server/clients/", "server/console/"],
+  ["server/http/"],
+  ["tools/record/"],
   ["tools/monitor/"],
   ["tools/network/", "tools/schemas/", "tools/metrics.ts"],
   ["tools/metric-text.ts", "tools/json-check.ts"],
@@ -47,10 +48,10 @@ const requests = ["plexus/requests/", "plexus/legacy-requests/"];
 const forbidden = [
   {
     // `serve` puts several servers on one port, and shares their checks of tokens.
-    from: ["tools/cli/", "!tools/cli/commands/serve/"],
+    from: ["cli/", "!cli/commands/serve/"],
     to: [
       "",
-      "!tools/cli/",
+      "!cli/",
       "!codec/json-schema/",
       "!codec/schema-verdict.ts",
       "!core/incident-text.ts",
@@ -59,7 +60,7 @@ const forbidden = [
       "!ganglion/openable.ts",
       "!io/key-file.ts",
       "!plexus/requests/proxy-endpoint.ts",
-      "!tools/http/declared-types.ts",
+      "!server/http/declared-types.ts",
       "!tools/json-check.ts",
       "!tools/record/catch-up/logger.ts",
       "!tools/schemas/declared-units.ts",

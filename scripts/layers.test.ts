@@ -6,7 +6,7 @@ test.each([
   ["ganglion/pair.ts", "ganglion/curve/option.ts"],
   ["codec/json.ts", "codec/data/validation-steps.ts"],
   ["ganglion/pair/warm-up.ts", "plexus/plexus.ts"],
-  ["tools/cli/main.ts", "util/text/one-line.ts"],
+  ["cli/main.ts", "util/text/one-line.ts"],
 ])("%s may import %s", (from, to) => {
   expect(objectionTo(from, to)).toBeUndefined();
 });
@@ -18,7 +18,7 @@ test.each([
   ["ganglion/pair/link.ts", "plexus/plexus.ts", "ganglion/ is not above plexus/"],
   ["plexus/routes.ts", "ganglion/nats.ts", "no transport"],
   ["core/queue.ts", "io/listener.ts", "sockets"],
-  ["tools/cli/main.ts", "core/neuron.ts", "public entry points"],
+  ["cli/main.ts", "core/neuron.ts", "public entry points"],
   ["misc/things.ts", "util/errors.ts", "misc/things.ts is in no layer"],
 ])("%s must not import %s", (from, to, reason) => {
   expect(objectionTo(from, to)).toContain(reason);

@@ -5,7 +5,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Browser, Page } from "puppeteer-core";
-import type { Api, Input, Output, Result } from "../../console/api.ts";
+import type { Api, Input, Output, Result } from "../../src/server/console/api.ts";
 import { endWithUs } from "../../test/support/end-with-us.ts";
 
 export interface Settings {

@@ -1,7 +1,14 @@
 /** Polls the server. Queries that are due share one request, and only one is in flight. */
 import { batch, type Signal, signal } from "@preact/signals";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Api, DownloadRequest, Input, Output, Queries, Result } from "../api.ts";
+import type {
+  Api,
+  DownloadRequest,
+  Input,
+  Output,
+  Queries,
+  Result,
+} from "../../src/server/console/api.ts";
 import { token } from "./token.ts";
 
 /** The interval for values that should look live. */

@@ -1,8 +1,8 @@
 /** The buttons that download the visible span: as a recording, and as a spreadsheet. */
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
-import type { DownloadRequest } from "../api.ts";
-import { formatCount } from "../format.ts";
+import type { DownloadRequest } from "../../src/server/console/api.ts";
+import { formatCount } from "../../src/server/console/format.ts";
 import { fetchDownload } from "./client.ts";
 import { download } from "./controls.tsx";
 import { Icon } from "./icon.tsx";

@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import { capitalize, formatNumber } from "../format.ts";
+import { capitalize, formatNumber } from "../../src/server/console/format.ts";
 import { command, connection } from "./client.ts";
 import { download } from "./controls.tsx";
 import { Icon } from "./icon.tsx";

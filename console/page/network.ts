@@ -1,6 +1,6 @@
 /** What several parts of the page need to know about the network. */
 import { computed, effect, type ReadonlySignal, type Signal, signal } from "@preact/signals";
-import type { Status, TreeType } from "../api.ts";
+import type { Status, TreeType } from "../../src/server/console/api.ts";
 import { connection, liveMs, watch } from "./client.ts";
 import { view } from "./view.ts";
 

@@ -1,8 +1,13 @@
 /** Says when the page does not show the whole, current truth. */
 import { type Signal, signal } from "@preact/signals";
 import type { ComponentChildren, VNode } from "preact";
-import type { RecorderStatus } from "../api.ts";
-import { formatBytes, formatClock, formatCount, withLocalTimes } from "../format.ts";
+import type { RecorderStatus } from "../../src/server/console/api.ts";
+import {
+  formatBytes,
+  formatClock,
+  formatCount,
+  withLocalTimes,
+} from "../../src/server/console/format.ts";
 import { connection, queryError } from "./client.ts";
 import { useDemoCaption } from "./demo-caption.ts";
 import { dismiss, isDismissed } from "./dismissed.ts";

@@ -1,6 +1,6 @@
 /** The page and the type that are shown: the user's choice, or else the most interesting one. */
 import { computed, effect, type ReadonlySignal, signal } from "@preact/signals";
-import type { TypeDetail } from "../api.ts";
+import type { TypeDetail } from "../../src/server/console/api.ts";
 import { liveMs, watch } from "./client.ts";
 import { status, types } from "./network.ts";
 import { type Compared, comparedMax, comparedText, type Page, view } from "./view.ts";

@@ -1,7 +1,7 @@
 /** The network's activity, and the control that moves the whole page to an earlier moment. */
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
-import type { Timeline as Activity } from "../api.ts";
+import type { Timeline as Activity } from "../../src/server/console/api.ts";
 import {
   formatClock,
   formatDate,
@@ -9,7 +9,7 @@ import {
   formatTimeOfDay,
   isSameDay,
   shorten,
-} from "../format.ts";
+} from "../../src/server/console/format.ts";
 import { connection, useQuery } from "./client.ts";
 import { SaveButton } from "./downloads.tsx";
 import { Icon } from "./icon.tsx";

@@ -1,7 +1,7 @@
 /** The heading and the tabs of the selected type. */
 import type { VNode } from "preact";
-import type { TypeDetail } from "../api.ts";
-import { formatBytes, formatCount, formatRate } from "../format.ts";
+import type { TypeDetail } from "../../src/server/console/api.ts";
+import { formatBytes, formatCount, formatRate } from "../../src/server/console/format.ts";
 import { Tabs } from "./controls.tsx";
 import { SpreadsheetButtons } from "./downloads.tsx";
 import { Icon } from "./icon.tsx";

@@ -1,6 +1,6 @@
 /** What the page shows, as signals that are mirrored in the URL's fragment. */
 import { batch, effect, type Signal, signal } from "@preact/signals";
-import { dayMs, hourMs } from "../format.ts";
+import { dayMs, hourMs } from "../../src/server/console/format.ts";
 import { takeToken } from "./token.ts";
 
 export const pages = ["overview", "types"] as const;

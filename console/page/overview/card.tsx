@@ -1,8 +1,8 @@
 /** The card of one device or key, with a row for each value. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { OverviewCard, OverviewRow } from "../../api.ts";
-import { formatAge, formatClock, formatCount } from "../../format.ts";
+import type { OverviewCard, OverviewRow } from "../../../src/server/console/api.ts";
+import { formatAge, formatClock, formatCount } from "../../../src/server/console/format.ts";
 import { connection } from "../client.ts";
 import { status } from "../network.ts";
 import { tintOf } from "../theme.ts";

@@ -1,7 +1,7 @@
 /** Changes one number of a durable value, and leaves its other fields as they are. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { OverviewRow } from "../../api.ts";
+import type { OverviewRow } from "../../../src/server/console/api.ts";
 import { command, hurry } from "../client.ts";
 import { tokensOf } from "../panels/json-text.ts";
 

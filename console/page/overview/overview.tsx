@@ -1,8 +1,8 @@
 /** The page for a wall or a phone: cards with the current values, and one plot of the ticked rows. */
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { Overview } from "../../api.ts";
-import { formatCount } from "../../format.ts";
+import type { Overview } from "../../../src/server/console/api.ts";
+import { formatCount } from "../../../src/server/console/format.ts";
 import { useQuery } from "../client.ts";
 import { Empty } from "../controls.tsx";
 import { Icon } from "../icon.tsx";

@@ -1,7 +1,7 @@
 /** Sends a relay's command. Its position is always the state that the device has reported. */
 import type { VNode } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import type { OverviewRow, SwitchCommand } from "../../api.ts";
+import type { OverviewRow, SwitchCommand } from "../../../src/server/console/api.ts";
 import { command as call, hurry } from "../client.ts";
 
 interface Props {

@@ -1,7 +1,7 @@
 /** Shows the neuron of a type, and programs that use it. */
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
-import type { TypeDetail } from "../../api.ts";
+import type { TypeDetail } from "../../../src/server/console/api.ts";
 import { useQuery } from "../client.ts";
 import { status } from "../network.ts";
 import { snippetsOf } from "./code/snippets.ts";

@@ -1,8 +1,8 @@
 /** "Who talks to whom": the senders and receivers of one type, or of all. */
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Graph, TypeDetail } from "../../api.ts";
-import { formatRate } from "../../format.ts";
+import type { Graph, TypeDetail } from "../../../src/server/console/api.ts";
+import { formatRate } from "../../../src/server/console/format.ts";
 import { useQuery } from "../client.ts";
 import { Choice } from "../controls.tsx";
 import { status } from "../network.ts";

@@ -1,8 +1,8 @@
 /** Lists the last messages of a type. */
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { ListedMessage, TypeDetail } from "../../api.ts";
-import { formatClock, formatCount } from "../../format.ts";
+import type { ListedMessage, TypeDetail } from "../../../src/server/console/api.ts";
+import { formatClock, formatCount } from "../../../src/server/console/format.ts";
 import { useQuery } from "../client.ts";
 import { CopyButton, Empty } from "../controls.tsx";
 import { Icon } from "../icon.tsx";

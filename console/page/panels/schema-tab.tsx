@@ -1,7 +1,7 @@
 /** Shows the schema of a type as a table of fields, and its source. */
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { TypeDetail } from "../../api.ts";
+import type { TypeDetail } from "../../../src/server/console/api.ts";
 import { Empty } from "../controls.tsx";
 import { indented, syntaxErrorOf } from "./json-text.ts";
 import { Listing } from "./listing.tsx";

@@ -1,8 +1,8 @@
 /** Says whether a type arrives, and if not, why and what to do. */
 import type { VNode } from "preact";
 import { useEffect } from "preact/hooks";
-import type { Graph, TypeDetail } from "../../api.ts";
-import { formatClock } from "../../format.ts";
+import type { Graph, TypeDetail } from "../../../src/server/console/api.ts";
+import { formatClock } from "../../../src/server/console/format.ts";
 import { useQuery } from "../client.ts";
 import { Icon } from "../icon.tsx";
 import { problemCount, status } from "../network.ts";

@@ -1,5 +1,5 @@
 /** The tree as a flat list, which can be virtualised. */
-import type { TreeType } from "../../api.ts";
+import type { TreeType } from "../../../src/server/console/api.ts";
 
 export type Row = {
   readonly id: string;

@@ -1,6 +1,6 @@
 import { type Signal, signal } from "@preact/signals";
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { RowSummary } from "../../api.ts";
+import type { RowSummary } from "../../../src/server/console/api.ts";
 import { liveMs, watch } from "../client.ts";
 import { view } from "../view.ts";
 import type { Row } from "./rows.ts";

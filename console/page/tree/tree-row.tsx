@@ -1,5 +1,5 @@
 import type { VNode } from "preact";
-import type { RowSummary, TreeType } from "../../api.ts";
+import type { RowSummary, TreeType } from "../../../src/server/console/api.ts";
 import { Icon } from "../icon.tsx";
 import { startDrag } from "../selection.ts";
 import { tintOf } from "../theme.ts";

@@ -10,7 +10,7 @@ import {
 } from "@tanstack/virtual-core";
 import type { VNode } from "preact";
 import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { TypeDetail } from "../../api.ts";
+import type { TypeDetail } from "../../../src/server/console/api.ts";
 import { Empty } from "../controls.tsx";
 import { Icon } from "../icon.tsx";
 import { foundTypes } from "../network.ts";

@@ -1,6 +1,6 @@
 /** Puts lines with their own times on the one time axis that uPlot needs. */
 import uPlot from "uplot";
-import type { PlotLine } from "../../api.ts";
+import type { PlotLine } from "../../../src/server/console/api.ts";
 
 type Points = Pick<PlotLine, "times" | "values">;
 

@@ -1,6 +1,6 @@
 import type { VNode } from "preact";
-import type { Field, TypeDetail, ValueEntry } from "../../api.ts";
-import { formatAge, formatClock, formatDuration } from "../../format.ts";
+import type { Field, TypeDetail, ValueEntry } from "../../../src/server/console/api.ts";
+import { formatAge, formatClock, formatDuration } from "../../../src/server/console/format.ts";
 import { Icon } from "../icon.tsx";
 import { shownMs } from "../network.ts";
 import { tokensOf } from "../panels/json-text.ts";

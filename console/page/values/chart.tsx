@@ -1,7 +1,7 @@
 /** The canvas, the value axes below it, and above it the end labels, the stale spans and the cursor. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { formatDuration, shorten } from "../../format.ts";
+import { formatDuration, shorten } from "../../../src/server/console/format.ts";
 import { theme } from "../theme.ts";
 import { PlotCanvas } from "./canvas.ts";
 import { Cursor } from "./cursor.tsx";

@@ -1,7 +1,12 @@
 /** Reads values off the plot, and zooms: by mouse, touch and keyboard. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useState } from "preact/hooks";
-import { dayMs, formatClock, formatDuration, isSameDay } from "../../format.ts";
+import {
+  dayMs,
+  formatClock,
+  formatDuration,
+  isSameDay,
+} from "../../../src/server/console/format.ts";
 import { estimateNowMs } from "../network.ts";
 import { showRange, showSpan } from "../view.ts";
 import { type Scene, spread, type Trace, valueText, xOf, yOf } from "./scene.ts";

@@ -2,8 +2,8 @@
 import { type Signal, signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Field, NamedField, Plot, TypeDetail } from "../../api.ts";
-import { formatNumber, shorten } from "../../format.ts";
+import type { Field, NamedField, Plot, TypeDetail } from "../../../src/server/console/api.ts";
+import { formatNumber, shorten } from "../../../src/server/console/format.ts";
 import { Icon } from "../icon.tsx";
 import { types } from "../network.ts";
 import { compare, dragType, startDrag } from "../selection.ts";

@@ -1,7 +1,7 @@
 /** Turns plots into lines and scales, which the canvas and the labels above it share. */
 import { type Signal, signal } from "@preact/signals";
-import type { Field, Plot, PlotLine, TypeDetail } from "../../api.ts";
-import { formatNumber, shorten } from "../../format.ts";
+import type { Field, Plot, PlotLine, TypeDetail } from "../../../src/server/console/api.ts";
+import { formatNumber, shorten } from "../../../src/server/console/format.ts";
 import { tintOf } from "../theme.ts";
 import type { Size } from "../use-size.ts";
 import { view } from "../view.ts";

@@ -1,7 +1,7 @@
 /** One plot and one download for fields of any types. */
 import type { VNode } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { NamedField } from "../../api.ts";
+import type { NamedField } from "../../../src/server/console/api.ts";
 import { SpreadsheetButtons } from "../downloads.tsx";
 import { useSize } from "../use-size.ts";
 import { AxisRanges } from "./axis-ranges.tsx";

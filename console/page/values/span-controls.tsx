@@ -1,7 +1,7 @@
 /** Chooses the visible span: one of the usual lengths, or a range between two local times. */
 import type { VNode } from "preact";
 import { useRef, useState } from "preact/hooks";
-import { formatClock, formatDuration, isSameDay } from "../../format.ts";
+import { formatClock, formatDuration, isSameDay } from "../../../src/server/console/format.ts";
 import { Choice } from "../controls.tsx";
 import { Icon } from "../icon.tsx";
 import { estimateNowMs, shownMs, status } from "../network.ts";

@@ -6,7 +6,7 @@ import {
   formatOffset,
   formatTimeOfDay,
   isSameDay,
-} from "../../format.ts";
+} from "../../../src/server/console/format.ts";
 
 export interface Tick {
   readonly value: number;

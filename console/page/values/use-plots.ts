@@ -1,6 +1,6 @@
 import { useLayoutEffect, useState } from "preact/hooks";
-import type { Plot } from "../../api.ts";
-import { hourMs } from "../../format.ts";
+import type { Plot } from "../../../src/server/console/api.ts";
+import { hourMs } from "../../../src/server/console/format.ts";
 import { hurry, liveMs, watch } from "../client.ts";
 import { estimateNowMs } from "../network.ts";
 import { type Compared, comparedText, view, visibleMs } from "../view.ts";

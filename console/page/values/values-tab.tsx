@@ -1,8 +1,8 @@
 /** The last value of each key and their plot, or the reason why there is none. */
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { Content, TypeDetail } from "../../api.ts";
-import { formatBytes, formatNumber } from "../../format.ts";
+import type { Content, TypeDetail } from "../../../src/server/console/api.ts";
+import { formatBytes, formatNumber } from "../../../src/server/console/format.ts";
 import { liveMs, useQuery } from "../client.ts";
 import { Empty } from "../controls.tsx";
 import { indented } from "../panels/json-text.ts";

@@ -10,7 +10,7 @@ import { jsonCodec } from "plexo/json";
 import { PubSubGanglion } from "plexo/pubsub";
 import { fileStore } from "plexo/store";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { run } from "../../../src/tools/cli/program.ts";
+import { run } from "../../../src/cli/program.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type Ganglion, Neuron, openGanglion, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { meshHint } from "../../../src/tools/cli/connect/mesh-probe.ts";
+import { meshHint } from "../../../src/cli/connect/mesh-probe.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { namespace } from "../../support/neurons.ts";
 

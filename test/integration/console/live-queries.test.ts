@@ -4,7 +4,7 @@ import { Monitor } from "plexo/monitor";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { cardsOf } from "../../../console/page/panels/why/cards.ts";
-import { History } from "../../../console/server/history/index.ts";
+import { History } from "../../../src/server/console/history/index.ts";
 import { createQueries } from "../../support/console/queries.ts";
 import { openPair, openPlexus } from "../../support/joined.ts";
 

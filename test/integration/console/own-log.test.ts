@@ -7,8 +7,8 @@ import { Monitor } from "plexo/monitor";
 import { createRecorder, openRecording } from "plexo/record";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
-import { createBackend } from "../../../console/server/backend.ts";
-import { seamMs } from "../../../console/server/queries/pieces.ts";
+import { createBackend } from "../../../src/server/console/backend.ts";
+import { seamMs } from "../../../src/server/console/queries/pieces.ts";
 import { level, namespace } from "../../support/console/brewery.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { History } from "../../../console/server/history/index.ts";
-import { ConsoleRecorder } from "../../../console/server/recorder.ts";
+import { History } from "../../../src/server/console/history/index.ts";
+import { ConsoleRecorder } from "../../../src/server/console/recorder.ts";
 import { keptByTank, topic } from "../../support/console/events.ts";
 import { newFolder, readRecording } from "../../support/console/recordings.ts";
 

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { z } from "zod";
+import { storedFormOf } from "../../../src/cli/commands/check/definition.ts";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import * as current from "../../../src/index.ts";
 import { fileStore } from "../../../src/store/index.ts";
-import { storedFormOf } from "../../../src/tools/cli/commands/check/definition.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
 const releases = {

@@ -8,7 +8,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, type TestContext, test, vi } from "vitest";
-import type { Finding } from "../../../src/tools/cli/commands/doctor/finding.ts";
+import type { Finding } from "../../../src/cli/commands/doctor/finding.ts";
 import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
 import { BuiltCommand } from "../../support/cli/command.ts";
 import { installFromDebian, mayInstallFromDebian } from "../../support/set-up/debian.ts";

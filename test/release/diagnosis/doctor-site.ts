@@ -8,7 +8,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Finding } from "../../../src/tools/cli/commands/doctor/finding.ts";
+import type { Finding } from "../../../src/cli/commands/doctor/finding.ts";
 import { type Host, Lan } from "../../services/interop/epgm/lan.ts";
 import { run } from "../../support/set-up/process.ts";
 

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import type { Finding } from "../../../src/tools/cli/commands/doctor/finding.ts";
+import type { Finding } from "../../../src/cli/commands/doctor/finding.ts";
 import { type Host, Lan } from "../../services/interop/epgm/lan.ts";
 import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
 import { BuiltCommand } from "../../support/cli/command.ts";

@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { connect as connectNats } from "@nats-io/transport-node";
 import { AnswerError, openGanglion } from "plexo";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { answerClients } from "../../../src/tools/cli/commands/bridge/answer.ts";
+import { answerClients } from "../../../src/cli/commands/bridge/answer.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import {
   Charge,

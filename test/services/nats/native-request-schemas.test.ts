@@ -3,7 +3,7 @@ import { Namespace, Neuron, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { answerClients } from "../../../src/tools/cli/commands/bridge/answer.ts";
+import { answerClients } from "../../../src/cli/commands/bridge/answer.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";

@@ -3,8 +3,8 @@ import type { Buffer } from "node:buffer";
 import { constants } from "node:os";
 import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { run } from "../../../src/tools/cli/program.ts";
-import { Interruption, type Shell } from "../../../src/tools/cli/shell.ts";
+import { run } from "../../../src/cli/program.ts";
+import { Interruption, type Shell } from "../../../src/cli/shell.ts";
 
 export interface Outcome {
   readonly exitCode: number;

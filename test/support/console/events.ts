@@ -1,7 +1,7 @@
 /** Monitor events for tests of the console's history and queries. Times are relative to `startMs`. */
 
 import type { MonitorEvent } from "plexo/monitor";
-import { History, type HistoryOptions } from "../../../console/server/history/index.ts";
+import { History, type HistoryOptions } from "../../../src/server/console/history/index.ts";
 import { SenderSchemas } from "../../../src/tools/monitor/sender-schemas.ts";
 import { createQueries } from "./queries.ts";
 

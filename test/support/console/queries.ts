@@ -1,16 +1,16 @@
 /** The console's queries on a single history, without the pauses that make them asynchronous. */
 import type { Network } from "plexo/network";
-import type { Input, Plot } from "../../../console/api.ts";
-import type { History } from "../../../console/server/history/index.ts";
-import { Context } from "../../../console/server/queries/context.ts";
-import { detail } from "../../../console/server/queries/detail.ts";
-import { graph } from "../../../console/server/queries/graph.ts";
-import { presentQueries } from "../../../console/server/queries/index.ts";
-import { messages } from "../../../console/server/queries/messages.ts";
-import { plotSteps, spanOf } from "../../../console/server/queries/plot.ts";
-import { rowOf } from "../../../console/server/queries/rows.ts";
-import { timeline } from "../../../console/server/queries/timeline.ts";
-import { values } from "../../../console/server/queries/values.ts";
+import type { Input, Plot } from "../../../src/server/console/api.ts";
+import type { History } from "../../../src/server/console/history/index.ts";
+import { Context } from "../../../src/server/console/queries/context.ts";
+import { detail } from "../../../src/server/console/queries/detail.ts";
+import { graph } from "../../../src/server/console/queries/graph.ts";
+import { presentQueries } from "../../../src/server/console/queries/index.ts";
+import { messages } from "../../../src/server/console/queries/messages.ts";
+import { plotSteps, spanOf } from "../../../src/server/console/queries/plot.ts";
+import { rowOf } from "../../../src/server/console/queries/rows.ts";
+import { timeline } from "../../../src/server/console/queries/timeline.ts";
+import { values } from "../../../src/server/console/queries/values.ts";
 
 export function createQueries(history: History, network?: Network) {
   const context = new Context(history, network, undefined);

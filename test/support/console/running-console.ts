@@ -1,7 +1,7 @@
 /** Starts the built `plexo console` in a process of its own, which ends with the test. */
 import { resolve } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import type { Api, Input, Output, Result } from "../../../console/api.ts";
+import type { Api, Input, Output, Result } from "../../../src/server/console/api.ts";
 import { RunningCommand, type StartOptions } from "../cli/command.ts";
 import { endWithUs } from "../end-with-us.ts";
 

@@ -4,7 +4,7 @@ import { jsonCodec } from "plexo/json";
 import { explain, Network } from "plexo/network";
 import { expect, test } from "vitest";
 import * as z from "zod";
-import { CounterLease } from "../../../console/server/counter-lease.ts";
+import { CounterLease } from "../../../src/server/console/counter-lease.ts";
 import { Count, home, observe, observerPlexus } from "../../support/monitor/observed.ts";
 import { sleep, useSimulatedHost } from "../../support/simulated/host.ts";
 import { quietPlexus, wire } from "../../support/wired.ts";

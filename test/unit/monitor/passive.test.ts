@@ -3,7 +3,7 @@
 import { Neuron, openGanglion, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
-import { asPassive } from "../../../src/tools/cli/connect/via.ts";
+import { asPassive } from "../../../src/cli/connect/via.ts";
 import { readBufferedText } from "../../support/buffered-text.ts";
 import { TestShell } from "../../support/cli/shell.ts";
 import {

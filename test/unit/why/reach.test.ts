@@ -1,7 +1,7 @@
 /** What `why` says about programs that a mesh or a multicast network does not connect. */
 import { expect, test } from "vitest";
+import { examineInterface } from "../../../src/cli/commands/doctor/multicast-checks.ts";
 import { incidentOf } from "../../../src/ganglion/mesh/problems.ts";
-import { examineInterface } from "../../../src/tools/cli/commands/doctor/multicast-checks.ts";
 import { pathFinding } from "../../../src/tools/network/why/path-finding.ts";
 import { reachFindings } from "../../../src/tools/network/why/reach-findings.ts";
 import type { TopicSnapshot } from "../../../src/tools/network/why/topic-snapshot.ts";

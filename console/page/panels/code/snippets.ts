@@ -1,5 +1,5 @@
 /** Writes short programs that use a type from the generated `types.ts`. */
-import type { TypeDetail } from "../../../api.ts";
+import type { TypeDetail } from "../../../../src/server/console/api.ts";
 import { compact } from "../json-text.ts";
 
 export interface Snippet {

@@ -1,5 +1,5 @@
 /** Turns the server's graph into boxes in three columns: senders, types and receivers. */
-import type { Graph, GraphLink, GraphType } from "../../../api.ts";
+import type { Graph, GraphLink, GraphType } from "../../../../src/server/console/api.ts";
 
 export type Column = "sender" | "type" | "receiver";
 

@@ -1,7 +1,7 @@
 /** Draws a diagram: the arrows as SVG, and the boxes as HTML, which can clip long names. */
 import type { VNode } from "preact";
 import { useRef } from "preact/hooks";
-import { formatDuration, formatRate } from "../../../format.ts";
+import { formatDuration, formatRate } from "../../../../src/server/console/format.ts";
 import { shownMs, status } from "../../network.ts";
 import { useSize } from "../../use-size.ts";
 import { select } from "../../view.ts";

@@ -1,7 +1,7 @@
 /** Shows a payload: JSON with its differences, bytes in hexadecimal, or the start of a huge one. */
 import type { ComponentChildren, VNode } from "preact";
-import type { Content } from "../../../api.ts";
-import { clip, formatBytes } from "../../../format.ts";
+import type { Content } from "../../../../src/server/console/api.ts";
+import { clip, formatBytes } from "../../../../src/server/console/format.ts";
 import { spaceBetween } from "../json-text.ts";
 import { differenceOf, type MarkedToken } from "./difference.ts";
 

@@ -1,7 +1,7 @@
 /** Edits one message of a type, and sends it. */
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import type { TypeDetail } from "../../../api.ts";
+import type { TypeDetail } from "../../../../src/server/console/api.ts";
 import { Choice, CopyButton } from "../../controls.tsx";
 import { Icon } from "../../icon.tsx";
 import { status } from "../../network.ts";

@@ -1,8 +1,8 @@
 /** Sends messages, and lists the last ones with their outcomes. */
 import { signal } from "@preact/signals";
 import type { VNode } from "preact";
-import type { Content, RowId } from "../../../api.ts";
-import { formatClock } from "../../../format.ts";
+import type { Content, RowId } from "../../../../src/server/console/api.ts";
+import { formatClock } from "../../../../src/server/console/format.ts";
 import { command } from "../../client.ts";
 import { status } from "../../network.ts";
 import { compact, tokensOf } from "../json-text.ts";

@@ -1,6 +1,6 @@
 /** The message that the user is editing, as a form or as JSON. */
 import { useMemo, useState } from "preact/hooks";
-import type { TypeDetail } from "../../../api.ts";
+import type { TypeDetail } from "../../../../src/server/console/api.ts";
 import { indented, syntaxErrorOf } from "../json-text.ts";
 import { type Shape, shapeOf } from "../schema/shape.ts";
 import { type Draft, draftOf, jsonOf, type Problems } from "./draft.ts";

@@ -1,6 +1,11 @@
 /** Shortens the findings of `plexo why` for a narrow panel that already names the type. */
 import type { Finding, FindingCause } from "plexo/network";
-import type { Graph, GraphLink, GraphType, TypeDetail } from "../../../api.ts";
+import type {
+  Graph,
+  GraphLink,
+  GraphType,
+  TypeDetail,
+} from "../../../../src/server/console/api.ts";
 
 export interface Card {
   readonly tone: Finding["state"] | "silent";

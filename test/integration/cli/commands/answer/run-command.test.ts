@@ -5,11 +5,8 @@ import process from "node:process";
 import { PassThrough } from "node:stream";
 import { AnswerError } from "plexo";
 import { describe, expect, onTestFinished, test } from "vitest";
-import {
-  batchLineOf,
-  findBatchFile,
-} from "../../../../../src/tools/cli/commands/answer/batch-file.ts";
-import { runCommand } from "../../../../../src/tools/cli/commands/answer/run-command.ts";
+import { batchLineOf, findBatchFile } from "../../../../../src/cli/commands/answer/batch-file.ts";
+import { runCommand } from "../../../../../src/cli/commands/answer/run-command.ts";
 import { allNeed } from "../../../../support/platform.ts";
 
 function run(command: readonly string[], input = "", signal = new AbortController().signal) {

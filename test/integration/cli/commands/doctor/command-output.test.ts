@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { outputOf } from "../../../../../src/tools/cli/commands/doctor/command-output.ts";
+import { outputOf } from "../../../../../src/cli/commands/doctor/command-output.ts";
 import { needs } from "../../../../support/platform.ts";
 
 test("what a command has printed is never taken for nothing, however late it is read", async () => {

@@ -2,7 +2,7 @@ import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { Network } from "plexo/network";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { PendingRates } from "../../../../../src/tools/cli/commands/ls/pending-rates.ts";
+import { PendingRates } from "../../../../../src/cli/commands/ls/pending-rates.ts";
 
 test("the rate of a type is awaited only while one of its senders is active", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });

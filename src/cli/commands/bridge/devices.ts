@@ -1,0 +1,42 @@
+/** What a bridge needs for MQTT devices: room for their values, and the module of `--routes`. */
+import { resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { type OpenOptions, UsageError } from "plexo";
+import { because } from "../../../util/text/failure-reason.ts";
+
+/** A bridge keeps the values of all devices: as many as a subscriber holds of one type. */
+export const keptByBridge = { keysMax: 100_000, bytesMax: 134_217_728 } as const;
+
+/** @returns The options for each URL. The first MQTT transport gets the routes. @throws {UsageError} */
+export async function loadRoutesFor(
+  urls: readonly string[],
+  file: string | undefined,
+): Promise<(url: string) => OpenOptions> {
+  if (file === undefined) return () => ({});
+  const brokerUrl = urls.find((url) => /^mqtts?:/i.test(url));
+  if (brokerUrl === undefined) {
+    throw new UsageError("--routes is for MQTT devices; add a URL such as mqtt://127.0.0.1");
+  }
+  const routes = await loadRoutes(file);
+  // "as": only an MQTT transport has the option `routes`.
+  return (url) => (url === brokerUrl ? ({ routes } as OpenOptions) : {});
+}
+
+/** The transport checks the routes themselves. @throws {UsageError} */
+async function loadRoutes(file: string): Promise<readonly unknown[]> {
+  let module: { readonly default?: unknown };
+  try {
+    module = (await import(pathToFileURL(resolve(file)).href)) as typeof module;
+  } catch (cause) {
+    const hint = /\.[cm]?ts$/.test(file)
+      ? " (compile it to JavaScript, or use Node 22.18 or later)"
+      : "";
+    throw new UsageError(because(`the routes in ${file} cannot be loaded${hint}`, cause), {
+      cause,
+    });
+  }
+  if (Array.isArray(module.default)) return module.default as readonly unknown[];
+  throw new UsageError(`${file} has no routes; write: export default [routeIn(…), routeOut(…)]`, {
+    details: { file },
+  });
+}

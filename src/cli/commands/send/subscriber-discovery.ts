@@ -1,0 +1,274 @@
+/**
+ * Discovers the subscribers of a topic and the schemas that they announce, and encodes messages by
+ * those.
+ */
+
+import { setImmediate as nextTick } from "node:timers/promises";
+import { CodecError, type Plexus, UsageError } from "plexo";
+import type { Network, NetworkType, SchemaText, TypeListener } from "plexo/network";
+import { idOfSchema } from "plexo/schemas";
+import { reasonOf } from "../../../util/text/failure-reason.ts";
+import { onAbort } from "../../../util/waiting/abort.ts";
+import type { Message } from "../../input/messages.ts";
+import { codecNameOf } from "../../payload/payload-text.ts";
+import { readSchema, type SchemaReader } from "../../payload/schema-reader.ts";
+
+interface Encoder {
+  readonly schema: SchemaText;
+  readonly encode: NonNullable<SchemaReader["encode"]>;
+}
+
+/** A payload, and the schema that has encoded it. */
+export interface Encoded {
+  readonly payload: Uint8Array;
+  readonly schema?: SchemaText | undefined;
+}
+
+/** The time limit for discovery, however large the network is. */
+const discoveryMsMax = 3_000;
+/** How long to wait for more replies after the last one, if some may still be in flight. */
+const stragglerMs = 60;
+/** The size of the cache of schema readers. A full cache is cleared. */
+const readersMax = 100;
+const noListeners: readonly TypeListener[] = [];
+
+export class SubscriberDiscovery {
+  readonly #plexus: Plexus;
+  readonly #topic: string;
+  readonly #signal: AbortSignal;
+  /** Keyed by `idOfSchema`. A string is the reason why the schema cannot be read. */
+  readonly #readers = new Map<string, Promise<SchemaReader | string>>();
+  #network: Network | undefined;
+  #type: NetworkType | undefined;
+  /** Cached; derived from `#type`. */
+  #encoders: Promise<readonly Encoder[]> | undefined;
+  #discoveryDeadlineMs = 0;
+  /** How many programs have not replied; undefined while replies are still expected. */
+  #missingCount: number | undefined;
+  #wake = (): void => {};
+
+  constructor(plexus: Plexus, topic: string, signal: AbortSignal) {
+    this.#plexus = plexus;
+    this.#topic = topic;
+    this.#signal = signal;
+  }
+
+  /** The subscribers. Returns the same array until something changes. */
+  get listeners(): readonly TypeListener[] {
+    return this.#type?.listeners ?? noListeners;
+  }
+
+  nameOf(node: string): string {
+    return this.#network?.nodes.find(({ id }) => id === node)?.name ?? node;
+  }
+
+  /** How many messages of the topic, from any sender, a node has reported as undecodable. */
+  refusedCountOf(node: string): number {
+    const troubles = this.#network?.troubles(this.#topic) ?? [];
+    return troubles
+      .filter((each) => each.node === node && each.what === "undecodable")
+      .reduce((sum, { count }) => sum + count, 0);
+  }
+
+  /**
+   * Queries the network, and resolves as soon as the subscribers are probably known. Tracks them
+   * until `close`. Call it once.
+   * @param timeoutMs How long to wait for receivers that have not described themselves.
+   * @param shared A view of the network that serves several topics.
+   * @throws {Interruption}
+   */
+  async discover(timeoutMs: number = discoveryMsMax, shared?: Network): Promise<void> {
+    const network = shared ?? new (await import("plexo/network")).Network(this.#plexus);
+    this.#network = network;
+    this.#discoveryDeadlineMs = performance.now() + discoveryMsMax;
+    const deadlineMs = performance.now() + timeoutMs;
+    network.on("change", (change) => {
+      if (change.kind === "type" && change.topic === this.#topic) this.#setType(change.type);
+    });
+    network.ready.then(
+      ({ missingCount }) => {
+        this.#missingCount = missingCount;
+        this.#setType(network.type(this.#topic));
+      },
+      // The command has ended.
+      () => {},
+    );
+    // Multicast and NATS are `ready` only after a quiet period, which valid messages need not wait
+    // for.
+    while (this.#isDiscovering && performance.now() < deadlineMs) {
+      const { listeners } = this;
+      const hasMore = listeners.length === 0 || (await this.#hasMoreReceivers());
+      const hasBridge = network.nodes.some(({ transports }) => transports.length > 1);
+      const mayBeAll = hasMore !== true && !hasBridge;
+      // A schema may arrive after the description of its type.
+      const hasSchemas = listeners.every(({ schema }) => schema !== undefined);
+      if ((mayBeAll && hasMore === false && hasSchemas) || !this.#isDiscovering) return;
+      await this.changed(stragglerMs);
+      if (mayBeAll && this.listeners === listeners) return;
+    }
+  }
+
+  /** Waits for the programs that `discover` did not wait for. @throws {Interruption} */
+  async finishDiscovery(): Promise<void> {
+    while (this.#isDiscovering) await this.changed(this.#discoveryDeadlineMs - performance.now());
+  }
+
+  /** Whether the topic may have receivers that do not describe themselves. */
+  async hasUnknown(): Promise<boolean> {
+    // Pattern subscribers are not listed. A bridge has patterns too, but the subscribers behind it
+    // are listed.
+    const mayMatch = this.#network?.nodes.some(
+      ({ id, hasPatterns, transports }) =>
+        hasPatterns === true &&
+        transports.length === 1 &&
+        !this.listeners.some(({ node }) => node === id),
+    );
+    return (await this.#hasMoreReceivers()) ?? (this.#missingCount !== 0 || mayMatch === true);
+  }
+
+  /** Resolves at the next update about the topic, or after `timeoutMs`. @throws {Interruption} */
+  async changed(timeoutMs: number): Promise<void> {
+    this.#signal.throwIfAborted();
+    const { promise, wake } = wakeableDelay(timeoutMs, this.#signal);
+    this.#wake = wake;
+    await promise;
+    this.#signal.throwIfAborted();
+  }
+
+  /** @returns The reader, or why the schema cannot be read. */
+  readerOf(schema: SchemaText): Promise<SchemaReader | string> {
+    const key = idOfSchema(schema);
+    let reader = this.#readers.get(key);
+    if (reader === undefined) {
+      if (this.#readers.size >= readersMax) this.#readers.clear();
+      reader = readSchema(codecNameOf(this.#topic), schema).catch(reasonOf);
+      this.#readers.set(key, reader);
+    }
+    return reader;
+  }
+
+  /**
+   * Encodes each JSON message by the first schema that it fits. Uses the schemas of the
+   * subscribers, or those of the senders if no subscriber has one.
+   * @throws {CodecError} if a message fits none. @throws {UsageError} if no schema can be read.
+   */
+  async encode(messages: readonly Message[]): Promise<readonly Encoded[]> {
+    try {
+      return await this.#encode(messages);
+    } catch {
+      // Another schema may be about to arrive, perhaps from a subscriber that has just restarted.
+      if (this.#isDiscovering) await this.finishDiscovery();
+      else if (this.listeners.length === 0) await this.#awaitListener();
+      return await this.#encode(messages);
+    }
+  }
+
+  close(): void {
+    this.#network?.close();
+  }
+
+  get #isDiscovering(): boolean {
+    return this.#missingCount === undefined && performance.now() < this.#discoveryDeadlineMs;
+  }
+
+  /** Waits for a subscriber, but only if a schema was announced earlier. */
+  async #awaitListener(): Promise<void> {
+    const deadlineMs = performance.now() + (this.#readers.size > 0 ? discoveryMsMax : 0);
+    while (this.listeners.length === 0 && performance.now() < deadlineMs) {
+      await this.changed(deadlineMs - performance.now());
+    }
+  }
+
+  /** Whether there are more receivers than known subscribers; undefined if a transport cannot know. */
+  async #hasMoreReceivers(): Promise<boolean | undefined> {
+    const [some, more] = await Promise.all(
+      [1, this.listeners.length + 1].map((each) => this.#hasReceivers(each)),
+    );
+    // A pair throws when asked to wait for two receivers, but can count one.
+    return some === undefined ? undefined : more === true;
+  }
+
+  /**
+   * Whether the topic has this many receivers; undefined if the transports cannot count them, or
+   * can never have so many.
+   */
+  async #hasReceivers(receivers: number): Promise<boolean | undefined> {
+    const controller = new AbortController();
+    const ready = this.#plexus.ready(this.#topic, { receivers, signal: controller.signal }).then(
+      () => true,
+      (cause: unknown) => (cause instanceof UsageError ? undefined : false),
+    );
+    const result = await Promise.race([ready, nextTick(false)]);
+    controller.abort();
+    return result;
+  }
+
+  async #encode(messages: readonly Message[]): Promise<readonly Encoded[]> {
+    this.#encoders ??= this.#findEncoders();
+    const encoders = await this.#encoders;
+    return messages.map((each) => encodeByFirstFit(each, encoders));
+  }
+
+  #setType(type: NetworkType | undefined): void {
+    this.#type = type;
+    this.#encoders = undefined;
+    this.#wake();
+  }
+
+  async #findEncoders(): Promise<readonly Encoder[]> {
+    const schemasOf = (ends: readonly { schema: SchemaText | undefined }[] = []): SchemaText[] =>
+      ends.flatMap(({ schema }) => schema ?? []);
+    const own = schemasOf(this.listeners);
+    const schemas = own.length > 0 ? own : schemasOf(this.#type?.senders);
+    // The shortest schema is usually the oldest, and newer subscribers can read its messages.
+    schemas.sort((one, other) => one.text.length - other.text.length);
+    const readers = await Promise.all(schemas.map((each) => this.readerOf(each)));
+    const encoders = schemas.flatMap((schema, index) => {
+      const reader = readers[index];
+      return typeof reader === "object" && reader.encode ? { schema, encode: reader.encode } : [];
+    });
+    if (encoders.length > 0) return encoders;
+    const reason = readers.find((each) => typeof each === "string");
+    throw new UsageError(
+      `messages of ${this.#topic} cannot be typed in without a schema, and ` +
+        (reason === undefined
+          ? "no program announces one"
+          : `the announced one cannot be read: ${reason}`),
+      { details: { topic: this.#topic } },
+    );
+  }
+}
+
+/** @throws {CodecError} with the reason of the last encoder. */
+function encodeByFirstFit({ place, payload }: Message, encoders: readonly Encoder[]): Encoded {
+  let cause: unknown;
+  for (const { schema, encode } of encoders) {
+    try {
+      return { payload: encode(payload), schema };
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new CodecError(`${place} fits no announced schema: ${reasonOf(cause)}`, {
+    cause,
+    details: { place },
+  });
+}
+
+/** A promise that resolves after `timeoutMs`, when `signal` aborts, or when `wake` is called. */
+function wakeableDelay(
+  timeoutMs: number,
+  signal: AbortSignal,
+): { promise: Promise<void>; wake: () => void } {
+  let wake = (): void => {};
+  const promise = new Promise<void>((resolve) => {
+    const timer = setTimeout(() => wake(), timeoutMs);
+    wake = () => {
+      clearTimeout(timer);
+      forgetSignal();
+      resolve();
+    };
+    const forgetSignal = onAbort(signal, wake);
+  });
+  return { promise, wake };
+}

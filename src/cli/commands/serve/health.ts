@@ -1,0 +1,40 @@
+/** Reports whether each part of `plexo serve` works: at `/health`, and as a metric. */
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { isSameSecret } from "../../../io/websocket-listener.ts";
+import { tokenOf } from "../../../server/http/access.ts";
+import { Problem } from "../../../server/http/problem.ts";
+import { type Sample, textOf } from "../../../tools/metric-text.ts";
+import type { Tokens } from "./access.ts";
+
+export interface Part {
+  /** Without credentials. */
+  readonly name: string;
+  /** Undefined while it works. */
+  problem(): string | undefined;
+}
+
+export function healthMetricsOf(parts: readonly Part[]): string {
+  const samples = parts.map((part): Sample => [{ part: part.name }, part.problem() ? 0 : 1]);
+  return textOf("plexo_serve_part_ok", "gauge", "Whether a part of plexo serve works", samples);
+}
+
+export function respondWithHealth(
+  request: IncomingMessage,
+  response: ServerResponse,
+  watched: readonly Part[],
+  { token, readToken }: Tokens,
+): void {
+  const given = tokenOf(request, undefined) ?? "";
+  if (![token, readToken].some((each) => each !== undefined && isSameSecret(each, given))) {
+    const { json } = new Problem(401, "unauthorized", 'send "Authorization: Bearer TOKEN"');
+    const headers = { "content-type": "application/problem+json", "www-authenticate": "Bearer" };
+    return void response.writeHead(401, headers).end(json);
+  }
+  const parts = watched.map((part) => {
+    const problem = part.problem();
+    return { name: part.name, isOk: problem === undefined, problem };
+  });
+  const isOk = parts.every((part) => part.isOk);
+  const headers = { "content-type": "application/json", "cache-control": "no-store" };
+  response.writeHead(isOk ? 200 : 503, headers).end(`${JSON.stringify({ isOk, parts })}\n`);
+}

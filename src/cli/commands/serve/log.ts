@@ -1,0 +1,63 @@
+/** The log of `plexo serve`. Once it is open, none of its failures stops or slows anything else. */
+import { basename } from "node:path";
+import type { Plexus } from "plexo";
+import { createRecorder, type EventRecorder, openRecording } from "plexo/record";
+import { reasonOf } from "../../../util/text/failure-reason.ts";
+import { report, type Shell } from "../../shell.ts";
+import type { OwnLogOptions } from "../console/server-module.ts";
+import type { ServeFlags } from "./flags.ts";
+import { openEnd, RestoredValues } from "./last-values.ts";
+
+export class Log implements OwnLogOptions {
+  readonly names: readonly string[];
+  readonly #path: string;
+  readonly recorder: EventRecorder;
+  readonly #ended: Promise<void>;
+  #failure: string | undefined;
+
+  /** @throws {UsageError | StoreError} (rejects) if the name is taken, or its folder cannot be used. */
+  static async open(path: string, { maxSize, flushEvery }: ServeFlags, shell: Shell): Promise<Log> {
+    const flushMs = flushEvery && Math.round(flushEvery);
+    const onWarning = (text: string): void => report(shell, text);
+    const recorder = await createRecorder({ path, totalBytesMax: maxSize, flushMs, onWarning });
+    return new Log(path, recorder, shell);
+  }
+
+  private constructor(path: string, recorder: EventRecorder, shell: Shell) {
+    this.names = [basename(path)];
+    this.#path = path;
+    this.recorder = recorder;
+    this.#ended = recorder.closed.catch((cause: unknown) => {
+      this.#failure = `The log has stopped until a restart: ${reasonOf(cause)}.`;
+      report(shell, this.#failure);
+    });
+  }
+
+  readonly reopen: OwnLogOptions["reopen"] = async (signal) => {
+    // The console needs the readings that were just fetched. `problem` reports a failure.
+    await this.recorder.flush().catch(() => {});
+    return await openRecording([this.#path], { signal });
+  };
+
+  readonly problem = (): string | undefined =>
+    this.#failure ??
+    (this.recorder.isDiskFull
+      ? "The disk is full. Nothing is recorded until there is room."
+      : undefined);
+
+  /** Call it before the first event is written. It resolves once the log is open, and reads in the background. */
+  async restore(plexus: Plexus, shell: Shell): Promise<RestoredValues> {
+    const fail = (cause: unknown): void =>
+      report(shell, `the last values of the log are not restored: ${reasonOf(cause)}`);
+    // A recording holds no file open between reads, so it needs no closing.
+    const recording = await openEnd(this.#path).catch(fail);
+    const values = new RestoredValues(plexus);
+    if (recording) values.restore(recording).catch(fail);
+    return values;
+  }
+
+  async close(): Promise<void> {
+    this.recorder.close().catch(() => {});
+    await this.#ended;
+  }
+}

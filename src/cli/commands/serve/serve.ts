@@ -1,0 +1,184 @@
+/** `plexo serve`: a bridge, a log, the console, the HTTP gateway and the WebSocket servers in one process. */
+import type { RequestListener } from "node:http";
+import { Plexus } from "plexo";
+import { ClientServer } from "plexo/client/server";
+import { HttpGateway } from "plexo/http";
+import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
+import { clientsMaxDefault } from "../../../server/clients/options.ts";
+import { listenHttp } from "../../../server/http/listen.ts";
+import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { printLoginUrl } from "../../connect/token-file.ts";
+import { withLoginHidden } from "../../connect/via.ts";
+import { typesIn } from "../../input/types-module.ts";
+import { reportIncidents } from "../../output/incidents.ts";
+import { readSchema } from "../../payload/schema-reader.ts";
+import { isPrivateChild } from "../../private-child.ts";
+import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
+import { keptByBridge } from "../bridge/devices.ts";
+import { openBrowser } from "../console/open-browser.ts";
+import { loadServer, type MountedConsole } from "../console/server-module.ts";
+import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
+import type { ServeFlags } from "./flags.ts";
+import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
+import { Log } from "./log.ts";
+import { watchLosses } from "./losses.ts";
+import { Observer } from "./observer.ts";
+import { readSessions, writeSessions } from "./sessions.ts";
+import { attachStore } from "./store.ts";
+import { joinTransports, type Transport } from "./transports.ts";
+
+/**
+ * Runs until the user or the system interrupts the command, which is a normal exit.
+ * @throws {UsageError} if an argument is wrong. @throws {StoreError} if the log or `--store` cannot be opened.
+ * @throws {TransportError} if the port or a transport cannot be opened, or a broker refuses the login.
+ */
+export async function serve(
+  urls: readonly string[],
+  flags: ServeFlags,
+  shell: Shell,
+): Promise<number> {
+  const { host, port, cert, key, name, ignore: ignored, quiet = false } = flags;
+  const types = await typesIn(flags.types);
+  const tokens = await readTokens(flags);
+  // Requests wait until all parts exist.
+  let start: (route: RequestListener) => void = () => {};
+  const started = new Promise<RequestListener>((resolve) => (start = resolve));
+  // First, so that a second copy ends before it doubles any command.
+  const { server, origin } = await listenHttp({ host, port, cert, key }, (request, response) => {
+    // An upgrade that arrives here can no longer become a WebSocket, so its client must try again.
+    if (request.headers.upgrade?.toLowerCase() === "websocket") response.writeHead(503).end();
+    else void started.then((route) => route(request, response));
+  });
+  const plexus = new Plexus({ name, kept: keptByBridge });
+  const meshFinder = new MeshFinder(shell, { quiet, hasUrlArguments: true });
+  const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
+  const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
+  let log: Log | undefined;
+  let observer: Observer | undefined;
+  let page: MountedConsole | undefined;
+  let clients: ClientServer | undefined;
+  let removeBrowserFile: (() => void) | undefined;
+  try {
+    if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
+    const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
+    const restored = await log?.restore(plexus, shell);
+    const store = attachStore(plexus, urls, flags, shell);
+    const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
+    // A stream delivers its backlog at once, so the log and the console listen first.
+    observer = new Observer(plexus, log, shell, isOwnClient);
+    observer.subscribe((event) => {
+      if (event.kind === "message" && isOwnClient(event.sender)) restored?.replace(event);
+    });
+    const transports: Transport[] = [];
+    page = await mountConsole(observer, { urls, transports, tokens, log }, flags);
+    await observer.start();
+    transports.push(...(await joinTransports(plexus, urls, flags, shell)));
+    meshFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
+    // A page of another site has no token, so the host name need not be checked.
+    const access = {
+      authorize: authorizerOf(tokens),
+      hosts: ["*"],
+      origins: flags.origin,
+      ignored,
+    };
+    const { publishByGet, staleAfter: staleAfterMs } = flags;
+    const { publishTokens } = tokens;
+    const gateway = new HttpGateway(plexus, {
+      ...access,
+      types,
+      publishTokens,
+      publishByGet,
+      staleAfterMs,
+    });
+    const parts: Part[] = [...transports, ...(log ? [{ name: "log", problem: log.problem }] : [])];
+    plexus.infuse(new WebSocketServerGanglion({ ...access, server }));
+    const authorize = clientAuthorizerOf(tokens);
+    clients = new ClientServer(plexus, { ...access, authorize, server, types });
+    if (isPrivateChild(shell)) clients.holdHistories();
+    for (const session of sessions) clients.sessions.remember(session);
+    server.maxConnections += clientsMaxDefault;
+    parts.push({ name: "websocket", problem: () => undefined });
+    const storePart = { name: "store", problem: () => store.problem };
+    const partsNow = (): Part[] =>
+      store.publisher || store.problem ? [...parts, storePart] : parts;
+    gateway.otherMetrics = () => healthMetricsOf(partsNow());
+    start((request, response) => {
+      const [path = ""] = request.url?.split("?") ?? [];
+      if (path === "/health") respondWithHealth(request, response, partsNow(), tokens);
+      else (page?.serves(path) ? page : gateway).handle(request, response);
+    });
+    const local = origin.replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, "//127.0.0.1:");
+    const url = `${local}/#token=${encodeURIComponent(tokens.token)}`;
+    printLoginUrl(url, flags.tokenFile, shell);
+    // Only the brewery of `npm start` sets this.
+    if (shell.env["PLEXO_DEMO_OPEN"] === "1") removeBrowserFile = openBrowser(url, shell);
+    if (!isLoopback(host) && cert === undefined)
+      report(
+        shell,
+        "other machines can reach this port, and tokens are not encrypted without --cert",
+      );
+    const stopped = interrupted(shell.interruption);
+    await Promise.race([
+      stopped,
+      Promise.all([
+        stopped,
+        ...transports.map(({ opened }) => opened.then(() => store.findSubscribers())),
+      ]),
+    ]);
+  } finally {
+    removeBrowserFile?.();
+    meshFinder.stop();
+    server.close();
+    server.closeAllConnections();
+    // First, so that waiting for clients takes no time from the transports.
+    await clients?.close();
+    // This sends the fallbacks of relays, and also closes the gateway and the WebSocket server.
+    try {
+      await plexus.close().finally(stopReports);
+    } finally {
+      await observer?.close();
+      await page?.close();
+      await log?.close();
+      if (flags.log && clients) await writeSessions(flags.log, clients.sessions.all, shell);
+    }
+  }
+  return hasLost?.() ? exitCodes.failed : exitCodes.done;
+}
+
+interface Observed {
+  readonly urls: readonly string[];
+  /** They join after the console is mounted. */
+  readonly transports: readonly Transport[];
+  readonly tokens: Tokens;
+  readonly log: Log | undefined;
+}
+
+async function mountConsole(
+  observer: Observer,
+  { urls, transports, tokens, log }: Observed,
+  { historyMb }: ServeFlags,
+): Promise<MountedConsole> {
+  const server = await loadServer();
+  return await server.mountConsole({
+    ...tokens,
+    historyBytesMax: historyMb * 2 ** 20,
+    ownLog: log,
+    network: {
+      plexus: observer.plexus,
+      shared: observer,
+      get places() {
+        return transports.map(({ name }) => name);
+      },
+      urls: urls.map(withLoginHidden),
+      readOnlyReason: undefined,
+      muteReason: undefined,
+      allowsRemoteWrites: true,
+      isBridge: true,
+      record: undefined,
+      readSchema,
+      troubles: () =>
+        transports.flatMap((each) => (each.problem() ? `${each.name}: ${each.problem()}` : [])),
+    },
+  });
+}

@@ -1,0 +1,32 @@
+/** The tokens of `plexo console` and `plexo serve`. */
+import { randomBytes } from "node:crypto";
+import { existsSync } from "node:fs";
+import { UsageError } from "plexo";
+import { createSecretFile, readSecretFile } from "../../io/key-file.ts";
+import { report, type Shell } from "../shell.ts";
+
+export function randomToken(): string {
+  return randomBytes(24).toString("base64url");
+}
+
+/**
+ * Reads a token, after creating its file if that is missing.
+ * @throws {UsageError} if others can read the file, or it has no token. @throws {TransportError}
+ */
+export async function obtainToken(path: string): Promise<string> {
+  if (!existsSync(path)) await createSecretFile(path, `${randomToken()}\n`);
+  const token = (await readSecretFile(path)).trim();
+  // It must fit into a header, and nothing limits the number of guesses.
+  if (/^[!-~]{16,1024}$/.test(token)) return token;
+  throw new UsageError(
+    `the token in ${path} must have at least 16 ASCII characters in UTF-8, and no space; delete the file to get a new one`,
+  );
+}
+
+/** A lasting token is printed only on a terminal, because other output ends up in logs. */
+export function printLoginUrl(url: string, tokenFile: string | undefined, shell: Shell): void {
+  const isShown = tokenFile === undefined || shell.stdout.isTTY === true;
+  const withoutToken = url.replace(/token=[^&]*&?/, "").replace(/#$/, "");
+  shell.stdout.write(`${isShown ? url : withoutToken}\n`);
+  if (!isShown) report(shell, `the page asks for the token in ${tokenFile}`);
+}

@@ -1,0 +1,59 @@
+/** Reads a JSON file of shared types, and gives what a module of these types would export. */
+import { readFile } from "node:fs/promises";
+import type { StandardSchemaV1 } from "@standard-schema/spec";
+import { type Codec, Namespace, Neuron, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { type SharedType, sharedTypesMember } from "../../codec/json-schema/shared-types.ts";
+import { memberOf } from "../../codec/json-schema/subschema.ts";
+import { JsonCheck, matchNow } from "../../tools/json-check.ts";
+import { isObject } from "../../util/checks/is-object.ts";
+
+/** @returns The neurons by their topics, and `questions`. @throws {Error} (rejects) */
+export async function readTypes(path: string): Promise<object> {
+  // The decoder removes a byte order mark.
+  const file: unknown = JSON.parse(new TextDecoder().decode(await readFile(path)));
+  const types = memberOf(file, sharedTypesMember);
+  if (!Array.isArray(types) || !types.every(isSharedType)) {
+    throw new Error(
+      `it needs a list ${sharedTypesMember} with a JSON topic and a schema for each type, ` +
+        "as write_types of plexo_connect writes it",
+    );
+  }
+  const pairs = types.map((type) => ({ type, neuron: neuronOf(type) }));
+  const neurons = new Map(pairs.map(({ neuron }) => [neuron.name, neuron]));
+  const questions = pairs.flatMap(({ type: { replyTopic, key }, neuron }) => {
+    if (replyTopic === undefined) return [];
+    const reply = neurons.get(replyTopic);
+    if (reply === undefined) throw new Error(`it lacks ${replyTopic}, the reply of ${neuron.name}`);
+    return new Question(neuron, reply, { key });
+  });
+  // With `all`, callers notice a topic that has two definitions.
+  return { ...Object.fromEntries(neurons), questions, all: pairs.map(({ neuron }) => neuron) };
+}
+
+/** `Neuron` and `Question` check the options. */
+function isSharedType(entry: unknown): entry is SharedType {
+  const { topic, schema } = isObject(entry) ? entry : {};
+  return typeof topic === "string" && /.\..+\.json$/.test(topic) && isObject(schema);
+}
+
+function neuronOf({ topic, schema, keep, staleAfterMs, isDurable, mismatch }: SharedType): Neuron {
+  if (keep === "*") throw new Error(`a function computes the keys of ${topic}; give its module`);
+  const parts = topic.split(".");
+  const namespace = new Namespace(parts.slice(0, -2).join("."));
+  const options = { keep, staleAfterMs, durable: isDurable, mismatch };
+  return new Neuron(parts.at(-2) ?? "", namespace, codecOf(schema), options);
+}
+
+/** Unlike `jsonSchemaCodec`, it needs no optional package. */
+function codecOf(schema: object): Codec<unknown> {
+  const check = new JsonCheck(JSON.stringify(schema));
+  const validate = (value: unknown): StandardSchemaV1.Result<unknown> => {
+    const misfit = check.verdictOf(value, matchNow).misfits.find(({ isDoubt }) => !isDoubt);
+    if (misfit === undefined) return { value };
+    return { issues: [{ message: misfit.reason, path: misfit.pointer.split("/").slice(1) }] };
+  };
+  const jsonSchema = { input: (): object => schema };
+  const standard = { version: 1, vendor: "plexo", validate, jsonSchema } as const;
+  return jsonCodec<StandardSchemaV1>({ "~standard": standard });
+}

@@ -1,0 +1,55 @@
+/** Formats the findings of `plexo doctor` and `plexo why` for a terminal. */
+import { onOneLine } from "../../util/text/one-line.ts";
+
+/** One finding. */
+export interface Entry {
+  readonly state: keyof typeof colors;
+  readonly text: string;
+  readonly evidence?: string | undefined;
+  readonly remedy?: string | undefined;
+}
+
+export interface TerminalFormat {
+  readonly columns: number;
+  readonly hasColor: boolean;
+}
+
+const order = ["ok", "unseen", "note", "wrong"] as const;
+
+/** Raw escape codes, because not every Node version that runs this has `styleText`. */
+const colors = { ok: 32, unseen: 36, note: 33, wrong: 31 } as const;
+
+const indent = 8;
+
+/** Sorts the worst findings last, next to the prompt. */
+export function formatFindings(entries: readonly Entry[], format: TerminalFormat): string {
+  const sorted = order.flatMap((state) => entries.filter((each) => each.state === state));
+  return sorted.map((each) => entryOf(each, format)).join("\n");
+}
+
+function entryOf({ state, text, evidence, remedy }: Entry, format: TerminalFormat): string {
+  const label = state.padEnd(indent);
+  const shown = format.hasColor ? `\u001B[${colors[state]}m${label}\u001B[39m` : label;
+  // On a terminal, findings that are ok need no evidence.
+  const details = state === "ok" ? [] : [evidence, remedy && `→ ${remedy}`];
+  const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) =>
+    wrapped(each, format.columns - indent),
+  );
+  return lines.map((line, index) => (index === 0 ? shown : " ".repeat(indent)) + line).join("\n");
+}
+
+/**
+ * Wraps text between words. A word longer than `width` gets a line of its own, so that it can be
+ * copied.
+ */
+export function wrapped(text: string, width: number): readonly string[] {
+  const lines: string[] = [];
+  // The name of a program can contain any characters.
+  for (const word of onOneLine(text).split(" ")) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= width) {
+      lines[lines.length - 1] = `${last} ${word}`;
+    } else lines.push(word);
+  }
+  return lines;
+}

@@ -1,0 +1,206 @@
+/** What a console shows: a network, on which it also sends and records, or a log, or both. */
+import type { Plexus } from "plexo";
+import { Monitor, type MonitorEvent } from "plexo/monitor";
+import type { Commands, RecordCommands, Status } from "./api.ts";
+import { type Handlers, refusedCommands, refusedRecordCommands, runCall } from "./calls.ts";
+import { createCommands } from "./commands.ts";
+import { CounterLease } from "./counter-lease.ts";
+import { Downloads } from "./downloads.ts";
+import { Eras } from "./eras.ts";
+import { bytesMaxDefault, Store } from "./history/store.ts";
+import type { Routes } from "./http-server.ts";
+import { OwnLog, type OwnLogOptions } from "./own-log.ts";
+import type { SchemaLoader } from "./payloads.ts";
+import { EraQueries } from "./queries/era-queries.ts";
+import { ConsoleRecorder, type RecordOptions } from "./recorder.ts";
+import { type LogOptions, RecordingLoader, type Seam } from "./recording-loader.ts";
+import { joinedEvents, seamOf } from "./seam.ts";
+
+const runId = crypto.randomUUID();
+
+interface SharedMonitor {
+  readonly monitor: Monitor;
+  subscribe(onEvent: (event: MonitorEvent) => void): void;
+}
+
+interface NetworkOptions {
+  /** A hidden, passive plexus with its transports. The caller closes it. */
+  readonly plexus: Plexus;
+  /** The monitor of `plexus`, if the process has one already. The caller closes it. */
+  readonly shared?: SharedMonitor | undefined;
+  /** The names of the transports, without credentials. */
+  readonly places: readonly string[];
+  /** Their URLs, without credentials. */
+  readonly urls: readonly string[];
+  /** Why sending and recording are refused, wherever the server listens. */
+  readonly readOnlyReason: string | undefined;
+  /** Why the transports cannot send. That does not prevent recording. */
+  readonly muteReason: string | undefined;
+  readonly allowsRemoteWrites: boolean;
+  /** Undefined if the process has a log of its own. */
+  readonly record: RecordOptions | undefined;
+  /** True if a message goes through all transports. */
+  readonly isBridge?: boolean | undefined;
+  readonly readSchema: SchemaLoader;
+  /** Sentences about the transports that fail now. */
+  readonly troubles: () => readonly string[];
+}
+
+const remoteReason =
+  "other machines can reach this console; start it with --allow-remote-writes to send and record";
+
+const offlineReason = "this console shows a recording, and is on no network";
+
+const tokenReason = "this token is read-only";
+
+/** At least one of `network` and `log` is present. */
+export interface BackendOptions {
+  readonly network?: NetworkOptions | undefined;
+  readonly log?: LogOptions | undefined;
+  /** With `network`, in place of `log`. */
+  readonly ownLog?: OwnLogOptions | undefined;
+  readonly historyBytesMax: number | undefined;
+}
+
+export interface Backend extends Routes {
+  readonly readOnlyReason: string | undefined;
+  /** Close the connections first. */
+  close(): Promise<void>;
+}
+
+export function createBackend(options: BackendOptions, isLocal: boolean): Backend {
+  const { historyBytesMax: bytesMax = bytesMaxDefault } = options;
+  // A log takes the rest.
+  const shares = (options.log ?? options.ownLog) && { messages: 0.2, series: 0.15 };
+  const live =
+    options.network && observe(options.network, new Store({ bytesMax, shares }), isLocal);
+  const givenLog = options.log && new RecordingLoader(options.log, bytesMax, live?.seam);
+  const clock = live && (() => live.monitor.nowMs);
+  const own = options.ownLog && clock && new OwnLog(options.ownLog, live.eras, clock, bytesMax);
+  if (own) options.network?.shared?.subscribe((event) => own.observe(event));
+  const logNow = (): RecordingLoader | undefined => givenLog ?? own?.loader;
+  const use = <T>(work: () => Promise<T>): Promise<T> => own?.use(work) ?? work();
+  const readOnlyReason = live === undefined ? offlineReason : live.readOnlyReason;
+  const queries = new EraQueries({
+    live: live?.eras,
+    get log() {
+      return logNow();
+    },
+    network: live?.monitor.network,
+    ownId: live?.monitor.id,
+    clock,
+    urls: options.network?.urls,
+    get places() {
+      return [
+        ...((options.log ?? options.ownLog)?.names ?? []),
+        ...(options.network?.places ?? []),
+      ];
+    },
+    troubles: options.network?.troubles ?? (() => []),
+    readOnlyReason,
+  });
+  const full: Handlers = {
+    ...queries.handlers,
+    async status(query) {
+      const fileProblem = options.ownLog?.problem() ?? own?.problem;
+      const status = await queries.handlers.status(query);
+      return {
+        ...status,
+        runId,
+        ...live?.status(),
+        ...(fileProblem !== undefined && { fileProblem }),
+      };
+    },
+    ...(live?.commands ?? refusalsOf(offlineReason)),
+  };
+  const refused = { readOnlyReason: tokenReason, recordRefusal: tokenReason };
+  const readOnly: Handlers = {
+    ...queries.handlers,
+    status: async (query) => ({ ...(await full.status(query)), ...refused }),
+    ...refusalsOf(tokenReason),
+  };
+  const counters = live && new CounterLease(live.monitor.network);
+  const downloads = new Downloads({
+    span() {
+      const { firstMs, nowMs } = queries.span;
+      return {
+        fromMs: Math.min(firstMs || Infinity, logNow()?.span.fromMs ?? firstMs),
+        toMs: nowMs,
+      };
+    },
+    events: (span, topics) => joinedEvents(logNow(), live?.eras.all ?? [], span, topics),
+  });
+  return {
+    readOnlyReason,
+    async call(call, access) {
+      await counters?.renew();
+      return await use(() => runCall(access === "full" ? full : readOnly, call));
+    },
+    download: (request, signal, send) => use(() => downloads.run(request, signal, send)),
+    async close() {
+      counters?.close();
+      await Promise.all([live?.close(), givenLog?.close(), own?.close(), downloads.settled()]);
+    },
+  };
+}
+
+function refusalsOf(reason: string): Handlers<keyof Commands | keyof RecordCommands> {
+  return { ...refusedCommands(reason), ...refusedRecordCommands(reason) };
+}
+
+interface Observer {
+  readonly eras: Eras;
+  readonly monitor: Monitor;
+  readonly seam: Seam;
+  readonly readOnlyReason: string | undefined;
+  readonly commands: Handlers<keyof Commands | keyof RecordCommands>;
+  status(): Pick<Status, "isService" | "recordRefusal" | "recorder">;
+  close(): Promise<void>;
+}
+
+function observe(options: NetworkOptions, store: Store, isLocal: boolean): Observer {
+  const { plexus, places, readSchema, record, shared } = options;
+  const writeRefusal =
+    options.readOnlyReason ?? (isLocal || options.allowsRemoteWrites ? undefined : remoteReason);
+  const recordRefusal = writeRefusal ?? (record ? undefined : "plexo serve records with --log");
+  const readOnlyReason = options.readOnlyReason ?? options.muteReason ?? writeRefusal;
+  const transportCount = options.isBridge ? 1 : places.length;
+  const eras = new Eras(store);
+  const recorder =
+    record &&
+    new ConsoleRecorder(
+      () => eras.current,
+      () => monitor.nowMs,
+      record,
+    );
+  const onEvent = (event: MonitorEvent): void => {
+    eras.add(event);
+    recorder?.add(event);
+  };
+  shared?.subscribe(onEvent);
+  const monitor: Monitor =
+    shared?.monitor ?? new Monitor(plexus, { skipsCounters: true, measuresAges: true, onEvent });
+  return {
+    eras,
+    monitor,
+    seam: seamOf(() => eras.all[0] ?? eras.current, monitor.nowMs),
+    readOnlyReason,
+    commands: {
+      ...(readOnlyReason === undefined
+        ? createCommands({ plexus, monitor, eras, readSchema, transportCount })
+        : refusedCommands(readOnlyReason)),
+      ...(recorder && !recordRefusal
+        ? recorder.commands
+        : refusedRecordCommands(recordRefusal ?? "")),
+    },
+    status: () => ({
+      ...(record === undefined && { isService: true }),
+      ...(recordRefusal !== undefined && { recordRefusal }),
+      ...(recorder?.status !== undefined && { recorder: recorder.status }),
+    }),
+    async close() {
+      if (shared === undefined) await monitor.close();
+      await recorder?.stop();
+    },
+  };
+}

@@ -1,0 +1,157 @@
+/** Writes a span of the history, or of a recording, to a temporary file for the page to download. */
+
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { MonitorEvent } from "plexo/monitor";
+import type { DownloadRequest } from "./api.ts";
+import { downloadProblemOf } from "./calls.ts";
+import { safeNameOf, stampOf } from "./file-names.ts";
+import { formatNumber } from "./format.ts";
+import { type Download, HttpError } from "./http-server.ts";
+import { Pauses } from "./pauses.ts";
+import type { Span } from "./recording-loader.ts";
+
+export interface DownloadSource {
+  /** What the page can show. */
+  readonly span: () => Span;
+  /** Begins with the types, programs and kept values of `fromMs`. It may ignore `topics`. */
+  readonly events: (
+    span: Span,
+    topics: readonly string[] | undefined,
+  ) => Iterable<MonitorEvent> | AsyncIterable<MonitorEvent>;
+}
+
+/** The reason of the losses that stand for what the history has dropped. */
+const droppedReason = "history-limit";
+const downloadsMax = 2;
+const contentTypes = {
+  mcap: "application/octet-stream",
+  xlsx: "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+  csv: "text/csv; charset=utf-8",
+};
+
+export class Downloads {
+  readonly #source: DownloadSource;
+  readonly #running = new Set<Promise<void>>();
+
+  constructor(source: DownloadSource) {
+    this.#source = source;
+  }
+
+  /**
+   * Writes the file, passes it to `send`, and removes it.
+   * @throws {HttpError} if the request is invalid, or too many are running.
+   */
+  async run(
+    request: unknown,
+    signal: AbortSignal,
+    send: (download: Download) => Promise<void>,
+  ): Promise<void> {
+    const problem = downloadProblemOf(request);
+    if (problem !== undefined) throw new HttpError(400, problem);
+    if (this.#running.size >= downloadsMax) {
+      throw new HttpError(429, `${downloadsMax} downloads are running; wait until one has ended`);
+    }
+    // "as": the request was checked above.
+    const running = inTemporaryFolder(async (folder) =>
+      send(await this.#write(request as DownloadRequest, folder, signal)),
+    );
+    this.#running.add(running);
+    await running.finally(() => this.#running.delete(running));
+  }
+
+  /** Resolves when the temporary files are removed. Close the connections first. */
+  async settled(): Promise<void> {
+    await Promise.allSettled(this.#running);
+  }
+
+  async #write(request: DownloadRequest, folder: string, signal: AbortSignal): Promise<Download> {
+    const { format, timeZone } = request;
+    const { topic, columns }: Partial<DownloadRequest> = format === "mcap" ? {} : request;
+    const selected = columns && [...new Set(columns.map((column) => column.topic))];
+    const topics = selected ?? (topic === undefined ? undefined : [topic]);
+    const span = spanOf(request, this.#source.span());
+    const stem = topics?.length === 1 ? safeNameOf(topics.join()) : "plexo";
+    const name = `${stem}-${stampOf(span.fromMs, timeZone)}.${format}`;
+    const path = join(folder, name);
+    const reading = new Reading(() => this.#source.events(span, topics), topics, signal);
+    const { createRecordingFile, exportTables } = await import("plexo/record");
+    const about = { path, name, contentType: contentTypes[format] };
+    if (format === "mcap") {
+      const file = await createRecordingFile(path);
+      try {
+        for await (const event of reading.events()) await file.write(event);
+      } finally {
+        await file.close();
+      }
+      const deleted = reading.hasDeleted ? ["The logger has deleted a part of this span."] : [];
+      return { ...about, notes: [...reading.notes, ...deleted] };
+    }
+    const content = columns ? { columns } : { topics };
+    const { warnings } = await exportTables(reading, { path, timeZone, signal, ...content });
+    const others = warnings.filter((warning) => !warning.includes(droppedReason));
+    return { ...about, notes: [...reading.notes, ...others.map((warning) => `${warning}.`)] };
+  }
+}
+
+/** The events of a download. It counts what they lack, and lets other work run between them. */
+class Reading {
+  readonly #open: () => ReturnType<DownloadSource["events"]>;
+  readonly #topics: readonly string[] | undefined;
+  readonly #signal: AbortSignal;
+  #droppedCount = 0;
+  hasDeleted = false;
+
+  constructor(
+    open: () => ReturnType<DownloadSource["events"]>,
+    topics: readonly string[] | undefined,
+    signal: AbortSignal,
+  ) {
+    this.#open = open;
+    this.#topics = topics;
+    this.#signal = signal;
+  }
+
+  get notes(): readonly string[] {
+    if (this.#droppedCount === 0) return [];
+    const count = formatNumber(this.#droppedCount);
+    return [
+      `It lacks about ${count} of this span's messages, which the history no longer has. Use Record, or a larger --history-mb.`,
+    ];
+  }
+
+  async *events(): AsyncGenerator<MonitorEvent> {
+    this.#droppedCount = 0;
+    this.#signal.throwIfAborted();
+    const pauses = new Pauses();
+    for await (const event of this.#open()) {
+      if (pauses.isDue) {
+        await pauses.pause();
+        this.#signal.throwIfAborted();
+      }
+      const topic = event.kind === "program" ? undefined : event.topic;
+      if (topic !== undefined && this.#topics?.includes(topic) === false) continue;
+      if (event.kind === "loss" && event.reason === droppedReason) {
+        this.#droppedCount += event.count;
+      }
+      if (event.kind === "loss" && event.reason === "deleted") this.hasDeleted = true;
+      yield event;
+    }
+  }
+}
+
+function spanOf({ toMs: wantedMs, spanMs }: DownloadRequest, stored: Span): Span {
+  const toMs = Math.max(stored.fromMs, Math.min(wantedMs ?? Infinity, stored.toMs));
+  return { fromMs: Math.max(stored.fromMs, toMs - (spanMs ?? Infinity)), toMs };
+}
+
+/** Only this user can read the folder. */
+async function inTemporaryFolder(use: (folder: string) => Promise<void>): Promise<void> {
+  const folder = await mkdtemp(join(tmpdir(), "plexo-download-"));
+  try {
+    await use(folder);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,89 @@
+/** Presents a value of `plexo/mqtt` on the card of its device. */
+import type { OverviewRow } from "../../api.ts";
+import { capitalize, formatLine } from "../../format.ts";
+import { memberOf } from "../../history/schema-hints.ts";
+import type { Context } from "../context.ts";
+import { hydrometerTopic, isDiagnostic } from "../fields.ts";
+import { type CardPart, type Current, fieldRow, textIn } from "./current.ts";
+import { controlOf } from "./relays.ts";
+
+const discoveredTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
+const routedTopic = /^plexo\.devices\.(tasmota|shelly)\.(Reading|Relay)\.json$/;
+const openingClass = /^(?:door|garage_door|opening|window)$/;
+
+/** Of plexo's own types, only those with the values of devices are shown. */
+export function isShown(topic: string): boolean {
+  const isDevice = discoveredTopic.test(topic) || routedTopic.test(topic);
+  return isDevice || topic === hydrometerTopic || !topic.startsWith("plexo.");
+}
+
+/** Names a device's value as a `FailSafe` does. Undefined for a row of another type. */
+export function entityOf({ topic, key }: OverviewRow): string | undefined {
+  if (discoveredTopic.test(topic)) return key;
+  const family = routedTopic.exec(topic)?.[1];
+  return family && `${family}/${key}`;
+}
+
+/** Undefined for a value of another type. */
+export function devicePart(context: Context, current: Current): CardPart | undefined {
+  const { type, value } = current;
+  if (value === undefined) return undefined;
+  if (discoveredTopic.test(type.topic)) return discoveredPart(context, current);
+  const [, family, name] = routedTopic.exec(type.topic) ?? [];
+  if (family === undefined) return undefined;
+  const device = textIn(value, "device") ?? family;
+  const row = name === "Relay" ? relayRow(context, current, family) : sensorRow(context, current);
+  return { id: `${family} ${device}`, title: device, absorbs: `named ${device}`, rows: [row] };
+}
+
+function discoveredPart(context: Context, current: Current): CardPart {
+  const { value, reading } = current;
+  const entity = reading.source.key ?? "";
+  const device = textIn(value, "device");
+  const fullName = textIn(value, "name") ?? entity;
+  // An entity's name begins with that of its device, which is the card's title.
+  const hasPrefix = device !== undefined && `${fullName} `.startsWith(`${device} `);
+  const ownName = hasPrefix ? fullName.slice(device.length).trim() : fullName;
+  const kind = textIn(value, "deviceClass") ?? textIn(value, "platform") ?? "value";
+  const isSwitch = textIn(value, "command") === "SetFlag";
+  const row = {
+    ...memberRow(context, current, "value", ownName || kind.replaceAll("_", " ")),
+    isFolded:
+      textIn(value, "category") !== undefined || memberOf(value, "isEnabledByDefault") === false,
+    note: textIn(value, "problem"),
+    ...controlOf(
+      context,
+      entity,
+      isSwitch ? { topic: "plexo.devices.SetFlag.json", target: { entity } } : undefined,
+    ),
+  };
+  const id = `device ${textIn(value, "deviceId") ?? device ?? ""}`;
+  const title = device ?? "Other devices";
+  return { id, title, absorbs: `named ${title}`, rows: [row] };
+}
+
+function relayRow(context: Context, current: Current, family: string): OverviewRow {
+  const device = textIn(current.value, "device") ?? "";
+  const channel = Number(memberOf(current.value, "channel"));
+  const command = { topic: `plexo.devices.${family}.SetRelay.json`, target: { device, channel } };
+  return {
+    ...memberRow(context, current, "isOn", `Relay ${channel}`),
+    ...controlOf(context, `${family}/${device}/${channel}`, command),
+  };
+}
+
+function sensorRow(context: Context, current: Current): OverviewRow {
+  const quantity = textIn(current.value, "quantity") ?? "value";
+  const sensor = textIn(current.value, "sensor");
+  const name = sensor === undefined ? quantity : `${quantity} (${sensor})`;
+  return { ...memberRow(context, current, "value", name), isFolded: isDiagnostic(quantity) };
+}
+
+function memberRow(context: Context, current: Current, member: string, name: string): OverviewRow {
+  const field = current.type.plots.root.children.get(member);
+  const row = { ...fieldRow(context, current, field, capitalize(formatLine(name))), field: member };
+  if (row.isOn === undefined) return row;
+  const isOpening = openingClass.test(textIn(current.value, "deviceClass") ?? "");
+  const [off, on] = isOpening ? ["Closed", "Open"] : ["Off", "On"];
+  return { ...row, text: row.isOn ? on : off };
+}

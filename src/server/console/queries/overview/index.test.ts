@@ -1,0 +1,150 @@
+import { expect, test } from "vitest";
+import { keptByTank, openHistory } from "../../../../../test/support/console/events.ts";
+
+function openOverview() {
+  const history = openHistory();
+  const query = async (more = {}) =>
+    await history.queries.overview({ search: "", limit: 24, selected: [], ...more });
+  return {
+    ...history,
+    query,
+    keep: (type: string, key: string, value: unknown, sender = "a") =>
+      history.send(0, value, { topic: `${type}.json`, key, sender }),
+    texts: async (more = {}) =>
+      (await query(more)).cards.map(({ title, rows }) => [
+        title,
+        ...rows.map(
+          (row) => `${row.isFolded ? "> " : ""}${row.name} = ${row.text}${row.unit ?? ""}`,
+        ),
+      ]),
+  };
+}
+
+test("a device has one card, with its diagnostics folded, and plexo's own types have none", async () => {
+  const { keep, texts } = openOverview();
+  const device = "Probe";
+  keep("plexo.devices.Reading", "a", {
+    device,
+    name: "Probe Battery",
+    value: 80,
+    category: "diagnostic",
+  });
+  keep("plexo.devices.Reading", "b", { device, name: "Probe Temperature", value: 9.3, unit: "°C" });
+  keep("plexo.devices.Flag", "c", { device, name: "Probe", platform: "switch", value: null });
+  keep("plexo.devices.tasmota.Relay", "plug/1", { device: "plug", channel: 1, isOn: false });
+  keep("plexo.devices.FallbackLease", "x", { lease: "x" });
+  expect(await texts()).toEqual([
+    ["plug", "Relay 1 = Off"],
+    ["Probe", "Switch = no value", "Temperature = 9.3°C", "> Battery = 80"],
+  ]);
+});
+
+test("types share the card of a key, unless it stands for different things", async () => {
+  const { keep, describe, texts } = openOverview();
+  describe(0, { topic: "dev.SetPoint.json", kept: keptByTank });
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  keep("dev.Gravity", "A", { name: "A", temperature: 18.2, gravity: 1.052, rssi: -70 });
+  expect(await texts()).toEqual([
+    [
+      "Tank A",
+      "Set point = 9",
+      "Gravity = 1.052",
+      "Gravity: temperature = 18.2",
+      "> Gravity: rssi = -70",
+    ],
+  ]);
+  keep("plexo.devices.Flag", "lid", {
+    device: "Tank A",
+    name: "Lid",
+    deviceClass: "door",
+    value: true,
+  });
+  expect(await texts()).toEqual([expect.arrayContaining(["Lid = Open", "Gravity = 1.052"])]);
+  keep("dev.Humidity", "A", { room: "A", percent: 70 });
+  expect((await texts()).map(([title]) => title)).toEqual(["A", "Room A", "Tank A"]);
+});
+
+test.each([
+  [{ status: "armed" }, false, "thermostat controls it", undefined],
+  [{ status: "armed", isResting: true }, false, "thermostat controls it; resting", undefined],
+  [{ status: "not-armed", isDiffering: true }, false, "thermostat controls it", "why"],
+  [{ status: "firing" }, false, undefined, "fail-safe is firing: why"],
+  [{ status: "fired", isResting: true }, false, "resting", "fail-safe has fired: why"],
+  [{ status: "fired" }, true, undefined, "fail-safe has fired: why"],
+])("a relay with the fallback %j has a switch: %s", async (fallback, ...expected) => {
+  const { keep, program, query } = openOverview();
+  program(0, "t", "thermostat", "running");
+  keep("plexo.devices.shelly.Relay", "plug/0", { device: "plug", channel: 0, isOn: true });
+  keep("plexo.devices.FallbackLease", "x", { lease: "x" }, "t");
+  keep("plexo.devices.Fallback", "shelly/plug/0", { lease: "x", reason: "why", ...fallback });
+  const [{ command, note, warning }] = (await query()).cards[0].rows;
+  expect([command !== undefined, note, warning]).toEqual(expected);
+});
+
+test("the search, the problems and the selection cover all of 1,500 entities", async () => {
+  const { keep, status, query, texts } = openOverview();
+  for (let value = 0; value < 1_500; value += 1) {
+    keep("plexo.devices.Reading", `k${value}`, { device: `Probe ${value}`, name: "Heat", value });
+  }
+  const last = { topic: "plexo.devices.Reading.json", key: "k1499" };
+  status(1, "expired", last);
+  const { cards, ...rest } = await query({ selected: [last] });
+  expect(cards).toHaveLength(24);
+  expect(rest).toMatchObject({
+    foundCount: 1_500,
+    problemCount: 1,
+    selected: [{ name: "Probe 1499 Heat" }],
+  });
+  expect(await texts({ search: "heat 777" })).toEqual([["Probe 777", "Heat = 777"]]);
+  expect(await texts({ onlyProblems: true })).toEqual([["Probe 1499", "Heat = 1,499"]]);
+});
+
+test("a tank's card comes first, takes the rows of its entities, and warns of an unknown one", async () => {
+  const { keep, texts, query } = openOverview();
+  const entities = { temperature: "sensor/a", cooling: "tasmota/plug/1" };
+  keep("dev.Tank", "A", { tank: "A", entities });
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  keep("plexo.devices.tasmota.Relay", "plug/1", { device: "plug", channel: 1, isOn: true });
+  expect((await query()).cards[0].rows[0].warning).toBe("no device reports sensor/a");
+  keep("plexo.devices.Reading", "sensor/a", { device: "Probe", name: "Heat", value: 9.3 });
+  keep("plexo.devices.Reading", "sensor/b", { device: "Probe", name: "Humidity", value: 70 });
+  expect(await texts()).toEqual([
+    ["Tank A", "Temperature = 9.3", "Set point = 9", "Cooling = On"],
+    ["Probe", "Humidity = 70"],
+  ]);
+});
+
+test("a hydrometer shows its gravity first, and diagnostics displace no measurement", async () => {
+  const { keep, texts } = openOverview();
+  const diagnostics = { tiltDegrees: 52, batteryVolts: 4, intervalSeconds: 900 };
+  keep("plexo.devices.ispindel.Reading", "a", { ...diagnostics, celsius: 11.8, gravity: 1.048 });
+  const [card] = await texts();
+  expect(card.slice(1, 4)).toEqual([
+    "Gravity = 1.048",
+    "Temperature = 11.8",
+    "> Tilt degrees = 52",
+  ]);
+});
+
+test.each([
+  [
+    [11.9, 12, -0.5, 0, 1200],
+    ["12.0", "-0.5", "0.0", "1,200.0"],
+  ],
+  [
+    [1.051, 1.05, 2.5e-11, 1],
+    ["1.050", "2.5e-11", "1.000"],
+  ],
+  [
+    [31 / 3, 29 / 3, 10, 0.001],
+    ["9.67", "10.00", "0.001"],
+  ],
+])("the decimals of %j do not jump", async (values, expected) => {
+  const { send, query } = openOverview();
+  const shown = [];
+  for (const [at, celsius] of values.entries()) {
+    send(1_000 * at, { celsius }, { key: "A" });
+    if (at > 0) shown.push((await query()).cards[0].rows[0].text);
+  }
+  expect(shown).toEqual(expected);
+});

@@ -1,0 +1,112 @@
+/** The overview: the current kept values, on a card for each device and each key. */
+import type { Input, Overview, OverviewCard, OverviewRow } from "../../api.ts";
+import { formatLine } from "../../format.ts";
+import { byKey } from "../../history/lines.ts";
+import { Pauses } from "../../pauses.ts";
+import type { Context } from "../context.ts";
+import { keptOf } from "../detail.ts";
+import { type CardPart, currentValues, type Link } from "./current.ts";
+import { devicePart, entityOf, isShown } from "./device-rows.ts";
+import { keptPart } from "./kept-rows.ts";
+
+const cardRowsMax = 60;
+
+interface Card extends CardPart {
+  rows: OverviewRow[];
+  readonly links: Link[];
+}
+
+export async function overview(context: Context, query: Input<"overview">): Promise<Overview> {
+  const cards = await cardsOf(context);
+  const words = query.search.toLowerCase().split(/\s+/).filter(Boolean);
+  const found = cards.flatMap(({ id, title, rows: all }): OverviewCard[] => {
+    const rows = all
+      .filter((row) => !query.onlyProblems || hasProblem(row))
+      .filter(({ name }) => words.every((word) => `${title} ${name}`.toLowerCase().includes(word)))
+      .sort((one, other) => Number(one.isFolded === true) - Number(other.isFolded === true));
+    if (rows.length === 0) return [];
+    return [{ id, title, rows: rows.slice(0, cardRowsMax), rowCount: rows.length }];
+  });
+  const isSelected = (row: OverviewRow): boolean =>
+    query.selected.some(({ topic, key }) => key === row.key && topic === row.topic);
+  return {
+    cards: found.slice(0, query.limit),
+    foundCount: found.length,
+    problemCount: cards.filter(({ rows }) => rows.some(hasProblem)).length,
+    selected: cards.flatMap(({ title, rows }) =>
+      rows
+        .filter(isSelected)
+        .map(({ topic, key, field, name }) => ({ topic, key, field, name: `${title} ${name}` })),
+    ),
+  };
+}
+
+function hasProblem({ warning, stale, isFolded }: OverviewRow): boolean {
+  return warning !== undefined || (stale !== undefined && isFolded !== true);
+}
+
+async function cardsOf(context: Context): Promise<readonly Card[]> {
+  const cards = new Map<string, Card>();
+  const pauses = new Pauses();
+  for (const type of context.types.toSorted((one, other) => byKey(one.topic, other.topic))) {
+    const kept = keptOf(type);
+    if (kept === undefined || !isShown(type.topic)) continue;
+    for (const current of currentValues(context, type.topic)) {
+      const part = devicePart(context, current) ?? keptPart(context, current, kept.isDurable);
+      const card = cards.get(part.id) ?? {
+        ...part,
+        title: formatLine(part.title),
+        rows: [],
+        links: [],
+      };
+      card.rows.push(...part.rows);
+      card.links.push(...(part.links ?? []));
+      cards.set(card.id, card);
+      if (pauses.isDue) await pauses.pause();
+    }
+  }
+  moveLinkedRows([...cards.values()]);
+  // A hydrometer with the key "A" joins "Tank A", unless there is also a "Room A".
+  absorb(cards, "key");
+  // "Tank A" then joins the device of that name.
+  absorb(cards, "named");
+  const rankOf = ({ links }: Card): number => (links.length > 0 ? 0 : 1);
+  return [...cards.values()].sort(
+    (one, other) => rankOf(one) - rankOf(other) || byKey(one.title, other.title),
+  );
+}
+
+/** A card then has its devices' readings, its own values, and its devices' on/off states. */
+function moveLinkedRows(cards: readonly Card[]): void {
+  const linked = new Set<string | undefined>(
+    cards.flatMap(({ links }) => links.map(({ entity }) => entity)),
+  );
+  if (linked.size === 0) return;
+  const byEntity = new Map(
+    cards.flatMap(({ rows }) => rows.map((row) => [entityOf(row), row] as const)),
+  );
+  const isFlag = ({ topic }: OverviewRow): boolean => /\.(?:Flag|Relay)\.json$/.test(topic);
+  for (const card of cards) {
+    const moved = card.links.map(({ entity, placeholder }) => ({
+      ...(byEntity.get(entity) ?? placeholder),
+      name: placeholder.name,
+      isFolded: false,
+    }));
+    const own = card.rows.filter((row) => !linked.has(entityOf(row)));
+    card.rows = [...moved.filter((row) => !isFlag(row)), ...own, ...moved.filter(isFlag)];
+  }
+}
+
+function absorb(cards: Map<string, Card>, idPrefix: string): void {
+  const owners = new Map<string, Card | undefined>();
+  for (const card of cards.values()) {
+    const { absorbs } = card;
+    if (absorbs?.startsWith(idPrefix)) owners.set(absorbs, owners.has(absorbs) ? undefined : card);
+  }
+  for (const [id, owner] of owners) {
+    if (owner === undefined) continue;
+    owner.rows.push(...(cards.get(id)?.rows ?? []));
+    owner.links.push(...(cards.get(id)?.links ?? []));
+    cards.delete(id);
+  }
+}

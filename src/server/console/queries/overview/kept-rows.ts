@@ -1,0 +1,90 @@
+/** Presents a program's kept value on the card of its key. */
+import type { OverviewRow } from "../../api.ts";
+import { capitalize, formatLine } from "../../format.ts";
+import type { FieldNode } from "../../history/field.ts";
+import { isObject, memberOf } from "../../history/schema-hints.ts";
+import { partsOf } from "../../history/topic-parts.ts";
+import { contentOf } from "../content.ts";
+import type { Context } from "../context.ts";
+import { isDiagnostic, namesItsType, rankedFields, wordsOf } from "../fields.ts";
+import { type CardPart, type Current, fieldRow, type Link } from "./current.ts";
+
+/** Further fields of a value are folded away. */
+const openFieldsMax = 4;
+/** A key field with such a name does not say what the key stands for. */
+const neutralKeyField = /^(?:id|key|name|device)$/;
+const entityPattern = /^\w+\/./;
+const linksMax = 60;
+
+export function keptPart(context: Context, current: Current, isDurable: boolean): CardPart {
+  const { type, reading, value } = current;
+  const { namespace, name } = partsOf(type.topic);
+  const { shown, plotted } = rankedFields(type);
+  const memberAt = (field: FieldNode): unknown => field.names.reduce(memberOf, value);
+  const links = linksOf(context, current);
+  const isLink = ({ path }: FieldNode): boolean =>
+    links.some(({ placeholder }) => placeholder.field === path);
+  const fields = [...new Set(shown ? [shown, ...plotted] : plotted)].filter(
+    (field) => memberAt(field) !== undefined && !isLink(field),
+  );
+  const open = fields
+    .filter((field, index) => index === 0 || !isDiagnostic(field.name))
+    .slice(0, openFieldsMax);
+  const nameOf = (field: FieldNode): string => {
+    const isOnly = field === shown && plotted.every((each) => each === field);
+    if (isOnly || field.path === "value" || namesItsType(type, field)) return phraseOf(name);
+    const words = field.names.flatMap(wordsOf).join(" ");
+    if (name === "Reading" && words === "celsius") return "Temperature";
+    return name === "Reading" ? capitalize(words) : `${phraseOf(name)}: ${words}`;
+  };
+  const content = isDurable && reading.message ? contentOf(type, reading.message) : undefined;
+  const rows = fields.map(
+    (field): OverviewRow => ({
+      ...fieldRow(context, current, field, nameOf(field)),
+      isFolded: !open.includes(field),
+      ...(content?.kind === "json" &&
+        typeof memberAt(field) === "number" && { durableJson: content.json }),
+    }),
+  );
+  if (rows.length === 0 && links.length === 0)
+    rows.push(fieldRow(context, current, undefined, phraseOf(name)));
+
+  const { key } = reading.source;
+  if (key === undefined) {
+    return {
+      id: `namespace ${namespace}`,
+      title: phraseOf(namespace.replace(/.*\./, "")),
+      rows,
+      links,
+    };
+  }
+  const keyField = type.kept?.keyField ?? type.plots.fields.find(({ isKey }) => isKey)?.name;
+  if (!keyField || neutralKeyField.test(keyField))
+    return { id: `key ${key}`, title: key, rows, links };
+  const noun = phraseOf(keyField).replace(/ (?:id|name)$/, "");
+  const title = key.toLowerCase().startsWith(noun.toLowerCase()) ? key : `${noun} ${key}`;
+  return { id: `named ${title}`, title, absorbs: `key ${key}`, rows, links };
+}
+
+/** Reads a member such as `entities: { cooling: "switch/cellar/chiller" }`. */
+function linksOf(context: Context, current: Current): readonly Link[] {
+  const entities = memberOf(current.value, "entities");
+  const entries = isObject(entities) ? Object.entries(entities).slice(0, linksMax) : [];
+  return entries.flatMap(([name, entity]) => {
+    if (typeof entity !== "string" || !entityPattern.test(entity)) return [];
+    const placeholder = {
+      ...fieldRow(context, current, undefined, phraseOf(formatLine(name))),
+      field: `entities.${name}`,
+      text: "no value",
+      unit: undefined,
+      hasValue: false,
+      warning: `no device reports ${formatLine(entity)}`,
+    };
+    return { entity, placeholder };
+  });
+}
+
+/** `Set point` for `SetPoint`. */
+function phraseOf(name: string): string {
+  return capitalize(wordsOf(name).join(" "));
+}

@@ -1,0 +1,89 @@
+/** Encodes, checks and decodes the values of a topic by one announced schema. */
+import { Buffer } from "node:buffer";
+import { bytesCodec } from "../../codec/bytes.ts";
+import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
+import { stringCodec } from "../../codec/string.ts";
+import type { SchemaText } from "../../plexus/network/description.ts";
+import type { Verdict } from "../../tools/json-check.ts";
+import { readUnits } from "../../tools/schemas/declared-units.ts";
+import { type Leaf, leavesOf } from "../../tools/schemas/leaves.ts";
+import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
+import { loadTranscoder } from "../../tools/schemas/load-transcoder.ts";
+import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
+import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import { jsonFormOf } from "./openapi-json-forms.ts";
+import { Problem } from "./problem.ts";
+import { SchemaCheck } from "./schema-check.ts";
+
+export interface Format {
+  readonly schema: SchemaText | undefined;
+  readonly fields: SchemaField | undefined;
+  readonly units: SchemaField | undefined;
+  /** @throws {Error} if the schema is malformed. */
+  leavesOf(value: unknown): Leaf[];
+  /**
+   * Checks a decoded value by the schema.
+   * @throws as `SchemaCheck.verdictOf`.
+   */
+  verdictOf(value: unknown): Verdict | Promise<Verdict>;
+  /** The value that a program's codec reads, before it validates. @throws {CodecError} */
+  decode(payload: Uint8Array): unknown;
+  /** The parsed JSON, with bigints for 64-bit integers. @throws {CodecError} */
+  toExactValue(payload: Uint8Array): unknown;
+  /** @throws {CodecError} */
+  encode(json: string): Uint8Array;
+  /** JSON on one line. @throws {CodecError} */
+  toJson(payload: Uint8Array): string;
+}
+
+const anyValue: SchemaText = { notation: "json-schema", text: "{}" };
+
+/** @throws {Problem} (rejects) if the gateway cannot convert the topic's codec. */
+export async function loadFormat(topic: string, schema: SchemaText | undefined): Promise<Format> {
+  const { codecName, compression, needsSchema } = payloadFormatOf(topic);
+  try {
+    const innerTopic = topic.slice(0, topic.lastIndexOf(".") + 1) + codecName;
+    const transcoder = await loadTranscoder(
+      innerTopic,
+      needsSchema ? schema : (schema ?? anyValue),
+    );
+    const { toJson, toExactValue } = await loadDecoder(topic, schema);
+    const method = compression && (await (await loadLibraryCodecs()).compression(compression));
+    const packing = method && makeCompressedCodec(bytesCodec, compression, {}, () => method);
+    // The gateway has parsed the text already.
+    const toBytes =
+      codecName === "json" ? (json: string) => Buffer.from(json) : transcoder.fromJson;
+    const reader = codecName === "json" ? jsonCodec<unknown>() : transcoder;
+    const check = schema?.notation === "json-schema" ? new SchemaCheck(schema.text) : undefined;
+    const isCheckedByCodec = needsSchema || codecName === stringCodec.name;
+    const unchecked = isCheckedByCodec ? [] : ["the value, because no program announces a schema"];
+    const units = readUnits(schema);
+    return {
+      schema,
+      fields: needsSchema ? await formFieldsOf(topic, schema) : readFields(schema),
+      units,
+      leavesOf: (value) => leavesOf(value, units),
+      verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
+      decode: (payload) => reader.decode(packing?.decode(payload) ?? payload),
+      toExactValue,
+      encode: (json) => packing?.encode(toBytes(json)) ?? toBytes(json),
+      // In JSON, a line break can only be white space.
+      toJson: (payload) => toJson(payload).replace(/[\r\n]/g, " "),
+    };
+  } catch (cause) {
+    throw new Problem(415, "unsupported", `${topic} cannot be converted: ${reasonOf(cause)}`);
+  }
+}
+
+/** The fields of a binary format's JSON, by which a form's strings are converted. */
+async function formFieldsOf(
+  topic: string,
+  schema: SchemaText | undefined,
+): Promise<SchemaField | undefined> {
+  // JSON bodies need no fields, so a failure must not disable the type.
+  const form = await jsonFormOf(topic, schema).catch(() => true);
+  return readFields({ notation: "json-schema", text: JSON.stringify(form) });
+}

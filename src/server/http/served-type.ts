@@ -1,0 +1,293 @@
+/** What the gateway knows of one topic. It remembers that while the topic's programs restart. */
+import { Buffer } from "node:buffer";
+import { memberOf } from "../../codec/json-schema/subschema.ts";
+import { keyInField } from "../../core/neuron.ts";
+import { identityOf, idOfSchema } from "../../core/schema-identity.ts";
+import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
+import type { Misfit } from "../../tools/json-check.ts";
+import type { NetworkType, TypeListener, TypeSender } from "../../tools/network/network.ts";
+import { disputedIn, type Leaf } from "../../tools/schemas/leaves.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Posted } from "./body.ts";
+import { checkUnits } from "./client-units.ts";
+import { type Declaration, listenerOf } from "./declared-types.ts";
+import { type Format, loadFormat } from "./format.ts";
+import { Problem } from "./problem.ts";
+
+/** A received value. */
+export interface Decoded {
+  readonly json: string;
+  readonly leaves: readonly Leaf[];
+}
+
+export interface Encoded {
+  readonly payload: Uint8Array;
+  /** The schema that has accepted the value. */
+  readonly schema: SchemaText | undefined;
+  /** The key of the decoded value; undefined if the type has no keys, or it is unknown. */
+  readonly key: string | undefined;
+  /** The same for the key of a request. */
+  readonly requestKey: string | undefined;
+  readonly warnings: string[];
+}
+
+/** What one version of the type makes of a value. */
+type Trial = Acceptance | { readonly misfits: readonly Misfit[] };
+
+interface Acceptance {
+  readonly format: Format;
+  readonly payload: Uint8Array;
+  readonly value: unknown;
+  readonly warnings: readonly string[];
+}
+
+type Readers = Promise<readonly Format[]>;
+
+const formatsMax = 16;
+const errorsMax = 20;
+const textLengthMax = 300;
+
+export class ServedType {
+  readonly topic: string;
+  /** Present if the gateway was given the type. It overrides what programs announce. */
+  readonly declaration: Declaration | undefined;
+  /** A type that was kept stays so, because its programs may only be restarting. */
+  kept: Omit<KeptDescription, "keyCount"> | undefined;
+  /** The strictest limit of the subscribers, or of the last ones if none is left. */
+  staleAfterMs: number | undefined;
+  hasSubscriber = false;
+  /** The responders, or the last ones if none is left. */
+  responders: readonly TypeListener[] = [];
+  answerTopic: string | undefined;
+  /** The key field of the declared question, or else of the responders if they agree. */
+  requestKeyField: string | undefined;
+  /** The schemas of the subscribers; without any, those of the senders. */
+  #readerSchemas: readonly SchemaText[] = [];
+  #readers: Readers | undefined;
+  readonly #formats = new Map<string, Promise<Format>>();
+
+  constructor(topic: string, declaration?: Declaration) {
+    this.declaration = declaration;
+    this.topic = topic;
+  }
+
+  /** @param type Without the gateway's own uses; undefined if no program is left. */
+  update(type: NetworkType | undefined): void {
+    const { listeners: running = [], senders: allSenders = [], kept } = type ?? {};
+    this.hasSubscriber = running.length > 0;
+    const declared = this.declaration && listenerOf(this.declaration);
+    const listeners = declared ? [declared, ...running] : running;
+    // Tools such as another gateway have no schema of their own, and only repeat what they have learned.
+    const isFirst = this.#readerSchemas.length === 0 && !listeners.some(({ schema }) => schema);
+    const senders = allSenders.filter(({ isRaw }) => !isRaw || isFirst);
+    const hasSchemas = this.#readerSchemas.length > 0 || type?.schema !== undefined;
+    const keptOf = (uses: readonly (TypeListener | TypeSender)[]): KeptDescription[] =>
+      uses.flatMap((use) => (use.kept && (use.schema || !hasSchemas) ? use.kept : []));
+    const [ofSenders, ofListeners] = [keptOf(senders), keptOf(listeners)];
+    const known = [...ofSenders, ...ofListeners];
+    const isDurable = [...allSenders, ...listeners].some((use) => use.kept && use.kept.isDurable);
+    if (declared?.kept)
+      this.kept = {
+        ...declared.kept,
+        isDurable,
+        staleAfterMs: strictestOf([declared.kept, ...known]),
+      };
+    else if (known.length > 0) {
+      const hasKeys = known.some((each) => each.hasKeys);
+      const keyField = known.find((each) => each.keyField)?.keyField;
+      this.kept = { hasKeys, keyField, isDurable, staleAfterMs: strictestOf(known) };
+    } else this.kept ??= kept;
+    if (ofListeners.length > 0) this.staleAfterMs = strictestOf(ofListeners);
+    const schemas = [listeners, senders].map(distinctSchemasOf).find(({ length }) => length > 0);
+    if (schemas && schemas.map(idOfSchema).join() !== this.#readerSchemas.map(idOfSchema).join())
+      [this.#readerSchemas, this.#readers] = [schemas, undefined];
+    const answerTopic = listeners.find((each) => each.answerTopic)?.answerTopic;
+    if (answerTopic === undefined) return;
+    this.answerTopic = answerTopic;
+    this.responders = listeners.filter((each) => each.answerTopic === answerTopic);
+    const [field, other] = new Set(this.responders.flatMap((each) => each.requestKeyField ?? []));
+    this.requestKeyField = declared?.requestKeyField ?? (other === undefined ? field : undefined);
+  }
+
+  /** @throws {Problem} (rejects) */
+  readers(): Readers {
+    const schemas = this.#readerSchemas.length > 0 ? this.#readerSchemas : [undefined];
+    this.#readers ??= Promise.all(schemas.map((schema) => this.formatOf(schema)));
+    return this.#readers;
+  }
+
+  formatOf(schema: SchemaText | undefined, topic: string = this.topic): Promise<Format> {
+    const id = `${topic} ${schema && idOfSchema(schema)}`;
+    const format = this.#formats.get(id) ?? loadFormat(topic, schema);
+    evictOldest(this.#formats.set(id, format), formatsMax);
+    return format;
+  }
+
+  /**
+   * Encodes by the declared type, or else by the first schema that accepts the value.
+   * @param units The client's `Plexo-Units` header.
+   * @throws {Problem} (rejects) if the value is refused.
+   */
+  async encode(posted: Posted, readers: readonly Format[], units?: string): Promise<Encoded> {
+    const trials: Trial[] = [];
+    for (const format of readers) trials.push(await this.#try(format, posted.json));
+    const accepted = trials.filter((each) => "payload" in each);
+    const refusals = trials.filter((each) => "misfits" in each).map(({ misfits }) => misfits);
+    const [chosen] = accepted;
+    const isOverruled = readers.some((each) => this.#isDeclared(each) && each !== chosen?.format);
+    if (chosen === undefined || isOverruled) {
+      const [misfits = []] = refusals;
+      const errors = misfits
+        .slice(0, errorsMax)
+        .map(({ pointer, reason }) => ({ pointer, detail: reason }));
+      throw new Problem(422, "invalid", `${this.topic} does not accept this: ${textOf(misfits)}`, {
+        errors,
+      });
+    }
+    const warnings = [...chosen.warnings];
+    for (const each of refusals)
+      warnings.push(`one version of the type refuses this: ${textOf(each)}`);
+    if (accepted.length > 1) warnings.push(...this.#compare(chosen, accepted, posted));
+    const { payload, format } = chosen;
+    if (units) for (const each of accepted) checkUnits(units, each.format.units, this.topic);
+    const requestKey = this.#requestKeyOf(chosen);
+    return { payload, schema: format.schema, key: this.#keyOf(chosen), requestKey, warnings };
+  }
+
+  /** @returns The warnings about the other versions. @throws {Problem} if the value's unit is unknown. */
+  #compare(chosen: Acceptance, all: readonly Acceptance[], posted: Posted): Set<string> {
+    const warnings = new Set(all.flatMap((each) => each.warnings));
+    for (const known of chosen.warnings) warnings.delete(known);
+    const [name] = disputedIn(all.map(({ format }) => format.leavesOf(posted.value)));
+    if (name !== undefined) {
+      const text = `the subscribers of ${this.topic} expect ${name || "the value"} in different units; give them the same version of the type`;
+      throw new Problem(409, "conflict", text);
+    }
+    const differs = ({ payload }: Acceptance): boolean =>
+      Buffer.compare(payload, chosen.payload) !== 0;
+    if (chosen.format.schema?.notation === "avro" && all.some(differs))
+      warnings.add(
+        "the subscribers have several Avro schemas; one that cannot resolve the writer's schema drops this",
+      );
+    return warnings;
+  }
+
+  /**
+   * @param received The payload, if the value is encoded already.
+   * @throws {Problem} (rejects) if there is no verdict.
+   */
+  async #try(format: Format, json: string, received?: Uint8Array): Promise<Trial> {
+    try {
+      const payload = received ?? format.encode(json);
+      const codec = this.declaration?.neuron.codec;
+      if (codec && this.#isDeclared(format))
+        return { format, payload, value: codec.decode(payload), warnings: [] };
+      const read = format.decode(payload);
+      const { misfits, unchecked } = await format.verdictOf(read);
+      const certain = misfits.filter(({ isDoubt }) => !isDoubt);
+      if (certain.length > 0) return { misfits: certain };
+      const warnings = unchecked.map((rule) => `not checked: ${rule}`.slice(0, textLengthMax));
+      if (misfits.length > 0) warnings.push(`a subscriber may refuse this: ${textOf(misfits)}`);
+      // A declared codec without a schema has no format of its own.
+      const value = codec && !identityOf(codec).schema ? codec.decode(payload) : read;
+      return { format, payload, value, warnings };
+    } catch (cause) {
+      if (cause instanceof Problem) throw cause;
+      return { misfits: [misfitOf(cause)] };
+    }
+  }
+
+  #isDeclared({ schema }: Format): boolean {
+    if (this.declaration === undefined) return false;
+    return (
+      schema === undefined || idOfSchema(schema) === identityOf(this.declaration.neuron.codec).id
+    );
+  }
+
+  #requestKeyOf(accepted: Acceptance): string | undefined {
+    if (this.requestKeyField === undefined) return undefined;
+    const key = memberOrDefault(accepted, this.requestKeyField);
+    return ["string", "number", "bigint"].includes(typeof key) ? String(key) : undefined;
+  }
+
+  #keyOf(accepted: Acceptance): string | undefined {
+    const neuron = this.declaration?.neuron;
+    if (neuron?.hasKeys) return neuron.keyOf(accepted.value);
+    const field = this.kept?.hasKeys ? this.kept.keyField : undefined;
+    if (field === undefined) return undefined;
+    // The gateway reads every Avro long as a bigint.
+    const key = memberOrDefault(accepted, field);
+    return typeof key === "bigint" ? `${key}` : keyInField({ [field]: key }, field, this.topic);
+  }
+
+  /** @returns Undefined if the payload is unreadable. */
+  async decode(payload: Uint8Array, schema: SchemaText | undefined): Promise<Decoded | undefined> {
+    const format = await this.formatOf(schema).catch(() => undefined);
+    return format && (await this.#read(payload, format, false));
+  }
+
+  /**
+   * Decodes a value whose sender has no schema. It must fit the schema of a subscriber, and has only the
+   * units on which the subscribers agree.
+   */
+  async decodeAsSubscribers(payload: Uint8Array): Promise<Decoded | undefined> {
+    const readers = await this.readers().catch(() => []);
+    const read = await Promise.all(readers.map((format) => this.#read(payload, format, true)));
+    const all = read.filter((each) => each !== undefined);
+    if (all[0] === undefined) return undefined;
+    const { json, leaves } = all[0];
+    const disputed = disputedIn(all.map((each) => each.leaves));
+    return {
+      json,
+      leaves: leaves.map((leaf) => (disputed.has(leaf.name) ? { ...leaf, unit: undefined } : leaf)),
+    };
+  }
+
+  async #read(payload: Uint8Array, format: Format, mustFit: boolean): Promise<Decoded | undefined> {
+    try {
+      const json = format.toJson(payload);
+      const isChecked = mustFit && this.topic.endsWith(".json");
+      if (isChecked && "misfits" in (await this.#try(format, json, payload))) return undefined;
+      return { json, leaves: format.leavesOf(format.toExactValue(payload)) };
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+/** A subscriber's codec fills in the default of a missing field. */
+function memberOrDefault({ value, format }: Acceptance, name: string): unknown {
+  const member = memberOf(value, name);
+  return member === undefined ? format.fields?.at([name]).keywords["default"] : member;
+}
+
+/** Reads a `CodecError` by its shape, because a declared codec may be from another copy of plexo. */
+function misfitOf(cause: unknown): Misfit {
+  const details = memberOf(cause, "details");
+  const [pointer, reason] = [memberOf(details, "pointer"), memberOf(details, "reason")];
+  return {
+    pointer: typeof pointer === "string" ? pointer : "",
+    reason: `is refused: ${typeof reason === "string" ? reason : reasonOf(cause)}`,
+  };
+}
+
+function textOf([first]: readonly Misfit[]): string {
+  return `${first?.pointer || "the value"} ${first?.reason}`.slice(0, textLengthMax);
+}
+
+function strictestOf(all: readonly KeptDescription[]): number | undefined {
+  const limitMs = Math.min(...all.map(({ staleAfterMs = Infinity }) => staleAfterMs));
+  return limitMs < Infinity ? limitMs : undefined;
+}
+
+function distinctSchemasOf(uses: readonly (TypeListener | TypeSender)[]): SchemaText[] {
+  const schemas = uses.flatMap(({ schema }) => schema ?? []);
+  return [...new Map(schemas.map((schema) => [idOfSchema(schema), schema])).values()];
+}
+
+/** The members `value` and `units` of a JSON object, followed by `others`. */
+export function valueJsonOf({ json, leaves }: Decoded, others: object): string {
+  const units = Object.fromEntries(leaves.map(({ name, unit }) => [name, unit]));
+  return `{"value":${json},${JSON.stringify({ ...others, units }).slice(1)}`;
+}
