@@ -74,6 +74,7 @@ export class Admission<User> {
       session = this.#owner.sessionFor(hello, grant);
       if (session === undefined) return reject(closeCodes.busy, "too many clients (clientsMax)");
       finish();
+      session.grant = grant;
       session.connect(socket, remote, hello);
     };
     const failed = (cause: unknown): void => {
@@ -115,7 +116,10 @@ export async function grantFor<User>(
   if (authorize === undefined) return Grant.all(request.headers.origin === undefined);
   const permissions: unknown = await authorize(request, given);
   if (!permissions) return "not authorized";
-  if (typeof permissions === "object") return new Grant<User>(permissions, true);
+  if (typeof permissions === "object") {
+    const grant = new Grant<User>(permissions, true);
+    return grant.hasExpired ? "the login has expired" : grant;
+  }
   throw new TypeError(
     "authorize must return permissions such as { receive: [Temperature] }, or false",
   );

@@ -75,7 +75,8 @@ export class ClientSession<User> implements WebSocketClient<User> {
   /** The client's name in control messages. Only the holder of its secret can get this name. */
   readonly name: string;
   readonly epoch: string = new Origin().text;
-  readonly grant: Grant<User>;
+  /** That of its latest connection, which differs from the first only in its expiry. */
+  grant: Grant<User>;
   readonly ids: ClientIds | undefined;
   /** Limits the bytes of the schemas in its messages, which queues do not count. */
   readonly schemaBudget: TokenBucket = new TokenBucket(64 * 1024, 1024 * 1024);
@@ -277,6 +278,14 @@ export class ClientSession<User> implements WebSocketClient<User> {
     this.end(true);
   }
 
+  /** With the same permissions, the client resumes its session and its open requests. */
+  reauthorize(): void {
+    const { socket } = this.link;
+    this.link.sendFrame();
+    if (socket !== undefined) closeSoon(socket, closeCodes.dropped, "the login must be renewed");
+    this.disconnect();
+  }
+
   /** @param isExpected True if the client no longer wants its messages, so their loss is no incident. */
   end(isExpected = false): void {
     this.disconnect();
@@ -293,6 +302,7 @@ export class ClientSession<User> implements WebSocketClient<User> {
       if (nowMs >= this.disconnectedMs + resumeMs) this.end(this.#mayHaveLeft);
       return;
     }
+    if (this.grant.hasExpired) return this.reauthorize();
     if (++this.#silentTicks * tickMs > (silentPingsMax + 0.5) * pingMs) return this.drop();
     if (this.#flushes.size > 0) this.#checkFlushes();
     else this.#stalledTicks = 0;

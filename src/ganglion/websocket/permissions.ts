@@ -1,5 +1,5 @@
 /** What a WebSocket client may do. */
-import { isDeepStrictEqual } from "node:util";
+import { isDeepStrictEqual, types } from "node:util";
 import { type Neuron, topicOf } from "../../core/neuron.ts";
 import { Question } from "../../core/question.ts";
 import { checkPattern, matches, type TopicPattern, TopicSet } from "../../core/topic.ts";
@@ -38,9 +38,14 @@ export interface Permissions<User = unknown> {
    * sender, and can subscribe to the requests and replies of others.
    */
   readonly isTrusted?: boolean | undefined;
+  /**
+   * When the login ends. The server then closes the connection or event stream, and the client
+   * reconnects with its current token. A time in the past refuses the client.
+   */
+  readonly expiresAt?: Date | undefined;
 }
 
-const table: OptionTable<Omit<Permissions, "user">> = {
+const table: OptionTable<Omit<Permissions, "user" | "expiresAt">> = {
   name: "a string",
   send: "an array",
   receive: "an array",
@@ -114,13 +119,17 @@ export class Grant<User = unknown> {
   readonly #entries: Readonly<Record<Action | "reply", readonly Entry[]>>;
   readonly #name: string | undefined;
   readonly #marksName: boolean;
+  readonly #expiresAtMs: number | undefined;
 
   /**
    * @param marksName True if the client's own name must be recognisable as such.
    * @throws {UsageError} if the permissions are malformed.
    */
-  constructor({ user, ...permissions }: Permissions<User>, marksName: boolean) {
+  constructor({ user, expiresAt, ...permissions }: Permissions<User>, marksName: boolean) {
     checkOptions("the result of authorize", permissions, table);
+    if (expiresAt !== undefined && (!types.isDate(expiresAt) || Number.isNaN(expiresAt.getTime())))
+      throw wrongArgument("expiresAt in the result of authorize", expiresAt, "a valid Date");
+    this.#expiresAtMs = expiresAt?.getTime();
     const { send = [], receive = [], answer = [] } = permissions;
     const entries = {
       send: entriesOf(send, "asked"),
@@ -144,6 +153,10 @@ export class Grant<User = unknown> {
       throw new UsageError(
         "a client with isTrusted can act for any sender, so it cannot be limited to keys",
       );
+  }
+
+  get hasExpired(): boolean {
+    return this.#expiresAtMs !== undefined && Date.now() >= this.#expiresAtMs;
   }
 
   /** The permissions without `authorize`. */
@@ -180,6 +193,7 @@ export class Grant<User = unknown> {
     return this.#name ?? (this.#marksName ? `${claimed.slice(0, 80)} (client)` : claimed);
   }
 
+  /** Ignores the expiry, so that a renewed login resumes its session. */
   equals(other: Grant): boolean {
     return isDeepStrictEqual(this.#parts, other.#parts);
   }

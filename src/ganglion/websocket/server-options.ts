@@ -87,6 +87,8 @@ export interface WebSocketClient<User = unknown> {
   readonly remote: string;
   /** Ends its session, for example after a logout. The client's status becomes `refused`. */
   refuse(reason?: string): void;
+  /** Makes it reconnect with its current token, so that `authorize` decides its permissions again. */
+  reauthorize(): void;
 }
 
 const serverLimitTable: OptionTable<Omit<WebSocketServerOptions, "bind" | "server" | "path">> = {

@@ -81,8 +81,9 @@ export class ClientServer<User = unknown> implements AsyncDisposable {
       const { grant, remote } = connection;
       const refuse = (reason = "the server has refused this client"): void =>
         void connection.end(closeCodes.refused, reason);
+      const reauthorize = (): void => connection.reauthorize();
       // "as": it comes from `authorize`.
-      return grant ? { user: grant.user as User | undefined, remote, refuse } : [];
+      return grant ? { user: grant.user as User | undefined, remote, refuse, reauthorize } : [];
     });
   }
 

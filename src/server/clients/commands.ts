@@ -3,7 +3,7 @@ import { checkHeader, isId } from "../../protocol/client/check-header.ts";
 import type { ClientClock } from "../../protocol/client/client-clock.ts";
 import type { Line, TypeHeader } from "../../protocol/client/frames.ts";
 import { PeerError } from "../../util/errors.ts";
-import type { Wait } from "../../util/waiting/wait.ts";
+import { joinWaits, type Wait } from "../../util/waiting/wait.ts";
 import { type Client, errorOf } from "./client.ts";
 import { Publisher } from "./publisher.ts";
 import { openState, subscribe } from "./reading.ts";
@@ -69,9 +69,9 @@ export class Commands {
     this.client.output.send({ op: "ack", seq: this.#session.seq });
   }
 
-  /** Returns a promise while the client waits for replies. */
-  replied(): Wait {
-    return this.#requester?.idle();
+  /** Takes no further request. Returns a promise while some are open, in either direction. */
+  drain(): Wait {
+    return joinWaits(this.#requester?.idle(), this.#responder?.drain());
   }
 
   close(isLost: boolean): Promise<void> {

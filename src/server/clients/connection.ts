@@ -61,6 +61,8 @@ export class Connection {
   /** The code with which the peer has closed. Its remaining lines still count. */
   #peerCode: number | undefined;
   #ending: Promise<void> | undefined;
+  /** True while open requests may finish. Only the lines that end a call are handled then. */
+  #isDraining = false;
   #tickCount = 0;
   #silentTicks = 0;
   #readBytes = 0;
@@ -90,6 +92,7 @@ export class Connection {
 
   tick(): void {
     this.#tickCount += 1;
+    if (this.grant?.hasExpired) this.reauthorize();
     if (this.#peerCode !== undefined && this.#commands?.client.sender)
       void this.end(this.#peerCode);
     else if (this.#commands === undefined) {
@@ -97,6 +100,11 @@ export class Connection {
       if (this.#tickCount > ticksUntil.hello) this.reject(closeCodes.dropped, why);
     } else if (this.#commands.client.sender !== undefined) this.#checkLiveness();
     else if (++this.#output.idleTicks >= ticksUntil.emptyFrame) this.#output.flush();
+  }
+
+  /** After this code, clients of all releases reconnect, and ask for their token again. */
+  reauthorize(): void {
+    void this.end(closeCodes.goingAway, "the login must be renewed");
   }
 
   /** Like `end`, and reports an incident. */
@@ -112,10 +120,16 @@ export class Connection {
   }
 
   async #end(code: number, why: string): Promise<void> {
+    const unhandled = this.#lines.slice(this.#nextLine);
     this.#lines = [];
-    const isShutdown = code === closeCodes.goingAway && this.#peerCode === undefined;
-    const running = joinWaits(this.#wait, isShutdown ? this.#commands?.replied() : undefined);
+    this.#isDraining = code === closeCodes.goingAway && this.#peerCode === undefined;
+    const running = joinWaits(this.#wait, this.#isDraining ? this.#commands?.drain() : undefined);
+    if (this.#isDraining) {
+      for (const line of unhandled) this.#add(line);
+      this.#socket.resume();
+    }
     await (this.#commands && running && bounded(running));
+    this.#isDraining = false;
     this.#commands?.acknowledge();
     this.#output.close();
     if (this.#peerCode === undefined) this.socketClosed = this.#closeSocket(code, why);
@@ -144,19 +158,26 @@ export class Connection {
   }
 
   #receive(frame: Uint8Array | string): void {
-    if (this.#ending !== undefined) return;
+    if (this.#ending !== undefined && !this.#isDraining) return;
     try {
       if (typeof frame !== "string") throw new PeerError("a binary frame");
       if (this.#commands === undefined && frame.length > helloLengthMax)
         throw new PeerError("more than 16 KiB before the welcome");
       const arrivedMs = systemClock.nowMs();
-      readLines(frame, (header, payload) => void this.#lines.push({ header, payload, arrivedMs }));
+      readLines(frame, (header, payload) => this.#add({ header, payload, arrivedMs }));
     } catch (cause) {
       return this.#fail(cause);
     }
+    if (this.#isDraining) return;
     if (this.#wait === undefined) return this.#handleLines();
     this.#isPaused = true;
     this.#socket.pause();
+  }
+
+  #add(line: ReceivedLine): void {
+    const { op } = line.header;
+    if (!this.#isDraining) this.#lines.push(line);
+    else if (op === "result" || op === "fail") void this.#commands?.handle(line);
   }
 
   #handleLines(): void {

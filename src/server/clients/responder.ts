@@ -1,6 +1,8 @@
 /** The commands `answer`, `result` and `fail` of one client. */
 import type { QuestionCall } from "../../core/question.ts";
+import type { Subscription } from "../../core/subscription.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
+import { nextImmediate } from "../../io/immediate.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { ClientClock } from "../../protocol/client/client-clock.ts";
 import type { AnswerHeader, FailHeader, ResultHeader } from "../../protocol/client/frames.ts";
@@ -9,6 +11,7 @@ import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { type RawQuestion, rawQuestion } from "../http/raw-question.ts";
 import { type Access, accessOf, bytesOf, chosenKeys } from "./access.ts";
 import type { Client } from "./client.ts";
@@ -39,6 +42,8 @@ export class Responder {
   readonly #clock: ClientClock;
   readonly #calls = new Map<number, Call>();
   readonly #questions = new Map<string, RawQuestion>();
+  readonly #subscriptions = new Set<Subscription>();
+  #onIdle: (() => void) | undefined;
   #callCount = 0;
 
   constructor(client: Client, clock: ClientClock) {
@@ -68,7 +73,11 @@ export class Responder {
     const handler = (payload: Uint8Array, call: QuestionCall): AsyncIterable<Uint8Array> =>
       this.#run(id, access, new Uint8Array(payload), call);
     const subscription = offers.answer(question, handler, { keys, concurrency, waitingMax });
-    client.commands.set(id, () => subscription.unsubscribe());
+    this.#subscriptions.add(subscription);
+    client.commands.set(id, () => {
+      this.#subscriptions.delete(subscription);
+      subscription.unsubscribe();
+    });
     await waitAtMost(inEffectMsMax, subscription.ready);
     client.output.send({ op: "ok", id });
   }
@@ -81,6 +90,14 @@ export class Responder {
     const { call, name, message, status } = header;
     const error = new AnswerError(message.slice(0, messageLengthMax), { status, data: part });
     this.#step(call, Object.assign(error, { name: name.slice(0, messageLengthMax) }));
+  }
+
+  /** Withdraws the offers. Returns a promise while calls are running. */
+  drain(): Wait {
+    for (const subscription of this.#subscriptions) subscription.unsubscribe();
+    if (this.#calls.size === 0) return undefined;
+    // The last reply leaves a few microtasks after its call has ended.
+    return new Promise<void>((resolve) => (this.#onIdle = resolve)).then(nextImmediate);
   }
 
   /** Fails a call for which the client has sent an unusable line. */
@@ -129,6 +146,7 @@ export class Responder {
     const call: Call = { resolve: undefined, early: undefined };
     const cancel = (): void => {
       if (this.#calls.delete(number)) output.send({ op: "cancel", call: number });
+      if (this.#calls.size === 0) this.#onIdle?.();
     };
     this.#calls.set(number, call);
     signal.addEventListener("abort", cancel);

@@ -1,6 +1,7 @@
 /** Writes server-sent events to one client. Source: HTML Standard, 9.2. */
 import { Buffer } from "node:buffer";
 import type { ServerResponse } from "node:http";
+import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import { background, type ClockTimer } from "../../io/clock.ts";
 
 export interface ServerEvent {
@@ -22,6 +23,7 @@ const pingText = ":\nevent: ping\ndata: {}\n\n";
 
 export class EventStream {
   readonly #response: ServerResponse;
+  readonly #grant: Grant;
   readonly #namesTopics: boolean;
   readonly #fellBehind: (topic: string, count: number) => void;
   /** Decoding is asynchronous, and the events keep their order. */
@@ -33,10 +35,12 @@ export class EventStream {
 
   constructor(
     response: ServerResponse,
+    grant: Grant,
     namesTopics: boolean,
     fellBehind: (topic: string, count: number) => void,
   ) {
     this.#response = response;
+    this.#grant = grant;
     this.#namesTopics = namesTopics;
     this.#fellBehind = fellBehind;
     response.writeHead(200, {
@@ -68,6 +72,7 @@ export class EventStream {
   #write(text: string, topic?: string): void {
     const response = this.#response;
     if (response.destroyed || response.writableEnded) return;
+    if (this.#grant.hasExpired) return this.end();
     this.#count(topic, 1);
     if (response.writableLength <= this.#bytesMax)
       return void response.write(Buffer.from(text), () => this.#count(topic, -1));

@@ -55,7 +55,7 @@ export class EventStreams {
       throw new Problem(503, "busy", `${this.#count} event streams are open (clientsMax)`);
     const name = JSON.stringify([target, grant.receive.list, grant.isTrusted]);
     const feed = this.#feeds.get(name) ?? this.#startFeed(name, target, grant);
-    const stream = new EventStream(response, isPattern(target), this.#fellBehind);
+    const stream = new EventStream(response, grant, isPattern(target), this.#fellBehind);
     this.#idleNames.delete(name);
     feed.streams.add(stream);
     this.#count += 1;

@@ -30,6 +30,7 @@ export const SetTarget: Question<Reading, string> = new Question(
 
 interface Site {
   readonly plexus: Plexus;
+  readonly clients: ClientServer;
   readonly address: { readonly host: string; readonly port: number };
 }
 
@@ -42,7 +43,7 @@ export async function serve(
   await once(server, "listening");
   const clients = new ClientServer(plexus, { server, ...options });
   onTestFinished(() => clients.close().then(() => void server.close()));
-  return { plexus, address: { host, port: (server.address() as AddressInfo).port } };
+  return { plexus, clients, address: { host, port: (server.address() as AddressInfo).port } };
 }
 
 interface Visit {

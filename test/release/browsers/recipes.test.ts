@@ -61,6 +61,17 @@ test("a server renders the component without connecting, and exits", async () =>
   expect(await run(process.execPath, [join(root, "dist/render.js")])).toContain("<main></main>");
 });
 
+test("the hook for one key passes the manual's component test", async () => {
+  const root = await projectOf({
+    "tank.tsx": block("tsx", 1),
+    "tank.test.tsx": block("tsx", 2),
+    "vitest.config.js": "export default { test: { server: { deps: { external: [/dist/] } } } };",
+  });
+  const vitest = resolve("node_modules/vitest/vitest.mjs");
+  const args = [vitest, "run", "--no-color", "--testTimeout=60000"];
+  expect(await run(process.execPath, args, { cwd: root })).toContain("1 passed");
+});
+
 test("each edit of the types replaces the page's connection", async () => {
   const root = await projectOf({
     "main.tsx": `import { createRoot } from "react-dom/client"; import { Tanks } from "./tanks.tsx";
