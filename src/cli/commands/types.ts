@@ -1,7 +1,7 @@
 /** `plexo types`: writes TypeScript, OpenAPI or JSON Schema for the types on the network, or in modules. */
 import type { NetworkType } from "plexo/network";
 import { generateTypes } from "plexo/schemas";
-import { networkTypesOf } from "../../server/http/declared-types.ts";
+import { networkTypesOf } from "../../server/catalog/declared-types.ts";
 import { reportNothingFound, type ViewOptions, withNetworkView } from "../connect/network-view.ts";
 import { typesIn } from "../input/types-module.ts";
 import { LineOutput } from "../output/line-output.ts";

@@ -12,7 +12,7 @@ import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { type RawQuestion, rawQuestion } from "../http/raw-question.ts";
+import { type RawQuestion, rawQuestion } from "../catalog/raw-question.ts";
 import { type Access, accessOf, bytesOf, chosenKeys } from "./access.ts";
 import type { Client } from "./client.ts";
 import type { DeclaredType } from "./declared-type.ts";

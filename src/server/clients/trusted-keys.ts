@@ -12,7 +12,7 @@ import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { because } from "../../util/text/failure-reason.ts";
-import type { Declaration } from "../http/declared-types.ts";
+import type { Declaration } from "../catalog/declared-types.ts";
 
 export interface KeyReader {
   /** Undefined for a type whose `keep` is a function. */

@@ -5,11 +5,11 @@ import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { type Catalog, entryJsonOf } from "./catalog.ts";
+import { type Catalog, entryJsonOf } from "./values.ts";
 import { EventFeed, type LoggedEvent } from "./event-feed.ts";
 import { EventStream, eventOf, type PendingEvent, type ServerEvent } from "./event-stream.ts";
 import { Problem } from "./problem.ts";
-import { valueJsonOf } from "./served-type.ts";
+import { valueJsonOf } from "../catalog/served-type.ts";
 
 /** This many feeds without a stream keep logging, for clients that reconnect. */
 const idleFeedsMax = 64;

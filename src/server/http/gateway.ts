@@ -19,15 +19,15 @@ import {
 import { openMetrics, openMetricsContentType } from "../../tools/metrics.ts";
 import { Access, publishesOneTopic, tokenOf } from "./access.ts";
 import { formOf, parseBody, parseForm, readBody, withoutToken } from "./body.ts";
-import { Catalog } from "./catalog.ts";
+import { Catalog } from "./values.ts";
 import { inClientTrace } from "./client-traces.ts";
-import { declaredNode } from "./declared-types.ts";
+import { declaredNode } from "../catalog/declared-types.ts";
 import { EventStreams } from "./event-streams.ts";
 import { generateOpenApi } from "./openapi.ts";
 import { type HttpGatewayOptions, type Limits, limitsOf } from "./options.ts";
 import { Problem, problemOf } from "./problem.ts";
 import { Sender } from "./sender.ts";
-import type { ServedType } from "./served-type.ts";
+import type { ServedType } from "../catalog/served-type.ts";
 import { stateBodyOf } from "./state-body.ts";
 import { valueMetricsOf } from "./value-metrics.ts";
 

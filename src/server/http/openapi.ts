@@ -11,7 +11,7 @@ import { version } from "../../util/version.ts";
 import { unitsHeaderOf } from "./client-units.ts";
 import { isOnlyReported } from "./device-states.ts";
 import { Components } from "./openapi-components.ts";
-import { jsonFormOf } from "./openapi-json-forms.ts";
+import { jsonFormOf } from "../catalog/json-forms.ts";
 import {
   digitsUpTo,
   entryOf,

@@ -9,13 +9,13 @@ import type { Origin } from "../../tools/monitor/message-schemas.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { AnswerError } from "../../util/errors.ts";
 import { millisecondsOf } from "../../util/text/duration.ts";
-import type { Catalog } from "./catalog.ts";
+import type { Catalog } from "./values.ts";
 import { DeviceStates } from "./device-states.ts";
-import type { Format } from "./format.ts";
+import type { Format } from "../catalog/format.ts";
 import type { Limits } from "./options.ts";
 import { Problem } from "./problem.ts";
-import { type RawQuestion, rawQuestion } from "./raw-question.ts";
-import type { Encoded, ServedType } from "./served-type.ts";
+import { type RawQuestion, rawQuestion } from "../catalog/raw-question.ts";
+import type { Encoded, ServedType } from "../catalog/served-type.ts";
 
 /** The messages that arrive in one event-loop tick. They share one write and one flush. */
 interface Batch {

@@ -1,5 +1,5 @@
 /** The bodies of `GET /state`. */
-import { type Catalog, entryJsonOf } from "./catalog.ts";
+import { type Catalog, entryJsonOf } from "./values.ts";
 import { Problem } from "./problem.ts";
 
 /** A larger state is sent in parts, so that its text is never in memory at once. */

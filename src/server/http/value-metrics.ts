@@ -1,6 +1,6 @@
 /** Exposes kept values and their staleness as gauges. */
 import { type Sample, textOf } from "../../tools/metric-text.ts";
-import type { Catalog } from "./catalog.ts";
+import type { Catalog } from "./values.ts";
 
 /** @param mayRead Whether the client may read a topic. */
 export async function valueMetricsOf(

@@ -23,7 +23,7 @@ import { answersTopic } from "../../../protocol/requests/control-priority.ts";
 import { decodeNote, encodeNote, type Note } from "../../../protocol/requests/legacy/note-codec.ts";
 import { encodeUtf8 } from "../../../protocol/utf8.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
-import type { RawQuestion } from "../../http/raw-question.ts";
+import type { RawQuestion } from "../../catalog/raw-question.ts";
 import type { Sender } from "./sender.ts";
 
 /** The handlers of one sender for one request topic. */

@@ -3,7 +3,7 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { PatternMatch } from "../../tools/json-check.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import { Problem } from "./problem.ts";
+import { Problem } from "../http/problem.ts";
 
 export type PatternTest = readonly [pattern: string, text: string];
 

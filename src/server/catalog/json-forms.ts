@@ -16,7 +16,7 @@ import { readUnits } from "../../tools/schemas/declared-units.ts";
 import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { parseSchemaText, protobufDefinitionOf } from "../../tools/schemas/schema-text.ts";
-import { bytes, digitsUpTo, flag, text, time } from "./openapi-schemas.ts";
+import { bytes, digitsUpTo, flag, text, time } from "../http/openapi-schemas.ts";
 
 const double = { type: "number" };
 const float32Max = 3.4028234663852886e38;

@@ -18,11 +18,11 @@ import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { nearestTopic } from "../../util/checks/nearest-topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { UsageError } from "../../util/errors.ts";
-import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
+import { type Declaration, declarationsOf, networkTypeOf } from "../catalog/declared-types.ts";
 import { becomesComplete } from "./late-completeness.ts";
 import type { HttpGatewayOptions } from "./options.ts";
 import { Problem } from "./problem.ts";
-import { type Decoded, ServedType, valueJsonOf } from "./served-type.ts";
+import { type Decoded, ServedType, valueJsonOf } from "../catalog/served-type.ts";
 
 /** A kept value. `decoded` is undefined if it is unreadable. */
 export interface KeptEntry {

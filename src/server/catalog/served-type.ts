@@ -9,11 +9,11 @@ import type { NetworkType, TypeListener, TypeSender } from "../../tools/network/
 import { disputedIn, type Leaf } from "../../tools/schemas/leaves.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import type { Posted } from "./body.ts";
-import { checkUnits } from "./client-units.ts";
+import type { Posted } from "../http/body.ts";
+import { checkUnits } from "../http/client-units.ts";
 import { type Declaration, listenerOf } from "./declared-types.ts";
 import { type Format, loadFormat } from "./format.ts";
-import { Problem } from "./problem.ts";
+import { Problem } from "../http/problem.ts";
 
 /** A received value. */
 export interface Decoded {

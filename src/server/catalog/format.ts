@@ -14,8 +14,8 @@ import { loadTranscoder } from "../../tools/schemas/load-transcoder.ts";
 import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import { jsonFormOf } from "./openapi-json-forms.ts";
-import { Problem } from "./problem.ts";
+import { jsonFormOf } from "./json-forms.ts";
+import { Problem } from "../http/problem.ts";
 import { SchemaCheck } from "./schema-check.ts";
 
 export interface Format {
