@@ -15,7 +15,7 @@ import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { jsonFormOf } from "./json-forms.ts";
-import { Problem } from "../http/problem.ts";
+import { Rejection } from "./rejection.ts";
 import { SchemaCheck } from "./schema-check.ts";
 
 export interface Format {
@@ -41,7 +41,7 @@ export interface Format {
 
 const anyValue: SchemaText = { notation: "json-schema", text: "{}" };
 
-/** @throws {Problem} (rejects) if the gateway cannot convert the topic's codec. */
+/** @throws {Rejection} (rejects) if the server cannot convert the topic's codec. */
 export async function loadFormat(topic: string, schema: SchemaText | undefined): Promise<Format> {
   const { codecName, compression, needsSchema } = payloadFormatOf(topic);
   try {
@@ -53,7 +53,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     const { toJson, toExactValue } = await loadDecoder(topic, schema);
     const method = compression && (await (await loadLibraryCodecs()).compression(compression));
     const packing = method && makeCompressedCodec(bytesCodec, compression, {}, () => method);
-    // The gateway has parsed the text already.
+    // The server has parsed the text already.
     const toBytes =
       codecName === "json" ? (json: string) => Buffer.from(json) : transcoder.fromJson;
     const reader = codecName === "json" ? jsonCodec<unknown>() : transcoder;
@@ -74,7 +74,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       toJson: (payload) => toJson(payload).replace(/[\r\n]/g, " "),
     };
   } catch (cause) {
-    throw new Problem(415, "unsupported", `${topic} cannot be converted: ${reasonOf(cause)}`);
+    throw new Rejection("unsupported", `${topic} cannot be converted: ${reasonOf(cause)}`);
   }
 }
 

@@ -16,7 +16,11 @@ import { readUnits } from "../../tools/schemas/declared-units.ts";
 import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { parseSchemaText, protobufDefinitionOf } from "../../tools/schemas/schema-text.ts";
-import { bytes, digitsUpTo, flag, text, time } from "../http/openapi-schemas.ts";
+
+export const text: Keywords = { type: "string" };
+export const flag: Keywords = { type: "boolean" };
+export const time: Keywords = { type: "string", format: "date-time" };
+export const bytes: Keywords = { type: "string", format: "byte", contentEncoding: "base64" };
 
 const double = { type: "number" };
 const float32Max = 3.4028234663852886e38;
@@ -243,4 +247,15 @@ function ofField(field: DescField, named: Definitions): Keywords {
 function ofMapKey(key: Keywords): Keywords {
   if (key === flag) return { ...text, pattern: "^(true|false)$" };
   return key["type"] === "integer" ? digitsOf(32, key["minimum"] !== 0) : key;
+}
+
+/** A regular expression for the integers from 1 to `max`, which is at least 10. */
+export function digitsUpTo(max: bigint): string {
+  const digits = String(max);
+  const smaller = Array.from(digits, Number).flatMap((digit, index) => {
+    const lowest = index === 0 ? 1 : 0;
+    const rest = `[0-9]{${digits.length - index - 1}}`;
+    return digit > lowest ? `${digits.slice(0, index)}[${lowest}-${digit - 1}]${rest}` : [];
+  });
+  return `(${[`[1-9][0-9]{0,${digits.length - 2}}`, ...smaller, digits].join("|")})`;
 }

@@ -3,7 +3,7 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { PatternMatch } from "../../tools/json-check.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import { Problem } from "../http/problem.ts";
+import { Rejection } from "./rejection.ts";
 
 export type PatternTest = readonly [pattern: string, text: string];
 
@@ -56,7 +56,7 @@ export class PatternTester {
   #next: { readonly batch: Batch; readonly results: Promise<Results> } | undefined;
   #previous: Promise<unknown> = Promise.resolve();
 
-  /** @throws {Problem} (rejects) if the tests take too long. */
+  /** @throws {Rejection} (rejects) if the tests take too long. */
   async test(tests: readonly PatternTest[]): Promise<readonly PatternMatch[]> {
     if (this.#next === undefined) {
       const batch: Batch = [];
@@ -96,7 +96,7 @@ function startWorker(): Worker {
   });
 }
 
-function busy(reason: string): Problem {
+function busy(reason: string): Rejection {
   const text = `nothing was sent, because the patterns of the type could not be checked: ${reason}`;
-  return new Problem(503, "busy", text);
+  return new Rejection("busy", text);
 }

@@ -18,7 +18,7 @@ export class SchemaCheck {
 
   /**
    * Assumes that each text matches its pattern, and checks again if the worker finds one that does not.
-   * @throws {Problem} (rejects) if a pattern takes too long. @throws {Error} as `JsonCheck`.
+   * @throws {Rejection} (rejects) if a pattern takes too long. @throws {Error} as `JsonCheck`.
    */
   async verdictOf(value: unknown): Promise<Verdict> {
     const known = new Map<string, Map<string, PatternMatch>>();

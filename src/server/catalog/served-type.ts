@@ -1,4 +1,4 @@
-/** What the gateway knows of one topic. It remembers that while the topic's programs restart. */
+/** What the server knows of one topic. It remembers that while the topic's programs restart. */
 import { Buffer } from "node:buffer";
 import { memberOf } from "../../codec/json-schema/subschema.ts";
 import { keyInField } from "../../core/neuron.ts";
@@ -9,11 +9,15 @@ import type { NetworkType, TypeListener, TypeSender } from "../../tools/network/
 import { disputedIn, type Leaf } from "../../tools/schemas/leaves.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import type { Posted } from "../http/body.ts";
-import { checkUnits } from "../http/client-units.ts";
 import { type Declaration, listenerOf } from "./declared-types.ts";
 import { type Format, loadFormat } from "./format.ts";
-import { Problem } from "../http/problem.ts";
+import { Rejection } from "./rejection.ts";
+
+/** A value, and its JSON text, in which no integer is rounded. */
+export interface Posted {
+  readonly json: string;
+  readonly value: unknown;
+}
 
 /** A received value. */
 export interface Decoded {
@@ -29,6 +33,8 @@ export interface Encoded {
   readonly key: string | undefined;
   /** The same for the key of a request. */
   readonly requestKey: string | undefined;
+  /** All versions of the type that accept the value. */
+  readonly formats: readonly Format[];
   readonly warnings: string[];
 }
 
@@ -50,7 +56,7 @@ const textLengthMax = 300;
 
 export class ServedType {
   readonly topic: string;
-  /** Present if the gateway was given the type. It overrides what programs announce. */
+  /** Present if the server was given the type. It overrides what programs announce. */
   readonly declaration: Declaration | undefined;
   /** A type that was kept stays so, because its programs may only be restarting. */
   kept: Omit<KeptDescription, "keyCount"> | undefined;
@@ -72,7 +78,7 @@ export class ServedType {
     this.topic = topic;
   }
 
-  /** @param type Without the gateway's own uses; undefined if no program is left. */
+  /** @param type Without the server's own uses; undefined if no program is left. */
   update(type: NetworkType | undefined): void {
     const { listeners: running = [], senders: allSenders = [], kept } = type ?? {};
     this.hasSubscriber = running.length > 0;
@@ -110,7 +116,12 @@ export class ServedType {
     this.requestKeyField = declared?.requestKeyField ?? (other === undefined ? field : undefined);
   }
 
-  /** @throws {Problem} (rejects) */
+  /** Whether a value is kept. @param key Undefined if it is unknown, or the type has no keys. */
+  keeps(key: string | undefined): boolean {
+    return this.kept !== undefined && (!this.kept.hasKeys || key !== undefined);
+  }
+
+  /** @throws {Rejection} (rejects) */
   readers(): Readers {
     const schemas = this.#readerSchemas.length > 0 ? this.#readerSchemas : [undefined];
     this.#readers ??= Promise.all(schemas.map((schema) => this.formatOf(schema)));
@@ -126,10 +137,10 @@ export class ServedType {
 
   /**
    * Encodes by the declared type, or else by the first schema that accepts the value.
-   * @param units The client's `Plexo-Units` header.
-   * @throws {Problem} (rejects) if the value is refused.
+   * @throws {Rejection} (rejects) if the value is refused.
    */
-  async encode(posted: Posted, readers: readonly Format[], units?: string): Promise<Encoded> {
+  async encode(posted: Posted): Promise<Encoded> {
+    const readers = await this.readers();
     const trials: Trial[] = [];
     for (const format of readers) trials.push(await this.#try(format, posted.json));
     const accepted = trials.filter((each) => "payload" in each);
@@ -141,28 +152,37 @@ export class ServedType {
       const errors = misfits
         .slice(0, errorsMax)
         .map(({ pointer, reason }) => ({ pointer, detail: reason }));
-      throw new Problem(422, "invalid", `${this.topic} does not accept this: ${textOf(misfits)}`, {
+      throw new Rejection(
+        "invalid",
+        `${this.topic} does not accept this: ${textOf(misfits)}`,
         errors,
-      });
+      );
     }
     const warnings = [...chosen.warnings];
     for (const each of refusals)
       warnings.push(`one version of the type refuses this: ${textOf(each)}`);
     if (accepted.length > 1) warnings.push(...this.#compare(chosen, accepted, posted));
     const { payload, format } = chosen;
-    if (units) for (const each of accepted) checkUnits(units, each.format.units, this.topic);
+    const formats = accepted.map((each) => each.format);
     const requestKey = this.#requestKeyOf(chosen);
-    return { payload, schema: format.schema, key: this.#keyOf(chosen), requestKey, warnings };
+    return {
+      payload,
+      schema: format.schema,
+      key: this.#keyOf(chosen),
+      requestKey,
+      formats,
+      warnings,
+    };
   }
 
-  /** @returns The warnings about the other versions. @throws {Problem} if the value's unit is unknown. */
+  /** @returns The warnings about the other versions. @throws {Rejection} if the value's unit is unknown. */
   #compare(chosen: Acceptance, all: readonly Acceptance[], posted: Posted): Set<string> {
     const warnings = new Set(all.flatMap((each) => each.warnings));
     for (const known of chosen.warnings) warnings.delete(known);
     const [name] = disputedIn(all.map(({ format }) => format.leavesOf(posted.value)));
     if (name !== undefined) {
       const text = `the subscribers of ${this.topic} expect ${name || "the value"} in different units; give them the same version of the type`;
-      throw new Problem(409, "conflict", text);
+      throw new Rejection("conflict", text);
     }
     const differs = ({ payload }: Acceptance): boolean =>
       Buffer.compare(payload, chosen.payload) !== 0;
@@ -175,7 +195,7 @@ export class ServedType {
 
   /**
    * @param received The payload, if the value is encoded already.
-   * @throws {Problem} (rejects) if there is no verdict.
+   * @throws {Rejection} (rejects) if there is no verdict.
    */
   async #try(format: Format, json: string, received?: Uint8Array): Promise<Trial> {
     try {
@@ -193,7 +213,7 @@ export class ServedType {
       const value = codec && !identityOf(codec).schema ? codec.decode(payload) : read;
       return { format, payload, value, warnings };
     } catch (cause) {
-      if (cause instanceof Problem) throw cause;
+      if (cause instanceof Rejection) throw cause;
       return { misfits: [misfitOf(cause)] };
     }
   }
@@ -216,7 +236,7 @@ export class ServedType {
     if (neuron?.hasKeys) return neuron.keyOf(accepted.value);
     const field = this.kept?.hasKeys ? this.kept.keyField : undefined;
     if (field === undefined) return undefined;
-    // The gateway reads every Avro long as a bigint.
+    // The server reads every Avro long as a bigint.
     const key = memberOrDefault(accepted, field);
     return typeof key === "bigint" ? `${key}` : keyInField({ [field]: key }, field, this.topic);
   }

@@ -1,4 +1,5 @@
 /** Accepts clients, and acts for them on a plexus; see docs/protocols/client.md. */
+
 import { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import { failureIncident } from "../../core/incident.ts";
@@ -15,6 +16,7 @@ import { wrongArgument } from "../../util/checks/arguments.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { onOneLine } from "../../util/text/one-line.ts";
+import { Catalog } from "../catalog/catalog.ts";
 import { Connection, type ConnectionOwner, tickMs } from "./connection.ts";
 import { Hub } from "./hub.ts";
 import { type ClientServerOptions, clientSettingsOf } from "./options.ts";
@@ -49,14 +51,19 @@ export class ClientServer<User = unknown> implements AsyncDisposable {
    * @throws {UsageError} if an option is invalid.
    * @throws {ClosedError}
    */
-  constructor(plexus: Plexus, options: ClientServerOptions<User>) {
+  constructor(
+    plexus: Plexus,
+    options: ClientServerOptions<User>,
+    /** @internal That of a server with several parts. */
+    catalog?: Catalog,
+  ) {
     if (!(plexus instanceof Plexus))
       throw wrongArgument("the first argument of ClientServer", plexus, "a Plexus");
     plexus.internals.host.checkOpen();
     const settings = clientSettingsOf(options);
     const isProtected = (options.token ?? options.authorize) !== undefined;
     const filter = new RequestFilter({ ...options, bindHost: undefined, isProtected });
-    this.#hub = new Hub(plexus, options, settings);
+    this.#hub = new Hub(catalog ?? new Catalog(plexus, options), settings);
     const owner = this.#ownerOf(options);
     this.#listener = new WebSocketListener(loadWs("ClientServer"), {
       path: settings.path,

@@ -58,10 +58,10 @@ export async function deleteValue(hub: Hub, type: DeclaredType, key: string): Pr
   await (publisher.internals.cache().store ?? publisher).flush();
 }
 
-function publisherOf({ plexus, declarations }: Hub, type: DeclaredType): [Plexus, Neuron] {
+function publisherOf({ plexus, catalog }: Hub, type: DeclaredType): [Plexus, Neuron] {
   const { topic, keep, staleAfterMs } = type;
   const store = SentStore.of(plexus);
-  const declared = declarations.get(topic)?.neuron;
+  const declared = catalog.declarations.get(topic)?.neuron;
   if (store === undefined && declared?.isDurable) return [plexus, declared];
   const problem = store ? store.open() : "it is not a durable neuron in the server's types";
   if (store?.publisher === undefined)

@@ -1,18 +1,16 @@
 /** What the connections of one server share. */
-import { isTopic, TopicSet } from "../../core/topic.ts";
+
+import { isTopic } from "../../core/topic.ts";
 import { Senders } from "../../ganglion/websocket/senders.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys, type TypeHeader } from "../../protocol/client/frames.ts";
-import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { obtain } from "../../util/collections/obtain.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { type Declaration, declarationsOf } from "../catalog/declared-types.ts";
-import { type RawQuestion, rawQuestion } from "../catalog/raw-question.ts";
+import type { Catalog } from "../catalog/catalog.ts";
 import type { FeedOptions } from "./audience.ts";
 import { type DeclaredType, declaredIn, typeOf } from "./declared-type.ts";
 import { MessageFeed } from "./message-feed.ts";
-import type { ClientServerOptions, Settings } from "./options.ts";
+import type { Settings } from "./options.ts";
 import { type Replica, Replicas } from "./replicas.ts";
 import { SenderTable } from "./senders/table.ts";
 import { Sessions } from "./sessions.ts";
@@ -29,7 +27,6 @@ interface Identity {
 }
 
 const topicsMax = 10_000;
-const questionsMax = 1_024;
 /** Each `staleAfterMs` of a replica costs a timer, and work for every change. */
 const timeoutsMax = 256;
 
@@ -45,7 +42,7 @@ class Subscriber extends Plexus {
 export class Hub {
   readonly plexus: Plexus;
   readonly settings: Settings;
-  readonly declarations: ReadonlyMap<string, Declaration>;
+  readonly catalog: Catalog;
   readonly sessions: Sessions = new Sessions();
   readonly senders: Senders<Identity> = new Senders();
   /** By the `caller` of a request. */
@@ -54,28 +51,22 @@ export class Hub {
   readonly trustedKeys: TrustedKeys;
   readonly #replicas: Replicas;
   readonly #subscriber = new Subscriber({ name: "client server", visibility: "hidden" });
-  readonly #served = new TopicSet();
-  readonly #ignored = new TopicSet();
   readonly #usedTopics = new Set<string>();
   readonly #types = new Shared<DeclaredType>();
   readonly #verdicts = new WeakMap<DeclaredType, Promise<Verdicts>>();
   readonly #messageFeeds = new Shared<MessageFeed>((feed) => feed.close());
   readonly #stateFeeds = new Shared<StateFeed>((feed) => feed.close());
-  readonly #questions = new Map<string, RawQuestion>();
   #typeCount = 0;
 
-  /** @throws {UsageError} if the types are invalid. */
-  constructor(plexus: Plexus, options: ClientServerOptions, settings: Settings) {
-    const { types = [], topics = [">"], ignored = [] } = options;
+  constructor(catalog: Catalog, settings: Settings) {
+    const { plexus } = catalog;
     this.plexus = plexus;
     this.settings = settings;
-    this.declarations = declarationsOf(types);
+    this.catalog = catalog;
     const isUntrusted = (id: string): boolean => this.senders.userOf(id)?.isTrusted === false;
-    this.trustedKeys = new TrustedKeys(plexus, this.declarations, isUntrusted);
+    this.trustedKeys = new TrustedKeys(plexus, this.catalog.declarations, isUntrusted);
     this.table = new SenderTable(plexus, (id) => this.senders.retire([id]));
     this.#replicas = new Replicas(plexus, (topic, id) => this.table.markContested(topic, id));
-    for (const pattern of topics) this.#served.add(pattern);
-    for (const pattern of ignored) this.#ignored.add(pattern);
   }
 
   /** @param closing Called when the plexus begins to close, which waits for the result. */
@@ -93,7 +84,7 @@ export class Hub {
       const { topic } = declared;
       if (!isTopic(topic) || topic.split(".").length < 3 || topic.startsWith("$"))
         throw new Refusal("invalid", "topic must have the form namespace.Type.codec", "topic");
-      if (!this.#served.has(topic) || this.#ignored.has(topic) || !this.plexus.capable(topic))
+      if (!this.catalog.serves(topic) || !this.plexus.capable(topic))
         throw new Refusal("forbidden", `the server does not serve ${topic}`, "topic");
       return typeOf(declared, this.#typeCount++);
     });
@@ -141,7 +132,7 @@ export class Hub {
   /** @throws {Refusal} */
   #checkTimeout({ timeouts }: Replica, topic: string, staleAfterMs: number | undefined): void {
     if (timeouts.size < timeoutsMax || timeouts.has(`${staleAfterMs}`)) return;
-    const declaredMs = this.declarations.get(topic)?.neuron.staleAfterMs;
+    const declaredMs = this.catalog.declarations.get(topic)?.neuron.staleAfterMs;
     if (staleAfterMs === undefined || staleAfterMs === declaredMs) return;
     const text = `clients read this topic with ${timeoutsMax} other values of staleAfterMs`;
     throw new Refusal("limit", text, "staleAfterMs");
@@ -149,21 +140,9 @@ export class Hub {
 
   /** See `Replicas.obtain`. */
   replicaOf({ type, keyReader }: Pick<FeedOptions, "type" | "keyReader">): Replica | undefined {
-    const field = keyReader?.field ?? this.declarations.get(type.topic)?.neuron.keyField;
+    const field = keyReader?.field ?? this.catalog.declarations.get(type.topic)?.neuron.keyField;
     // A topic has only one replica without keys, and one with computed keys.
     return this.#replicas.obtain(type, [true, computedKeys, field].includes(type.keep));
-  }
-
-  /** The question with which the plexus asks for clients. */
-  questionOf({ topic, schema, schemaId }: DeclaredType, replyTopic: string): RawQuestion {
-    evictOldest(this.#questions, questionsMax, (id) => {
-      const { asked, answered } = this.#questions.get(id) ?? {};
-      for (const neuron of [asked, answered])
-        if (neuron) this.plexus.entryOf(neuron.name)?.otherCodecs?.delete(neuron.codec);
-      this.#questions.delete(id);
-    });
-    const create = (): RawQuestion => rawQuestion(topic, schema, replyTopic);
-    return obtain(this.#questions, `${topic} ${schemaId} ${replyTopic}`, create);
   }
 
   async close(): Promise<void> {

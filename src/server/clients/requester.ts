@@ -1,16 +1,18 @@
 /** The command `ask`. The server's own plexus asks, so that it prefers its own handlers, which know the user. */
+
 import { systemClock } from "../../io/clock.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { AskHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
 import { AnswerError, NoAnswerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
+import type { Reply } from "../catalog/replies.ts";
 import { accessOf, bytesOf, checkedKeyOf } from "./access.ts";
 import { type Client, errorOf } from "./client.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import { publishOnly } from "./options.ts";
-import { type Writer, withOrigin } from "./verdicts.ts";
+import { withOrigin } from "./verdicts.ts";
 
 const openMax = 1_000;
 
@@ -43,26 +45,21 @@ export class Requester {
     client.checkOpen();
     checkReplyType(hub, type, replyType);
     const payload = bytesOf(hub, text, header.isBase64);
-    const field = type.key ?? hub.declarations.get(type.topic)?.question?.keyField;
+    const field = type.key ?? hub.catalog.declarations.get(type.topic)?.question?.keyField;
     const key = checkedKeyOf(access, payload, field, header.key);
     if (this.open.size >= openMax || this.#openBytes >= hub.settings.queueBytesMax)
       return this.#fail(id, new NoAnswerError("busy", "this client has too many open requests"));
     const timeoutMs = Math.ceil(header.timeoutMs - (systemClock.nowMs() - writtenMs));
     if (timeoutMs <= 0)
       return this.#fail(id, new NoAnswerError("unheard", "the request has expired on its way"));
-    const question = hub.questionOf(type, replyType.topic);
     const aborter = new AbortController();
     const { signal } = aborter;
-    let writer: Writer = { schemaId: undefined, sender: undefined };
-    const onSchemaId = (_: unknown, schemaId?: string, sender?: string): void => {
-      writer = { schemaId, sender };
-    };
-    const options = { timeoutMs, signal, key, caller: this, onSchemaId };
+    const options = { timeoutMs, signal, key, caller: this };
     this.open.set(id, aborter);
     this.#openBytes += payload.length;
-    void hub.plexus
-      .ask(question, payload, options)
-      .then((reply) => this.#reply(id, replyType, reply, writer))
+    void hub.catalog
+      .request(type, replyType.topic, payload, options)
+      .then((reply) => this.#reply(id, replyType, reply))
       .catch((cause: unknown) => signal.aborted || this.#fail(id, cause, access.keys !== "all"))
       .finally(() => {
         this.open.delete(id);
@@ -80,17 +77,17 @@ export class Requester {
     for (const aborter of this.open.values()) aborter.abort();
   }
 
-  async #reply(id: number, type: DeclaredType, sent: Uint8Array, writer: Writer): Promise<void> {
+  async #reply(id: number, type: DeclaredType, reply: Reply): Promise<void> {
     const { hub, output } = this.#client;
-    if (sent.length > hub.settings.messageBytesMax)
+    if (reply.payload.length > hub.settings.messageBytesMax)
       throw new Refusal("limit", "the reply is too large (messageBytesMax)");
     const verdicts = await hub.verdictsOf(type);
-    await verdicts.wait(writer);
-    const { payload, incident } = verdicts.read(sent, writer.schemaId, true);
-    output.report(incident && withOrigin(incident, writer, undefined));
+    await verdicts.wait(reply);
+    const { payload, incident } = verdicts.read(reply.payload, reply.schemaId, true);
+    output.report(incident && withOrigin(incident, reply, undefined));
     if (payload === undefined) throw new Refusal("payload", incident?.message ?? "");
     const { text, isBase64 } = payloadText(payload, type.isJson);
-    output.send({ op: "reply", id, sender: writer.sender, isBase64 }, text);
+    output.send({ op: "reply", id, sender: reply.sender, isBase64 }, text);
   }
 
   /** @param hasKeys True if the client must not learn of the responders of other keys. */
@@ -112,7 +109,7 @@ export class Requester {
 
 /** @throws {Refusal} if the server knows the question with another reply type. */
 export function checkReplyType(hub: Hub, { topic }: DeclaredType, replyType: DeclaredType): void {
-  const declared = hub.declarations.get(topic)?.question?.answered.name ?? replyType.topic;
+  const declared = hub.catalog.declarations.get(topic)?.question?.answered.name ?? replyType.topic;
   if (declared !== replyType.topic)
     throw new Refusal("invalid", `${topic} is answered with ${declared}`, "replyType");
   hub.useTopic(declared);

@@ -1,17 +1,13 @@
 /** Reads the value of a request: JSON, or a form whose strings a schema converts. */
+
 import { Buffer, isUtf8 } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { SchemaField } from "../../codec/json-schema/fields.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { isObject } from "../../util/checks/is-object.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Posted } from "../catalog/served-type.ts";
 import { Problem } from "./problem.ts";
-
-/** A value, and its JSON text, in which no integer is rounded. */
-export interface Posted {
-  readonly json: string;
-  readonly value: unknown;
-}
 
 const numberPattern = /^([+-]?)(?=\.?\d)(\d*)(?:\.(\d*))?(e[+-]?\d+)?$/;
 /** Schema checks and codecs are recursive. */

@@ -5,17 +5,17 @@ import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { type Catalog, entryJsonOf } from "./values.ts";
+import { valueJsonOf } from "../catalog/served-type.ts";
 import { EventFeed, type LoggedEvent } from "./event-feed.ts";
 import { EventStream, eventOf, type PendingEvent, type ServerEvent } from "./event-stream.ts";
 import { Problem } from "./problem.ts";
-import { valueJsonOf } from "../catalog/served-type.ts";
+import { entryJsonOf, type Values } from "./values.ts";
 
 /** This many feeds without a stream keep logging, for clients that reconnect. */
 const idleFeedsMax = 64;
 
 export class EventStreams {
-  readonly #catalog: Catalog;
+  readonly #view: Values;
   readonly #countMax: number;
   readonly #fellBehind: (topic: string, count: number) => void;
   /** Clients share a feed if they have the same target and may see the same events. */
@@ -24,12 +24,8 @@ export class EventStreams {
   #count = 0;
   #isClosed = false;
 
-  constructor(
-    catalog: Catalog,
-    countMax: number,
-    fellBehind: (topic: string, count: number) => void,
-  ) {
-    this.#catalog = catalog;
+  constructor(view: Values, countMax: number, fellBehind: (topic: string, count: number) => void) {
+    this.#view = view;
     this.#countMax = countMax;
     this.#fellBehind = fellBehind;
   }
@@ -45,9 +41,9 @@ export class EventStreams {
     lastId: string | undefined,
   ): Promise<void> {
     const warnings = await this.#lookUp(target, grant);
-    const completions = [...this.#catalog.states]
+    const completions = [...this.#view.states]
       .filter(([topic]) => matches(target, topic) && grant.receive.has(topic))
-      .map(([topic, state]) => this.#catalog.isComplete(topic, state));
+      .map(([topic, state]) => this.#view.isComplete(topic, state));
     const isComplete = (await Promise.all(completions)).every(Boolean);
     if (response.destroyed) return;
     if (this.#isClosed) throw new Problem(503, "nobody", "the gateway has closed");
@@ -85,7 +81,7 @@ export class EventStreams {
   receive(event: MessageEvent | LossEvent): void {
     if (this.#feeds.size === 0) return;
     if (event.kind === "loss") return this.#receiveLoss(event);
-    if (this.#catalog.states.has(event.topic)) return;
+    if (this.#view.states.has(event.topic)) return;
     const feeds = this.#feedsOf(event.topic).filter(
       ({ grant }) => event.role === "message" || grant.isTrusted,
     );
@@ -105,11 +101,11 @@ export class EventStreams {
   async #lookUp(target: TopicPattern, grant: Grant): Promise<string[] | undefined> {
     try {
       const isVisible = (topic: string): boolean => grant.sees(topic);
-      if (isPattern(target)) await this.#catalog.types();
-      else await this.#catalog.lookUp(target, () => true, isVisible);
+      if (isPattern(target)) await this.#view.catalog.types();
+      else await this.#view.lookUp(target, () => true, isVisible);
       return undefined;
     } catch (cause) {
-      if (cause instanceof Problem && this.#catalog.serves(target)) return [cause.message];
+      if (cause instanceof Problem && this.#view.catalog.serves(target)) return [cause.message];
       throw cause;
     }
   }
@@ -117,7 +113,7 @@ export class EventStreams {
   #startFeed(name: string, target: TopicPattern, grant: Grant): EventFeed {
     const feed = new EventFeed(target, grant);
     this.#feeds.set(name, feed);
-    for (const topic of this.#catalog.states.keys()) if (feed.has(topic)) this.#follow(topic, feed);
+    for (const topic of this.#view.states.keys()) if (feed.has(topic)) this.#follow(topic, feed);
     return feed;
   }
 
@@ -130,7 +126,7 @@ export class EventStreams {
   }
 
   #feedsOf(topic: string): EventFeed[] {
-    if (!this.#catalog.serves(topic)) return [];
+    if (!this.#view.catalog.serves(topic)) return [];
     return [...this.#feeds.values()].filter((feed) => feed.has(topic));
   }
 
@@ -138,11 +134,11 @@ export class EventStreams {
     const logged = { payloadBytes: 0, read: () => eventOf("loss", { count, reason }, topic) };
     // A state repairs its own gaps.
     for (const feed of topic === undefined ? this.#feeds.values() : this.#feedsOf(topic))
-      if (!this.#catalog.states.has(topic ?? feed.target)) feed.append(logged);
+      if (!this.#view.states.has(topic ?? feed.target)) feed.append(logged);
   }
 
   #follow(topic: string, feed: EventFeed): void {
-    const subscription = this.#catalog.states.get(topic)?.on("change", (change) => {
+    const subscription = this.#view.states.get(topic)?.on("change", (change) => {
       if (change.isWithdrawn) feed.append(loggedWithdrawal(topic, change.key));
       else if (feed.streams.size > 0) feed.broadcast(this.#entryEvent(topic, change));
     });
@@ -152,14 +148,14 @@ export class EventStreams {
   }
 
   #sendSnapshot(topic: string, stream: EventStream, id: string): void {
-    for (const entry of this.#catalog.states.get(topic)?.entries() ?? [])
+    for (const entry of this.#view.states.get(topic)?.entries() ?? [])
       stream.send(this.#entryEvent(topic, entry), id, true);
   }
 
   #loggedMessage(event: MessageEvent): LoggedEvent {
     const { topic, payload, sender, schema } = event;
     const read = async (): Promise<ServerEvent> => {
-      const decoded = await this.#catalog.decode(payload, event, schema);
+      const decoded = await this.#view.decode(payload, event, schema);
       if (decoded === undefined) return eventOf("unreadable", { sender }, topic);
       return { name: "message", json: valueJsonOf(decoded, { sender }), topic };
     };
@@ -167,7 +163,7 @@ export class EventStreams {
   }
 
   #entryEvent(topic: string, given: StateEntry<Uint8Array>): PendingEvent {
-    const read = this.#catalog.readLater(topic, given);
+    const read = this.#view.readLater(topic, given);
     return async () => {
       const { entry, decoded } = await read();
       if (decoded === undefined) return eventOf("unreadable", { key: entry.key }, topic);

@@ -17,19 +17,21 @@ import {
   textOf,
 } from "../../tools/metric-text.ts";
 import { openMetrics, openMetricsContentType } from "../../tools/metrics.ts";
+import { Catalog } from "../catalog/catalog.ts";
+import { declaredNode } from "../catalog/declared-types.ts";
+import type { Encoded, Posted, ServedType } from "../catalog/served-type.ts";
 import { Access, publishesOneTopic, tokenOf } from "./access.ts";
 import { formOf, parseBody, parseForm, readBody, withoutToken } from "./body.ts";
-import { Catalog } from "./values.ts";
 import { inClientTrace } from "./client-traces.ts";
-import { declaredNode } from "../catalog/declared-types.ts";
+import { checkUnits } from "./client-units.ts";
 import { EventStreams } from "./event-streams.ts";
 import { generateOpenApi } from "./openapi.ts";
 import { type HttpGatewayOptions, type Limits, limitsOf } from "./options.ts";
 import { Problem, problemOf } from "./problem.ts";
 import { Sender } from "./sender.ts";
-import type { ServedType } from "../catalog/served-type.ts";
 import { stateBodyOf } from "./state-body.ts";
 import { valueMetricsOf } from "./value-metrics.ts";
+import { Values } from "./values.ts";
 
 const discardedBytesMax = 64 * 1024 * 1024;
 const corsHeaders = {
@@ -68,6 +70,7 @@ export class HttpGateway implements AsyncDisposable {
   readonly #limits: Limits;
   readonly #access: Access;
   readonly #catalog: Catalog;
+  readonly #view: Values;
   readonly #sender: Sender;
   readonly #streams: EventStreams;
   readonly #rate: TokenBucket;
@@ -94,25 +97,31 @@ export class HttpGateway implements AsyncDisposable {
    * @param bindHost The name on which the server listens. Clients may use it, unless `hosts` is given.
    * @throws {UsageError} if an option is invalid. @throws {ClosedError}
    */
-  constructor(plexus: Plexus, options: HttpGatewayOptions = {}, bindHost?: string) {
+  constructor(
+    plexus: Plexus,
+    options: HttpGatewayOptions = {},
+    bindHost?: string,
+    /** @internal That of a server with several parts. */
+    catalog?: Catalog,
+  ) {
     this.#limits = limitsOf(options);
     this.#plexus = plexus;
     this.#options = options;
     this.#access = new Access(options, bindHost);
     this.#rate = new TokenBucket(this.#limits.requestsPerSecondMax);
-    this.#catalog = new Catalog(
-      plexus,
-      options,
+    this.#catalog = catalog ?? new Catalog(plexus, options);
+    this.#view = new Values(
+      this.#catalog,
       (event) => this.#streams.receive(event),
       (topic) => this.#streams.followAgain(topic),
       (topic, entry) => this.#streams.repeat(topic, entry),
     );
-    this.#sender = new Sender(plexus, this.#catalog, this.#limits);
-    this.#streams = new EventStreams(this.#catalog, this.#limits.clientsMax, (topic, count) => {
+    this.#sender = new Sender(plexus, this.#view, this.#limits);
+    this.#streams = new EventStreams(this.#view, this.#limits.clientsMax, (topic, count) => {
       const cause = new Error("the reader of an event stream fell behind, so its stream was ended");
       plexus.internals.synapses.find(topic)?.dropped("queue-full", count, cause);
     });
-    void this.#catalog.monitor.closed.then(() => this.close());
+    void this.#view.monitor.closed.then(() => this.close());
   }
 
   /** The request handler for `node:http`. It responds to every request. */
@@ -124,7 +133,7 @@ export class HttpGateway implements AsyncDisposable {
   close(): Promise<void> {
     this.#isClosed = true;
     this.#streams.close();
-    return this.#catalog.close();
+    return this.#view.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -248,12 +257,12 @@ export class HttpGateway implements AsyncDisposable {
   }
 
   #lookUp(grant: Grant, topic: string, suits: (type: ServedType) => unknown): Promise<ServedType> {
-    return this.#catalog.lookUp(topic, suits, (each) => grant.sees(each));
+    return this.#view.lookUp(topic, suits, (each) => grant.sees(each));
   }
 
   async #topics({ grant }: Call): ReturnType<Route> {
     const types = (await this.#catalog.types()).filter(({ topic }) => grant.sees(topic));
-    const names = new Map(this.#catalog.monitor.network.nodes.map(({ id, name }) => [id, name]));
+    const names = new Map(this.#view.monitor.network.nodes.map(({ id, name }) => [id, name]));
     const namesOf = (uses: readonly { node: string }[]): string[] =>
       grant.seesNetwork ? uses.map(({ node }) => names.get(node) ?? node) : [];
     const rows = types.map(({ topic, senders, listeners, schema }) => {
@@ -293,7 +302,7 @@ export class HttpGateway implements AsyncDisposable {
       body ? parseBody(body, contentType, fields, topic) : parseForm(query, fields),
       token,
     );
-    const encoded = await type.encode(posted, readers, request.headers["plexo-units"]?.toString());
+    const encoded = await encodedOf(type, posted, request);
     if (!isGet && query.size > 0)
       encoded.warnings.push(
         `?${[...query.keys()][0]} is ignored; a post takes only key, token and status=200`,
@@ -332,7 +341,7 @@ export class HttpGateway implements AsyncDisposable {
       readers[0]?.fields,
       topic,
     );
-    const encoded = await type.encode(posted, readers, request.headers["plexo-units"]?.toString());
+    const encoded = await encodedOf(type, posted, request);
     const timeout = query.get("timeout") ?? undefined;
     return [200, await this.#sender.ask(type, encoded, timeout, cancel.signal)];
   }
@@ -340,7 +349,7 @@ export class HttpGateway implements AsyncDisposable {
   async #state({ response, grant, topic, key }: Call): ReturnType<Route> {
     checkPermitted(grant, "receive", topic);
     await this.#lookUp(grant, topic, ({ kept }) => kept);
-    const body = await stateBodyOf(this.#catalog, topic, key);
+    const body = await stateBodyOf(this.#view, topic, key);
     if (typeof body === "string") return [200, body];
     this.#writeHead(response, 200, { "content-type": "application/json" });
     // A client that reads slowly must not hold a slot of `clientsMax`. A failure destroys the response.
@@ -376,7 +385,7 @@ export class HttpGateway implements AsyncDisposable {
 
   async #openMetricsFor(grant: Grant): Promise<string> {
     const mayRead = (topic: string): boolean => grant.receive.has(topic);
-    const values = await valueMetricsOf(this.#catalog, this.#limits.seriesMax, mayRead);
+    const values = await valueMetricsOf(this.#view, this.#limits.seriesMax, mayRead);
     // The counters name all topics.
     if (!grant.seesNetwork || !grant.receive.list.includes(">")) return `${values}# EOF\n`;
     const counts = [...this.#countsByStatus].map(
@@ -385,6 +394,18 @@ export class HttpGateway implements AsyncDisposable {
     const responses = textOf("plexo_http_responses", "counter", "Responses of the gateway", counts);
     return values + responses + this.otherMetrics() + openMetrics(this.#plexus);
   }
+}
+
+/** @throws {Rejection | Problem} (rejects) if the type refuses the value, or the client's units. */
+async function encodedOf(
+  type: ServedType,
+  posted: Posted,
+  request: IncomingMessage,
+): Promise<Encoded> {
+  const encoded = await type.encode(posted);
+  const header = request.headers["plexo-units"]?.toString();
+  if (header) for (const { units } of encoded.formats) checkUnits(header, units, type.topic);
+  return encoded;
 }
 
 /** The path and query. A server must also accept the absolute form (RFC 9112, 3.2.2). */

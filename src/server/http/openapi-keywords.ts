@@ -2,7 +2,7 @@
 import { listOf } from "../../codec/json-schema/children.ts";
 import { type Keywords, memberOf, without } from "../../codec/json-schema/subschema.ts";
 import { typesIn } from "../../codec/json-schema/variants.ts";
-import { bytes, time } from "./openapi-schemas.ts";
+import { bytes, time } from "../catalog/json-forms.ts";
 
 /** The JSON forms of the classes that MessagePack and CBOR carry. */
 const classes = new Map<unknown, Keywords>([

@@ -1,11 +1,8 @@
 /** The JSON Schemas of the gateway's own responses. */
-import type { Keywords } from "../../codec/json-schema/subschema.ts";
-import type { StaleReason } from "../../core/state.ts";
 
-export const text: Keywords = { type: "string" };
-export const flag: Keywords = { type: "boolean" };
-export const time: Keywords = { type: "string", format: "date-time" };
-export const bytes: Keywords = { type: "string", format: "byte", contentEncoding: "base64" };
+import type { StaleReason } from "../../core/state.ts";
+import { flag, text, time } from "../catalog/json-forms.ts";
+
 const units = { type: "object", additionalProperties: text };
 const texts = { type: "array", items: text };
 const staleReasons: readonly StaleReason[] = [
@@ -28,17 +25,6 @@ function objectOf(required: object, optional: object = {}): object {
     required: Object.keys(required),
     properties: { ...required, ...optional },
   };
-}
-
-/** A regular expression for the integers from 1 to `max`, which is at least 10. */
-export function digitsUpTo(max: bigint): string {
-  const digits = String(max);
-  const smaller = Array.from(digits, Number).flatMap((digit, index) => {
-    const lowest = index === 0 ? 1 : 0;
-    const rest = `[0-9]{${digits.length - index - 1}}`;
-    return digit > lowest ? `${digits.slice(0, index)}[${lowest}-${digit - 1}]${rest}` : [];
-  });
-  return `(${[`[1-9][0-9]{0,${digits.length - 2}}`, ...smaller, digits].join("|")})`;
 }
 
 export function referenceTo(name: string): { readonly $ref: string } {

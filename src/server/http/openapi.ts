@@ -1,4 +1,5 @@
 /** Describes the gateway's routes for the types of a network, in OpenAPI 3.1. */
+
 import type { SchemaText } from "../../plexus/network/description.ts";
 import type { NetworkType } from "../../tools/network/network.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
@@ -8,12 +9,11 @@ import { widestOf } from "../../tools/schemas/widest-schema.ts";
 import { checkOptions } from "../../util/checks/options.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { version } from "../../util/version.ts";
+import { digitsUpTo, jsonFormOf, text } from "../catalog/json-forms.ts";
 import { unitsHeaderOf } from "./client-units.ts";
 import { isOnlyReported } from "./device-states.ts";
 import { Components } from "./openapi-components.ts";
-import { jsonFormOf } from "../catalog/json-forms.ts";
 import {
-  digitsUpTo,
   entryOf,
   eventOf,
   messageOf,
@@ -22,7 +22,6 @@ import {
   receipt,
   referenceTo,
   stateOf,
-  text,
   unionOf,
   withTopic,
 } from "./openapi-schemas.ts";

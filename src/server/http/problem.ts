@@ -1,12 +1,23 @@
 /** The errors of the gateway, as problem documents (RFC 9457). */
+
 import { STATUS_CODES } from "node:http";
 import {
+  AnswerError,
   ClosedError,
   NoAnswerError,
   PlexoError,
   StoreError,
   TransportError,
 } from "../../util/errors.ts";
+import { Rejection, type RejectionCode } from "../catalog/rejection.ts";
+
+const statuses: Record<RejectionCode, number> = {
+  malformed: 400,
+  conflict: 409,
+  unsupported: 415,
+  invalid: 422,
+  busy: 503,
+};
 
 export class Problem extends Error {
   readonly status: number;
@@ -31,6 +42,13 @@ export class Problem extends Error {
 /** Returns undefined for an error that is a bug, whose text a client must not see. */
 export function problemOf(error: unknown): Problem | undefined {
   if (error instanceof Problem) return error;
+  if (error instanceof Rejection)
+    return new Problem(statuses[error.code], error.code, error.message, { errors: error.errors });
+  if (error instanceof AnswerError) {
+    const { status = 500, message } = error;
+    const data: unknown = error.data;
+    return new Problem(status >= 400 && status < 600 ? status : 500, "error", message, { data });
+  }
   if (error instanceof NoAnswerError) {
     const { reason, message } = error;
     const status = reason === "timed-out" ? 504 : reason === "gone" ? 502 : 503;

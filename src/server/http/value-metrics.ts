@@ -1,17 +1,17 @@
 /** Exposes kept values and their staleness as gauges. */
 import { type Sample, textOf } from "../../tools/metric-text.ts";
-import type { Catalog } from "./values.ts";
+import type { Values } from "./values.ts";
 
 /** @param mayRead Whether the client may read a topic. */
 export async function valueMetricsOf(
-  catalog: Catalog,
+  view: Values,
   seriesMax: number,
   mayRead: (topic: string) => boolean,
 ): Promise<string> {
-  await catalog.monitor.network.ready;
+  await view.monitor.network.ready;
   const [values, stale]: [Sample[], Sample[]] = [[], []];
   let [seriesCount, omittedCount] = [0, 0];
-  for (const [topic, state] of catalog.states) {
+  for (const [topic, state] of view.states) {
     if (!mayRead(topic)) continue;
     for (const entry of state.entries()) {
       const { key } = entry;
@@ -22,7 +22,7 @@ export async function valueMetricsOf(
       const {
         entry: { isStale },
         decoded,
-      } = await catalog.read(topic, entry);
+      } = await view.read(topic, entry);
       // Prometheus rejects a repeated series, as of the field "a.b" beside a nested one.
       const leaves = new Map(decoded?.leaves.map((leaf) => [asWritten(leaf.name), leaf]));
       const samples = [...leaves.values()].flatMap(({ name: field, value, unit = "" }): Sample[] =>

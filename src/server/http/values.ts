@@ -1,28 +1,22 @@
-/** The gateway's view of the network: its types, their kept values, and their messages. */
+/** The gateway's view of the network: the kept values and the messages of the catalog's types. */
 
 import type { SchemaText } from "../../codec/schema.ts";
 import { keyInField, type Neuron } from "../../core/neuron.ts";
 import type { Staleness, State, StateEntry } from "../../core/state.ts";
-import { isTopic, TopicSet } from "../../core/topic.ts";
-import { systemClock } from "../../io/clock.ts";
 import { Pacer } from "../../io/pacer.ts";
-import { networkNeuron } from "../../plexus/network/description.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import type { Origin } from "../../tools/monitor/message-schemas.ts";
 import { Monitor } from "../../tools/monitor/monitor.ts";
 import { rawNeuron } from "../../tools/monitor/raw-neuron.ts";
-import type { NetworkType, TypeListener } from "../../tools/network/network.ts";
 import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
-import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { nearestTopic } from "../../util/checks/nearest-topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { UsageError } from "../../util/errors.ts";
-import { type Declaration, declarationsOf, networkTypeOf } from "../catalog/declared-types.ts";
-import { becomesComplete } from "./late-completeness.ts";
-import type { HttpGatewayOptions } from "./options.ts";
-import { Problem } from "./problem.ts";
+import type { Catalog } from "../catalog/catalog.ts";
 import { type Decoded, ServedType, valueJsonOf } from "../catalog/served-type.ts";
+import { becomesComplete } from "./late-completeness.ts";
+import { Problem } from "./problem.ts";
 
 /** A kept value. `decoded` is undefined if it is unreadable. */
 export interface KeptEntry {
@@ -31,22 +25,17 @@ export interface KeptEntry {
 }
 
 const topicsMax = 10_000;
-/** Programs describe themselves within this time after a renewal. */
-const renewalMs = 300;
 
-export class Catalog {
+export class Values {
+  readonly catalog: Catalog;
   readonly monitor: Monitor;
   /** By topic. */
   readonly states: Map<string, State<Uint8Array>> = new Map();
   readonly #plexus: Plexus;
   /** Nested, because states of undecoded values would conflict with those of the program. */
   readonly #subscriber = new Plexus({ name: "http gateway", visibility: "hidden" });
-  readonly #types = new Map<string, ServedType>();
   /** They only decode, for the event streams of topics that no program has described. */
   readonly #undescribed = new Map<string, ServedType>();
-  readonly #declarations: ReadonlyMap<string, Declaration>;
-  readonly #served = new TopicSet();
-  readonly #ignored = new TopicSet();
   /** The neuron of each state, and the limit with which its newest state was opened. */
   readonly #opened = new Map<
     string,
@@ -66,17 +55,15 @@ export class Catalog {
     (topic) => this.states.get(topic)?.source.keyCount ?? 0,
   );
   #isClosed = false;
-  #isReady = false;
-  #renewal: Promise<void> | undefined;
 
   constructor(
-    plexus: Plexus,
-    { topics = [">"], ignored = [], types = [] }: HttpGatewayOptions,
+    catalog: Catalog,
     onMessage: (event: MessageEvent | LossEvent) => void,
     onNewState: (topic: string) => void,
     onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void,
   ) {
-    this.#declarations = declarationsOf(types);
+    const { plexus, topics } = catalog;
+    this.catalog = catalog;
     this.#onNewSchema = onNewSchema;
     this.#plexus = plexus;
     this.monitor = new Monitor(plexus, {
@@ -88,43 +75,9 @@ export class Catalog {
         else if (event.kind === "type") this.#reviews.run(event.topic);
       },
     });
-    for (const pattern of topics) this.#served.add(pattern);
-    for (const pattern of ignored) this.#ignored.add(pattern);
     plexus.infuse(this.#subscriber);
-    const { network } = this.monitor;
-    network.on(
-      "change",
-      (change) => change.kind === "type" && this.#update(change.topic, change.type),
-    );
-    for (const topic of this.#declarations.keys()) this.#update(topic, undefined);
-    for (const type of network.types) this.#update(type.topic, type);
+    catalog.learnFrom(this.monitor, (type, before) => this.#update(type, before));
     this.#onNewState = onNewState;
-  }
-
-  /** The served types that are declared, or that programs use now. */
-  async types(): Promise<readonly NetworkType[]> {
-    await this.monitor.network.ready;
-    await this.#renew();
-    return [...this.#types.keys()].sort().flatMap((topic) => {
-      const described = this.monitor.network.type(topic);
-      const used = described && this.#ofOthers(described);
-      const declaration = this.#declarations.get(topic);
-      return declaration ? networkTypeOf(declaration, used) : (used ?? []);
-    });
-  }
-
-  /** Whether the options include the topic, which no program need use yet. */
-  serves(topic: string): boolean {
-    return isTopic(topic) && this.#served.has(topic) && !this.#ignored.has(topic);
-  }
-
-  find(topic: string): ServedType | undefined {
-    return this.#types.get(topic);
-  }
-
-  /** Like `find`, but undefined while the first descriptions are still arriving. */
-  findNow(topic: string): ServedType | undefined {
-    return this.#isReady ? this.#types.get(topic) : undefined;
   }
 
   /**
@@ -137,13 +90,9 @@ export class Catalog {
     suits: (type: ServedType) => unknown,
     sees: (topic: string) => boolean = () => false,
   ): Promise<ServedType> {
-    await this.monitor.network.ready;
-    this.#isReady = true;
-    const known = this.#types.get(topic);
-    if (known === undefined || !suits(known)) await this.#renew();
-    const type = this.#types.get(topic);
+    const type = await this.catalog.lookUp(topic, suits);
     if (type !== undefined) return type;
-    const similar = nearestTopic(topic, [...this.#types.keys()].filter(sees))?.topic;
+    const similar = nearestTopic(topic, this.catalog.knownTopics.filter(sees))?.topic;
     const advice = similar ? `did you mean ${similar}?` : "GET /topics lists the topics";
     throw new Problem(404, "unknown-topic", `no program uses ${topic}; ${advice}`);
   }
@@ -183,20 +132,9 @@ export class Catalog {
     origin: Origin,
     schema: SchemaText | undefined,
   ): Promise<Decoded | undefined> {
-    const type = this.#types.get(origin.topic) ?? this.#undescribedType(origin.topic);
+    const type = this.catalog.find(origin.topic) ?? this.#undescribedType(origin.topic);
     const isBorrowed = this.monitor.schemas.isLeftToSubscribers(origin);
     return await (isBorrowed ? type.decodeAsSubscribers(payload) : type.decode(payload, schema));
-  }
-
-  async schemaOfReply(
-    origin: Origin,
-    responders: readonly TypeListener[],
-  ): Promise<SchemaText | undefined> {
-    // Replies have no units, so only a binary one is worth a wait.
-    if (!payloadFormatOf(origin.topic).needsSchema) return undefined;
-    if (origin.schemaId !== undefined) return await this.#schemaOf(origin);
-    // The monitor follows only the served topics, and the reply's need not be one.
-    return responders.find(({ node }) => node === origin.sender)?.answerSchema;
   }
 
   async close(): Promise<void> {
@@ -235,44 +173,8 @@ export class Catalog {
     }
   }
 
-  /** Behind a broker, a new program would learn of the gateway only from its next regular renewal. */
-  #renew(): Promise<void> {
-    this.#renewal ??= new Promise((resolve) => {
-      this.#plexus.internals.control.services?.router.renew(networkNeuron.name);
-      systemClock.startTimer(renewalMs, () => resolve((this.#renewal = undefined)));
-    });
-    return this.#renewal;
-  }
-
-  #obtain(topic: string): ServedType | undefined {
-    if (!this.serves(topic) || this.#types.has(topic)) return this.#types.get(topic);
-    if (this.#types.size >= topicsMax)
-      throw new UsageError(`an HTTP gateway serves at most ${topicsMax} topics, so not ${topic}`);
-    const type = new ServedType(topic, this.#declarations.get(topic));
-    this.#types.set(topic, type);
-    return type;
-  }
-
-  /** The gateway subscribes to all topics, and sends those that are posted, with no schema of its own. */
-  #ofOthers(type: NetworkType): NetworkType | undefined {
-    const ownNeuron = this.#plexus.internals.synapses.find(type.topic)?.kept;
-    const isKeptByProgram = ownNeuron !== undefined && !ownNeuron.codec.isRaw;
-    const isOther = ({ node, schema, isRaw, answerTopic }: Use): boolean =>
-      node !== this.monitor.id ||
-      isKeptByProgram ||
-      (!isRaw && (schema ?? answerTopic) !== undefined);
-    const [senders, listeners] = [type.senders.filter(isOther), type.listeners.filter(isOther)];
-    return senders.length + listeners.length > 0 ? { ...type, senders, listeners } : undefined;
-  }
-
-  #update(topic: string, described: NetworkType | undefined): void {
-    const others = described && this.#ofOthers(described);
-    const type =
-      others || this.#declarations.has(topic) ? this.#obtain(topic) : this.#types.get(topic);
-    if (type === undefined) return;
-    const { kept: before } = type;
-    type.update(others);
-    const { kept } = type;
+  #update(type: ServedType, before: ServedType["kept"]): void {
+    const { topic, kept } = type;
     if (kept === undefined) return;
     this.#subscribe(type);
     if (before === undefined) return;
@@ -340,13 +242,6 @@ function neuronOf(type: ServedType): Neuron<Uint8Array> {
     throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
   };
   return rawNeuron(topic, { keep, usesSentKeys: true }, (bytes) => new Uint8Array(bytes));
-}
-
-interface Use {
-  readonly node: string;
-  readonly schema: unknown;
-  readonly isRaw?: true;
-  readonly answerTopic?: string | undefined;
 }
 
 export function entryJsonOf(entry: StateEntry<Uint8Array>, decoded: Decoded): string {

@@ -85,6 +85,11 @@ export class RawSender {
     return sending;
   }
 
+  /** Sends a plain message, even if other programs keep its type. */
+  sendUnkept(topic: string, payload: Uint8Array, schema: SchemaText | undefined): Promise<void> {
+    return this.#owner.plexus.transmitRaw(topic, payload, { schema });
+  }
+
   /** @throws {UsageError | ClosedError} */
   withdraw(topic: string, key: string | undefined): boolean {
     if (typeof topic !== "string") {

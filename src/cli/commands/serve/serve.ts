@@ -1,10 +1,12 @@
 /** `plexo serve`: a bridge, a log, the console, the HTTP gateway and the WebSocket servers in one process. */
+
 import type { RequestListener } from "node:http";
 import { Plexus } from "plexo";
 import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
+import { Catalog } from "../../../server/catalog/catalog.ts";
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
 import { MeshFinder } from "../../connect/mesh-finder.ts";
@@ -64,6 +66,7 @@ export async function serve(
     const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
     const restored = await log?.restore(plexus, shell);
     const store = attachStore(plexus, urls, flags, shell);
+    const catalog = new Catalog(plexus, { types, ignored });
     const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, isOwnClient);
@@ -84,17 +87,12 @@ export async function serve(
     };
     const { publishByGet, staleAfter: staleAfterMs } = flags;
     const { publishTokens } = tokens;
-    const gateway = new HttpGateway(plexus, {
-      ...access,
-      types,
-      publishTokens,
-      publishByGet,
-      staleAfterMs,
-    });
+    const options = { ...access, publishTokens, publishByGet, staleAfterMs };
+    const gateway = new HttpGateway(plexus, options, undefined, catalog);
     const parts: Part[] = [...transports, ...(log ? [{ name: "log", problem: log.problem }] : [])];
     plexus.infuse(new WebSocketServerGanglion({ ...access, server }));
     const authorize = clientAuthorizerOf(tokens);
-    clients = new ClientServer(plexus, { ...access, authorize, server, types });
+    clients = new ClientServer(plexus, { ...access, authorize, server }, catalog);
     if (isPrivateChild(shell)) clients.holdHistories();
     for (const session of sessions) clients.sessions.remember(session);
     server.maxConnections += clientsMaxDefault;

@@ -1,0 +1,317 @@
+/**
+ * What one server knows of each topic, and the operations that its parts share. The HTTP gateway, the client
+ * server, the console and `plexo ask` are adapters.
+ */
+import type { SchemaText } from "../../codec/schema.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { Question } from "../../core/question.ts";
+import { idOfSchema } from "../../core/schema-identity.ts";
+import { checkPattern, isTopic, type TopicPattern, TopicSet } from "../../core/topic.ts";
+import { systemClock } from "../../io/clock.ts";
+import { networkNeuron } from "../../plexus/network/description.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import type { Monitor } from "../../tools/monitor/monitor.ts";
+import type { NetworkType } from "../../tools/network/network.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { obtain } from "../../util/collections/obtain.ts";
+import { AnswerError, NoAnswerError, StoreError, UsageError } from "../../util/errors.ts";
+import { because } from "../../util/text/failure-reason.ts";
+import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
+import { type RawQuestion, rawQuestion } from "./raw-question.ts";
+import { Rejection } from "./rejection.ts";
+import { type Reply, schemaOfReply, withDecodedData } from "./replies.ts";
+import { type Encoded, ServedType } from "./served-type.ts";
+
+interface CatalogOptions {
+  readonly types?: readonly (Neuron | Question)[] | undefined;
+  readonly topics?: readonly TopicPattern[] | undefined;
+  readonly ignored?: readonly TopicPattern[] | undefined;
+}
+
+/** The part of the server that writes. */
+interface Writer {
+  /** It is the publisher of the values that are not stored. */
+  readonly monitor: Monitor;
+  /** Runs the write, such as in a batch. Default: immediately. */
+  readonly schedule?: (write: () => Promise<void>) => Promise<unknown>;
+}
+
+interface PublishOptions extends Writer {
+  /** Default: that of the type. */
+  readonly staleAfterMs?: number | undefined;
+  /** Lets a durable value pass although the server has no store, and gets the reason. */
+  readonly onUnstored?: (why: string) => unknown;
+}
+
+/** The options of `Plexus.ask`, and the requester if that is not the catalog's plexus. */
+type RequestOptions = NonNullable<Parameters<Plexus["ask"]>[2]> & { readonly plexus?: Plexus };
+
+type UpdateListener = (type: ServedType, keptBefore: ServedType["kept"]) => void;
+
+interface Use {
+  readonly node: string;
+  readonly schema: unknown;
+  readonly isRaw?: true;
+  readonly answerTopic?: string | undefined;
+}
+
+const topicsMax = 10_000;
+const questionsMax = 1_024;
+/** Programs describe themselves within this time after a renewal. */
+const renewalMs = 300;
+
+export class Catalog {
+  readonly plexus: Plexus;
+  readonly topics: readonly TopicPattern[];
+  readonly declarations: ReadonlyMap<string, Declaration>;
+  readonly #types = new Map<string, ServedType>();
+  readonly #served = new TopicSet();
+  readonly #ignored = new TopicSet();
+  readonly #questions = new Map<string, RawQuestion>();
+  #monitor: Monitor | undefined;
+  #onUpdate: UpdateListener | undefined;
+  #isReady = false;
+  #renewal: Promise<void> | undefined;
+
+  /** Until `learnFrom`, it knows only the declared types. @throws {UsageError} if they are invalid. */
+  constructor(plexus: Plexus, { types = [], topics = [">"], ignored = [] }: CatalogOptions = {}) {
+    this.plexus = plexus;
+    this.topics = topics;
+    this.declarations = declarationsOf(types);
+    for (const pattern of [...topics, ...ignored]) checkPattern(pattern);
+    for (const pattern of topics) this.#served.add(pattern);
+    for (const pattern of ignored) this.#ignored.add(pattern);
+    for (const topic of this.declarations.keys()) this.#update(topic, undefined);
+  }
+
+  /**
+   * Follows the types that programs announce. One part of the server calls it, once.
+   * @param monitor One of the catalog's plexus.
+   * @param onUpdate Called for each type now, and whenever its description changes.
+   */
+  learnFrom(monitor: Monitor, onUpdate?: UpdateListener): void {
+    this.#monitor = monitor;
+    this.#onUpdate = onUpdate;
+    const { network } = monitor;
+    network.on(
+      "change",
+      (change) => change.kind === "type" && this.#update(change.topic, change.type),
+    );
+    for (const type of this.#types.values()) onUpdate?.(type, undefined);
+    for (const type of network.types) this.#update(type.topic, type);
+  }
+
+  get knownTopics(): string[] {
+    return [...this.#types.keys()];
+  }
+
+  /** The served types that are declared, or that programs use now. */
+  async types(): Promise<readonly NetworkType[]> {
+    await this.#monitor?.network.ready;
+    await this.#renew();
+    return this.knownTopics.sort().flatMap((topic) => {
+      const described = this.#monitor?.network.type(topic);
+      const used = described && this.#ofOthers(described);
+      const declaration = this.declarations.get(topic);
+      return declaration ? networkTypeOf(declaration, used) : (used ?? []);
+    });
+  }
+
+  /** Whether the options include the topic, which no program need use yet. */
+  serves(topic: string): boolean {
+    return isTopic(topic) && this.#served.has(topic) && !this.#ignored.has(topic);
+  }
+
+  find(topic: string): ServedType | undefined {
+    return this.#types.get(topic);
+  }
+
+  /** Like `find`, but undefined while the first descriptions are still arriving. */
+  findNow(topic: string): ServedType | undefined {
+    return this.#isReady ? this.#types.get(topic) : undefined;
+  }
+
+  /** @param suits Whether what is known suffices. If not, the network is asked first. */
+  async lookUp(
+    topic: string,
+    suits: (type: ServedType) => unknown = () => true,
+  ): Promise<ServedType | undefined> {
+    await this.#monitor?.network.ready;
+    this.#isReady = true;
+    const known = this.#types.get(topic);
+    if (known === undefined || !suits(known)) await this.#renew();
+    return this.#types.get(topic);
+  }
+
+  /**
+   * Encodes JSON text for `publish` or `ask`, and sends nothing.
+   * @param key For a type whose keys the server cannot read.
+   * @throws {Rejection} (rejects)
+   */
+  async check(type: ServedType, json: string, key?: string): Promise<Encoded> {
+    const encoded = await type.encode({ json, value: parsed(json) });
+    return { ...encoded, key: checkedKey(type, encoded.key, key) };
+  }
+
+  /** Sends a checked value. Resolves when a durable one is stored. @throws {StoreError} (rejects) */
+  async publish(type: ServedType, encoded: Encoded, options: PublishOptions): Promise<void> {
+    const { topic, kept } = type;
+    const { payload, schema, key } = encoded;
+    const {
+      monitor,
+      schedule = immediately,
+      staleAfterMs = kept?.staleAfterMs,
+      onUnstored = refuseUnstored,
+    } = options;
+    if (!type.keeps(key)) {
+      await schedule(() => monitor.sender.sendUnkept(topic, payload, schema));
+      return;
+    }
+    const problem = kept?.isDurable ? monitor.sender.prepareStore(topic) : undefined;
+    if (problem !== undefined) onUnstored(problem);
+    const isDurable = kept?.isDurable === true && problem === undefined;
+    await schedule(() =>
+      monitor.send(topic, payload, { key, schema, kept: { staleAfterMs }, isDurable }),
+    );
+    if (isDurable) await monitor.sender.flushStore();
+  }
+
+  /** @returns False if neither the store nor this writer has the value. @throws {StoreError} (rejects) */
+  async withdraw(
+    topic: string,
+    key: string | undefined,
+    { monitor, schedule = immediately }: Writer,
+  ): Promise<boolean> {
+    let isWithdrawn = false;
+    await schedule(() => {
+      isWithdrawn = monitor.withdraw(topic, { key });
+      return Promise.resolve();
+    });
+    // Also for a retry, whose first attempt could not write the deletion.
+    if (this.find(topic)?.kept?.isDurable) await monitor.sender.flushStore();
+    return isWithdrawn;
+  }
+
+  /**
+   * Sends a checked request, and finds the schema of its reply.
+   * @throws {AnswerError} (rejects) whose `data` is a JSON value. @throws {NoAnswerError} (rejects)
+   */
+  async ask(
+    type: ServedType,
+    { payload, schema, requestKey: key }: Pick<Encoded, "payload" | "schema" | "requestKey">,
+    options: RequestOptions,
+  ): Promise<Reply & { readonly schema: SchemaText | undefined }> {
+    const { topic, answerTopic } = type;
+    if (answerTopic === undefined)
+      throw new NoAnswerError("nobody", `no program handles requests of ${topic}`);
+    try {
+      const reply = await this.request({ topic, schema }, answerTopic, payload, {
+        ...options,
+        key,
+      });
+      return { ...reply, schema: await schemaOfReply(options.plexus ?? this.plexus, type, reply) };
+    } catch (cause) {
+      throw cause instanceof AnswerError ? await withDecodedData(cause, type, answerTopic) : cause;
+    }
+  }
+
+  /** Like `ask`, for a requester with its own types. The `data` of an `AnswerError` stays bytes. */
+  async request(
+    { topic, schema }: { readonly topic: string; readonly schema?: SchemaText | undefined },
+    replyTopic: string,
+    payload: Uint8Array,
+    { plexus = this.plexus, ...options }: RequestOptions,
+  ): Promise<Reply> {
+    let origin: Pick<Reply, "sender" | "schemaId"> = { sender: undefined, schemaId: undefined };
+    const onSchemaId = (_reply: unknown, schemaId?: string, sender?: string): void => {
+      origin = { sender, schemaId };
+    };
+    const question = this.#questionOf(topic, schema, replyTopic);
+    const reply = await plexus.ask(question, payload, { ...options, onSchemaId });
+    return { topic: replyTopic, payload: reply, ...origin };
+  }
+
+  #questionOf(topic: string, schema: SchemaText | undefined, replyTopic: string): RawQuestion {
+    evictOldest(this.#questions, questionsMax, (id) => {
+      const { asked, answered } = this.#questions.get(id) ?? {};
+      for (const neuron of [asked, answered])
+        if (neuron) this.plexus.entryOf(neuron.name)?.otherCodecs?.delete(neuron.codec);
+      this.#questions.delete(id);
+    });
+    const create = (): RawQuestion => rawQuestion(topic, schema, replyTopic);
+    return obtain(
+      this.#questions,
+      `${topic} ${schema && idOfSchema(schema)} ${replyTopic}`,
+      create,
+    );
+  }
+
+  /** Behind a broker, a new program would learn of the server only from its next regular renewal. */
+  #renew(): Promise<void> {
+    this.#renewal ??= new Promise((resolve) => {
+      this.plexus.internals.control.services?.router.renew(networkNeuron.name);
+      systemClock.startTimer(renewalMs, () => resolve((this.#renewal = undefined)));
+    });
+    return this.#renewal;
+  }
+
+  #obtain(topic: string): ServedType | undefined {
+    if (!this.serves(topic) || this.#types.has(topic)) return this.#types.get(topic);
+    if (this.#types.size >= topicsMax)
+      throw new UsageError(`a server serves at most ${topicsMax} topics, so not ${topic}`);
+    const type = new ServedType(topic, this.declarations.get(topic));
+    this.#types.set(topic, type);
+    return type;
+  }
+
+  /** The server subscribes to all topics, and sends those that are posted, with no schema of its own. */
+  #ofOthers(type: NetworkType): NetworkType | undefined {
+    const ownNeuron = this.plexus.internals.synapses.find(type.topic)?.kept;
+    const isKeptByProgram = ownNeuron !== undefined && !ownNeuron.codec.isRaw;
+    const isOther = ({ node, schema, isRaw, answerTopic }: Use): boolean =>
+      node !== this.#monitor?.id ||
+      isKeptByProgram ||
+      (!isRaw && (schema ?? answerTopic) !== undefined);
+    const [senders, listeners] = [type.senders.filter(isOther), type.listeners.filter(isOther)];
+    return senders.length + listeners.length > 0 ? { ...type, senders, listeners } : undefined;
+  }
+
+  #update(topic: string, described: NetworkType | undefined): void {
+    const others = described && this.#ofOthers(described);
+    const type =
+      others || this.declarations.has(topic) ? this.#obtain(topic) : this.#types.get(topic);
+    if (type === undefined) return;
+    const { kept: before } = type;
+    type.update(others);
+    this.#onUpdate?.(type, before);
+  }
+}
+
+/** @throws {Rejection} if the given key contradicts the value, which would then replace another one. */
+export function checkedKey(
+  { topic, kept }: ServedType,
+  own: string | undefined,
+  given: string | undefined,
+): string | undefined {
+  if (given === undefined) return own;
+  if (!kept?.hasKeys) throw new Rejection("malformed", `${topic} has no keys`);
+  if (own === undefined || own === given) return given;
+  const source = kept.keyField === undefined ? "the value's key" : `the field ${kept.keyField}`;
+  throw new Rejection("malformed", `the given key differs from ${source}`);
+}
+
+function parsed(json: string): unknown {
+  try {
+    return JSON.parse(json);
+  } catch (cause) {
+    throw new Rejection("invalid", because("the value is not JSON", cause));
+  }
+}
+
+function immediately(write: () => Promise<void>): Promise<void> {
+  return write();
+}
+
+function refuseUnstored(why: string): never {
+  throw new StoreError(`nothing was sent, because a restart would lose this durable value: ${why}`);
+}
