@@ -44,7 +44,7 @@ async function build() {
   const [isWhole, ...bundles] = await Promise.allSettled([
     compiling,
     bundle(dist),
-    bundleConsole(`${dist}/console`),
+    bundleConsole(`${dist}/console/page`),
   ]);
   for (const bundled of bundles) if (bundled.status === "rejected") throw bundled.reason;
   if (isWhole.status === "rejected" || !isWhole.value) process.exit(1);

@@ -1,36 +1,18 @@
 /**
- * Bundles the console: its server, which imports the package as any program does, and its page.
- * `npm run build:console` runs this file alone, and replaces only dist/console.
+ * Bundles the console's page. `npm run build:console` runs this file alone, and replaces only
+ * dist/console/page.
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { rolldown } from "rolldown";
 
 const pageSource = "console/page";
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  rmSync("dist/console", { recursive: true, force: true });
-  await bundleConsole("dist/console");
-}
-
-/** @param {string} folder */
-export async function bundleConsole(folder) {
-  await Promise.all([bundleServer(join(folder, "server.js")), bundlePage(join(folder, "page"))]);
-}
-
-/** @param {string} file */
-async function bundleServer(file) {
-  const server = await rolldown({
-    input: "src/server/console/index.ts",
-    platform: "node",
-    external: /^(?:node:|plexo(?:\/|$))/,
-    transform: { target: "node20" },
-  });
-  await server.write({ file, comments: false, minify: "dce-only" });
-  await server.close();
+  rmSync("dist/console/page", { recursive: true, force: true });
+  await bundleConsole("dist/console/page");
 }
 
 /**
@@ -38,7 +20,7 @@ async function bundleServer(file) {
  * the licences.
  * @param {string} folder
  */
-async function bundlePage(folder) {
+export async function bundleConsole(folder) {
   const workers = readdirSync(pageSource, { encoding: "utf8", recursive: true }).filter((path) =>
     path.endsWith("worker.ts"),
   );

@@ -47,6 +47,7 @@ export async function bundle(folder) {
   const names = [
     ...entryPoints.flatMap(({ name, browserName }) => [name, browserName ?? []].flat()),
     commandName,
+    "console/server",
     replaced,
     ...browserReplacements,
   ];

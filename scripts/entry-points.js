@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 /** The folder in src, for the entry points whose path there differs from that in dist. */
 const parents = new Map([
   ["clients", "server"],
+  ["console", "server"],
   ["curve", "ganglion"],
   ["epgm", "ganglion"],
   ["home-assistant", "devices"],

@@ -62,6 +62,7 @@ const forbidden = [
       "!io/key-file.ts",
       "!plexus/requests/proxy-endpoint.ts",
       "!server/catalog/",
+      "!server/console/",
       "!tools/json-check.ts",
       "!tools/record/catch-up/logger.ts",
       "!tools/schemas/declared-units.ts",

@@ -10,6 +10,8 @@ export interface RequestFilterOptions {
   readonly origins?: readonly string[] | undefined;
   readonly hosts?: readonly string[] | undefined;
   readonly bindHost: string | undefined;
+  /** Other names of `bindHost`. */
+  readonly aliases?: readonly string[];
   /** True if a token or `authorize` checks each client. */
   readonly isProtected: boolean;
 }
@@ -21,13 +23,14 @@ export class RequestFilter {
   readonly #isProtected: boolean;
 
   /** @throws {UsageError} if an origin or a host is malformed. */
-  constructor({ origins, hosts, bindHost, isProtected }: RequestFilterOptions) {
+  constructor({ origins, hosts, bindHost, aliases = [], isProtected }: RequestFilterOptions) {
     this.#origins = origins && new Set(origins.map(checkOrigin));
     const implied = [...(this.#origins ?? [])].map((origin) => new URL(origin).hostname);
     this.#hosts = new Set(
       hosts?.map((host) => (host === "*" && isProtected ? host : checkHost(host))) ?? [
         "localhost",
         bindHost?.toLowerCase() ?? "localhost",
+        ...aliases.map((alias) => alias.toLowerCase()),
         ...implied,
       ],
     );

@@ -18,12 +18,12 @@ import { joinedEvents, seamOf } from "./seam.ts";
 
 const runId = crypto.randomUUID();
 
-interface SharedMonitor {
+export interface SharedMonitor {
   readonly monitor: Monitor;
   subscribe(onEvent: (event: MonitorEvent) => void): void;
 }
 
-interface NetworkOptions {
+export interface NetworkOptions {
   /** A hidden, passive plexus with its transports. The caller closes it. */
   readonly plexus: Plexus;
   /** The monitor of `plexus`, if the process has one already. The caller closes it. */

@@ -2,21 +2,26 @@
 import { Buffer } from "node:buffer";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
-import {
-  createServer,
-  type IncomingMessage,
-  type RequestListener,
-  type Server,
-  type ServerResponse,
-} from "node:http";
+import type { IncomingMessage, RequestListener, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";
 import { UsageError } from "plexo";
+import type { RequestFilter } from "../../ganglion/websocket/request-filter.ts";
+import { isSameSecret } from "../../io/websocket-listener.ts";
+import { tokenOf } from "../http/access.ts";
 import type { Result } from "./api.ts";
 import type { PageFile } from "./page-files.ts";
-import type { Access, RequestGuard } from "./request-guard.ts";
+
+export interface Tokens {
+  readonly token: string;
+  /** Its holder cannot send or record. */
+  readonly readToken?: string | undefined;
+}
+
+type Access = "full" | "read-only";
 
 export interface HandlerOptions {
-  readonly guard: RequestGuard;
+  readonly filter: RequestFilter;
+  readonly tokens: Tokens;
   readonly files: ReadonlyMap<string, PageFile>;
   readonly backend: Routes;
 }
@@ -46,9 +51,8 @@ const callsMax = 64;
 /** Notes travel in a header, whose size clients limit. */
 const notesMax = 4;
 const noteLengthMax = 300;
-const connectionsMax = 256;
-/** For a whole request to arrive. The response may take longer. */
-const requestMsMax = 30_000;
+/** A connection that never sends a byte, or never reads, must not keep its slot. */
+export const idleMsMax = 60_000;
 
 const policy = [
   "default-src 'none'",
@@ -80,14 +84,6 @@ export class HttpError extends Error {
   }
 }
 
-export function createHttpServer(): Server {
-  const server = createServer({ requestTimeout: requestMsMax, connectionsCheckingInterval: 5_000 });
-  server.maxConnections = connectionsMax;
-  // A connection that never sends a byte, or never reads, must not keep its slot.
-  server.timeout = 2 * requestMsMax;
-  return server;
-}
-
 export function createHandler(options: HandlerOptions): RequestListener {
   return (request, response) => {
     handle(request, response, options).catch((error: unknown) => {
@@ -117,11 +113,15 @@ function respond(response: ServerResponse, status: number, { contentType, body }
 async function handle(
   request: IncomingMessage,
   response: ServerResponse,
-  { guard, files, backend }: HandlerOptions,
+  { filter, tokens, files, backend }: HandlerOptions,
 ): Promise<void> {
-  const { method, headers, url = "" } = request;
-  const refusal = guard.refusalOf(headers);
-  if (refusal !== undefined) throw new HttpError(403, refusal);
+  const { method, url = "" } = request;
+  if (filter.refusalOf(request) !== undefined) {
+    throw new HttpError(
+      403,
+      "only the console's own page may send requests to it; open it by its address, or give its host name to --host",
+    );
+  }
   const [path = ""] = url.split("?");
   if (path !== "/api" && path !== "/download") {
     const file = files.get(path);
@@ -130,7 +130,7 @@ async function handle(
     return respond(response, 200, file);
   }
   if (method !== "POST") throw new HttpError(405, "use POST");
-  const access = guard.accessOf(headers);
+  const access = accessOf(request, tokens);
   if (access === undefined) {
     throw new HttpError(
       401,
@@ -154,10 +154,18 @@ async function handle(
   respond(response, 200, { contentType: "application/json", body: JSON.stringify(results) });
 }
 
+/** @returns Undefined if the token is missing or wrong. */
+function accessOf(request: IncomingMessage, { token, readToken }: Tokens): Access | undefined {
+  const given = tokenOf(request, undefined);
+  if (given === undefined) return undefined;
+  if (isSameSecret(given, token)) return "full";
+  return readToken !== undefined && isSameSecret(given, readToken) ? "read-only" : undefined;
+}
+
 async function sendFile(response: ServerResponse, download: Download): Promise<void> {
   const { path, name, contentType } = download;
   const notes = download.notes.slice(0, notesMax).map((note) => note.slice(0, noteLengthMax));
-  response.setTimeout(2 * requestMsMax);
+  response.setTimeout(idleMsMax);
   response.writeHead(200, {
     ...commonHeaders,
     "content-type": contentType,

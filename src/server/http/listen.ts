@@ -1,4 +1,4 @@
-/** Starts an HTTP or HTTPS server with limits that suit the gateway. */
+/** Starts an HTTP or HTTPS server with limits that suit the gateway and the console. */
 import { once } from "node:events";
 import {
   createServer,
@@ -50,7 +50,7 @@ const options: ServerOptions = {
 /** @throws {TransportError} (rejects) if the address or the certificate cannot be used. */
 export async function listenHttp(
   { host, port, cert, key }: HttpAddress,
-  handle: RequestListener,
+  handle?: RequestListener,
 ): Promise<{ readonly server: Server; readonly origin: string }> {
   const tls = cert && key && { cert: await readPemFile(cert), key: await readSecretFile(key) };
   try {

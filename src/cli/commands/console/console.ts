@@ -3,6 +3,9 @@ import { stat } from "node:fs/promises";
 import { ClosedError, type Ganglion, Plexus, UsageError } from "plexo";
 import { Network } from "plexo/network";
 import { traitsOf } from "../../../ganglion/openable.ts";
+import type { NetworkOptions } from "../../../server/console/backend.ts";
+import type { LogOptions } from "../../../server/console/recording-loader.ts";
+import { startConsole } from "../../../server/console/server.ts";
 import { closeListener, describeTransports } from "../../connect/listen.ts";
 import { hintsWhenAlone } from "../../connect/mesh-probe.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
@@ -12,7 +15,6 @@ import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { type ConsoleFlags, recordMbDefault, serverOptionsOf } from "./flags.ts";
 import { serveUntilInterrupted } from "./serve.ts";
-import { type LogOptions, loadServer, type NetworkOptions } from "./server-module.ts";
 import { TransportTroubles } from "./troubles.ts";
 
 /**
@@ -33,7 +35,6 @@ export async function runConsole(
   const troubles = new TransportTroubles(plexus);
   const stopped = interrupted(shell.interruption);
   try {
-    const { startConsole } = await loadServer();
     const ganglia = await Promise.race([joinAsObserver(plexus, urls, shell.interruption), stopped]);
     if (ganglia === undefined) return exitCodes.done;
     troubles.watch(ganglia);

@@ -1,6 +1,7 @@
 /** The options of `plexo console`. */
+
+import type { ServerOptions } from "../../../server/console/server.ts";
 import type { TimePoint } from "../../time-span.ts";
-import type { ServerOptions } from "./server-module.ts";
 
 /** In the form that commander returns. */
 export interface ConsoleFlags {

@@ -1,9 +1,10 @@
 /** What `plexo console` does once its server runs. */
+
+import type { RunningConsole } from "../../../server/console/server.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
 import { interrupted, report, type Shell } from "../../shell.ts";
 import type { ConsoleFlags } from "./flags.ts";
 import { openBrowser } from "./open-browser.ts";
-import type { RunningConsole } from "./server-module.ts";
 
 /** Prints the URL, opens it, and closes the server when the user interrupts the command. */
 export async function serveUntilInterrupted(

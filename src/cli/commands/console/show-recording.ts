@@ -1,11 +1,12 @@
 /** `plexo console FILE`: serves the console for a recording, and joins a network only with `--via`. */
 import { basename } from "node:path";
 import { openRecording } from "plexo/record";
+import type { LogOptions } from "../../../server/console/recording-loader.ts";
+import { startConsole } from "../../../server/console/server.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { resolveTimeSpan } from "../../time-span.ts";
 import { type ConsoleFlags, serverOptionsOf } from "./flags.ts";
 import { serveUntilInterrupted } from "./serve.ts";
-import { type LogOptions, loadServer } from "./server-module.ts";
 
 /**
  * @returns The exit code.
@@ -26,7 +27,6 @@ export async function showRecording(
     };
     if (flags.via?.length)
       return await (await import("./console.ts")).runConsole(flags, shell, log);
-    const { startConsole } = await loadServer();
     const running = await startConsole({ ...(await serverOptionsOf(flags)), log });
     await serveUntilInterrupted(running, flags, shell);
     return exitCodes.done;

@@ -2,9 +2,9 @@
 import { basename } from "node:path";
 import type { Plexus } from "plexo";
 import { createRecorder, type EventRecorder, openRecording } from "plexo/record";
+import type { OwnLogOptions } from "../../../server/console/own-log.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
-import type { OwnLogOptions } from "../console/server-module.ts";
 import type { ServeFlags } from "./flags.ts";
 import { openEnd, RestoredValues } from "./last-values.ts";
 

@@ -1,10 +1,10 @@
 /** The one observer of `plexo serve`. It sees the bridge as any other program would. */
 import { Plexus } from "plexo";
 import { Monitor, type MonitorEvent } from "plexo/monitor";
+import type { SharedMonitor } from "../../../server/console/backend.ts";
 import { Logger } from "../../../tools/record/catch-up/logger.ts";
 import { makeLatch } from "../../../util/waiting/latch.ts";
 import { report, type Shell } from "../../shell.ts";
-import type { SharedMonitor } from "../console/server-module.ts";
 import type { Log } from "./log.ts";
 
 /** The log gets each event first, and then the subscribers. */

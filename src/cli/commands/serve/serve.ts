@@ -8,6 +8,7 @@ import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
+import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
 import { MeshFinder } from "../../connect/mesh-finder.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
@@ -19,7 +20,6 @@ import { isPrivateChild } from "../../private-child.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { keptByBridge } from "../bridge/devices.ts";
 import { openBrowser } from "../console/open-browser.ts";
-import { loadServer, type MountedConsole } from "../console/server-module.ts";
 import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
 import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
@@ -74,7 +74,7 @@ export async function serve(
       if (event.kind === "message" && isOwnClient(event.sender)) restored?.replace(event);
     });
     const transports: Transport[] = [];
-    page = await mountConsole(observer, { urls, transports, tokens, log }, flags);
+    page = await mountPage(observer, { urls, transports, tokens, log }, flags);
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     meshFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
@@ -152,13 +152,12 @@ interface Observed {
   readonly log: Log | undefined;
 }
 
-async function mountConsole(
+async function mountPage(
   observer: Observer,
   { urls, transports, tokens, log }: Observed,
   { historyMb }: ServeFlags,
 ): Promise<MountedConsole> {
-  const server = await loadServer();
-  return await server.mountConsole({
+  return await mountConsole({
     ...tokens,
     historyBytesMax: historyMb * 2 ** 20,
     ownLog: log,
