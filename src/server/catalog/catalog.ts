@@ -46,6 +46,8 @@ interface PublishOptions extends Writer {
 /** The options of `Plexus.ask`, and the requester if that is not the catalog's plexus. */
 type RequestOptions = NonNullable<Parameters<Plexus["ask"]>[2]> & { readonly plexus?: Plexus };
 
+export type EncodedRequest = Pick<Encoded, "payload"> & Partial<Encoded>;
+
 type UpdateListener = (type: ServedType, keptBefore: ServedType["kept"]) => void;
 
 interface Use {
@@ -198,10 +200,13 @@ export class Catalog {
    */
   async ask(
     type: ServedType,
-    { payload, schema, requestKey: key }: Pick<Encoded, "payload" | "schema" | "requestKey">,
-    options: RequestOptions,
+    { payload, schema, requestKey: key }: EncodedRequest,
+    {
+      answerTopic = type.answerTopic,
+      ...options
+    }: RequestOptions & { readonly answerTopic?: string | undefined },
   ): Promise<Reply & { readonly schema: SchemaText | undefined }> {
-    const { topic, answerTopic } = type;
+    const { topic } = type;
     if (answerTopic === undefined)
       throw new NoAnswerError("nobody", `no program handles requests of ${topic}`);
     try {

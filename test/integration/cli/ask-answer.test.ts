@@ -1,8 +1,11 @@
 /** `plexo ask` and `plexo answer`, which meet each other and programs. */
+
 import process from "node:process";
 import { AnswerError, Namespace, Neuron, openGanglion, Question } from "plexo";
+import { avroCodec } from "plexo/avro";
 import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
+import { msgpackCodec } from "plexo/msgpack";
 import { expect, onTestFinished, test } from "vitest";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { freePort } from "../../support/free-port.ts";
@@ -52,6 +55,34 @@ test("a compressed reply is printed as its value", async () => {
   office.answer(new Question(Stock, Packed), () => ({ bottles: 7 }));
   const { stdout } = await new TestShell().run("ask", Stock.name, '{"tank":"A"}', "--via", url);
   expect(stdout).toBe('{"bottles":7}\n');
+});
+
+test.each([
+  [
+    "Avro",
+    avroCodec<{ tank: string }>({
+      type: "record",
+      name: "Tank",
+      fields: [{ name: "tank", type: "string" }],
+    }),
+  ],
+  ["MessagePack", msgpackCodec<{ tank: string }>()],
+  ["compressed JSON", compressedCodec(jsonCodec<{ tank: string }>(), "gzip")],
+])("a request, its reply and its error's data can be in %s", async (_name, codec) => {
+  const url = await way();
+  const office = openPlexus({ ganglia: [await openGanglion(`${url}?bind`)] });
+  const [Pour, Poured] = [new Neuron("Pour", brewery, codec), new Neuron("Poured", brewery, codec)];
+  const question = new Question(Pour, Poured, { failure: codec });
+  office.answer(question, (data) => {
+    if (data.tank === "Z") throw question.error("no such tank", { data });
+    return data;
+  });
+  const ask = (tank: string, ...options: string[]) =>
+    new TestShell().run("ask", Pour.name, JSON.stringify({ tank }), "--via", url, ...options);
+  expect(await ask("A")).toEqual({ exitCode: 0, stdout: '{"tank":"A"}\n', stderr: "" });
+  expect((await ask("Z")).stderr).toContain('no such tank: {"tank":"Z"}');
+  expect((await ask("A", "--all")).stdout).toContain('"value":{"tank":"A"}');
+  expect((await ask("Z", "--all")).stdout).toContain('"error":"no such tank","data":{"tank":"Z"}');
 });
 
 test("programs are asked, and ask", async () => {

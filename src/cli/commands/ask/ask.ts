@@ -1,9 +1,12 @@
 /** `plexo ask`: sends a request, and prints the reply. */
 
-import { AnswerError, NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
+import { NoAnswerError, Plexus, stringCodec, UsageError } from "plexo";
 import { Network } from "plexo/network";
+import { payloadFormatOf } from "plexo/schemas";
 import { traitsOf } from "../../../ganglion/openable.ts";
-import { onOneLine } from "../../../util/text/one-line.ts";
+import { Catalog, type EncodedRequest } from "../../../server/catalog/catalog.ts";
+import { Rejection } from "../../../server/catalog/rejection.ts";
+import { ServedType } from "../../../server/catalog/served-type.ts";
 import { closeListener } from "../../connect/listen.ts";
 import { MeshFinder } from "../../connect/mesh-finder.ts";
 import { chooseVia, joinAll } from "../../connect/via.ts";
@@ -12,11 +15,10 @@ import { asJsonIfSingleQuoted, inputOfArguments } from "../../input/messages.ts"
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { codecNameOf, isKnownCodec, payloadReaderOf } from "../../payload/payload-text.ts";
-import { lineOfPayload, printPayload } from "../../payload/print-payload.ts";
 import { isCompleteTopic } from "../../payload/raw-neuron.ts";
 import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
-import { ReplyDecoders } from "./reply-decoders.ts";
+import { printAllReplies, printReply } from "./print-replies.ts";
 
 export interface AskOptions {
   /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
@@ -53,7 +55,8 @@ export async function ask(
     throw new UsageError("--subject needs a NATS server or an MQTT broker: add --via nats://…");
   const [topic, subject] = isSubject ? [textTopic, name] : [name, undefined];
   const request = isSubject ? asJsonIfSingleQuoted(text) : text;
-  const [message] = inputOfArguments([request], await payloadReaderOf(topic));
+  const asJson = isConverted(topic) ? [codecNameOf(topic)] : [];
+  const [message] = inputOfArguments([request], await payloadReaderOf(topic, asJson));
   const payload = message?.payload ?? new Uint8Array(0);
   const givenTopic = options.answerTopic ?? (isSubject ? defaultReplyTopic(topic) : undefined);
   if (givenTopic !== undefined) rawQuestion(topic, givenTopic);
@@ -63,17 +66,29 @@ export async function ask(
   const meshFinder = new MeshFinder(shell, options);
   const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
-  const send = (answerTopic: string): Promise<boolean> => {
+  const catalog = new Catalog(plexus);
+  const type = new ServedType(topic);
+  const send = async (answerTopic: string): Promise<boolean> => {
+    const encoded = isConverted(topic) ? await convert(catalog, type, payload) : { payload };
     const askOptions = { timeoutMs: leftMs(), signal: shell.interruption, subject };
-    return printReplies({ plexus, topic, answerTopic, payload, askOptions }, options.all, output);
+    const print = options.all ? printAllReplies : printReply;
+    return await print({ catalog, type, answerTopic, encoded, askOptions }, output);
   };
+  let network: Network | undefined;
   let isAnswered: boolean | undefined;
   try {
     meshFinder.watch(await joinAll(plexus, via, {}, shell.interruption));
-    if (givenTopic !== undefined) isAnswered = await send(givenTopic);
-    else if (hasNats) isAnswered = await sendBlindly(defaultReplyTopic(topic), send);
-    isAnswered ??= await send(await findAnswerTopic(plexus, topic, leftMs(), options.via, shell));
+    if (!payloadFormatOf(topic).needsSchema) {
+      if (givenTopic !== undefined) isAnswered = await send(givenTopic);
+      else if (hasNats) isAnswered = await sendBlindly(defaultReplyTopic(topic), send);
+    }
+    if (isAnswered === undefined) {
+      network = new Network(plexus);
+      const announced = await findAnswerTopic(network, type, leftMs(), options.via, shell);
+      isAnswered = await send(givenTopic ?? announced);
+    }
   } finally {
+    network?.close();
     await meshFinder.finish();
     stopReports();
     await closeListener(plexus);
@@ -99,81 +114,46 @@ async function sendBlindly(
   }
 }
 
-interface RawRequest {
-  readonly plexus: Plexus;
-  readonly topic: string;
-  readonly answerTopic: string;
-  readonly payload: Uint8Array;
-  readonly askOptions: Parameters<Plexus["ask"]>[2];
+/** Whether a request is given as JSON, which the catalog encodes. Other requests are sent as they are typed. */
+function isConverted(topic: string): boolean {
+  const { isDecodable, needsSchema, compression } = payloadFormatOf(topic);
+  return isDecodable && (needsSchema || compression !== undefined);
 }
 
-/** @returns True if there was a reply. */
-async function printReplies(
-  { plexus, topic, answerTopic, payload, askOptions }: RawRequest,
-  isForAll: boolean,
-  output: LineOutput,
-): Promise<boolean> {
-  const codecName = codecNameOf(answerTopic);
-  const decoders = await ReplyDecoders.load(plexus, answerTopic);
-  const options = { ...askOptions, onSchemaId: decoders.onSchemaId };
-  const question = rawQuestion(topic, answerTopic);
-  if (!isForAll) {
-    const reply = await plexus.ask(question, payload, options).catch(withData);
-    void output.write(lineOfPayload(codecName, reply, await decoders.decoderOf(reply)));
-    return true;
+/** @throws {UsageError} (rejects) if no responder's schema accepts the request. */
+async function convert(
+  catalog: Catalog,
+  type: ServedType,
+  json: Uint8Array,
+): Promise<EncodedRequest> {
+  try {
+    return await catalog.check(type, stringCodec.decode(json));
+  } catch (cause) {
+    throw cause instanceof Rejection ? new UsageError(cause.message) : cause;
   }
-  let isAnswered = false;
-  const replies = plexus.askAll(question, payload, options);
-  const stop = (): Promise<unknown> => replies.return();
-  void output.readerGone.then(stop, stop);
-  for await (const { sender = "", value, error } of replies) {
-    isAnswered ||= value !== undefined;
-    const members =
-      value === undefined
-        ? `"error":${onOneLine(JSON.stringify(error.message))}${dataOf(error)}`
-        : printPayload(codecName, value, await decoders.decoderOf(value));
-    await output.write(`{"sender":"${sender}",${members}}`);
-  }
-  return isAnswered;
 }
 
 /**
- * The data that a handler attached to an error, as a member of the JSON line; empty if there is
- * none.
- */
-function dataOf(error: AnswerError | NoAnswerError): string {
-  const hasData = error instanceof AnswerError && error.data !== undefined;
-  return hasData ? `,"data":${onOneLine(JSON.stringify(error.data))}` : "";
-}
-
-/** @throws the same error, with the handler's data in its message. */
-function withData(error: unknown): never {
-  if (!(error instanceof AnswerError) || error.data === undefined) throw error;
-  throw new AnswerError(`${error.message}: ${JSON.stringify(error.data)}`, { cause: error });
-}
-
-/**
- * Waits for a responder.
+ * Waits for a responder, and for its schema if the request needs one. Keeps `type` up to date.
  * @returns Its reply topic.
  * @throws {NoAnswerError} @throws {Interruption}
  */
 async function findAnswerTopic(
-  plexus: Plexus,
-  topic: string,
+  network: Network,
+  type: ServedType,
   timeoutMs: number,
   via: readonly string[],
   { interruption }: Shell,
 ): Promise<string> {
   interruption.throwIfAborted();
-  const network = new Network(plexus);
-  const find = (): string | undefined =>
-    network.type(topic)?.listeners.find(({ answerTopic }) => answerTopic !== undefined)
-      ?.answerTopic;
+  const { topic } = type;
+  const { needsSchema } = payloadFormatOf(topic);
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise<string>((resolve, reject) => {
       const check = (): void => {
-        const found = find();
+        type.update(network.type(topic));
+        const found = type.responders.find(({ schema }) => schema || !needsSchema)?.answerTopic;
         if (found !== undefined) resolve(found);
       };
       network.on("change", check);
@@ -185,7 +165,6 @@ async function findAnswerTopic(
     });
   } finally {
     clearTimeout(timer);
-    network.close();
   }
 }
 

@@ -77,6 +77,10 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
       }
     }
   } finally {
+    if (sender.hasSentDurable && !options.quiet) {
+      const advice = "to store a value, post it to plexo serve";
+      report(shell, `warning: ${topic} is durable, but send stores nothing; ${advice}`);
+    }
     sender.endChecks();
     await Promise.all([meshFinder.finish(), sender.closeUnusedTransports()]);
     await plexus.close();
@@ -130,6 +134,10 @@ class Sender {
 
   get #hasAnyReceiver(): boolean {
     return this.#hasReceiver || this.#receiverWatches.some((each) => each.hasReceiver);
+  }
+
+  get hasSentDurable(): boolean {
+    return this.#sent > 0 && this.#subscribers.isDurable;
   }
 
   /** True if every subscriber has refused one of the messages. */

@@ -58,6 +58,12 @@ export class SubscriberDiscovery {
     return this.#type?.listeners ?? noListeners;
   }
 
+  /** Whether a known program has the type as durable. */
+  get isDurable(): boolean {
+    const uses = [...this.listeners, ...(this.#type?.senders ?? [])];
+    return uses.some(({ kept }) => kept && kept.isDurable);
+  }
+
   nameOf(node: string): string {
     return this.#network?.nodes.find(({ id }) => id === node)?.name ?? node;
   }
