@@ -11,6 +11,8 @@ const layers = [
   ["server/clients/", "server/console/"],
   ["server/http/"],
   ["server/catalog/"],
+  ["server/store/"],
+  ["server/relayed-impulse.ts"],
   ["tools/record/"],
   ["tools/monitor/"],
   ["tools/network/", "tools/schemas/", "tools/metrics.ts"],

@@ -2,14 +2,26 @@
 import type { SchemaText } from "../codec/schema.ts";
 import type { Impulse } from "./impulse.ts";
 
+/** @internal Orders the changes of a key. */
+export interface Stamp {
+  readonly version: number;
+  /** Set for a record, which is stored only if the entry of its key has a lower version. */
+  readonly writer?: string | undefined;
+}
+
+/** @internal A value, or without an impulse a delete marker. */
+export interface ServerEntry extends Stamp {
+  readonly impulse?: Impulse | undefined;
+}
+
 /** @internal Receives what a server has stored for one topic, in the order in which it was stored. */
 export interface StoreWatcher {
   /** @param impulse Has the id and the metadata of the original message, and owns its bytes. */
-  stored(key: string, impulse: Impulse, storedAt: Date): void;
+  stored(key: string, impulse: Impulse, storedAt: Date, entry?: ServerEntry): void;
   /** @param isWithdrawal False if the server has lost its data. */
   deleted(key: string, isWithdrawal: boolean): void;
   /** The key has a delete marker. Unlike `deleted`, this also reports the markers that existed at the start. */
-  withdrawn?(key: string, storedAt: Date): void;
+  withdrawn?(key: string, storedAt: Date, entry?: ServerEntry): void;
   /** The key has an entry that is not passed on. @param impulse Undefined if it is malformed. */
   skipped?(key: string, impulse: Impulse | undefined, storedAt: Date): void;
   /**
@@ -17,6 +29,8 @@ export interface StoreWatcher {
    * After a refusal the watch keeps trying.
    */
   caughtUp?(isReadable: boolean): void;
+  /** Changes may be missing until the next `caughtUp`. */
+  interrupted?(): void;
 }
 
 /** @internal */
@@ -39,9 +53,11 @@ export interface ServerStore {
    * Resolves when the server has stored this message, or a later change to the same key.
    * @param impulse Encoded, and with its id. Its bytes may change after the call returns.
    */
-  put(topic: string, key: string, impulse: Impulse): Promise<void>;
+  put(topic: string, key: string, impulse: Impulse, stamp?: Stamp): Promise<void>;
   /** Resolves when the server has stored the deletion, or a later change to the same key. */
-  delete(topic: string, key: string): Promise<void>;
+  delete(topic: string, key: string, stamp?: Stamp): Promise<void>;
+  /** Resolves with undefined if there is no entry, or it cannot be read. */
+  read?(topic: string, key: string): Promise<ServerEntry | undefined>;
   /** Reports the stored values of a topic and then each change, also across reconnects. */
   watch(topic: string, watcher: StoreWatcher): StoreWatch;
   /** Reads a schema that was stored with the messages of a topic. Never rejects. */

@@ -791,7 +791,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
   protected jointsChanged(): void {
     this.#introspection.gangliaChanged();
     this.#control.gangliaChanged();
-    this.#kept.cache?.store?.syncServers();
+    this.#kept.cache?.serversChanged();
     this.#control.loadIfNeeded(this.#kept.isPublisher);
     this.#requests.service?.gangliaChanged();
   }

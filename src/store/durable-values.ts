@@ -151,6 +151,12 @@ export class DurableValues implements OpenStore {
     this.#endRefusal(topic, key);
   }
 
+  forget(topic: string, key: string): void {
+    if (this.#get(topic, key) === undefined) return;
+    this.#servers.forget(topic, key);
+    this.delete(topic, key);
+  }
+
   #endRefusal(topic: string, key: string): void {
     const refusal = this.#refusals.get(topic);
     if (refusal?.keys.delete(key)) this.#host.setRefused(topic, refusedKeysOf(refusal));

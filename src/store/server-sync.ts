@@ -4,6 +4,7 @@
  * withdrawal removes the restored value.
  */
 import { Impulse } from "../core/impulse.ts";
+import { originOfText } from "../core/impulse-id.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
 import type { ServerStore, StoreWatch } from "../core/server-store.ts";
 import type { StoreHost } from "../plexus/kept/store.ts";
@@ -36,6 +37,8 @@ interface LogWriter {
 interface ServerEntry {
   readonly version: number;
   readonly isWithdrawn: boolean;
+  /** Set for a record, whose delete marker has a true version. */
+  readonly writer?: string | undefined;
 }
 
 export class ServerSync {
@@ -75,6 +78,10 @@ export class ServerSync {
     const fields = encodeFields({ version: Math.max(version, versionIn(value) ?? 0) });
     this.#writeNote(topic, key, fields);
     if (deletions.length > 0) this.#removeNoteAfter(topic, key, Promise.all(deletions));
+  }
+
+  forget(topic: string, key: string): void {
+    this.#writer.delete(notePrefix + topic, key);
   }
 
   #noteOf(topic: string, key: string): LoggedValue | undefined {
@@ -144,9 +151,9 @@ export class ServerSync {
         if (this.#noteOf(topic, key) || this.#log.topics.get(topic)?.has(key))
           stored(key, impulse, at);
       },
-      withdrawn: (key, at) => {
+      withdrawn: (key, at, marker) => {
         if (this.#log.topics.get(topic)?.has(key) || entries.has(key))
-          entries.set(key, { version: at.getTime() * 1_000, isWithdrawn: true });
+          entries.set(key, { version: at.getTime() * 1_000, ...marker, isWithdrawn: true });
       },
       deleted: (key) => {
         if (entries.get(key)?.isWithdrawn === false) entries.delete(key);
@@ -169,26 +176,35 @@ export class ServerSync {
 
   #sync(server: ServerStore, topic: string, key: string, entry: ServerEntry | undefined): void {
     const theirs = entry?.isWithdrawn === false ? entry.version : undefined;
-    const value = this.#host.served(topic, key);
+    // The copy of a record is served, but not stored.
+    const value = this.#log.topics.get(topic)?.get(key) && this.#host.served(topic, key);
     if (value !== undefined) {
       const fields = decodeFields(value.fields);
       const ours = versionOf(fields) ?? 1;
       const isRestored = fields.durableId !== undefined;
       const hasLaterMarker = entry?.isWithdrawn === true && entry.version > ours;
-      if (hasLaterMarker && isRestored && this.#wasConfirmed(topic, key)) {
+      if (hasLaterMarker && isRestored && (entry.writer || this.#wasConfirmed(topic, key))) {
         this.#withdraw(server, topic, key);
       } else if (theirs === undefined || theirs < ours) {
-        const label = this.#host.origin.label(value.sequence);
+        const writer = this.#host.writerOf?.(topic, value);
+        // The copies of a record take their id from its entry.
+        const [origin, sequence] = (writer && fields.durableId?.split(".")) || [];
+        const label = origin
+          ? { ...originOfText(origin), sequence: Number(sequence), hops: 0 }
+          : this.#host.origin.label(value.sequence);
         const message = Impulse.ofBytes(topic, value.payload, undefined, label, metadataOf(fields));
-        this.noteValue(topic, key, [server.put(topic, key, message)]);
+        this.noteValue(topic, key, [server.put(topic, key, message, { version: ours, writer })]);
       } else {
         this.noteValue(topic, key, []);
         if (theirs > ours) this.#host.replaced(topic, key);
       }
     } else if (this.#log.topics.get(topic)?.has(key) !== true) {
-      const withdrawn = versionIn(this.#noteOf(topic, key)) ?? Number.POSITIVE_INFINITY;
+      // plexo serve 0.6 leaves a note without a version when it deletes a replaced value.
+      const isForRecords = this.#host.hasOnlyRecords?.() === true;
+      const withdrawn = versionIn(this.#noteOf(topic, key)) ?? (isForRecords ? 0 : Infinity);
+      const stamp = isForRecords ? { version: withdrawn + 1, writer: "-" } : undefined;
       const isOutdated = theirs !== undefined && theirs <= withdrawn;
-      this.#removeNoteAfter(topic, key, isOutdated ? server.delete(topic, key) : undefined);
+      this.#removeNoteAfter(topic, key, isOutdated ? server.delete(topic, key, stamp) : undefined);
     }
   }
 

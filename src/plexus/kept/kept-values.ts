@@ -257,6 +257,10 @@ export class KeptValues implements ControlHandler {
     return wait;
   }
 
+  waitBeforeServing(topic: string): Wait {
+    return this.#cache.records.get(topic)?.checking;
+  }
+
   /** Decodes a value from a snapshot, and adds it to the replica. */
   valueReceived(topic: string, sender: PlexusId, received: ReceivedValue): void {
     const replica = this.#replicas.get(topic);

@@ -10,7 +10,7 @@ import { fieldsOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
 import { waitsIn } from "../../core/schema-state.ts";
-import type { ServerStore } from "../../core/server-store.ts";
+import type { ServerStore, Stamp } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
@@ -45,6 +45,17 @@ export interface CacheWatcher {
   versionOf(topic: string, key: string): number;
 }
 
+/** See `Records`. */
+export interface RecordKeeper {
+  /** A promise while the values of a file are being compared with the bucket. */
+  readonly checking: Wait;
+  versionOf(key: string): number;
+  writerOf(value: Pick<CachedValue, "payload">): string | undefined;
+  /** @param sent The payload as it was transmitted. */
+  kept(key: string, value: CachedValue, sent: Uint8Array): Stamp;
+  serversChanged(): void;
+}
+
 const noFields = new Uint8Array(0);
 /** A longer key is not sent with its message, which it might make too large. */
 const sentKeyLengthMax = 256;
@@ -54,6 +65,9 @@ export class LastValueCache {
   watcher: CacheWatcher | undefined;
   /** Holds the durable values; undefined if the plexus has no `store`. */
   store: OpenStore | undefined;
+  hasOnlyRecords = false;
+  /** By topic. */
+  readonly records: Map<string, RecordKeeper> = new Map();
   readonly #host: PlexusHost;
   readonly #space: CacheBudget;
   readonly #topics = new Map<string, TopicCache>();
@@ -95,6 +109,8 @@ export class LastValueCache {
       adopt: (neuron) => void (this.#host.isClosing() || this.#host.synapseOf(neuron)),
       serversOf: (topic) => serverStoresOf(this.#host, topic),
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
+      hasOnlyRecords: () => this.hasOnlyRecords,
+      writerOf: (topic, value) => this.records.get(topic)?.writerOf(value),
       replaced: (topic, key) => this.setReplaced(topic, key, undefined, true),
       remove: (topic, key) => this.#remove(synapseOf(topic), key),
       setRefused: (topic, refusedKeys) => {
@@ -130,7 +146,9 @@ export class LastValueCache {
     // That a device has not reported yet says less than its last reading.
     const isUnreported = replay?.isUnknown && replay.heardMs === undefined;
     if (isUnreported && this.isLogged(topic, key)) return undefined;
-    const own = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
+    const records = this.records.get(topic);
+    const cachedMin = this.#topics.get(topic)?.byKey.get(key)?.versionMin ?? 1;
+    const own = records ? Math.max(cachedMin, records.versionOf(key) + 1) : cachedMin;
     const known = this.watcher?.versionOf(topic, key) ?? 0;
     const heardMs = replay?.heardMs ?? impulse.heldAtMs;
     const ageMs = heardMs === undefined ? undefined : systemClock.nowMs() - heardMs;
@@ -163,7 +181,8 @@ export class LastValueCache {
     impulse.label = this.#host.origin.label(sequence);
     // Not an unclaimed message: a program that starts later may subscribe to it.
     impulse.claim();
-    const onServers = servers.map((server) => server.put(topic, key, impulse));
+    const stamp = records?.kept(key, value, impulse.bytes);
+    const onServers = servers.map((server) => server.put(topic, key, impulse, stamp));
     if (!isDurable) {
       // A value from the time when the type was durable must not return after a restart.
       this.store?.delete(topic, key);
@@ -186,6 +205,23 @@ export class LastValueCache {
   ): void {
     this.#add(synapse, key, message, unknownVersion + 1, ageMs, false);
     this.#announceReplay(synapse, key, { isStale: true });
+  }
+
+  /** Serves a record of the bucket, without a message. No store learns of it. */
+  keepCopy(
+    synapse: PlexusSynapse,
+    key: string,
+    message: StoredMessage,
+    version: number,
+    ageMs: number,
+  ): void {
+    this.#add(synapse, key, { ...message, isCopy: true }, version + 1, ageMs);
+    this.#announceReplay(synapse, key, { isStale: false });
+  }
+
+  serversChanged(): void {
+    this.store?.syncServers();
+    for (const each of this.records.values()) each.serversChanged();
   }
 
   /** Whether the value of a key is one of `keepLogged`. */
@@ -233,7 +269,7 @@ export class LastValueCache {
   #add(
     synapse: PlexusSynapse,
     key: string,
-    message: StoredMessage & Pick<CachedValue, "sentIndex">,
+    message: StoredMessage & Pick<CachedValue, "sentIndex" | "isCopy">,
     versionMin: number,
     ageMs?: number,
     isRestored = ageMs !== undefined,
@@ -241,9 +277,9 @@ export class LastValueCache {
     const { topic, sequence } = synapse;
     const known = this.#topics.get(topic);
     const topicCache = known ?? new TopicCache(topic, this.#space, () => systemClock.nowMs());
-    const { payload, fields, sentIndex } = message;
+    const { payload, fields, sentIndex, isCopy } = message;
     const keptAtMs = systemClock.nowMs() - (ageMs ?? 0);
-    const value = { sequence, payload, fields, keptAtMs, versionMin, sentIndex };
+    const value = { sequence, payload, fields, keptAtMs, versionMin, sentIndex, isCopy };
     topicCache.keep(key, value, isRestored);
     if (isRestored || synapse.kept?.isDurable) topicCache.storeId = this.store?.id;
     synapse.sequence += 1;
@@ -296,7 +332,7 @@ export class LastValueCache {
     });
     const changed = { ...value, fields };
     this.#topics.get(topic)?.keep(key, changed, true);
-    void this.store?.put(topic, key, changed, []);
+    if (!value.isCopy) void this.store?.put(topic, key, changed, []);
     if (isReplaced) this.#markReplaced(synapse, key);
     else if (value.mark && this.#replacedMarks.has(value.mark)) {
       // A mark lasts until the next value, so this one gets a new number.
@@ -320,8 +356,10 @@ export class LastValueCache {
   }
 
   /** Removes the value of a key here and from the stores. Returns false if it is not kept here. */
-  withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string): boolean {
-    const deletions = this.#serversFor(neuron).map((server) => server.delete(synapse.topic, key));
+  withdraw(synapse: PlexusSynapse, neuron: Neuron, key: string, stamp?: Stamp): boolean {
+    const deletions = this.#serversFor(neuron).map((server) =>
+      server.delete(synapse.topic, key, stamp),
+    );
     if (neuron.isDurable) this.store?.noteWithdrawal(synapse.topic, key, deletions);
     this.store?.delete(synapse.topic, key);
     // As for a value, the local store is the one that counts.

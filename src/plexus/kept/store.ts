@@ -51,6 +51,10 @@ export interface StoreHost {
   serversOf(topic: string): readonly ServerStore[];
   /** The value that the plexus serves. */
   served(topic: string, key: string): KeptValue | undefined;
+  /** True for the store of `plexo serve`. */
+  hasOnlyRecords?(): boolean;
+  /** Undefined unless the value is a record. */
+  writerOf?(topic: string, value: KeptValue): string | undefined;
   /** Makes a value stale, because another sender has sent a newer one. */
   replaced(topic: string, key: string): void;
   report(what: string, cause: unknown, topic?: string): void;
@@ -76,6 +80,8 @@ export interface OpenStore {
   /** Notes that the plexus sends a replaced value again, because the newer one was withdrawn. */
   noteResent(topic: string, key: string): void;
   delete(topic: string, key: string): void;
+  /** Deletes a value of which the server has a later change. No run tells a server of that. */
+  forget(topic: string, key: string): void;
   /** Call it before `delete`. @param deletions The confirmations of the servers that are attached now. */
   noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void;
   /** Sends each new server the changes that it lacks. */

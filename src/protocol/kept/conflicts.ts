@@ -131,7 +131,8 @@ export class Conflicts<T> {
   withdrawing(value: HeldValue<T>): void {
     const values = this.#table.all(value.key);
     const isReplayed = value.details.isStored === true;
-    for (const other of isReplayed ? values : values.slice(0, values.indexOf(value))) {
+    const last = values.findLastIndex((each) => isReplayed || isSameMessage(each, value));
+    for (const other of values.slice(0, last + 1)) {
       if (other === value) continue;
       if (other.doubts.sender) this.#evict(other);
       else this.#awaitHeartbeat(other, { mayBeWithdrawn: true });
@@ -327,7 +328,8 @@ export class Conflicts<T> {
       const place = values.indexOf(value);
       const successorPlace = values.findIndex((each) => each.sender === successor);
       for (const older of successorPlace > place ? [] : values.slice(0, place)) {
-        if (older.sender !== successor) addDoubts(older, { isOutdated: true });
+        if (older.sender !== successor && !isSameMessage(older, value))
+          addDoubts(older, { isOutdated: true });
       }
       const isRefused = refusedKeys?.length === 0 || refused.has(value.key);
       if (isRefused && successorPlace < 0) this.#abandon(value);

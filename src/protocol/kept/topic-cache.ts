@@ -74,6 +74,8 @@ export interface CachedValue extends Omit<KeptValue, "ageMs"> {
   readonly versionMin?: number;
   /** Its position among the messages of its topic; undefined if it was kept without a message. */
   readonly sentIndex?: number | undefined;
+  /** True for the copy of a record, which only its writer counts toward the limits, and stores. */
+  readonly isCopy?: boolean | undefined;
   /** Set once the sender has marked it as stale: the number of that change, and its time. */
   readonly mark?: { readonly change: number; readonly atMs: number };
 }
@@ -146,10 +148,17 @@ export class TopicCache {
   keep(key: string, value: CachedValue, mayExceed = false): void {
     const before = this.#values.get(key);
     const byteCount = byteCountOf(key, value) - (before ? byteCountOf(key, before) : 0);
-    this.#budget.take(before ? 0 : 1, byteCount, this.#topic, mayExceed);
+    this.#charge(key, before, value, mayExceed);
     this.#byteCount += byteCount;
     this.#values.set(key, value);
     this.#latest = Math.max(this.#latest, value.sequence);
+  }
+
+  #charge(key: string, from?: CachedValue, to?: CachedValue, mayExceed?: boolean): void {
+    const released = from && !from.isCopy ? byteCountOf(key, from) : undefined;
+    const taken = to && !to.isCopy ? byteCountOf(key, to) : undefined;
+    const keyCount = Number(taken !== undefined) - Number(released !== undefined);
+    this.#budget.take(keyCount, (taken ?? 0) - (released ?? 0), this.#topic, mayExceed);
   }
 
   /**
@@ -161,7 +170,7 @@ export class TopicCache {
     const value = this.#values.get(key);
     if (value === undefined) return undefined;
     this.#values.delete(key);
-    this.#budget.take(-1, -byteCountOf(key, value), this.#topic);
+    this.#charge(key, value, undefined, true);
     this.#byteCount -= byteCountOf(key, value);
     this.#latest = sequence;
     const withdrawal = { withdrawn: value.sequence, change: sequence };
@@ -181,7 +190,7 @@ export class TopicCache {
   /** Removes all values and releases their space. */
   clear(): void {
     for (const [key, value] of this.#values) {
-      this.#budget.take(-1, -byteCountOf(key, value), this.#topic);
+      this.#charge(key, value, undefined, true);
     }
     this.#values.clear();
     this.#byteCount = 0;

@@ -16,6 +16,8 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError, NoAnswerError, StoreError, UsageError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
+import { deleteDurable, prepareStore, storeDurable } from "../store/durable-changes.ts";
+import { followRecords } from "../store/sent-store.ts";
 import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
 import { type RawQuestion, rawQuestion } from "./raw-question.ts";
 import { Rejection } from "./rejection.ts";
@@ -99,7 +101,7 @@ export class Catalog {
       "change",
       (change) => change.kind === "type" && this.#update(change.topic, change.type),
     );
-    for (const type of this.#types.values()) onUpdate?.(type, undefined);
+    for (const type of this.#types.values()) this.#announce(type, undefined);
     for (const type of network.types) this.#update(type.topic, type);
   }
 
@@ -169,13 +171,13 @@ export class Catalog {
       await schedule(() => monitor.sender.sendUnkept(topic, payload, schema));
       return;
     }
-    const problem = kept?.isDurable ? monitor.sender.prepareStore(topic) : undefined;
+    const problem = kept?.isDurable ? prepareStore(this.plexus, topic) : undefined;
     if (problem !== undefined) onUnstored(problem);
-    const isDurable = kept?.isDurable === true && problem === undefined;
-    await schedule(() =>
-      monitor.send(topic, payload, { key, schema, kept: { staleAfterMs }, isDurable }),
-    );
-    if (isDurable) await monitor.sender.flushStore();
+    if (kept?.isDurable && problem === undefined) {
+      const change = { topic, hasKeys: kept.hasKeys, key, sender: monitor.sender, schedule };
+      await storeDurable(this.plexus, { ...change, staleAfterMs, payload, schema });
+    } else
+      await schedule(() => monitor.send(topic, payload, { key, schema, kept: { staleAfterMs } }));
   }
 
   /** @returns False if neither the store nor this writer has the value. @throws {StoreError} (rejects) */
@@ -184,13 +186,13 @@ export class Catalog {
     key: string | undefined,
     { monitor, schedule = immediately }: Writer,
   ): Promise<boolean> {
+    const change = { topic, hasKeys: key !== undefined, key, sender: monitor.sender, schedule };
+    if (await deleteDurable(this.plexus, change)) return true;
     let isWithdrawn = false;
     await schedule(() => {
       isWithdrawn = monitor.withdraw(topic, { key });
       return Promise.resolve();
     });
-    // Also for a retry, whose first attempt could not write the deletion.
-    if (this.find(topic)?.kept?.isDurable) await monitor.sender.flushStore();
     return isWithdrawn;
   }
 
@@ -288,7 +290,14 @@ export class Catalog {
     if (type === undefined) return;
     const { kept: before } = type;
     type.update(others);
-    this.#onUpdate?.(type, before);
+    this.#announce(type, before);
+  }
+
+  #announce(type: ServedType, before: ServedType["kept"]): void {
+    if (this.#onUpdate === undefined) return;
+    const { topic, kept } = type;
+    if (kept?.isDurable) followRecords(this.plexus, topic, this.declarations.get(topic)?.neuron);
+    this.#onUpdate(type, before);
   }
 }
 

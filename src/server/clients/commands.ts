@@ -90,7 +90,7 @@ export class Commands {
       case "publish":
       case "restore":
       case "withdraw": {
-        const clockMs = header.op === "withdraw" ? undefined : header.clockMs;
+        const { clockMs } = header;
         this.#publisher ??= new Publisher(client, this.#session);
         return this.#publisher.handle(header, payload, this.#clock.writtenMsOf(clockMs, arrivedMs));
       }

@@ -8,6 +8,7 @@ import {
 import { codecNameOf } from "../../core/topic.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { DeclaredSchema, TypeHeader } from "../../protocol/client/frames.ts";
+import type { RelayedValue } from "../relayed-impulse.ts";
 
 export type Declared = Omit<TypeHeader, "op" | "id">;
 
@@ -45,4 +46,8 @@ function schemaIn({ notation, text, typeName, descriptorSet }: DeclaredSchema): 
     throw new Refusal("limit", "a schema can have 64 KiB, and its descriptors 192 KiB", "schema");
   const hasDescriptors = typeName !== undefined && descriptorSet !== undefined;
   return hasDescriptors ? { notation, text, typeName, descriptorSet } : { notation, text };
+}
+
+export interface Value extends RelayedValue {
+  readonly type: DeclaredType;
 }

@@ -7,6 +7,7 @@ import { Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys, type TypeHeader } from "../../protocol/client/frames.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { followRecords, recordsOf, SentStore } from "../store/sent-store.ts";
 import type { FeedOptions } from "./audience.ts";
 import { type DeclaredType, declaredIn, typeOf } from "./declared-type.ts";
 import { MessageFeed } from "./message-feed.ts";
@@ -73,13 +74,17 @@ export class Hub {
   open(closing: () => Wait): void {
     this.#subscriber.onDrain = closing;
     this.plexus.infuse(this.#subscriber);
+    for (const [topic, { neuron }] of this.catalog.declarations)
+      if (neuron.isDurable) followRecords(this.plexus, topic, neuron);
     // Only then does the plexus collect the schemas that come with first messages.
     void this.plexus.internals.control.whenLoaded(() => {});
   }
 
   /** @throws {Refusal} */
   declare(header: TypeHeader): Share<DeclaredType> {
-    const declared = declaredIn(header);
+    // An older page may lack the option, and its value must not bypass the store.
+    const isStored = header.keep !== undefined && this.#stores(header.topic);
+    const declared = declaredIn(isStored ? { ...header, isDurable: true } : header);
     return this.#types.use(JSON.stringify(declared), () => {
       const { topic } = declared;
       if (!isTopic(topic) || topic.split(".").length < 3 || topic.startsWith("$"))
@@ -88,6 +93,13 @@ export class Hub {
         throw new Refusal("forbidden", `the server does not serve ${topic}`, "topic");
       return typeOf(declared, this.#typeCount++);
     });
+  }
+
+  #stores(topic: string): boolean {
+    const { plexus } = this;
+    if (this.catalog.declarations.get(topic)?.neuron.isDurable !== true) return false;
+    const store = SentStore.of(plexus) ?? plexus.internals.cache().store;
+    return store !== undefined || recordsOf(plexus, topic)?.isShared === true;
   }
 
   /** Counts a permitted topic, because a plexus never forgets one. @throws {Refusal} */
@@ -140,6 +152,7 @@ export class Hub {
 
   /** See `Replicas.obtain`. */
   replicaOf({ type, keyReader }: Pick<FeedOptions, "type" | "keyReader">): Replica | undefined {
+    if (type.isDurable) SentStore.of(this.plexus)?.follow(type.topic);
     const field = keyReader?.field ?? this.catalog.declarations.get(type.topic)?.neuron.keyField;
     // A topic has only one replica without keys, and one with computed keys.
     return this.#replicas.obtain(type, [true, computedKeys, field].includes(type.keep));

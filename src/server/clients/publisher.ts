@@ -36,18 +36,21 @@ export class Publisher {
     if (header.op !== "publish") keepOf(type);
     const resuming = header.op === "restore" ? undefined : client.sender?.values.resume(type);
     if (resuming) return resuming.then(() => this.handle(header, text, writtenMs));
-    if (header.op === "withdraw") return this.#withdraw(access, header);
+    const sentMs = writtenMs - (header.ageMs ?? 0);
+    if (header.op === "withdraw") return this.#withdraw(access, header, sentMs);
     const payload = bytesOf(client.hub, text, header.isBase64);
     const field = type.keep === true ? undefined : type.keep;
     const key = checkedKeyOf(access, payload, field, header.key) ?? "";
-    const value = { type, payload, key, sentMs: writtenMs - (header.ageMs ?? 0) };
+    const value = { type, payload, key, sentMs };
     // The store still has a durable value, or a newer one.
     if (header.op === "restore") {
       if (!type.isDurable) client.sender?.values.restore(value);
       return undefined;
     }
     if (type.isDurable)
-      return storeValue(client.hub, value, this.#session).then(() => this.#settle(header));
+      return storeValue(client.hub, value, this.#session, header.seq).then(() =>
+        this.#settle(header),
+      );
     const wait = client.sender?.values.publish(value);
     this.#settle(header);
     return wait;
@@ -73,13 +76,14 @@ export class Publisher {
     this.#accesses.set(type, access);
   }
 
-  async #withdraw(access: Access, header: WithdrawHeader): Promise<void> {
+  async #withdraw(access: Access, header: WithdrawHeader, sentMs: number): Promise<void> {
     const { hub, sender } = this.#client;
     checkKey(access, header.key, "key");
     // Subscribers drop the value of an earlier connection only when they see it restored.
     await sender?.values.announcing;
     this.#client.checkOpen();
-    if (access.type.isDurable) await deleteValue(hub, access.type, header.key);
+    const withdrawal = { type: access.type, key: header.key, sentMs };
+    if (access.type.isDurable) await deleteValue(hub, withdrawal, this.#session, header.seq);
     else sender?.values.withdraw(access.type, header.key);
     this.#settle(header);
   }

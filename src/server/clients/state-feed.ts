@@ -7,6 +7,7 @@ import {
 } from "../../core/state.ts";
 import type { IncidentHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
+import type { Timing } from "../../protocol/kept/version.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { Audience, type FeedOptions, type Keys } from "./audience.ts";
 import { tailOf } from "./output.ts";
@@ -140,8 +141,9 @@ export class StateFeed {
   #judge(key: string): Judged[] | undefined {
     const { verdicts, messageBytesMax } = this.#options;
     const all: Judged[] = [];
+    const current = this.source.current(key);
     for (const entry of this.source.all(key)) {
-      if (!this.#isPermitted(entry)) continue;
+      if (!this.#isPermitted(entry) || isCopyOf(current, entry)) continue;
       const schemaId = entry.details?.schemaId;
       const wait = this.#waitOf(entry);
       if (verdicts.isOpen(schemaId)) this.#unjudged.add(key);
@@ -205,6 +207,14 @@ export class StateFeed {
     };
     return tailOf(members, text);
   }
+}
+
+type Versioned = Entry & Partial<Pick<Timing, "version" | "origin">>;
+
+/** Every replica publishes a record, but a client needs it once. */
+function isCopyOf(current: Versioned | undefined, entry: Versioned): boolean {
+  if (entry === current || entry.version === undefined) return false;
+  return entry.version === current?.version && entry.origin === current.origin;
 }
 
 /** The reason has applied since `cause` was sent. */

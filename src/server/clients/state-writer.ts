@@ -11,12 +11,14 @@ export class StateWriter implements StateReader, Producer {
   readonly #id: number;
   readonly #output: Output;
   readonly #feed: StateFeed;
+  readonly #withdrawn: () => string[];
   /** The keys that are held back, oldest change first. */
   #changed: Set<string> | undefined;
   /** The keys that `ready` waits for; undefined after it. */
   #owed: Set<string> | undefined = new Set();
 
-  constructor(id: number, keys: Keys, output: Output, feed: StateFeed) {
+  constructor(id: number, keys: Keys, output: Output, feed: StateFeed, withdrawn: () => string[]) {
+    this.#withdrawn = withdrawn;
     this.#id = id;
     this.keys = keys;
     this.#output = output;
@@ -73,6 +75,9 @@ export class StateWriter implements StateReader, Producer {
     const { readiness } = this.#feed;
     if (readiness === undefined || this.#owed?.size !== 0) return;
     this.#owed = undefined;
+    // After an incomplete snapshot, a client keeps the keys that the server has not named.
+    for (const key of readiness.isComplete ? [] : this.#withdrawn())
+      if (!this.#feed.source.current(key)) this.#offer(key, this.#feed.linesOf(key));
     this.#output.send({ op: "ready", id: this.#id, ...readiness });
   }
 }

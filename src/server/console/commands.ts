@@ -13,6 +13,7 @@ import {
 import type { MessageEvent, Monitor } from "plexo/monitor";
 import type { Network, NetworkType, SchemaText, TypeListener, TypeSender } from "plexo/network";
 import { payloadFormatOf } from "plexo/schemas";
+import { deleteDurable, prepareStore, storeDurable } from "../store/durable-changes.ts";
 import type { Asked, Commands, Input, Sent } from "./api.ts";
 import type { Handlers } from "./calls.ts";
 import { deviceCommandOf, isDeviceState } from "./device-states.ts";
@@ -38,9 +39,9 @@ export function createCommands(options: CommandOptions): Handlers<keyof Commands
   return {
     send: (input) => send(input, options),
     async withdraw({ topic, key }) {
-      const wasKept = options.monitor.withdraw(topic, { key });
-      await options.monitor.sender.flushStore();
-      return wasKept;
+      const { plexus, monitor } = options;
+      const change = { topic, hasKeys: key !== undefined, key, sender: monitor.sender };
+      return (await deleteDurable(plexus, change)) || monitor.withdraw(topic, { key });
     },
     ask: (input) => ask(input, options),
   };
@@ -73,15 +74,18 @@ async function send(
   const { payload, schema, warnings: refusals } = await encode(input, readers, readSchema);
   const warnings = transportCount > 1 ? [...refusals, oneTransportWarning] : refusals;
   const key = keyOf(input, kept?.hasKeys ? kept.keyField : undefined);
-  const problem = isDurable ? monitor.sender.prepareStore(topic) : undefined;
+  const problem = isDurable ? prepareStore(plexus, topic) : undefined;
   if (problem !== undefined)
     throw new Error(
       `nothing was sent, because a restart would lose this durable value: ${problem}`,
     );
   // A kept value needs no receiver yet.
   if (kept === undefined) await awaitReceiver(plexus, topic);
-  const expiry = remembered && { staleAfterMs: remembered.staleAfterMs };
-  await monitor.send(topic, payload, { key, schema, isDurable, kept: expiry });
+  if (isDurable) {
+    const { hasKeys = key !== undefined, staleAfterMs } = kept ?? {};
+    const { sender } = monitor;
+    await storeDurable(plexus, { topic, hasKeys, key, staleAfterMs, payload, schema, sender });
+  } else await monitor.send(topic, payload, { key, schema });
   return {
     timeMs: monitor.nowMs,
     ...((kept !== undefined || key !== undefined) && { kept: key === undefined ? {} : { key } }),

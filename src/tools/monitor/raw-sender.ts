@@ -3,7 +3,6 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import { checkTopic } from "../../core/topic.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
-import { decodeFields } from "../../protocol/compact/fields.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -12,7 +11,6 @@ import type { EventQueue } from "./event-queue.ts";
 import type { MessageEvent, StatusEvent } from "./events.ts";
 import type { KeptTopics } from "./kept-topics.ts";
 import { keepsAs, keptRawNeuron, sentKeys } from "./raw-neuron.ts";
-import { SentStore } from "./sent-store.ts";
 
 interface RawSenderOwner {
   readonly plexus: Plexus;
@@ -25,7 +23,6 @@ interface SendOptions {
   readonly key?: string | undefined;
   readonly schema?: SchemaText | undefined;
   readonly kept?: { readonly staleAfterMs: number | undefined } | undefined;
-  readonly isDurable?: boolean | undefined;
 }
 
 /** A value that the plexus keeps only because it was sent here. */
@@ -47,14 +44,17 @@ export class RawSender {
 
   /** @throws {UsageError} @throws {ClosedError} (rejects) */
   send(topic: string, payload: Uint8Array, options: SendOptions): Promise<void> {
-    const { key, schema, kept: given, isDurable = false } = options;
+    const { key, schema, kept: given } = options;
     const { plexus, network } = this.#owner;
     if (typeof topic !== "string")
       throw wrongArgument("the topic given to send", topic, "a string");
     if (!this.#held.has(topic)) checkTopic(topic);
-    const store = isDurable ? SentStore.of(plexus) : undefined;
-    const keeping = { hasKeys: key !== undefined, staleAfterMs: given?.staleAfterMs, isDurable };
-    const synapse = store ? undefined : plexus.internals.synapses.find(topic);
+    const keeping = {
+      hasKeys: key !== undefined,
+      staleAfterMs: given?.staleAfterMs,
+      isDurable: false,
+    };
+    const synapse = plexus.internals.synapses.find(topic);
     // The type may have changed since the first value.
     if (given && synapse?.kept?.codec.isRaw && !keepsAs(synapse.kept, keeping))
       synapse.kept = keptRawNeuron(topic, keeping);
@@ -63,25 +63,15 @@ export class RawSender {
       own ?? (given ? { ...given, hasKeys: key !== undefined } : network.type(topic)?.kept);
     // The program's own neuron computes the key itself.
     const isRaw = own === undefined || own.usesSentKeys;
-    if (kept?.hasKeys === true && isRaw && key === undefined) {
-      throw new UsageError(`send needs a key: ${topic} has one value per key`, {
-        details: { topic },
-      });
-    }
-    if (kept?.hasKeys === false && key !== undefined) {
-      throw new UsageError(`send was given a key, but ${topic} has one value and no keys`, {
-        details: { topic, key },
-      });
-    }
-    if (kept === undefined && key === undefined && !isDurable)
+    checkSentKey(topic, key, kept?.hasKeys, isRaw);
+    if (kept === undefined && key === undefined)
       return plexus.transmitRaw(topic, payload, { schema });
     const isBytes = ArrayBuffer.isView(payload);
     if (key !== undefined && isBytes) sentKeys.set(payload, key);
     keeping.staleAfterMs = kept?.staleAfterMs;
-    if (store !== undefined) return store.send(topic, payload, keeping, schema);
     const neuron = own ?? keptRawNeuron(topic, keeping);
     const sending = plexus.transmitRaw(neuron, payload, { schema });
-    if (isRaw && isBytes) this.#hold(topic, key ?? "", payload);
+    if (isRaw && isBytes) this.hold(topic, key ?? "", payload);
     return sending;
   }
 
@@ -97,35 +87,13 @@ export class RawSender {
     }
     const { plexus } = this.#owner;
     const neuron = plexus.internals.synapses.find(topic)?.kept;
-    const isHeld = this.#held.get(topic)?.delete(key ?? "") === true;
-    const wasStored = withdrawStored(this.#storing, topic, key);
+    const isHeld = this.release(topic, key ?? "");
     if (plexus.internals.cache().isLogged(topic, key ?? "")) {
       plexus.internals.forgetKept(topic, key ?? "");
       return true;
     }
     // Without this check, a broker would delete the value that has replaced ours.
-    return (neuron !== undefined && isHeld && plexus.withdraw(neuron, key)) || wasStored;
-  }
-
-  /** Opens the store if necessary. @returns Why a durable value cannot be stored, if it cannot. */
-  prepareStore(topic: string): string | undefined {
-    const { plexus } = this.#owner;
-    const store = SentStore.of(plexus);
-    if (store !== undefined) return store.open();
-    const { cache, synapses } = plexus.internals;
-    // With the program's own durable neuron, the plexus stores the value or refuses it.
-    if (cache().store !== undefined || synapses.find(topic)?.kept?.isDurable) return undefined;
-    return "this program has no store; use plexo serve, which has one";
-  }
-
-  /** Resolves when all changes are on disk. @throws {StoreError} (rejects) */
-  async flushStore(): Promise<void> {
-    await this.#storing.internals.cache().store?.flush();
-  }
-
-  get #storing(): Plexus {
-    const { plexus } = this.#owner;
-    return SentStore.of(plexus)?.publisher ?? plexus;
+    return neuron !== undefined && isHeld && plexus.withdraw(neuron, key);
   }
 
   /**
@@ -162,7 +130,13 @@ export class RawSender {
     else forgetKept(topic, key);
   }
 
-  #hold(topic: string, key: string, payload: Uint8Array): void {
+  /** @returns False if the value was not held. */
+  release(topic: string, key: string): boolean {
+    return this.#held.get(topic)?.delete(key) === true;
+  }
+
+  /** Call it when the plexus has kept a value, which is then given up if another sender replaces it. */
+  hold(topic: string, key: string, payload: Uint8Array): void {
     const { queue, kept } = this.#owner;
     const steadyMs = (): number => queue.nowMs() - queue.steppedMs;
     const timeMs = steadyMs();
@@ -176,17 +150,27 @@ export class RawSender {
   }
 }
 
-/** Withdraws a stored value that a monitor has sent, also in an earlier run. */
-function withdrawStored(plexus: Plexus, topic: string, key = ""): boolean {
-  const cache = plexus.internals.cache();
-  const synapse = plexus.internals.synapses.find(topic);
-  const value = cache.topics.get(topic)?.byKey.get(key);
-  if (value === undefined || !synapse?.kept?.isDurable || !synapse.kept.codec.isRaw) return false;
-  if (!decodeFields(value.fields).isReplaced) return cache.withdraw(synapse, synapse.kept, key);
-  // A broker has the newer value, and must keep it.
-  cache.store?.delete(topic, key);
-  cache.forget(synapse, key);
-  return true;
+/**
+ * @param hasKeys Undefined if the type is not known to be kept.
+ * @param isRaw False if a neuron computes the key.
+ * @throws {UsageError}
+ */
+export function checkSentKey(
+  topic: string,
+  key: string | undefined,
+  hasKeys: boolean | undefined,
+  isRaw: boolean,
+): void {
+  if (hasKeys === true && isRaw && key === undefined) {
+    throw new UsageError(`send needs a key: ${topic} has one value per key`, {
+      details: { topic },
+    });
+  }
+  if (hasKeys === false && key !== undefined) {
+    throw new UsageError(`send was given a key, but ${topic} has one value and no keys`, {
+      details: { topic, key },
+    });
+  }
 }
 
 function isEqual(one: Uint8Array, other: Uint8Array): boolean {

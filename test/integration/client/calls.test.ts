@@ -17,7 +17,7 @@ import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
 import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
-import { SentStore } from "../../../src/tools/monitor/sent-store.ts";
+import { SentStore } from "../../../src/server/store/sent-store.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { namespace } from "../../support/neurons.ts";
 import { run } from "../../support/set-up/process.ts";

@@ -81,7 +81,7 @@ test("a value keeps its metadata, and its bytes as they were at the call", async
   const long = new Uint8Array(1024 - 106 - topic.length);
   await store.put(topic, "B", Impulse.ofBytes(topic, long, undefined, label, marks));
   const got = [];
-  await store.watch(topic, { stored: (...args) => got.push(args), deleted() {} }).ready;
+  await store.watch(topic, { stored: (...args) => got.push(args.slice(0, 3)), deleted() {} }).ready;
   expect(got).toMatchObject([
     ["A", { ...marks, bytes: utf8.encode("12"), label: { ...label, hops: 1 } }, expect.any(Date)],
     ["B", { bytes: long }, expect.any(Date)],

@@ -149,6 +149,8 @@ class Outbox:
             self.refuse(seq, error)
             return
         if change.payload is None:
-            channel.send(format_line("withdraw", type=change.type_id, seq=seq, key=change.key))
+            times = {"ageMs": int(now - change.at_ms), "clockMs": int(now)}
+            line = format_line("withdraw", type=change.type_id, seq=seq, key=change.key, **times)
+            channel.send(line)
         else:
             channel.send(_PUBLISH % (change.type_id, seq, now - change.at_ms, now, change.payload))

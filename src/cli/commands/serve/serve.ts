@@ -77,6 +77,7 @@ export async function serve(
     page = await mountPage(observer, { urls, transports, tokens, log }, flags);
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
+    store.publisher?.internals.cache().serversChanged();
     meshFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
     // A page of another site has no token, so the host name need not be checked.
     const access = {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type Plexus, StoreError } from "plexo";
 import { fileStore } from "plexo/store";
 import type { Store } from "../../../plexus/kept/store.ts";
-import { SentStore } from "../../../tools/monitor/sent-store.ts";
+import { SentStore } from "../../../server/store/sent-store.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import { isPrivateChild } from "../../private-child.ts";

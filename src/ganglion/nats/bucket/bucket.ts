@@ -22,6 +22,7 @@ import {
 } from "../server-errors.ts";
 import { ownDescription, type StreamIdentity, subjectsOf } from "../stream/validation.ts";
 import type { Subjects } from "../subjects.ts";
+import { type StoredMessage, storedAtMsOf } from "./entry.ts";
 
 /** How long plexo does not repeat a request that the server has refused on this connection. */
 export const refusalMs = 30_000;
@@ -141,6 +142,18 @@ export class Bucket {
     });
     this.#opening = opening;
     return opening;
+  }
+
+  /** Asks the leader of a stream for the last message of a subject. */
+  async lastOf(
+    subject: string,
+    stream: string = this.streamName,
+  ): Promise<StoredMessage | undefined> {
+    const query = { last_by_subj: subject };
+    const message = await this.#parts.manager()?.streams.getMessage(stream, query);
+    if (!message) return undefined;
+    const { data, header: headers, seq: sequence, timestamp } = message;
+    return { subject, data, headers, stream, sequence, storedAtMs: storedAtMsOf(timestamp) };
   }
 
   /** Makes the next `open` ask the server again, because the bucket may be gone. */

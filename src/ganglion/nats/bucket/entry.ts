@@ -1,6 +1,8 @@
 /** An entry of a bucket, which is a value or a delete marker. */
 import type { MsgHdrs } from "@nats-io/transport-node";
 import { Impulse } from "../../../core/impulse.ts";
+import type { ServerEntry } from "../../../core/server-store.ts";
+import { versionOf } from "../../../protocol/kept/version.ts";
 import { topicHashOf } from "../../../protocol/nats-headers.ts";
 import { arrivalOf, deliveryOf, headerIn, messageIdOf, type ReceivedMessage } from "../headers.ts";
 
@@ -37,6 +39,19 @@ export function impulseOf(topic: string, message: StoredMessage): Impulse {
   // A message has the same id in the bucket as in the stream.
   const delivery = label ? { ...stored, messageId: messageIdOf(topic, label) } : stored;
   return Impulse.ofBytes(topic, new Uint8Array(bytes), undefined, label, { ...notes, delivery });
+}
+
+/** Marks a record. Its value is the version and the writer, with a space between them. */
+export const recordHeaderName = "Plexo-Record";
+
+export function entryOf({ headers, storedAtMs }: StoredMessage, impulse: Impulse): ServerEntry {
+  const [, given, writer] = /^(\d{1,16}) (\S+)$/.exec(headerIn(headers, recordHeaderName)) ?? [];
+  const version = versionOf(given ? { version: Number(given) } : impulse);
+  return {
+    version: version ?? Math.floor(storedAtMs) * 1_000,
+    writer,
+    impulse: isMarker(headers) ? undefined : impulse,
+  };
 }
 
 /** Converts a server's timestamp (RFC 3339). `Date.parse` alone would drop its microseconds. */

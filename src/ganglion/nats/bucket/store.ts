@@ -5,10 +5,17 @@
 import type { SchemaText } from "../../../codec/schema.ts";
 import type { Impulse } from "../../../core/impulse.ts";
 import type { Label } from "../../../core/impulse-id.ts";
-import type { ServerStore, StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
+import type {
+  ServerEntry,
+  ServerStore,
+  Stamp,
+  StoreWatch,
+  StoreWatcher,
+} from "../../../core/server-store.ts";
+import { tokenOf } from "../../../protocol/nats-bucket.ts";
 import type { Marks } from "../../brokered/marks.ts";
 import { Bucket, type BucketParts } from "./bucket.ts";
-import { type StoredMessage, storedAtMsOf } from "./entry.ts";
+import { entryOf, impulseOf } from "./entry.ts";
 import { type MarkerRetention, MarkerSweeper, markerRetention } from "./marker-sweeper.ts";
 import { StoredSchemas, type StoredSchemasParts } from "./schemas.ts";
 import { BucketWatch } from "./watch.ts";
@@ -44,8 +51,7 @@ export class BucketStore implements ServerStore {
       write: (topic, id, record) => this.#obtainWriter().writeSchema(topic, id, record),
       read: async (topic, id) => {
         const bucket = this.#bucket;
-        const query = { last_by_subj: bucket.subjectOf(bucket.schemaPrefixOf(topic) + id) };
-        return (await parts.manager()?.streams.getMessage(bucket.streamName, query))?.data;
+        return (await bucket.lastOf(bucket.subjectOf(bucket.schemaPrefixOf(topic) + id)))?.data;
       },
     });
   }
@@ -55,19 +61,19 @@ export class BucketStore implements ServerStore {
     return this.schemas.read(topic.replace(/^dead-letter\./, ""), id);
   }
 
-  put(topic: string, key: string, impulse: Impulse): Promise<void> {
+  put(topic: string, key: string, impulse: Impulse, stamp?: Stamp): Promise<void> {
     const { label } = impulse;
     this.schemas.note(impulse);
     if (key === "") this.#lastLabels.set(topic, label);
     // The ganglion may capture the message's trace context only after this call.
     const marks = (): Marks | undefined => this.#parts.marksOf(impulse);
     const payload = new Uint8Array(impulse.bytes);
-    return this.#obtainWriter().write(topic, key, { payload, label, marks });
+    return this.#obtainWriter().write(topic, key, { payload, label, marks, stamp });
   }
 
-  delete(topic: string, key: string): Promise<void> {
+  delete(topic: string, key: string, stamp?: Stamp): Promise<void> {
     const label = key === "" ? this.#lastLabels.get(topic) : undefined;
-    const marker = { payload: new Uint8Array(0), label, marks: undefined };
+    const marker = { payload: new Uint8Array(0), label, marks: undefined, stamp };
     return this.#obtainWriter().write(topic, key, marker);
   }
 
@@ -87,7 +93,8 @@ export class BucketStore implements ServerStore {
       bucket: this.#bucket,
       topic,
       watcher,
-      lastInStream: () => this.#lastInStream(topic),
+      lastInStream: () =>
+        this.#bucket.lastOf(this.#parts.subjects.of(topic), this.#parts.stream.name),
       closed: () => void this.#watches.delete(watch),
     });
     if (this.#isClosed) watch.close();
@@ -95,14 +102,13 @@ export class BucketStore implements ServerStore {
     return watch;
   }
 
-  async #lastInStream(topic: string): Promise<StoredMessage | undefined> {
-    const { manager, subjects, stream } = this.#parts;
-    const query = { last_by_subj: subjects.of(topic) };
-    const message = await manager()?.streams.getMessage(stream.name, query);
-    if (!message) return undefined;
-    const { subject, data, header: headers, seq: sequence, timestamp } = message;
-    const storedAtMs = storedAtMsOf(timestamp);
-    return { subject, data, headers, stream: stream.name, sequence, storedAtMs };
+  async read(topic: string, key: string): Promise<ServerEntry | undefined> {
+    const bucket = this.#bucket;
+    if (!bucket.isUsable) return undefined;
+    return await bucket
+      .lastOf(bucket.subjectOf(bucket.entryPrefixOf(topic) + tokenOf(key)))
+      .then((message) => message && entryOf(message, impulseOf(topic, message)))
+      .catch(() => undefined);
   }
 
   /** True while changes wait for the server. */

@@ -5,14 +5,18 @@
  */
 import type { Impulse } from "../../../core/impulse.ts";
 import type { Label } from "../../../core/impulse-id.ts";
+import type { ServerEntry } from "../../../core/server-store.ts";
 
 export interface StoredValue {
+  /** Undefined for a message of the stream. */
+  readonly entry?: ServerEntry | undefined;
   readonly impulse: Impulse;
   /** See `StoredMessage`. */
   readonly storedAtMs: number;
 }
 
 interface NewestEntry {
+  readonly entry: ServerEntry | undefined;
   /** For a marker: the id of the last value that its sender had written, if any. */
   readonly label: Label | undefined;
   readonly storedAtMs: number;
@@ -25,9 +29,9 @@ export class StreamFallback {
   #newest: NewestEntry | undefined;
 
   /** Call it for each entry of the topic, in the order in which they were stored. */
-  entryRead(key: string, { impulse, storedAtMs }: StoredValue, isDeleted: boolean): void {
+  entryRead(key: string, { impulse, storedAtMs, entry }: StoredValue, isDeleted: boolean): void {
     const hasKey = key !== "" || impulse.key !== undefined;
-    this.#newest = { label: impulse.label, storedAtMs, isDeleted, hasKey };
+    this.#newest = { label: impulse.label, storedAtMs, isDeleted, hasKey, entry };
   }
 
   /** False if the bucket shows that the type has keys. */
@@ -41,10 +45,11 @@ export class StreamFallback {
   }
 
   /** Whether the stream's last message takes precedence over what the bucket has. */
-  prefers({ impulse: { key, label }, storedAtMs }: StoredValue): boolean {
+  prefers({ impulse: { key, label, version }, storedAtMs }: StoredValue): boolean {
     const newest = this.#newest;
     if (key !== undefined || !this.isPossible) return false;
     if (newest === undefined) return true;
+    if (newest.entry?.writer !== undefined && version) return version > newest.entry.version;
     const other = newest.label;
     const isSameSender =
       label !== undefined &&

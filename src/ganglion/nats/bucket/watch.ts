@@ -13,7 +13,7 @@ import { systemClock } from "../../../io/clock.ts";
 import { textOfToken } from "../../../protocol/nats-bucket.ts";
 import { PeerError, StoreError } from "../../../util/errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
-import { impulseOf, isMarker, isWithdrawalMarker, type StoredMessage } from "./entry.ts";
+import { entryOf, impulseOf, isMarker, isWithdrawalMarker, type StoredMessage } from "./entry.ts";
 import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";
 import { BucketReader } from "./reader.ts";
 import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
@@ -81,6 +81,7 @@ export class BucketWatch implements StoreWatch {
   }
 
   #stop(): void {
+    if (this.#reader !== undefined) this.#parts.watcher.interrupted?.();
     this.#reader?.close();
     this.#previousReader = this.#reader ?? this.#previousReader;
     this.#reader = undefined;
@@ -109,11 +110,11 @@ export class BucketWatch implements StoreWatch {
       this.#parts.watcher.skipped?.(key, undefined, new Date(message.storedAtMs));
       return;
     }
-    const value = { impulse, storedAtMs: message.storedAtMs };
+    const value = { impulse, storedAtMs: message.storedAtMs, entry: entryOf(message, impulse) };
     const isDeleted = isMarker(message.headers);
     this.#fallback.entryRead(key, value, isDeleted);
     if (isWithdrawalMarker(message.headers))
-      this.#parts.watcher.withdrawn?.(key, new Date(message.storedAtMs));
+      this.#parts.watcher.withdrawn?.(key, new Date(message.storedAtMs), value.entry);
     const keys = this.#snapshot ?? this.#known;
     if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
       this.#skip("too many", `a state holds at most ${keysMax} keys`);
@@ -226,7 +227,7 @@ export class BucketWatch implements StoreWatch {
 
   #pass(key: string, value: StoredValue): void {
     this.#known.set(key, versionOf(value));
-    this.#parts.watcher.stored(key, value.impulse, new Date(value.storedAtMs));
+    this.#parts.watcher.stored(key, value.impulse, new Date(value.storedAtMs), value.entry);
   }
 
   #passDeletion(key: string, isWithdrawal = true): void {

@@ -6,18 +6,19 @@
  */
 
 import type { Label } from "../../../core/impulse-id.ts";
+import type { Stamp } from "../../../core/server-store.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { entryNameLengthMax, tokenOf } from "../../../protocol/nats-bucket.ts";
 import { topicHashOf } from "../../../protocol/nats-headers.ts";
-import { ClosedError, StoreError } from "../../../util/errors.ts";
+import { ClosedError, PeerError, StoreError } from "../../../util/errors.ts";
 import { type Marks } from "../../brokered/marks.ts";
 import { HeaderWriter, publishOptionsOf, type ReceivedMessage } from "../headers.ts";
-import { parsePublishAck } from "../stream/publish-ack.ts";
-import { type Bucket, type OpenBucket, refusalMs, retryDelays } from "./bucket.ts";
+import { isConflict, parsePublishAck } from "../stream/publish-ack.ts";
+import { type Bucket, isRefusal, type OpenBucket, refusalMs, retryDelays } from "./bucket.ts";
 import { Confirmations } from "./confirmations.ts";
-import { deleteMarkerLine } from "./entry.ts";
+import { deleteMarkerLine, entryOf, impulseOf, recordHeaderName } from "./entry.ts";
 import { type Change, PendingChanges } from "./pending-changes.ts";
 
 /** The next content of an entry. */
@@ -26,6 +27,7 @@ export interface Content {
   readonly label: Label | undefined;
   /** Returns the optional headers of a value. Undefined for a delete marker. */
   readonly marks: (() => Marks | undefined) | undefined;
+  readonly stamp?: Stamp | undefined;
 }
 
 interface TopicContent extends Content {
@@ -76,6 +78,7 @@ export class BucketWriter {
   #open: OpenBucket | undefined;
   /** The call of `Bucket.open` whose result is awaited. */
   #opening: Promise<OpenBucket> | undefined;
+  #attemptCount = 0;
   #isPaused = false;
   #isScheduled = false;
   #isClosed = false;
@@ -233,6 +236,34 @@ export class BucketWriter {
   }
 
   #send(change: Change<TopicContent>): void {
+    const { stamp } = change.content;
+    if (stamp?.writer === undefined) this.#publish(change, [], "");
+    else void this.#compareAndSet(change, stamp);
+  }
+
+  async #compareAndSet(change: Change<TopicContent>, { version, writer }: Stamp): Promise<void> {
+    const [bucket, open, { name }] = [this.#bucket, this.#open, change.content.topic];
+    const isDue = (): boolean =>
+      open === this.#open && this.#changes.find(change.number) === change;
+    const line = `${recordHeaderName}: ${version} ${writer}`;
+    try {
+      const last = await bucket.lastOf(bucket.subjectOf(change.entryName));
+      if (!isDue()) return;
+      const sequence = last?.sequence ?? 0;
+      const expected = `Nats-Expected-Last-Subject-Sequence: ${sequence}`;
+      if (last && entryOf(last, impulseOf(name, last)).version >= version) this.#stored(change);
+      // A cluster may remember the id of an attempt that it has refused.
+      else this.#publish(change, [line, expected], `.${++this.#attemptCount}`);
+    } catch (cause) {
+      if (!isDue()) return;
+      if (!isRefusal(cause) && !(cause instanceof PeerError)) return this.#pause();
+      const what = `cannot be read, so an older value of ${name} may replace a newer one`;
+      this.#failure(`compare ${name}`, what, cause, name);
+      this.#publish(change, [line], "");
+    }
+  }
+
+  #publish(change: Change<TopicContent>, lines: readonly string[], attempt: string): void {
     const { entryName, number, content } = change;
     const { topic, payload, label, marks } = content;
     const { link } = this.#bucket;
@@ -240,8 +271,8 @@ export class BucketWriter {
       label,
       topicHash: topic.hash,
       marks: marks?.(),
-      messageId: `${this.#id}.${number}`,
-      line: marks === undefined ? deleteMarkerLine : undefined,
+      messageId: `${this.#id}.${number}${attempt}`,
+      line: (marks ? lines : [deleteMarkerLine, ...lines]).join("\r\n") || undefined,
     });
     try {
       const options = publishOptionsOf(headers, `${this.#inbox}.${number}`);
@@ -267,6 +298,7 @@ export class BucketWriter {
     const result = parsePublishAck(message, this.#open);
     if (result === undefined) return;
     if (result.kind === "taken") this.#stored(change);
+    else if (isConflict(message)) this.#send(change);
     else if (result.kind === "never" || result.isFull) this.#reject(change, result.why);
     else this.#pause();
   }

@@ -1,7 +1,7 @@
 /** Parses a stream's reply to a published message: a publish ack or an error. */
 import { PeerError } from "../../../util/errors.ts";
 import type { ReceivedMessage } from "../headers.ts";
-import { classifyReply, isLimitReached } from "../server-errors.ts";
+import { classifyReply, isLimitReached, wrongLastSequence } from "../server-errors.ts";
 import { isReplyFrom, type StreamIdentity } from "./validation.ts";
 
 /** The stream has stored the message, refuses it temporarily, or refuses it permanently. */
@@ -47,6 +47,13 @@ export function parsePublishAck(
   const what = `the stream refuses the message: ${description}`;
   const cause = new PeerError(remedy ? `${what}; ${remedy}` : what);
   return { kind: "never", why: description, cause };
+}
+
+/** Whether the subject had another last message than expected, or another write was in progress. */
+export function isConflict({ data }: Pick<ReceivedMessage, "data">): boolean {
+  const code = replyIn(data)?.error?.err_code;
+  // Source of the second: `JSStreamWrongLastSequenceConstantErr`.
+  return code === wrongLastSequence || code === 10_164;
 }
 
 function replyIn(data: Uint8Array): Reply | null | undefined {

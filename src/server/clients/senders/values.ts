@@ -15,8 +15,8 @@ import type { CacheChange, TopicCache } from "../../../protocol/kept/topic-cache
 import { rawNeuron } from "../../../tools/monitor/raw-neuron.ts";
 import { textDecoderOf } from "../../../tools/schemas/payload-decoder.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
-import type { DeclaredType } from "../declared-type.ts";
-import { impulseOf, markSchema, RelayedImpulse, type Value } from "../relayed-impulse.ts";
+import { impulseOf, markSchema, RelayedImpulse } from "../../relayed-impulse.ts";
+import type { DeclaredType, Value } from "../declared-type.ts";
 import type { Sender } from "./sender.ts";
 
 const limits = completeKeptOptions();

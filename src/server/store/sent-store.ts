@@ -1,16 +1,17 @@
 /**
- * Stores the durable values that the monitors of a plexus, and of those nested in it, send.
+ * Stores the durable values that are written through a plexus, or through one nested in it.
  * Their publisher is a nested plexus, which exists only once the store is needed.
  */
-import type { SchemaText } from "../../codec/schema.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { State } from "../../core/state.ts";
+import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import type { Store } from "../../plexus/kept/store.ts";
 import { Plexus } from "../../plexus/plexus.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
+import { type Keeping, keepsAs, keptRawNeuron } from "../../tools/monitor/raw-neuron.ts";
 import { StoreError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
-import { type Keeping, keepsAs, keptRawNeuron } from "./raw-neuron.ts";
+import { anyWriter, Records, writers } from "./records.ts";
 
 const stores = new WeakMap<object, SentStore>();
 
@@ -30,6 +31,8 @@ export class SentStore {
   readonly #store: Store;
   /** By topic. Through them the publisher learns, and stores, that a value has been replaced. */
   readonly #states = new Map<string, State<Uint8Array>>();
+  /** The durable topics, and whether a bucket is watched for their first record. */
+  readonly #followed = new Map<string, boolean>();
 
   /** @param parent An outermost plexus. */
   constructor(parent: Plexus, store: Store) {
@@ -53,8 +56,10 @@ export class SentStore {
       return this.problem;
     }
     this.problem = undefined;
+    this.publisher.internals.cache().hasOnlyRecords = true;
     this.#parent.infuse(this.publisher);
     for (const [topic, { byKey }] of this.publisher.internals.cache().topics) {
+      for (const { payload } of byKey.values()) writers.set(payload, anyWriter);
       const all = Array.from(byKey.values(), ({ fields }) => decodeFields(fields));
       const [newest] = all.sort((one, other) => (other.version ?? 0) - (one.version ?? 0));
       const hasKeys = byKey.size > 1 || !byKey.has("") || newest?.key !== undefined;
@@ -68,22 +73,29 @@ export class SentStore {
    * otherwise get the restored values only after its next renewal.
    */
   findSubscribers(): void {
+    this.publisher?.internals.cache().serversChanged();
+    for (const topic of this.#followed.keys()) this.follow(topic);
     void this.publisher?.internals.control.whenLoaded(({ router }) => {
       for (const topic of this.#states.keys())
         router.driverOf(topic).act((protocol, nowMs) => protocol.findSubscribers(topic, nowMs));
     });
   }
 
-  /** Call it only while the store is open. Resolves when the value is on disk. */
-  async send(
-    topic: string,
-    payload: Uint8Array,
-    keeping: Keeping,
-    schema?: SchemaText,
-  ): Promise<void> {
-    await this.watch(
-      this.publisher?.transmitRaw(this.neuronOf(topic, keeping), payload, { schema }),
-    );
+  /** Serves the records of a durable topic. Only the first of them opens the store. */
+  follow(topic: string): void {
+    if (this.#followed.get(topic) === true) return;
+    const [server] = serverStoresOf(this.#parent.internals.host, topic);
+    this.#followed.set(topic, server !== undefined);
+    const watch = server?.watch(topic, {
+      stored: (key, { key: sentKey, staleAfterMs }, _at, entry) => {
+        if (entry?.writer === undefined || this.#parent.internals.host.isClosing()) return;
+        watch?.close();
+        if (this.open() !== undefined || this.#states.has(topic)) return;
+        const hasKeys = key !== "" || sentKey !== undefined;
+        this.neuronOf(topic, { hasKeys, staleAfterMs, isDurable: true });
+      },
+      deleted: () => {},
+    });
   }
 
   /** Awaits a write of the publisher, and updates `problem`. */
@@ -107,7 +119,24 @@ export class SentStore {
     if (this.publisher !== undefined && last?.hasKeys !== neuron.hasKeys) {
       this.#states.get(topic)?.close();
       this.#states.set(topic, this.publisher.state(neuron));
+      Records.of(this.publisher, neuron);
     }
     return neuron;
   }
+}
+
+/** Makes a server publish the records of a durable topic. @param declared Its neuron in `types`. */
+export function followRecords(plexus: Plexus, topic: string, declared: Neuron | undefined): void {
+  const store = SentStore.of(plexus);
+  if (store !== undefined) store.follow(topic);
+  else if (declared?.isDurable) Records.of(plexus, declared);
+}
+
+/** The plexus that publishes the durable values of a server. */
+export function publisherOf(plexus: Plexus): Plexus {
+  return SentStore.of(plexus)?.publisher ?? plexus;
+}
+
+export function recordsOf(plexus: Plexus, topic: string): Records | undefined {
+  return Records.find(publisherOf(plexus), topic);
 }

@@ -1,14 +1,16 @@
 /** A payload that this process publishes for a client. */
-import type { SchemaText } from "../../codec/schema.ts";
-import { Impulse } from "../../core/impulse.ts";
-import type { Neuron } from "../../core/neuron.ts";
-import { systemClock } from "../../io/clock.ts";
-import type { PlexusSynapse } from "../../plexus/plexus-synapse.ts";
-import type { DeclaredType } from "./declared-type.ts";
+import type { SchemaText } from "../codec/schema.ts";
+import { Impulse } from "../core/impulse.ts";
+import type { Neuron } from "../core/neuron.ts";
+import { systemClock } from "../io/clock.ts";
+import type { PlexusSynapse } from "../plexus/plexus-synapse.ts";
 
 /** A payload that a client has published. */
-export interface Value {
-  readonly type: DeclaredType;
+export interface RelayedValue {
+  readonly type: {
+    readonly schema?: SchemaText | undefined;
+    readonly historyMs?: number | undefined;
+  };
   readonly payload: Uint8Array;
   readonly key: string;
   /** When the client's program published it, by the server's monotonic clock. */
@@ -16,7 +18,7 @@ export interface Value {
 }
 
 /** A quicker message keeps its time of arrival. */
-const lateMsMin = 100;
+export const lateMsMin = 100;
 
 export class RelayedImpulse extends Impulse {
   static override readonly name = "Impulse";
@@ -44,7 +46,11 @@ export class RelayedImpulse extends Impulse {
 }
 
 /** The message for a value, with its schema and its time. */
-export function impulseOf(value: Value, neuron: Neuron, synapse: PlexusSynapse): RelayedImpulse {
+export function impulseOf(
+  value: RelayedValue,
+  neuron: Neuron,
+  synapse: PlexusSynapse,
+): RelayedImpulse {
   const { type, payload, sentMs } = value;
   const ageMs = systemClock.nowMs() - sentMs;
   const isLate = ageMs >= lateMsMin;

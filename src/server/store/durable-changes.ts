@@ -1,0 +1,187 @@
+/** Stores and deletes a durable value for a client, HTTP or the console. The caller has checked it. */
+import type { SchemaText } from "../../codec/schema.ts";
+import { failureIncident } from "../../core/incident.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import type { StateSource } from "../../core/state.ts";
+import { systemClock } from "../../io/clock.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { Refusal } from "../../protocol/client/check-header.ts";
+import { decodeFields } from "../../protocol/compact/fields.ts";
+import { keepsAs, keptRawNeuron, sentKeys } from "../../tools/monitor/raw-neuron.ts";
+import { checkSentKey, type RawSender } from "../../tools/monitor/raw-sender.ts";
+import { StoreError } from "../../util/errors.ts";
+import { impulseOf, lateMsMin } from "../relayed-impulse.ts";
+import { anyWriter, Records, writers } from "./records.ts";
+import { publisherOf, recordsOf, SentStore } from "./sent-store.ts";
+
+/** A client queues its changes while it is offline, and repeats those that are not acknowledged. */
+export interface QueuedBy {
+  /** The same on every replica. It has no dot and no space. */
+  readonly session: string;
+  readonly seq: number;
+  /** When its program made the change, by the server's monotonic clock. */
+  readonly sentMs: number;
+}
+
+export interface DurableChange {
+  readonly topic: string;
+  readonly hasKeys: boolean;
+  /** Undefined for a type without keys. */
+  readonly key: string | undefined;
+  readonly staleAfterMs?: number | undefined;
+  readonly client?: QueuedBy | undefined;
+  /** That of the caller's monitor. It notices when another publisher replaces the value. */
+  readonly sender?: RawSender | undefined;
+  /** Calls `apply`, and decides how long to wait for the transports. Default: as long as `apply` does. */
+  readonly schedule?: ((apply: () => Promise<void>) => Promise<unknown>) | undefined;
+}
+
+export interface DurableValue extends DurableChange {
+  readonly payload: Uint8Array;
+  readonly schema: SchemaText | undefined;
+}
+
+/** Opens the store if necessary. @returns Why a durable value cannot be stored, if it cannot. */
+export function prepareStore(plexus: Plexus, topic: string): string | undefined {
+  const store = SentStore.of(plexus);
+  if (store !== undefined) return store.open();
+  const { cache, synapses } = plexus.internals;
+  if (cache().store !== undefined || recordsOf(plexus, topic)?.isShared) return undefined;
+  // With the program's own durable neuron, the plexus stores the value or refuses it.
+  if (synapses.find(topic)?.kept?.isDurable) return undefined;
+  return "this program has no store; use plexo serve, which has one";
+}
+
+/**
+ * Resolves when the value is stored. `prepareStore` must have found no problem.
+ * @throws {Refusal} (rejects) if another writer has changed the key while a client's value waited.
+ * @throws {StoreError | UsageError | ClosedError} (rejects)
+ */
+export async function storeDurable(plexus: Plexus, value: DurableValue): Promise<void> {
+  const { topic, key = "", payload, schema, client, sender, schedule } = value;
+  const store = SentStore.of(plexus);
+  const publisher = publisherOf(plexus);
+  const { host, cache, control } = publisher.internals;
+  const neuron = neuronOf(plexus, value);
+  checkSentKey(topic, value.key, neuron.hasKeys, neuron.usesSentKeys);
+  const records = Records.of(publisher, neuron);
+  if (records.isShared) await records.refresh(key);
+  const send = async (): Promise<void> => {
+    if (!isDue(records, value, "stored")) return;
+    const synapse = host.synapseOf(neuron);
+    const sentMs = client?.sentMs ?? systemClock.nowMs();
+    const impulse = impulseOf({ type: { schema }, payload, key, sentMs }, neuron, synapse);
+    sentKeys.set(payload, key);
+    writers.set(payload, writerOf(client));
+    const storing = host.transmit(synapse, impulse);
+    // The store of `plexo serve` and a bucket learn of a newer value by themselves.
+    if (!store && !records.isShared && neuron.usesSentKeys) sender?.hold(topic, key, payload);
+    const cached = cache().topics.get(topic)?.byKey.get(key);
+    // A message carries no age, so other processes learn that from a snapshot.
+    if (cached !== undefined && impulse.heldAtMs !== undefined)
+      control.services?.router.publishChanges(topic, cached.sequence - 1);
+    await storing;
+  };
+  const apply = (): Promise<void> => store?.watch(send()) ?? send();
+  if (schedule === undefined) return await apply();
+  await schedule(apply);
+  await cache().store?.flush();
+}
+
+/**
+ * Resolves when the deletion is stored. A client deletes any key, and must call `prepareStore` first.
+ * Other callers delete only a value that was written through a server.
+ * @returns False if this server publishes no such value.
+ * @throws {Refusal} (rejects) if another writer has set the key while a client's deletion waited.
+ * @throws {StoreError | ClosedError} (rejects)
+ */
+export async function deleteDurable(plexus: Plexus, change: DurableChange): Promise<boolean> {
+  const { topic, key = "", client, sender, schedule } = change;
+  const publisher = publisherOf(plexus);
+  const { cache, synapses } = publisher.internals;
+  const neuron = client ? neuronOf(plexus, change) : synapses.find(topic)?.kept;
+  const records = neuron?.isDurable ? Records.of(publisher, neuron) : recordsOf(plexus, topic);
+  if (records === undefined) return false;
+  if (records.isShared) await records.refresh(key);
+  let isDeleted = false;
+  const apply = async (): Promise<void> => {
+    if (!isDue(records, change, "withdrawn")) return;
+    isDeleted = client
+      ? records.withdraw(key, writerOf(client), systemClock.nowMs() - client.sentMs)
+      : withdrawPosted(publisher, records, change);
+    if (isDeleted) sender?.release(topic, key);
+    if (cache().store === undefined) await publisher.flush();
+  };
+  await (schedule ? schedule(apply) : apply());
+  // Also for a retry, whose first attempt could not write the deletion.
+  await cache().store?.flush();
+  return isDeleted;
+}
+
+/**
+ * Call it after a deletion. It reports a value that remains, because another server has its own store.
+ * The deletion is not refused: the value may be that of an ordinary publisher, and meant to return.
+ * @returns The text of the incident, if there is one.
+ */
+export function reportRemainingValue(
+  plexus: Plexus,
+  { topic, key = "" }: Pick<DurableChange, "topic" | "key">,
+  state: StateSource<unknown>,
+): string | undefined {
+  if (recordsOf(plexus, topic)?.isShared) return undefined;
+  const own = publisherOf(plexus).internals.host.origin.text;
+  const other = state.all(key).find(({ sender }) => sender !== own);
+  if (other === undefined) return undefined;
+  const name = state.nameOf(other.sender) ?? "another program";
+  const what = `the key ${JSON.stringify(key)} is withdrawn here, but ${name} also has a value`;
+  const cause = new StoreError("servers share durable values only through a NATS stream");
+  const incident = failureIncident("store-failed", what, cause);
+  plexus.internals.host.report({ topic, ganglion: plexus.name, ...incident });
+  return incident.message;
+}
+
+/** Outside `plexo serve`, the program's own neuron takes precedence. */
+function neuronOf(plexus: Plexus, { topic, hasKeys, staleAfterMs }: DurableChange): Neuron {
+  const keeping = { hasKeys, staleAfterMs, isDurable: true };
+  const store = SentStore.of(plexus);
+  if (store !== undefined) return store.neuronOf(topic, keeping);
+  const synapse = plexus.internals.synapses.find(topic);
+  // The type may have changed since the first value.
+  if (synapse?.kept?.codec.isRaw && !keepsAs(synapse.kept, keeping))
+    synapse.kept = keptRawNeuron(topic, keeping);
+  return synapse?.kept ?? keptRawNeuron(topic, keeping);
+}
+
+function writerOf(client: QueuedBy | undefined): string {
+  return client === undefined ? anyWriter : `${client.session}.${client.seq}`;
+}
+
+/** @returns False if the change has already taken effect. @throws {Refusal} if it is outdated. */
+function isDue(records: Records, change: DurableChange, effect: "stored" | "withdrawn"): boolean {
+  const { topic, key = "", client } = change;
+  const last = records.lastChangeOf(key);
+  if (client === undefined || last === undefined) return true;
+  const [session, seq] = last.writer?.split(".") ?? [];
+  // Another replica may have stored it, and lost its acknowledgement.
+  if (session === client.session) return last.entry === undefined || Number(seq) < client.seq;
+  const hasWaited = systemClock.nowMs() - client.sentMs >= lateMsMin;
+  if (!hasWaited || last.madeMs === undefined || last.madeMs <= client.sentMs) return true;
+  if (effect === "withdrawn" && last.isWithdrawal) return false;
+  const why = last.isWithdrawal ? "its key was withdrawn" : "a newer one was set";
+  const message = `a value of ${topic} was not ${effect}: ${why} while it waited`;
+  throw new Refusal("invalid", message, "ageMs");
+}
+
+/** Leaves the program's own values alone. */
+function withdrawPosted(publisher: Plexus, records: Records, change: DurableChange): boolean {
+  const { topic, key = "" } = change;
+  const { cache, synapses } = publisher.internals;
+  const value = cache().topics.get(topic)?.byKey.get(key);
+  const neuron = synapses.find(topic)?.kept;
+  const isPosted = records.has(key) || (neuron?.isDurable && neuron.codec.isRaw);
+  if (value === undefined || !isPosted) return false;
+  if (!decodeFields(value.fields).isReplaced) return records.withdraw(key);
+  // A broker has the newer value, and must keep it.
+  records.forget(key);
+  return true;
+}
