@@ -213,7 +213,9 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
     const leftMs = (timeoutMs ?? foreignTimeoutMs) - Math.max(0, delayMs);
     const sender = label && textOfOrigin(label);
     const canOpenSession = sender !== undefined && this.#isRequester(sender);
-    const waitMsMax = canOpenSession ? nativeWaitMsMax : expiresInMs - Math.max(0, delayMs);
+    const limit = canOpenSession
+      ? { waitMsMax: nativeWaitMsMax }
+      : { expiresInMs: expiresInMs - Math.max(0, delayMs) };
     const publish = (reply: Impulse): Wait => {
       try {
         return this.publish(reply);
@@ -222,7 +224,7 @@ export class Endpoint implements ServiceEndpoint, HandlerParts {
         return undefined;
       }
     };
-    const times = { arrivedMs, leftMs, waitMsMax, ageMs };
+    const times = { arrivedMs, leftMs, ageMs, ...limit };
     const call = new ServiceCall(message, sender, times, request, publish);
     if (timeoutMs === undefined || Math.abs(delayMs) <= stallMs) return this.queue.add(call);
     // The request is late, or the clocks differ. A plexus sends it again if its caller still waits.

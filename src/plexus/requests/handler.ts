@@ -118,7 +118,7 @@ export class HandlerRun {
   }
 
   get startByMs(): number {
-    return this.#call.startByMs;
+    return this.#call.expiresMs;
   }
 
   get signal(): AbortSignal {

@@ -12,7 +12,9 @@ export interface CallTimes {
   readonly arrivedMs: number;
   /** How long the requester still waits. */
   readonly leftMs: number;
-  /** A shorter limit for the wait in the queue. */
+  /** A shorter limit for the start of the handler. */
+  readonly expiresInMs?: number;
+  /** A shorter limit for the wait in the queue, after which the requester sends the call again. */
   readonly waitMsMax?: number;
   /** See `Call`. The default is `arrivedMs`. */
   readonly readUntilMs?: number;
@@ -28,12 +30,19 @@ export abstract class PublishedCall extends Call<Impulse> {
   readonly hasCredit = true;
   /** Settles when the last reply has been accepted by all queues. */
   sending: Wait;
+  readonly #expiresMs: number;
 
   constructor(message: Impulse, sender: string | undefined, times: CallTimes) {
     const { arrivedMs, leftMs, waitMsMax = leftMs, readUntilMs = arrivedMs } = times;
-    super(message, arrivedMs + Math.min(leftMs, waitMsMax), arrivedMs + leftMs);
+    const expiresMs = arrivedMs + Math.min(leftMs, times.expiresInMs ?? leftMs);
+    super(message, Math.min(expiresMs, arrivedMs + waitMsMax), arrivedMs + leftMs);
+    this.#expiresMs = expiresMs;
     this.sender = sender;
     this.readUntilMs = readUntilMs;
+  }
+
+  override get expiresMs(): number {
+    return this.#expiresMs;
   }
 }
 

@@ -54,6 +54,11 @@ export abstract class Call<M> {
     return this.#startByMs;
   }
 
+  /** The same for a handler in another process, which can no longer hand the call back. */
+  get expiresMs(): number {
+    return this.startByMs;
+  }
+
   /** Undefined for a requester without an id. */
   abstract readonly sender: PlexusId | undefined;
   /** Any cancellation that arrived before this time has been read. */

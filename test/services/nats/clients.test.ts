@@ -1,5 +1,5 @@
 /** The clients of a server, as seen over each transport, by earlier releases and by NATS clients. */
-import { connect as connectNats } from "@nats-io/transport-node";
+import { connect as connectNats, headers } from "@nats-io/transport-node";
 import * as plexo from "plexo";
 import * as json from "plexo/json";
 import { afterAll, expect, inject, onTestFinished, test } from "vitest";
@@ -148,6 +148,29 @@ test("a NATS client reaches the device with its key, and the service counts all 
   await expect
     .poll(() => request("$SRV.STATS"))
     .toMatchObject({ endpoints: [{ num_requests: 5, num_errors: 0 }] });
+});
+
+test("on NATS, a device has the whole timeout to start a native request", async () => {
+  const { plexus, connect } = await startServer();
+  plexus.infuse(await plexo.openGanglion(urls.NATS));
+  const device = await connect({ clockMs: 0 });
+  await answer(device, "A", 1);
+  await using requester = new plexo.Plexus();
+  requester.infuse(await plexo.openGanglion(urls.NATS));
+  await expect
+    .poll(() => requester.ask(SetTarget, { tank: "A", value: 1 }, patiently))
+    .toMatchObject({ value: 1 });
+  // A plexus sends a native request only while an offer is on its way, so this client takes its id.
+  const client = await connectNats({ servers: nats.address });
+  onTestFinished(() => client.close());
+  const { sender } = await device.line({ op: "request" });
+  const options = { timeout: 60_000, headers: headers() };
+  options.headers.set("Plexo-Id", `${String(sender)}${"900".padStart(18, "0")}`);
+  // An open request, with the default timeout of 30 s.
+  options.headers.set("Plexo-Call", "04");
+  await client.request(Target.name, reading("A", 2), options);
+  const request = await device.line({ op: "request", sender, text: reading("A", 2) });
+  expect(request.deadlineMs).toBeGreaterThan(20_000);
 });
 
 test("on NATS, a command for a closed device fails without waiting for its timeout", async () => {
