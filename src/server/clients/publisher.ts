@@ -44,14 +44,14 @@ export class Publisher {
     const value = { type, payload, key, sentMs };
     // The store still has a durable value, or a newer one.
     if (header.op === "restore") {
-      if (!type.isDurable) client.sender?.values.restore(value);
+      if (!type.isDurable) client.sender?.values.restore(value, this.#session);
       return undefined;
     }
     if (type.isDurable)
       return storeValue(client.hub, value, this.#session, header.seq).then(() =>
         this.#settle(header),
       );
-    const wait = client.sender?.values.publish(value);
+    const wait = client.sender?.values.publish(value, this.#session);
     this.#settle(header);
     return wait;
   }

@@ -11,12 +11,13 @@ import { KeptFacade } from "../../../plexus/kept-facade.ts";
 import type { PlexusSynapse } from "../../../plexus/plexus-synapse.ts";
 import { computedKeys } from "../../../protocol/client/frames.ts";
 import { decodeFields } from "../../../protocol/compact/fields.ts";
-import type { CacheChange, TopicCache } from "../../../protocol/kept/topic-cache.ts";
+import type { CacheChange, CachedValue, TopicCache } from "../../../protocol/kept/topic-cache.ts";
 import { rawNeuron } from "../../../tools/monitor/raw-neuron.ts";
 import { textDecoderOf } from "../../../tools/schemas/payload-decoder.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
 import { impulseOf, markSchema, RelayedImpulse } from "../../relayed-impulse.ts";
 import type { DeclaredType, Value } from "../declared-type.ts";
+import type { Session } from "../sessions.ts";
 import type { Sender } from "./sender.ts";
 
 const limits = completeKeptOptions();
@@ -24,6 +25,8 @@ const limits = completeKeptOptions();
 const overheadBytes = { topic: 1_024, key: 256 } as const;
 const trustedNeurons = new WeakMap<DeclaredType, Neuron>();
 const untrustedNeurons = new WeakMap<DeclaredType, Neuron>();
+/** By the payload of a sleeper's cached value, the run that has sent it. */
+const sources = new WeakMap<Uint8Array, { type: DeclaredType; session: Session }>();
 /** A history only replies, by the route of the request. */
 const noRouter = { serve: () => {}, routeTo: () => undefined };
 
@@ -75,10 +78,24 @@ export class Values implements CacheWatcher {
   }
 
   /** @returns A promise while a queue is full. @throws {Refusal} or as `transmit` rejects. */
-  publish(value: Value): Wait {
-    const { host, description, identity } = this.#sender;
+  publish(value: Value, session: Session): Wait {
+    if (!this.#sender.identity.sleeps) return this.#send(value);
+    this.#reserve(value);
+    const previous = this.#cachedOf(value);
+    const wait = this.#send(value);
+    this.#noteSource(value, session);
+    // After an outage, the runs of a sensor deliver their readings in any order.
+    const source = previous && sources.get(previous.payload);
+    if (source && source.session !== session && !previous.mark) {
+      const { payload, keptAtMs: sentMs = 0 } = previous;
+      this.restore({ type: source.type, key: value.key, payload, sentMs }, source.session);
+    }
+    return wait;
+  }
+
+  #send(value: Value): Wait {
+    const { host, description } = this.#sender;
     const { type, key } = value;
-    if (identity.sleeps) this.#reserve(value);
     const [synapse, neuron] = this.#prepare(type);
     const { schemaRevision, sentCount } = synapse;
     const impulse = impulseOf(value, neuron, synapse);
@@ -93,11 +110,11 @@ export class Values implements CacheWatcher {
   }
 
   /** @throws {Refusal | UsageError} if the client keeps too much. */
-  restore(value: Value): void {
+  restore(value: Value, session: Session): void {
     const { type, key, payload, sentMs } = value;
     if (this.#sender.identity.sleeps) {
       // A value that is still fresh is this one, or that of a later run.
-      const current = this.caches.get(type.topic)?.byKey.get(key);
+      const current = this.#cachedOf(value);
       if (current && !current.mark && (current.keptAtMs ?? 0) >= sentMs) return;
       this.#reserve(value);
     }
@@ -108,7 +125,17 @@ export class Values implements CacheWatcher {
     impulse.mark({ sentAtMs: Math.max(0, Math.round(Date.now() - systemClock.nowMs() + sentMs)) });
     this.keptSilently(type.topic, synapse.sequence - 1);
     void this.#kept.keep(synapse, impulse, { isStale: false, heardMs: sentMs }, key);
+    if (this.#sender.identity.sleeps) this.#noteSource(value, session);
     this.#sender.description.invalidate();
+  }
+
+  #cachedOf({ type, key }: Value): CachedValue | undefined {
+    return this.caches.get(type.topic)?.byKey.get(key);
+  }
+
+  #noteSource(value: Value, session: Session): void {
+    const cached = this.#cachedOf(value);
+    if (cached !== undefined) sources.set(cached.payload, { type: value.type, session });
   }
 
   withdraw(type: DeclaredType, key: string): void {
