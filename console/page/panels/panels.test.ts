@@ -7,7 +7,6 @@ import { compact, indented } from "./json-text.ts";
 import { differenceOf } from "./messages/difference.ts";
 import { shapeOf } from "./schema/shape.ts";
 import { draftOf, jsonOf } from "./send/draft.ts";
-import { problemsOf } from "./send/validate.ts";
 import { runsOf } from "./why/near-miss.ts";
 
 const schema = JSON.stringify(
@@ -66,16 +65,6 @@ test("a number may be typed loosely, but not with an ambiguous comma", () => {
   ]);
   for (const text of ["1,500", "1,500.5", "1,500,000", "0x10", "1e999", ""])
     expect(read(text).problems.size).toBe(1);
-});
-
-test("each problem is reported once, at its field", () => {
-  const json = '{"id":1,"a/b":"long","cone":{"isOn":true,"depth":-2},"owner":1,"extra":0}';
-  expect(Object.fromEntries(problemsOf(json, schema))).toEqual({
-    "/a~1b": "Too long: the maximum length is 3.",
-    "/cone/depth": "Must be above −1.5.",
-    "/owner": expect.stringMatching(/^Must .*type/),
-    "/extra": "The schema has no such field.",
-  });
 });
 
 test("a schema that refers to itself many times has a bounded form", () => {

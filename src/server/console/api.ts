@@ -38,6 +38,10 @@ export interface Queries {
 
 /** A read-only server refuses commands. */
 export interface Commands {
+  /** Sends nothing. Returns the parts of the value that `send` and `ask` would refuse, by JSON pointer. */
+  check(
+    command: Topic & { readonly json: string },
+  ): readonly { readonly pointer: string; readonly detail: string }[];
   send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
   /** Returns false if the console no longer keeps a value for this key. */
   withdraw(command: RowId): boolean;
@@ -426,7 +430,7 @@ export interface Sent {
   readonly timeMs: number;
   /** Present if the console keeps the value. */
   readonly kept?: { readonly key?: string };
-  /** Sentences about receivers that will refuse the value, or may not get it. */
+  /** Sentences about receivers that will refuse the value, or may not get it, and about unchecked rules. */
   readonly warnings?: readonly string[];
 }
 

@@ -1,6 +1,7 @@
 /** What a console shows: a network, on which it also sends and records, or a log, or both. */
 import type { Plexus } from "plexo";
 import { Monitor, type MonitorEvent } from "plexo/monitor";
+import { Catalog } from "../catalog/catalog.ts";
 import type { Commands, RecordCommands, Status } from "./api.ts";
 import { type Handlers, refusedCommands, refusedRecordCommands, runCall } from "./calls.ts";
 import { createCommands } from "./commands.ts";
@@ -10,7 +11,6 @@ import { Eras } from "./eras.ts";
 import { bytesMaxDefault, Store } from "./history/store.ts";
 import type { Routes } from "./http-server.ts";
 import { OwnLog, type OwnLogOptions } from "./own-log.ts";
-import type { SchemaLoader } from "./payloads.ts";
 import { EraQueries } from "./queries/era-queries.ts";
 import { ConsoleRecorder, type RecordOptions } from "./recorder.ts";
 import { type LogOptions, RecordingLoader, type Seam } from "./recording-loader.ts";
@@ -41,7 +41,8 @@ export interface NetworkOptions {
   readonly record: RecordOptions | undefined;
   /** True if a message goes through all transports. */
   readonly isBridge?: boolean | undefined;
-  readonly readSchema: SchemaLoader;
+  /** That of the server, if the console is a part of one. */
+  readonly catalog?: Catalog | undefined;
   /** Sentences about the transports that fail now. */
   readonly troubles: () => readonly string[];
 }
@@ -158,8 +159,14 @@ interface Observer {
   close(): Promise<void>;
 }
 
+function ownCatalog(plexus: Plexus, monitor: Monitor): Catalog {
+  const catalog = new Catalog(plexus);
+  catalog.learnFrom(monitor);
+  return catalog;
+}
+
 function observe(options: NetworkOptions, store: Store, isLocal: boolean): Observer {
-  const { plexus, places, readSchema, record, shared } = options;
+  const { plexus, places, catalog, record, shared } = options;
   const writeRefusal =
     options.readOnlyReason ?? (isLocal || options.allowsRemoteWrites ? undefined : remoteReason);
   const recordRefusal = writeRefusal ?? (record ? undefined : "plexo serve records with --log");
@@ -187,7 +194,12 @@ function observe(options: NetworkOptions, store: Store, isLocal: boolean): Obser
     readOnlyReason,
     commands: {
       ...(readOnlyReason === undefined
-        ? createCommands({ plexus, monitor, eras, readSchema, transportCount })
+        ? createCommands({
+            plexus,
+            monitor,
+            catalog: catalog ?? ownCatalog(plexus, monitor),
+            transportCount,
+          })
         : refusedCommands(readOnlyReason)),
       ...(recorder && !recordRefusal
         ? recorder.commands

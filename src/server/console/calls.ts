@@ -83,6 +83,7 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   why: { topic: name },
   timeline: { bucketCount: count(10_000) },
   code: { topic: optional(name) },
+  check: { topic: name, json },
   send: { ...row, json },
   withdraw: row,
   ask: { topic: name, json },
@@ -117,7 +118,8 @@ export function downloadProblemOf(request: unknown): string | undefined {
 
 /** Commands that all fail with `reason`. */
 export function refusedCommands(reason: string): Handlers<keyof Commands> {
-  return { send: refusal(reason), withdraw: refusal(reason), ask: refusal(reason) };
+  const refuse = refusal(reason);
+  return { check: refuse, send: refuse, withdraw: refuse, ask: refuse };
 }
 
 export function refusedRecordCommands(reason: string): Handlers<keyof RecordCommands> {

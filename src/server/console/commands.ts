@@ -1,55 +1,59 @@
-/** The commands `send`, `withdraw` and `ask`: the only code of the console that acts on the network. */
-
-import {
-  AnswerError,
-  bytesCodec,
-  Namespace,
-  Neuron,
-  NoAnswerError,
-  type Plexus,
-  Question,
-  UsageError,
-} from "plexo";
-import type { MessageEvent, Monitor } from "plexo/monitor";
-import type { Network, NetworkType, SchemaText, TypeListener, TypeSender } from "plexo/network";
-import { payloadFormatOf } from "plexo/schemas";
-import { deleteDurable, prepareStore, storeDurable } from "../store/durable-changes.ts";
-import type { Asked, Commands, Input, Sent } from "./api.ts";
+/** The console's adapter of the catalog: the only code of the console that acts on the network. */
+import { Buffer } from "node:buffer";
+import { AnswerError, NoAnswerError, type Plexus, UsageError } from "plexo";
+import type { Monitor } from "plexo/monitor";
+import type { Network, SchemaText } from "plexo/network";
+import { loadDecoder } from "plexo/schemas";
+import { idOfSchema } from "../../core/schema-identity.ts";
+import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { Rejection } from "../catalog/rejection.ts";
+import type { Encoded, ServedType } from "../catalog/served-type.ts";
+import type { Asked, Commands, Content, Input, Output, Sent } from "./api.ts";
 import type { Handlers } from "./calls.ts";
 import { deviceCommandOf, isDeviceState } from "./device-states.ts";
-import type { Eras } from "./eras.ts";
-import { contentOf, encode, type Reader, type SchemaLoader } from "./payloads.ts";
 
 export interface CommandOptions {
   readonly plexus: Plexus;
   readonly monitor: Monitor;
-  readonly eras: Eras;
-  readonly readSchema: SchemaLoader;
+  readonly catalog: Catalog;
   readonly transportCount: number;
 }
 
 /** How long a command waits for a receiver, or for a reply. */
 const timeoutMs = 10_000;
 
+const shownCharactersMax = 256 * 1024;
+const startLength = 2_000;
+const hexBytesMax = 256;
+
 /** The transports are in one segment, so that the plexus forwards nothing between them. */
 const oneTransportWarning =
   "the message went only through the first transport that may have a receiver";
 
 export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
+  const { catalog, monitor } = options;
   return {
+    check: (input) => check(input, catalog),
     send: (input) => send(input, options),
-    async withdraw({ topic, key }) {
-      const { plexus, monitor } = options;
-      const change = { topic, hasKeys: key !== undefined, key, sender: monitor.sender };
-      return (await deleteDurable(plexus, change)) || monitor.withdraw(topic, { key });
-    },
+    withdraw: ({ topic, key }) => catalog.withdraw(topic, key, { monitor }),
     ask: (input) => ask(input, options),
   };
 }
 
+async function check({ topic, json }: Input<"check">, catalog: Catalog): Promise<Output<"check">> {
+  try {
+    await catalog.check(await typeOf(topic, catalog), json);
+    return [];
+  } catch (error) {
+    if (!(error instanceof Rejection) || error.code !== "invalid") throw error;
+    return error.errors ?? [{ pointer: "", detail: error.message }];
+  }
+}
+
 async function send(
   input: Input<"send">,
-  { plexus, monitor, eras, readSchema, transportCount }: CommandOptions,
+  { plexus, monitor, catalog, transportCount }: CommandOptions,
 ): Promise<Sent> {
   const { topic } = input;
   if (isDeviceState(topic)) {
@@ -58,50 +62,32 @@ async function send(
     throw new Error(`nothing was sent: only its device reports this state${advice}`);
   }
   const { network } = monitor;
-  const { listeners, senders, kept: announced } = typeOf(topic, network);
-  // A type stays durable, and keeps its schema, while its programs are offline.
-  const past = eras.current.types.get(topic);
-  const remembered = announced === undefined && past?.kept?.isDurable ? past.kept : undefined;
-  const kept = announced ?? remembered;
-  const isDurable =
-    remembered !== undefined ||
-    [...senders, ...listeners].some((each) => each.kept && each.kept.isDurable);
-  const hasSchema = listeners.some((each) => each.schema !== undefined);
-  const readers = readersOf(hasSchema ? listeners : senders, network);
-  if (isDurable && readers.every((each) => each.schema === undefined)) {
-    readers.push({ name: "the last known schema", schema: past?.schema?.text });
-  }
-  const { payload, schema, warnings: refusals } = await encode(input, readers, readSchema);
-  const warnings = transportCount > 1 ? [...refusals, oneTransportWarning] : refusals;
-  const key = keyOf(input, kept?.hasKeys ? kept.keyField : undefined);
-  const problem = isDurable ? prepareStore(plexus, topic) : undefined;
-  if (problem !== undefined)
-    throw new Error(
-      `nothing was sent, because a restart would lose this durable value: ${problem}`,
-    );
+  const type = await typeOf(topic, catalog);
+  const encoded = await catalog.check(type, input.json, input.key);
+  const { key } = encoded;
   // A kept value needs no receiver yet.
-  if (kept === undefined) await awaitReceiver(plexus, topic);
-  if (isDurable) {
-    const { hasKeys = key !== undefined, staleAfterMs } = kept ?? {};
-    const { sender } = monitor;
-    await storeDurable(plexus, { topic, hasKeys, key, staleAfterMs, payload, schema, sender });
-  } else await monitor.send(topic, payload, { key, schema });
+  if (type.kept === undefined) {
+    if (network.type(topic) === undefined) throw notDescribed(topic);
+    await awaitReceiver(plexus, topic);
+  } else if (!type.keeps(key)) {
+    throw new Error(`nothing was sent: a value of ${topic} needs a key`);
+  }
+  await catalog.publish(type, encoded, { monitor });
+  const warnings = [...encoded.warnings, ...refusalsOf(topic, encoded, network)];
+  if (transportCount > 1) warnings.push(oneTransportWarning);
   return {
     timeMs: monitor.nowMs,
-    ...((kept !== undefined || key !== undefined) && { kept: key === undefined ? {} : { key } }),
+    ...(type.kept !== undefined && { kept: key === undefined ? {} : { key } }),
     ...(warnings.length > 0 && { warnings }),
   };
 }
 
-/** @throws {Error} if the given key contradicts the value, which would then replace another one. */
-function keyOf({ json, key }: Input<"send">, keyField: string | undefined): string | undefined {
-  if (keyField === undefined) return key;
-  // "as": any JSON value but null can be indexed.
-  const field = (JSON.parse(json) as Record<string, unknown> | null)?.[keyField];
-  if (typeof field !== "string" && !Number.isSafeInteger(field)) return key;
-  const own = String(field);
-  if (key === undefined || key === own) return own;
-  throw new Error(`nothing was sent: the key is ${key}, but the field ${keyField} is ${own}`);
+/** Names the subscribers whose version of the type has refused the value. */
+function refusalsOf(topic: string, { formats }: Encoded, network: Network): string[] {
+  const accepting = new Set(formats.map(({ schema }) => schema && idOfSchema(schema)));
+  return (network.type(topic)?.listeners ?? [])
+    .filter(({ schema }) => schema !== undefined && !accepting.has(idOfSchema(schema)))
+    .map(({ node }) => `${nameOf(node, network)} does not accept this`);
 }
 
 /** A publisher stores nothing for an absent subscriber, and a pair would deliver at any later time. */
@@ -118,33 +104,19 @@ async function awaitReceiver(plexus: Plexus, topic: string): Promise<void> {
 }
 
 async function ask(
-  input: Input<"ask">,
-  { plexus, monitor, readSchema }: CommandOptions,
+  { topic, json }: Input<"ask">,
+  { plexus, monitor, catalog }: CommandOptions,
 ): Promise<Asked> {
-  const { topic } = input;
-  const { network } = monitor;
-  const { listeners } = typeOf(topic, network);
-  const { answerTopic } = listeners.find((each) => each.answerTopic) ?? {};
-  if (answerTopic === undefined) {
-    return { durationMs: 0, reason: "nobody", message: `no program handles requests of ${topic}` };
-  }
-  const handlers = listeners.filter((each) => each.answerTopic === answerTopic);
-  const responders = readersOf(handlers, network);
-  const { payload, schema } = await encode(input, responders, readSchema);
-  const question = new Question(rawNeuron(topic, schema), rawNeuron(answerTopic));
-  let origin: ReplyOrigin = { topic: answerTopic, sender: undefined };
-  const onSchemaId = (_reply: unknown, schemaId?: string, sender?: string): void => {
-    origin = { topic: answerTopic, sender, schemaId };
-  };
+  const type = await typeOf(topic, catalog);
+  const encoded = await catalog.check(type, json);
   const startMs = performance.now();
   try {
-    const bytes = await plexus.ask(question, payload, { timeoutMs, onSchemaId });
-    const durationMs = performance.now() - startMs;
-    const index = handlers.findIndex(({ node }) => node === origin.sender);
-    const replySchema = await schemaOfReply(origin, handlers[index], monitor);
-    const reply = await contentOf(answerTopic, replySchema, bytes);
-    const responderName = responders[index]?.name;
-    return { durationMs, reply, ...(responderName !== undefined && { responderName }) };
+    const reply = await catalog.ask(type, encoded, { plexus, timeoutMs });
+    return {
+      durationMs: performance.now() - startMs,
+      reply: await contentOf(reply.topic, reply.schema, reply.payload),
+      ...(reply.sender !== undefined && { responderName: nameOf(reply.sender, monitor.network) }),
+    };
   } catch (error) {
     const durationMs = performance.now() - startMs;
     if (error instanceof NoAnswerError) {
@@ -156,40 +128,33 @@ async function ask(
   }
 }
 
-type ReplyOrigin = Pick<MessageEvent, "topic" | "sender" | "schemaId">;
-
-/** The schema that a reply names or, if it has no id, the one that its responder announces. */
-async function schemaOfReply(
-  origin: ReplyOrigin,
-  responder: TypeListener | undefined,
-  { schemas }: Monitor,
-): Promise<SchemaText | undefined> {
-  if (origin.schemaId === undefined) return responder?.answerSchema;
-  // A reply is shown without units, so only a binary one is worth a wait.
-  if (payloadFormatOf(origin.topic).needsSchema) await schemas.find(origin);
-  return schemas.schemaOf(origin);
+async function typeOf(topic: string, catalog: Catalog): Promise<ServedType> {
+  const type = await catalog.lookUp(topic);
+  if (type === undefined) throw notDescribed(topic);
+  return type;
 }
 
-function typeOf(topic: string, network: Network): NetworkType {
-  const type = network.type(topic);
-  if (type !== undefined) return type;
-  throw new Error(`nothing was sent: no program on the network describes ${topic} now`);
+function notDescribed(topic: string): Error {
+  return new Error(`nothing was sent: no program on the network describes ${topic} now`);
 }
 
-function readersOf(uses: readonly (TypeListener | TypeSender)[], network: Network): Reader[] {
-  const names = new Map(network.nodes.map(({ id, name }) => [id, name]));
-  return uses.map(({ node, schema }) => ({ name: names.get(node) ?? node, schema }));
+function nameOf(node: string, network: Network): string {
+  return network.nodes.find(({ id }) => id === node)?.name ?? node;
 }
 
-/** @param announced The schema whose id its messages get. */
-function rawNeuron(topic: string, announced?: SchemaText): Neuron<Uint8Array> {
-  const parts = topic.split(".");
-  const [type = "", name = ""] = parts.splice(-2);
-  const descriptors = announced?.descriptorSet;
-  const schema = announced && {
-    ...announced,
-    descriptorSet: descriptors === undefined ? undefined : Buffer.from(descriptors, "base64"),
-    obstaclesFrom: () => [],
-  };
-  return new Neuron(type, new Namespace(parts.join(".")), { ...bytesCodec, name, schema });
+/** Never rejects: a payload that cannot be decoded is shown as bytes, with the reason. */
+async function contentOf(
+  topic: string,
+  schema: SchemaText | undefined,
+  payload: Uint8Array,
+): Promise<Content> {
+  const byteCount = payload.length;
+  try {
+    const json = (await loadDecoder(topic, schema)).toJson(payload);
+    if (json.length <= shownCharactersMax) return { kind: "json", json, byteCount };
+    return { kind: "huge", start: json.slice(0, startLength), byteCount };
+  } catch (error) {
+    const hex = Buffer.from(payload.subarray(0, hexBytesMax)).toString("hex");
+    return { kind: "bytes", hex, why: reasonOf(error), byteCount };
+  }
 }

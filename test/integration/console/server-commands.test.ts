@@ -1,4 +1,4 @@
-/** The commands `send` and `ask` of the console, with real receivers. */
+/** The commands `check`, `send` and `ask` of the console, with real receivers. */
 import { Neuron, Question } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { compressedCodec } from "plexo/compressed";
@@ -27,7 +27,12 @@ test("a value that its receiver would refuse is not sent, and the error names th
   const brewery = await startBrewery(cellar);
   await brewery.seenBy(server);
   const send = (json: string, topic = valve.name) => server.call("send", { topic, json });
-  await expect(send('{"percent":101}')).rejects.toThrow(/cellar .*percent must be at most 100/);
+  await expect(send('{"percent":101}')).rejects.toThrow("/percent must be at most 100");
+  const check = (json: string) => server.call("check", { topic: valve.name, json });
+  expect(await check('{"percent":101}')).toEqual([
+    { pointer: "/percent", detail: "must be at most 100" },
+  ]);
+  expect(await check('{"percent":1}')).toEqual([]);
   await expect(send("{")).rejects.toThrow("JSON");
   for (const topic of ["dev.brewery.Unknown.json", "dev.brewery.>", ""]) {
     await expect(send("1", topic)).rejects.toThrow("nothing was sent");
@@ -52,7 +57,9 @@ test("a value that only some receivers accept is sent with a warning", async () 
   await expect.poll(() => receiversOf(valve)).toEqual(["cellar", "logger"]);
   await expect
     .poll(() => server.call("send", { topic: valve.name, json: '{"percent":1}' }))
-    .toMatchObject({ warnings: [expect.stringMatching(/^logger .*isOpen/)] });
+    .toMatchObject({
+      warnings: [expect.stringContaining("/isOpen is required"), "logger does not accept this"],
+    });
   await expect.poll(() => brewery.valves).toContainEqual({ percent: 1 });
 });
 

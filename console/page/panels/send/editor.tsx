@@ -25,6 +25,8 @@ const modes = [
   ["json", "JSON"],
 ] as const;
 const none: Problems = new Map();
+/** The server checks the value after this pause in typing. */
+const checkDelayMs = 150;
 
 export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   const { topic, name, codec, kept, answerTopic, formSchema } = detail;
@@ -44,7 +46,15 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
   // A schema's patterns are another program's code, so nothing is checked before the user acts.
   const isChecked = hasTried || touched.size > 0;
   useEffect(() => {
-    if (isChecked) void message.check().then(setFound);
+    if (!isChecked) return undefined;
+    let isCurrent = true;
+    const timer = setTimeout(() => {
+      void message.check().then((checked) => isCurrent && setFound(checked));
+    }, checkDelayMs);
+    return () => {
+      isCurrent = false;
+      clearTimeout(timer);
+    };
   }, [editing, isChecked, formSchema]);
   useLayoutEffect(() => {
     const first = ".invalid :is(input, select, textarea, button)";

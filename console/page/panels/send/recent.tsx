@@ -81,7 +81,7 @@ async function outcomeOf({ topic, json, key, isRequest }: Outgoing): Promise<Out
     );
     const place = kept && { kept: { topic, ...kept } };
     if (warnings.length === 0) return { ...place, text: "Sent" };
-    return { ...place, text: `Sent, with a warning: ${warnings.join(" ")}`, isFailure: true };
+    return { ...place, text: `Sent, with a warning: ${warnings.join("; ")}`, isFailure: true };
   }
   const asked = await command("ask", input);
   if ("reply" in asked) {

@@ -1,6 +1,7 @@
 /** The message that the user is editing, as a form or as JSON. */
 import { useMemo, useState } from "preact/hooks";
 import type { TypeDetail } from "../../../../src/server/console/api.ts";
+import { command } from "../../client.ts";
 import { indented, syntaxErrorOf } from "../json-text.ts";
 import { type Shape, shapeOf } from "../schema/shape.ts";
 import { type Draft, draftOf, jsonOf, type Problems } from "./draft.ts";
@@ -33,7 +34,7 @@ interface Message {
 
 /** @param earlier A message to start from, instead of the type's example. */
 export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): Message {
-  const { formSchema, example, exampleKey } = detail;
+  const { topic, formSchema, example, exampleKey } = detail;
   const shape = useMemo(() => shapeOf(formSchema ?? ""), [formSchema]);
   const formShape = shape?.kind === "other" ? undefined : shape;
   // The example follows the live value. Only the first is used, so the form never changes by itself.
@@ -65,15 +66,8 @@ export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): M
     edit,
     setKey: (next) => setEdited({ editing, key: next }),
     hasForm: formShape !== undefined || editing.mode === "form",
-    async check() {
-      const all = new Map(await check(json, formSchema));
-      for (const [pointer, problem] of problems) {
-        // The field is left out of the JSON, which its parent need not report again.
-        all.delete(pointer.slice(0, pointer.lastIndexOf("/")));
-        all.set(pointer, problem);
-      }
-      return all;
-    },
+    // An unreadable field is left out of the JSON, so the server would call it missing.
+    check: async () => new Map([...(await problemsOf(topic, json)), ...problems]),
     setMode(mode) {
       if (mode === editing.mode) return;
       if (mode === "json") return edit({ mode, text: indented(json) });
@@ -85,53 +79,16 @@ export function useMessage(detail: TypeDetail, earlier: Outgoing | undefined): M
   };
 }
 
-// Checks values in a worker, with a timeout. What it cannot check is left to the server.
-
-const startMsMax = 15_000;
-const checkMsMax = 2_000;
-const none: Problems = new Map();
-
-let worker: Worker | undefined;
-/** The last schema whose check has failed to finish. */
-let slowSchema: string | undefined;
-let previous: Promise<unknown> = Promise.resolve();
-
-/** Never rejects. The checks finish in the order of their calls. */
-function check(json: string, schema: string | undefined): Promise<Problems> {
-  const result = previous.then(() => checkNow(json, schema)).catch(() => none);
-  previous = result;
-  return result;
-}
-
-function checkNow(json: string, schema: string | undefined): Problems | Promise<Problems> {
+/** Never rejects: if the server gives no verdict, sending reports the reason. */
+async function problemsOf(topic: string, json: string): Promise<Problems> {
   const syntaxError = syntaxErrorOf(json);
   if (syntaxError !== undefined) return new Map([["", `This is not JSON: ${syntaxError}`]]);
-  if (schema === undefined || schema === slowSchema) return none;
-  const running = (worker ??= new Worker("validate-worker.js", { type: "module" }));
-  return new Promise((resolve) => {
-    const listening = new AbortController();
-    const finish = (problems: Problems): void => {
-      clearTimeout(timer);
-      listening.abort();
-      resolve(problems);
-    };
-    let hasStarted = false;
-    const giveUp = (): void => {
-      running.terminate();
-      worker = undefined;
-      // A worker that could not be loaded, as in an outage, says nothing about the schema.
-      if (hasStarted) slowSchema = schema;
-      finish(none);
-    };
-    let timer = setTimeout(giveUp, startMsMax);
-    const onMessage = ({ data }: MessageEvent<Problems | "started">): void => {
-      if (data !== "started") return finish(data);
-      hasStarted = true;
-      clearTimeout(timer);
-      timer = setTimeout(giveUp, checkMsMax);
-    };
-    running.addEventListener("message", onMessage, { signal: listening.signal });
-    running.addEventListener("error", giveUp, { signal: listening.signal });
-    running.postMessage([json, schema]);
-  });
+  const errors = await command("check", { topic, json }).catch(() => []);
+  return new Map(errors.map(({ pointer, detail }) => [pointer, sentenceOf(detail)]));
+}
+
+/** @param detail Such as `must be at most 30`. */
+function sentenceOf(detail: string): string {
+  const text = detail.replace(/^is (?:refused: )?/, "").replace(/\.$/, "");
+  return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }

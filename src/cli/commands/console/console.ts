@@ -11,7 +11,6 @@ import { hintsWhenAlone } from "../../connect/mesh-probe.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
 import { asPassive, chooseVia, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
-import { readSchema } from "../../payload/schema-reader.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { type ConsoleFlags, recordMbDefault, serverOptionsOf } from "./flags.ts";
 import { serveUntilInterrupted } from "./serve.ts";
@@ -57,7 +56,6 @@ export async function runConsole(
         onEnd: ({ path, error }) =>
           report(shell, error === undefined ? `recorded ${path}` : `${path} has stopped: ${error}`),
       },
-      readSchema,
       troubles: () => [...troubles.current, ...(seen.nodes.length === 0 ? hints : [])],
     };
     const running = await startConsole({ ...(await serverOptionsOf(flags)), network, log });

@@ -15,7 +15,6 @@ import { printLoginUrl } from "../../connect/token-file.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import { typesIn } from "../../input/types-module.ts";
 import { reportIncidents } from "../../output/incidents.ts";
-import { readSchema } from "../../payload/schema-reader.ts";
 import { isPrivateChild } from "../../private-child.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { keptByBridge } from "../bridge/devices.ts";
@@ -74,7 +73,7 @@ export async function serve(
       if (event.kind === "message" && isOwnClient(event.sender)) restored?.replace(event);
     });
     const transports: Transport[] = [];
-    page = await mountPage(observer, { urls, transports, tokens, log }, flags);
+    page = await mountPage(observer, { urls, transports, tokens, log, catalog }, flags);
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     store.publisher?.internals.cache().serversChanged();
@@ -151,11 +150,12 @@ interface Observed {
   readonly transports: readonly Transport[];
   readonly tokens: Tokens;
   readonly log: Log | undefined;
+  readonly catalog: Catalog;
 }
 
 async function mountPage(
   observer: Observer,
-  { urls, transports, tokens, log }: Observed,
+  { urls, transports, tokens, log, catalog }: Observed,
   { historyMb }: ServeFlags,
 ): Promise<MountedConsole> {
   return await mountConsole({
@@ -174,7 +174,7 @@ async function mountPage(
       allowsRemoteWrites: true,
       isBridge: true,
       record: undefined,
-      readSchema,
+      catalog,
       troubles: () =>
         transports.flatMap((each) => (each.problem() ? `${each.name}: ${each.problem()}` : [])),
     },

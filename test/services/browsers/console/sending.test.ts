@@ -20,7 +20,8 @@ const setpoint = z.object({
   tank: z.enum(["A", "B"]),
   celsius: z.number().min(-2).max(30).meta({ unit: "°C" }),
   ramp: z.object({ minutes: z.int() }).optional(),
-  note: z.string().optional(),
+  // The announced pattern lacks the flag.
+  note: z.string().regex(/^IT/i).optional(),
 });
 const Setpoint = new Neuron("Setpoint", brewery, jsonCodec(setpoint));
 
@@ -52,7 +53,7 @@ test("the form validates, sends once, and can be edited again, as JSON, and as a
   await fill(tab, celsius, "31");
   await fill(tab, '#send [name="/ramp/minutes"]', "1.5");
   await pressControlEnter(tab);
-  await expectText(tab, "#send").toMatch(/Must be at most 30\..*Must be a whole number\./s);
+  await expectText(tab, "#send").toMatch(/Must be at most 30\..*Must be of type integer\./s);
   await expect.poll(() => tab.evaluate("document.activeElement.name")).toBe("/celsius");
   await inspect(tab, "form-problems");
 
@@ -77,7 +78,7 @@ test("the form validates, sends once, and can be edited again, as JSON, and as a
   await press(tab, "#send .editor-mode button:nth-child(2)");
   await fill(tab, "#send textarea", '{"tank":"A"}');
   await pressControlEnter(tab);
-  await expectText(tab, "#send").toContain('The field "celsius" is missing.');
+  await expectText(tab, "#send").toContain("celsius: Required.");
   await fill(tab, "#send textarea", '{"tank":"A","celsius":-2}');
   await pressControlEnter(tab);
   const second = { tank: "A", celsius: -2 };
@@ -188,7 +189,9 @@ test("a form survives a pause, and a pattern that takes forever", async () => {
   await tab.select("#send select", Note.name);
   await fill(tab, '#send [name="/text"]', "Please check the temperature of fermentation tanks!");
   await pressControlEnter(tab);
-  await expectText(tab, "#send .outcome").toMatch(/Sent|Failed: office does not accept/);
+  await expectText(tab, "#send .outcome").toMatch(
+    /Failed: .*patterns of the type could not be checked/,
+  );
 });
 
 test("the form validates again after its first check fell into an outage", async () => {
