@@ -64,6 +64,8 @@ const questionsMax = 1_024;
 /** Programs describe themselves within this time after a renewal. */
 const renewalMs = 300;
 
+const shared = new WeakMap<Plexus, Catalog>();
+
 export class Catalog {
   readonly plexus: Plexus;
   readonly topics: readonly TopicPattern[];
@@ -76,6 +78,18 @@ export class Catalog {
   #onUpdate: UpdateListener | undefined;
   #isReady = false;
   #renewal: Promise<void> | undefined;
+
+  /** Creates the catalog of a server with several parts. Each later part on this plexus uses it. */
+  static share(plexus: Plexus, options: CatalogOptions): Catalog {
+    const catalog = new Catalog(plexus, options);
+    shared.set(plexus, catalog);
+    return catalog;
+  }
+
+  /** The shared catalog of the plexus, or else a new one. @throws {UsageError} */
+  static of(plexus: Plexus, options: CatalogOptions): Catalog {
+    return shared.get(plexus) ?? new Catalog(plexus, options);
+  }
 
   /** Until `learnFrom`, it knows only the declared types. @throws {UsageError} if they are invalid. */
   constructor(plexus: Plexus, { types = [], topics = [">"], ignored = [] }: CatalogOptions = {}) {

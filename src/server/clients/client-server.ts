@@ -51,19 +51,14 @@ export class ClientServer<User = unknown> implements AsyncDisposable {
    * @throws {UsageError} if an option is invalid.
    * @throws {ClosedError}
    */
-  constructor(
-    plexus: Plexus,
-    options: ClientServerOptions<User>,
-    /** @internal That of a server with several parts. */
-    catalog?: Catalog,
-  ) {
+  constructor(plexus: Plexus, options: ClientServerOptions<User>) {
     if (!(plexus instanceof Plexus))
       throw wrongArgument("the first argument of ClientServer", plexus, "a Plexus");
     plexus.internals.host.checkOpen();
     const settings = clientSettingsOf(options);
     const isProtected = (options.token ?? options.authorize) !== undefined;
     const filter = new RequestFilter({ ...options, bindHost: undefined, isProtected });
-    this.#hub = new Hub(catalog ?? new Catalog(plexus, options), settings);
+    this.#hub = new Hub(Catalog.of(plexus, options), settings);
     const owner = this.#ownerOf(options);
     this.#listener = new WebSocketListener(loadWs("ClientServer"), {
       path: settings.path,

@@ -97,19 +97,13 @@ export class HttpGateway implements AsyncDisposable {
    * @param bindHost The name on which the server listens. Clients may use it, unless `hosts` is given.
    * @throws {UsageError} if an option is invalid. @throws {ClosedError}
    */
-  constructor(
-    plexus: Plexus,
-    options: HttpGatewayOptions = {},
-    bindHost?: string,
-    /** @internal That of a server with several parts. */
-    catalog?: Catalog,
-  ) {
+  constructor(plexus: Plexus, options: HttpGatewayOptions = {}, bindHost?: string) {
     this.#limits = limitsOf(options);
     this.#plexus = plexus;
     this.#options = options;
     this.#access = new Access(options, bindHost);
     this.#rate = new TokenBucket(this.#limits.requestsPerSecondMax);
-    this.#catalog = catalog ?? new Catalog(plexus, options);
+    this.#catalog = Catalog.of(plexus, options);
     this.#view = new Values(
       this.#catalog,
       (event) => this.#streams.receive(event),

@@ -65,7 +65,7 @@ export async function serve(
     const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
     const restored = await log?.restore(plexus, shell);
     const store = attachStore(plexus, urls, flags, shell);
-    const catalog = new Catalog(plexus, { types, ignored });
+    const catalog = Catalog.share(plexus, { types, ignored });
     const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, isOwnClient);
@@ -88,11 +88,11 @@ export async function serve(
     const { publishByGet, staleAfter: staleAfterMs } = flags;
     const { publishTokens } = tokens;
     const options = { ...access, publishTokens, publishByGet, staleAfterMs };
-    const gateway = new HttpGateway(plexus, options, undefined, catalog);
+    const gateway = new HttpGateway(plexus, options);
     const parts: Part[] = [...transports, ...(log ? [{ name: "log", problem: log.problem }] : [])];
     plexus.infuse(new WebSocketServerGanglion({ ...access, server }));
     const authorize = clientAuthorizerOf(tokens);
-    clients = new ClientServer(plexus, { ...access, authorize, server }, catalog);
+    clients = new ClientServer(plexus, { ...access, authorize, server });
     if (isPrivateChild(shell)) clients.holdHistories();
     for (const session of sessions) clients.sessions.remember(session);
     server.maxConnections += clientsMaxDefault;
