@@ -22,6 +22,7 @@ const runs = [
   "validated",
   "websocket",
   "devices",
+  "kept-types",
   "python-client",
   "console",
   "record",

@@ -42,6 +42,10 @@ const others = {
     about: "up to 10,000 devices that publish and answer, beside Socket.IO",
     needsRivals: true,
   },
+  "kept-types": {
+    about: "plexo serve --log beside a program with 100 and 1,000 kept types",
+    needsRivals: true,
+  },
   "python-client": { about: "plexo_connect beside nats-py and pyplexo, all with pydantic" },
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
@@ -78,7 +82,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       workers, validated, websocket, devices, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       workers, validated, websocket, devices, kept-types, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

@@ -54,12 +54,12 @@ export async function measure(name: ServerName, count: number, seconds: number):
   };
 }
 
-function temporaryFolder(): Disposable & { readonly path: string } {
+export function temporaryFolder(): Disposable & { readonly path: string } {
   const path = mkdtempSync(join(tmpdir(), "plexo-bench-"));
   return { path, [Symbol.dispose]: () => rmSync(path, { recursive: true, maxRetries: 5 }) };
 }
 
-async function startServer(
+export async function startServer(
   name: ServerName,
   addresses: Addresses,
   folder: string,

@@ -4,6 +4,7 @@ import { catchUpTitle } from "../catch-up/table.ts";
 import { consoleTables } from "../console/table.ts";
 import { devicesTitle } from "../devices/table.ts";
 import { historyTitle } from "../history/table.ts";
+import { keptTypesTitle } from "../kept-types/measure.ts";
 import { machine } from "../machine.ts";
 import { meshTables } from "../mesh/table.ts";
 import { pythonClientTitle } from "../python-client/table.ts";
@@ -111,6 +112,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     validated: validatedTable(read),
     clients: clientsTable(read),
     devices: read.text(devicesTitle),
+    "kept-types": read.text(keptTypesTitle),
     websocket: webSocketTable(read),
     console: consoleTables(read),
     fleet: ["Fleet", "Fleet: restart", "Fleet: restart-mqtt"]

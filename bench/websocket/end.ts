@@ -3,6 +3,7 @@ import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { WebSocket } from "ws";
 import { deviceJobs } from "../devices/jobs.ts";
+import { keptTypeJobs } from "../kept-types/jobs.ts";
 import { clients } from "./clients.ts";
 import { Fleet, followTanks } from "./devices.ts";
 import type { RivalName } from "./rivals.ts";
@@ -14,6 +15,7 @@ const fleet = new Fleet();
 
 const jobs = {
   ...deviceJobs,
+  ...keptTypeJobs,
   serve: startServer,
 
   /** @returns The bytes of the heap and of buffers after a collection. */

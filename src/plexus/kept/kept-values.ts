@@ -12,7 +12,7 @@ import { metadataOf } from "../../core/metadata-fields.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import { Receptor } from "../../core/receptor.ts";
 import { schemaIdOf } from "../../core/schema-identity.ts";
-import type { StateSource } from "../../core/state.ts";
+import type { StateReadiness, StateSource } from "../../core/state.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -93,7 +93,20 @@ export class KeptValues implements ControlHandler {
       const isOwn = impulse.label && this.#senderOf(impulse.label) === this.#host.origin.text;
       if (isOwn !== true) this.#messageReceived(replica, value, impulse);
     }
-    return replica.sourceFor<T>(staleAfterMs ?? neuron.staleAfterMs);
+    return replica.sourceFor<T>(staleAfterMs ?? neuron.staleAfterMs, neuron);
+  }
+
+  /**
+   * Repeats the initial sync of a replica that is ready. Its states keep their first readiness.
+   * @returns The readiness that a new replica would have. It stays pending if the replica ends first.
+   */
+  resync(topic: string): Promise<StateReadiness> | undefined {
+    const replica = this.#replicas.get(topic);
+    if (replica === undefined) return undefined;
+    return new Promise((resolve) => {
+      replica.onResynced = resolve;
+      this.#router.driverOf(topic).act((protocol, nowMs) => protocol.want(topic, undefined, nowMs));
+    });
   }
 
   /** Replays the kept values of a neuron to a receptor, in addition to its live messages. */

@@ -1,8 +1,8 @@
 /** The readers of a feed, by key. A change costs nothing for the readers of other keys. */
 import { obtain } from "../../util/collections/obtain.ts";
+import type { Verdicts } from "../catalog/verdicts.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { KeyReader } from "./trusted-keys.ts";
-import type { Verdicts } from "./verdicts.ts";
 
 export type Keys = "all" | ReadonlySet<string>;
 

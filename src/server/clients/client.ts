@@ -5,13 +5,13 @@ import { Refusal } from "../../protocol/client/check-header.ts";
 import type { ErrorHeader, TypeHeader } from "../../protocol/client/frames.ts";
 import { ClosedError, CodecError, PeerError, UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import type { Share } from "../catalog/shared.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import type { Output } from "./output.ts";
 import type { Identity } from "./senders/identity.ts";
 import { Offers } from "./senders/offers.ts";
 import type { Sender } from "./senders/sender.ts";
-import type { Share } from "./shared.ts";
 
 const schemasLengthMax = 4 * 2 ** 20;
 const errorLengthMax = 500;

@@ -7,18 +7,18 @@ import { Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys, type TypeHeader } from "../../protocol/client/frames.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { type Replica, Replicas } from "../catalog/replicas.ts";
+import { type Share, Shared } from "../catalog/shared.ts";
+import type { Verdicts } from "../catalog/verdicts.ts";
 import { followRecords, recordsOf, SentStore } from "../store/sent-store.ts";
 import type { FeedOptions } from "./audience.ts";
-import { type DeclaredType, declaredIn, typeOf } from "./declared-type.ts";
+import { type DeclaredType, declaredIn, keepOf, typeOf } from "./declared-type.ts";
 import { MessageFeed } from "./message-feed.ts";
 import type { Settings } from "./options.ts";
-import { type Replica, Replicas } from "./replicas.ts";
 import { SenderTable } from "./senders/table.ts";
 import { Sessions } from "./sessions.ts";
-import { type Share, Shared } from "./shared.ts";
 import { StateFeed } from "./state-feed.ts";
 import { TrustedKeys } from "./trusted-keys.ts";
-import { Verdicts } from "./verdicts.ts";
 
 /** The client behind a sender id. */
 interface Identity {
@@ -67,7 +67,9 @@ export class Hub {
     const isUntrusted = (id: string): boolean => this.senders.userOf(id)?.isTrusted === false;
     this.trustedKeys = new TrustedKeys(plexus, this.catalog.declarations, isUntrusted);
     this.table = new SenderTable(plexus, (id) => this.senders.retire([id]));
-    this.#replicas = new Replicas(plexus, (topic, id) => this.table.markContested(topic, id));
+    this.#replicas = Replicas.join(plexus, this, (topic, id) =>
+      this.table.markContested(topic, id),
+    );
   }
 
   /** @param closing Called when the plexus begins to close, which waits for the result. */
@@ -116,7 +118,9 @@ export class Hub {
   }
 
   verdictsOf(type: DeclaredType): Promise<Verdicts> {
-    const verdicts = this.#verdicts.get(type) ?? Verdicts.load(this.plexus, type);
+    const verdicts =
+      this.#verdicts.get(type) ??
+      this.#replicas.verdictsOf(type, this.catalog.declarations.get(type.topic)?.neuron);
     this.#verdicts.set(type, verdicts);
     return verdicts;
   }
@@ -150,19 +154,23 @@ export class Hub {
     throw new Refusal("limit", text, "staleAfterMs");
   }
 
-  /** See `Replicas.obtain`. */
+  /** See `Replicas.forClient`. @throws {Refusal} unless the type is kept. */
   replicaOf({ type, keyReader }: Pick<FeedOptions, "type" | "keyReader">): Replica | undefined {
     if (type.isDurable) SentStore.of(this.plexus)?.follow(type.topic);
     const field = keyReader?.field ?? this.catalog.declarations.get(type.topic)?.neuron.keyField;
     // A topic has only one replica without keys, and one with computed keys.
-    return this.#replicas.obtain(type, [true, computedKeys, field].includes(type.keep));
+    return this.#replicas.forClient(
+      type.topic,
+      keepOf(type),
+      [true, computedKeys, field].includes(type.keep),
+    );
   }
 
   async close(): Promise<void> {
     this.#subscriber.onDrain = undefined;
     this.trustedKeys.close();
     await this.table.close();
-    await Promise.all([this.#subscriber.close(), this.#replicas.close()]);
+    await Promise.all([this.#subscriber.close(), this.#replicas.leave(this)]);
   }
 }
 

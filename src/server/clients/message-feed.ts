@@ -12,10 +12,10 @@ import type { MessageHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
 import { isOfCall } from "../../protocol/requests/call-mark.ts";
 import { HeldActions } from "../../util/waiting/held-actions.ts";
+import { type Writer, withOrigin } from "../catalog/verdicts.ts";
 import { Audience, type FeedOptions, type Keys } from "./audience.ts";
 import { lineWith, type Output, type Producer, tailOf } from "./output.ts";
 import { verifiedKey } from "./trusted-keys.ts";
-import { type Writer, withOrigin } from "./verdicts.ts";
 
 type Members = Pick<MessageHeader, "sender" | "key" | "sentAtMs" | "mismatch">;
 type Arrival = Members & Writer;

@@ -7,12 +7,12 @@ import { payloadText } from "../../protocol/client/lines.ts";
 import { AnswerError, NoAnswerError } from "../../util/errors.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { Reply } from "../catalog/replies.ts";
+import { withOrigin } from "../catalog/verdicts.ts";
 import { accessOf, bytesOf, checkedKeyOf } from "./access.ts";
 import { type Client, errorOf } from "./client.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import { publishOnly } from "./options.ts";
-import { withOrigin } from "./verdicts.ts";
 
 const openMax = 1_000;
 

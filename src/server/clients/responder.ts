@@ -13,12 +13,12 @@ import { AnswerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { type RawQuestion, rawQuestion } from "../catalog/raw-question.ts";
+import { withOrigin } from "../catalog/verdicts.ts";
 import { type Access, accessOf, bytesOf, chosenKeys } from "./access.ts";
 import type { Client } from "./client.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import { checkReplyType } from "./requester.ts";
 import { keyIn, verifiedKey } from "./trusted-keys.ts";
-import { withOrigin } from "./verdicts.ts";
 
 /** What a call gets from the client. */
 type Step = { readonly part: Uint8Array | undefined; readonly hasMore: boolean } | AnswerError;

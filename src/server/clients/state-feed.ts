@@ -9,11 +9,11 @@ import type { IncidentHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
 import type { Timing } from "../../protocol/kept/version.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import type { Replica } from "../catalog/replicas.ts";
+import { type Reading, withOrigin } from "../catalog/verdicts.ts";
 import { Audience, type FeedOptions, type Keys } from "./audience.ts";
 import { tailOf } from "./output.ts";
-import type { Replica } from "./replicas.ts";
 import { verifiedKey } from "./trusted-keys.ts";
-import { type Reading, withOrigin } from "./verdicts.ts";
 
 type Entry = SourceEntry<Uint8Array>;
 
@@ -149,7 +149,9 @@ export class StateFeed {
       if (verdicts.isOpen(schemaId)) this.#unjudged.add(key);
       if (wait !== undefined) return undefined;
       const fits = entry.value.length <= messageBytesMax;
-      const reading: Reading = fits ? verdicts.read(entry.value, schemaId) : { payload: undefined };
+      const reading: Reading = fits
+        ? verdicts.readKept(entry.value, schemaId)
+        : { payload: undefined };
       const { payload, mismatch } = reading;
       const incident =
         reading.incident && withOrigin(reading.incident, entry, this.#nameOf(entry.sender));

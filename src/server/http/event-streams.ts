@@ -65,10 +65,11 @@ export class EventStreams {
     stream.send(eventOf("ready", { isComplete, warnings }), feed.id);
   }
 
-  /** The topic has become kept, or has got another limit. */
-  followAgain(topic: string): void {
+  /** The topic has become kept, or has got another limit or key. */
+  followAgain(topic: string, goneKeys: readonly string[]): void {
     for (const feed of this.#feedsOf(topic)) {
       this.#follow(topic, feed);
+      for (const key of goneKeys) feed.append(loggedWithdrawal(topic, key));
       for (const stream of feed.streams) this.#sendSnapshot(topic, stream, feed.id);
     }
   }

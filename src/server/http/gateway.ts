@@ -107,7 +107,7 @@ export class HttpGateway implements AsyncDisposable {
     this.#view = new Values(
       this.#catalog,
       (event) => this.#streams.receive(event),
-      (topic) => this.#streams.followAgain(topic),
+      (topic, goneKeys) => this.#streams.followAgain(topic, goneKeys),
       (topic, entry) => this.#streams.repeat(topic, entry),
     );
     this.#sender = new Sender(plexus, this.#view, this.#limits);

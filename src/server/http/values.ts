@@ -1,21 +1,18 @@
 /** The gateway's view of the network: the kept values and the messages of the catalog's types. */
 
 import type { SchemaText } from "../../codec/schema.ts";
-import { keyInField, type Neuron } from "../../core/neuron.ts";
 import type { Staleness, State, StateEntry } from "../../core/state.ts";
 import { Pacer } from "../../io/pacer.ts";
-import { Plexus } from "../../plexus/plexus.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { computedKeys } from "../../protocol/client/frames.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import type { Origin } from "../../tools/monitor/message-schemas.ts";
 import { Monitor } from "../../tools/monitor/monitor.ts";
-import { rawNeuron } from "../../tools/monitor/raw-neuron.ts";
-import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
 import { nearestTopic } from "../../util/checks/nearest-topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
-import { UsageError } from "../../util/errors.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { type Keep, type Replica, Replicas } from "../catalog/replicas.ts";
 import { type Decoded, ServedType, valueJsonOf } from "../catalog/served-type.ts";
-import { becomesComplete } from "./late-completeness.ts";
 import { Problem } from "./problem.ts";
 
 /** A kept value. `decoded` is undefined if it is unreadable. */
@@ -23,6 +20,16 @@ export interface KeptEntry {
   readonly entry: StateEntry<Uint8Array>;
   readonly decoded: Decoded | undefined;
 }
+
+/** How the newest state of a topic was opened. */
+interface Opened {
+  readonly replica: Replica;
+  readonly staleAfterMs: number | undefined;
+  readonly onSchema: () => void;
+}
+
+/** @param goneKeys The keys that only the topic's previous state had. */
+type StateListener = (topic: string, goneKeys: readonly string[]) => void;
 
 const topicsMax = 10_000;
 
@@ -32,24 +39,19 @@ export class Values {
   /** By topic. */
   readonly states: Map<string, State<Uint8Array>> = new Map();
   readonly #plexus: Plexus;
-  /** Nested, because states of undecoded values would conflict with those of the program. */
-  readonly #subscriber = new Plexus({ name: "http gateway", visibility: "hidden" });
+  readonly #replicas: Replicas;
   /** They only decode, for the event streams of topics that no program has described. */
   readonly #undescribed = new Map<string, ServedType>();
-  /** The neuron of each state, and the limit with which its newest state was opened. */
-  readonly #opened = new Map<
-    string,
-    { neuron: Neuron<Uint8Array>; staleAfterMs: number | undefined; onSchema: () => void }
-  >();
+  readonly #opened = new Map<string, Opened>();
   /** The values that an earlier limit has expired. A strict subscriber's restart must not end an alarm. */
   readonly #expired = new WeakMap<Uint8Array, Staleness>();
   /** The schema by which each kept value was last read. */
   readonly #usedSchemas = new WeakMap<Uint8Array, SchemaText | undefined>();
   /** Unset during construction, when the caller cannot take a call yet. */
-  readonly #onNewState: ((topic: string) => void) | undefined;
+  readonly #onNewState: StateListener | undefined;
   readonly #onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void;
-  /** The topics that a later check has found complete. */
-  readonly #completed = new Set<string>();
+  /** The kept values that were read while their schema was not yet compared with the declared one. */
+  readonly #unjudged = new WeakSet<Uint8Array>();
   readonly #reviews = new Pacer(
     (topic) => this.#reviewSchemas(topic),
     (topic) => this.states.get(topic)?.source.keyCount ?? 0,
@@ -59,7 +61,7 @@ export class Values {
   constructor(
     catalog: Catalog,
     onMessage: (event: MessageEvent | LossEvent) => void,
-    onNewState: (topic: string) => void,
+    onNewState: StateListener,
     onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void,
   ) {
     const { plexus, topics } = catalog;
@@ -75,7 +77,7 @@ export class Values {
         else if (event.kind === "type") this.#reviews.run(event.topic);
       },
     });
-    plexus.infuse(this.#subscriber);
+    this.#replicas = Replicas.join(plexus, this);
     catalog.learnFrom(this.monitor, (type, before) => this.#update(type, before));
     this.#onNewState = onNewState;
   }
@@ -99,7 +101,8 @@ export class Values {
 
   /** Whether all programs have sent their kept values of the topic. */
   async isComplete(topic: string, state: State<Uint8Array>): Promise<boolean> {
-    return (await state.ready).isComplete || this.#completed.has(topic);
+    const readiness = await state.ready;
+    return (this.#opened.get(topic)?.replica.lateReadiness ?? readiness).isComplete;
   }
 
   /** @param entry The current one of its key. */
@@ -110,17 +113,17 @@ export class Values {
   /** Finds the schema of a current entry now, and returns a function that decodes the entry. */
   readLater(topic: string, entry: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
     const origin = this.#originOf(topic, entry);
-    const stale = entry.stale ?? this.#expired.get(entry.value);
-    const current =
-      stale === entry.stale ? entry : { ...entry, ageMs: entry.ageMs, isStale: true, stale };
+    const before = entry.stale ?? this.#expired.get(entry.value);
     const found = this.#schemaOf(origin).then((schema) => {
       this.#usedSchemas.set(entry.value, schema);
       return schema;
     });
-    return async () => ({
-      entry: current,
-      decoded: await this.decode(entry.value, origin, await found),
-    });
+    return async () => {
+      const decoded = await this.decode(entry.value, origin, await found);
+      const stale = (await this.#doubtOf(entry, origin)) ?? before;
+      if (stale === entry.stale) return { entry, decoded };
+      return { entry: { ...entry, ageMs: entry.ageMs, isStale: true, stale }, decoded };
+    };
   }
 
   /**
@@ -139,7 +142,10 @@ export class Values {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await Promise.all([this.monitor.close(), this.#subscriber.close()]);
+    for (const state of this.states.values()) state.close();
+    for (const { replica } of this.#opened.values()) replica.gatewayCount -= 1;
+    this.#opened.clear();
+    await Promise.all([this.monitor.close(), this.#replicas.leave(this)]);
     this.#reviews.cancel();
   }
 
@@ -162,12 +168,33 @@ export class Values {
     return schemas.schemaOf(origin);
   }
 
-  /** Reports the kept values that were read without the schema that they have now. */
+  /** Why the value is stale for a reader with the declared type. */
+  async #doubtOf(
+    { value, ageMs = 0 }: StateEntry<Uint8Array>,
+    { topic, sender, schemaId }: Origin,
+  ): Promise<Staleness | undefined> {
+    const declared = this.catalog.declarations.get(topic)?.neuron;
+    const onSchema = this.#opened.get(topic)?.onSchema;
+    if (declared === undefined || onSchema === undefined) return undefined;
+    const verdicts = await this.#replicas.declaredVerdictsOf(declared);
+    await verdicts.wait({ sender, schemaId }, true);
+    if (verdicts.isOpen(schemaId)) {
+      this.#unjudged.add(value);
+      verdicts.listeners.add(onSchema);
+    }
+    const { mismatch, incident } = verdicts.readKept(value, schemaId);
+    const since = new Date(Date.now() - ageMs);
+    if (mismatch || incident?.kind === "schema-mismatch") return { reason: "mismatch", since };
+    return verdicts.isLate(schemaId) ? { reason: "delayed", since } : undefined;
+  }
+
+  /** Reports the kept values that were read without the schema or the verdict that they have now. */
   #reviewSchemas(topic: string): void {
     for (const entry of this.states.get(topic)?.entries() ?? []) {
       if (!this.#usedSchemas.has(entry.value)) continue;
       const schema = this.monitor.schemas.schemaOf(this.#originOf(topic, entry));
-      if (schema === this.#usedSchemas.get(entry.value)) continue;
+      const wasUnjudged = this.#unjudged.delete(entry.value);
+      if (!wasUnjudged && schema === this.#usedSchemas.get(entry.value)) continue;
       this.#usedSchemas.set(entry.value, schema);
       this.#onNewSchema(topic, entry);
     }
@@ -175,8 +202,8 @@ export class Values {
 
   #update(type: ServedType, before: ServedType["kept"]): void {
     const { topic, kept } = type;
-    if (kept === undefined) return;
-    this.#subscribe(type);
+    if (kept === undefined || this.#isClosed || this.#plexus.internals.host.isClosing()) return;
+    this.#subscribe(type, !kept.hasKeys || (kept.keyField ?? computedKeys));
     if (before === undefined) return;
     const hasOtherKeys =
       before.hasKeys !== kept.hasKeys ||
@@ -185,16 +212,15 @@ export class Values {
     for (const entry of [...(this.states.get(topic)?.entries() ?? [])]) this.#disown(topic, entry);
   }
 
-  /** Opens a state of the type, and another whenever its subscribers' limit changes. */
-  #subscribe(type: ServedType): void {
-    const { topic, staleAfterMs } = type;
+  /** Opens a state of the type, and another whenever its replica or its subscribers' limit changes. */
+  #subscribe({ topic, staleAfterMs }: ServedType, keep: Keep): void {
     const last = this.#opened.get(topic);
-    if (last !== undefined && last.staleAfterMs === staleAfterMs) return;
-    const neuron = last?.neuron ?? neuronOf(type);
+    const replica = this.#replicas.forGateway(topic, keep, last?.replica);
+    if (last?.replica === replica && last.staleAfterMs === staleAfterMs) return;
     const onSchema = last?.onSchema ?? (() => this.#reviewSchemas(topic));
-    const opened = { neuron, staleAfterMs, onSchema };
+    const opened = { replica, staleAfterMs, onSchema };
     this.#opened.set(topic, opened);
-    const state = this.#subscriber.state(neuron, { staleAfterMs });
+    const state = replica.openWithin(staleAfterMs);
     const adopt = (): void => {
       if (this.#opened.get(topic) !== opened) return state.close();
       const old = this.states.get(topic);
@@ -210,16 +236,12 @@ export class Values {
         if (schemas.schemaOf(origin) === undefined) void schemas.find(origin, onSchema);
       };
       state.source.watch(findSchema, true);
-      this.#onNewState?.(topic);
+      const goneKeys = [...(old?.keys() ?? [])].filter((key) => !state.source.current(key));
+      this.#onNewState?.(topic, goneKeys);
       old?.close();
     };
-    if (last !== undefined) return void state.ready.then(adopt, () => {});
-    adopt();
-    const stateOf = (): typeof state | undefined =>
-      this.#isClosed ? undefined : this.states.get(topic);
-    void becomesComplete(this.#plexus, neuron, stateOf).then((isComplete) => {
-      if (isComplete) this.#completed.add(topic);
-    });
+    if (last === undefined) adopt();
+    else state.ready.then(adopt, () => {});
   }
 
   /** Marks a posted value as stale, because its type has got another key. */
@@ -229,19 +251,6 @@ export class Values {
     const synapse = internals.synapses.find(topic);
     if (isPosted && synapse?.kept?.codec.isRaw) internals.cache().markStale(synapse, key);
   }
-}
-
-/** It always has keys, because the type may gain them. */
-function neuronOf(type: ServedType): Neuron<Uint8Array> {
-  const { topic } = type;
-  // For a value that comes without its key, such as that of a non-plexo client.
-  const keep = (payload: Uint8Array): string => {
-    if (!type.kept?.hasKeys) return "";
-    const [keyField, decoder] = [type.kept.keyField, textDecoderOf(topic)];
-    if (keyField && decoder) return keyInField(decoder.toValue(payload), keyField, topic);
-    throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
-  };
-  return rawNeuron(topic, { keep, usesSentKeys: true }, (bytes) => new Uint8Array(bytes));
 }
 
 export function entryJsonOf(entry: StateEntry<Uint8Array>, decoded: Decoded): string {

@@ -143,7 +143,7 @@ test.for([
 ])("keep changes from %s to %s", async ([before, after, key]) => {
   const site = await openSite();
   site.program.state(version({ keep: before }));
-  const { key: oldKey = "" } = await post(site, "A");
+  await post(site, "A");
   await site.program.close();
   const state = (await site.join("new")).state(version({ keep: after }));
   await expect
@@ -155,7 +155,7 @@ test.for([
     .poll(async () => (await entriesOf(site)()).map((each) => [each.key, each.isStale]))
     .toEqual(
       [
-        [oldKey, true],
+        ["A", true],
         [key, false],
       ].sort(([a], [b]) => (a < b ? -1 : 1)),
     );

@@ -21,7 +21,14 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import type { DeclaredType } from "./declared-type.ts";
+
+/** How a reader declares a type. */
+export interface ReaderType {
+  readonly topic: string;
+  readonly schema?: SchemaText | undefined;
+  readonly schemaId: string | undefined;
+  readonly mismatch?: Neuron["mismatch"] | undefined;
+}
 
 /** Where a payload comes from. */
 export interface Writer {
@@ -56,12 +63,14 @@ export class Verdicts {
   /** Called when the search for a schema has made progress. */
   readonly listeners: Set<() => void> = new Set();
   readonly #plexus: Plexus;
-  readonly #type: DeclaredType;
+  readonly #type: ReaderType;
   /** Undefined if the reader compares no schemas. */
   readonly #neuron: Neuron | undefined;
   readonly #checks = new Map<string, SchemaCheck>();
+  /** By payload, for the kept values that have another schema. */
+  readonly #readings = new WeakMap<Uint8Array, Reading>();
 
-  static async load(plexus: Plexus, type: DeclaredType): Promise<Verdicts> {
+  static async load(plexus: Plexus, type: ReaderType): Promise<Verdicts> {
     const { topic, schema, mismatch } = type;
     if (schema === undefined || mismatch === "accept") return new Verdicts(plexus, type, undefined);
     const { typeName, namespace } = rawNeuron(topic, {});
@@ -69,7 +78,7 @@ export class Verdicts {
     return new Verdicts(plexus, type, new Neuron(typeName, namespace, codec, { mismatch }));
   }
 
-  private constructor(plexus: Plexus, type: DeclaredType, neuron: Neuron | undefined) {
+  private constructor(plexus: Plexus, type: ReaderType, neuron: Neuron | undefined) {
     this.#plexus = plexus;
     this.#type = type;
     this.#neuron = neuron;
@@ -91,6 +100,14 @@ export class Verdicts {
   /** True while a schema is late, but still expected. */
   isLate(schemaId: string | undefined): boolean {
     return this.#checkOf(schemaId)?.state === "late";
+  }
+
+  /** Like `read`, but once for all readers of a replica, whose payloads never change. */
+  readKept(payload: Uint8Array, schemaId: string | undefined): Reading {
+    if (this.#checkOf(schemaId)?.state !== "judged") return this.read(payload, schemaId);
+    const reading = this.#readings.get(payload) ?? this.read(payload, schemaId);
+    this.#readings.set(payload, reading);
+    return reading;
   }
 
   /** @param isCall True for a request or a reply, which cannot be marked. */
