@@ -142,7 +142,8 @@ export class LastValueCache {
       throw noStoreError(neuron);
     }
     synapse.encode(impulse);
-    const key = neuron.hasKeys ? (knownKey ?? neuron.keyOf(asReceived(neuron, impulse))) : "";
+    const given = knownKey ?? (neuron.usesSentKeys ? impulse.key : undefined);
+    const key = neuron.hasKeys ? (given ?? neuron.keyOf(asReceived(neuron, impulse))) : "";
     // That a device has not reported yet says less than its last reading.
     const isUnreported = replay?.isUnknown && replay.heardMs === undefined;
     if (isUnreported && this.isLogged(topic, key)) return undefined;

@@ -16,7 +16,12 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError, NoAnswerError, StoreError, UsageError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
-import { deleteDurable, prepareStore, storeDurable } from "../store/durable-changes.ts";
+import {
+  type DurableValue,
+  deleteDurable,
+  prepareStore,
+  storeDurable,
+} from "../store/durable-changes.ts";
 import { followRecords } from "../store/sent-store.ts";
 import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
 import { type RawQuestion, rawQuestion } from "./raw-question.ts";
@@ -189,9 +194,25 @@ export class Catalog {
     if (problem !== undefined) onUnstored(problem);
     if (kept?.isDurable && problem === undefined) {
       const change = { topic, hasKeys: kept.hasKeys, key, sender: monitor.sender, schedule };
-      await storeDurable(this.plexus, { ...change, staleAfterMs, payload, schema });
+      await this.store({ ...change, staleAfterMs, payload, schema });
     } else
       await schedule(() => monitor.send(topic, payload, { key, schema, kept: { staleAfterMs } }));
+  }
+
+  /**
+   * The only entrance to the store; see `storeDurable`. A declared type checks the value, and gives its key.
+   * @param checkKey Throws if the writer may not set that key.
+   * @throws {Rejection} (rejects) and leaves the stored value as it is.
+   */
+  async store(value: DurableValue, checkKey?: (key: string) => void): Promise<void> {
+    const key = this.find(value.topic)?.checkPayload(value.payload, value.schema) ?? value.key;
+    if (key !== undefined) checkKey?.(key);
+    await storeDurable(this.plexus, { ...value, key });
+  }
+
+  /** A declared `durable` holds for every writer. */
+  isDeclaredDurable(topic: string): boolean {
+    return this.declarations.get(topic)?.neuron.isDurable === true;
   }
 
   /** @returns False if neither the store nor this writer has the value. @throws {StoreError} (rejects) */
@@ -310,7 +331,10 @@ export class Catalog {
   #announce(type: ServedType, before: ServedType["kept"]): void {
     if (this.#onUpdate === undefined) return;
     const { topic, kept } = type;
-    if (kept?.isDurable) followRecords(this.plexus, topic, this.declarations.get(topic)?.neuron);
+    if (kept?.isDurable) {
+      followRecords(this.plexus, topic, this.declarations.get(topic)?.neuron);
+      void type.loadKeyFormat();
+    }
     this.#onUpdate(type, before);
   }
 }

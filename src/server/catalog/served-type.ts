@@ -1,13 +1,18 @@
 /** What the server knows of one topic. It remembers that while the topic's programs restart. */
+
 import { Buffer } from "node:buffer";
 import { memberOf } from "../../codec/json-schema/subschema.ts";
+import { judgeSchema } from "../../codec/schema-verdict.ts";
 import { keyInField } from "../../core/neuron.ts";
 import { identityOf, idOfSchema } from "../../core/schema-identity.ts";
 import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
 import type { Misfit } from "../../tools/json-check.ts";
 import type { NetworkType, TypeListener, TypeSender } from "../../tools/network/network.ts";
 import { disputedIn, type Leaf } from "../../tools/schemas/leaves.ts";
+import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { obtain } from "../../util/collections/obtain.ts";
+import { UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { type Declaration, listenerOf } from "./declared-types.ts";
 import { type Format, loadFormat } from "./format.ts";
@@ -72,6 +77,10 @@ export class ServedType {
   #readerSchemas: readonly SchemaText[] = [];
   #readers: Readers | undefined;
   readonly #formats = new Map<string, Promise<Format>>();
+  /** By the id of a writer's schema: its comparison with the declared one. */
+  readonly #verdicts = new Map<string, ReturnType<typeof judgeSchema>>();
+  /** Loaded ahead for a durable type, because the store cannot wait for a key. */
+  #keyFormat: Format | undefined;
 
   constructor(topic: string, declaration?: Declaration) {
     this.declaration = declaration;
@@ -147,17 +156,7 @@ export class ServedType {
     const refusals = trials.filter((each) => "misfits" in each).map(({ misfits }) => misfits);
     const [chosen] = accepted;
     const isOverruled = readers.some((each) => this.#isDeclared(each) && each !== chosen?.format);
-    if (chosen === undefined || isOverruled) {
-      const [misfits = []] = refusals;
-      const errors = misfits
-        .slice(0, errorsMax)
-        .map(({ pointer, reason }) => ({ pointer, detail: reason }));
-      throw new Rejection(
-        "invalid",
-        `${this.topic} does not accept this: ${textOf(misfits)}`,
-        errors,
-      );
-    }
+    if (chosen === undefined || isOverruled) throw invalid(this.topic, refusals[0] ?? []);
     const warnings = [...chosen.warnings];
     for (const each of refusals)
       warnings.push(`one version of the type refuses this: ${textOf(each)}`);
@@ -173,6 +172,58 @@ export class ServedType {
       formats,
       warnings,
     };
+  }
+
+  /**
+   * Checks an encoded value by the declared type, if there is one.
+   * @param schema That of its writer.
+   * @returns Its key, if the declared type has keys.
+   * @throws {Rejection} if that type refuses the value, or would misread it.
+   */
+  checkPayload(payload: Uint8Array, schema: SchemaText | undefined): string | undefined {
+    const neuron = this.declaration?.neuron;
+    if (neuron === undefined) return undefined;
+    const { codec, mismatch } = neuron;
+    const isOther = schema !== undefined && idOfSchema(schema) !== identityOf(codec).id;
+    const verdict = isOther
+      ? obtain(this.#verdicts, idOfSchema(schema), () => judgeSchema(codec, schema))
+      : undefined;
+    evictOldest(this.#verdicts, formatsMax);
+    const finding = verdict?.findingOf?.(payload) ?? verdict;
+    if (
+      (finding?.kind === "mismatch" && mismatch !== "accept") ||
+      (finding?.kind === "doubtful" && mismatch === "strict")
+    ) {
+      const { path, reason } = finding.obstacle;
+      const why = path === "" ? reason : `at ${path}, ${reason}`;
+      throw new Rejection("conflict", `the server has another schema of ${this.topic}: ${why}`);
+    }
+    try {
+      // A codec may modify the bytes.
+      const copy = new Uint8Array(payload);
+      const value = verdict?.decode ? verdict.decode(copy) : codec.decode(copy);
+      return neuron.hasKeys ? neuron.keyOf(value) : undefined;
+    } catch (cause) {
+      throw invalid(this.topic, [misfitOf(cause)]);
+    }
+  }
+
+  /** Prepares `keyOfPayload` for an announced binary format. */
+  async loadKeyFormat(): Promise<void> {
+    if (this.declaration !== undefined || textDecoderOf(this.topic) !== undefined) return;
+    [this.#keyFormat] = await this.readers().catch(() => []);
+  }
+
+  /** The key of a value that comes without one, such as that of a non-plexo client. @throws {Error} */
+  keyOfPayload(payload: Uint8Array): string {
+    const { topic } = this;
+    const declared = this.checkPayload(payload, undefined);
+    if (declared !== undefined) return declared;
+    const field = this.kept?.keyField;
+    const value = textDecoderOf(topic)?.toValue(payload) ?? this.#keyFormat?.decode(payload);
+    if (field !== undefined && value !== undefined)
+      return keyOfMember(memberOf(value, field), field, topic);
+    throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
   }
 
   /** @returns The warnings about the other versions. @throws {Rejection} if the value's unit is unknown. */
@@ -236,9 +287,7 @@ export class ServedType {
     if (neuron?.hasKeys) return neuron.keyOf(accepted.value);
     const field = this.kept?.hasKeys ? this.kept.keyField : undefined;
     if (field === undefined) return undefined;
-    // The server reads every Avro long as a bigint.
-    const key = memberOrDefault(accepted, field);
-    return typeof key === "bigint" ? `${key}` : keyInField({ [field]: key }, field, this.topic);
+    return keyOfMember(memberOrDefault(accepted, field), field, this.topic);
   }
 
   /** @returns Undefined if the payload is unreadable. */
@@ -274,6 +323,18 @@ export class ServedType {
       return undefined;
     }
   }
+}
+
+function invalid(topic: string, misfits: readonly Misfit[]): Rejection {
+  const errors = misfits
+    .slice(0, errorsMax)
+    .map(({ pointer, reason }) => ({ pointer, detail: reason }));
+  return new Rejection("invalid", `${topic} does not accept this: ${textOf(misfits)}`, errors);
+}
+
+/** The server reads every Avro long as a bigint. */
+function keyOfMember(member: unknown, field: string, topic: string): string {
+  return typeof member === "bigint" ? `${member}` : keyInField({ [field]: member }, field, topic);
 }
 
 /** A subscriber's codec fills in the default of a missing field. */

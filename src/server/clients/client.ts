@@ -1,10 +1,12 @@
 /** A client that has been welcomed: its types, its open commands, and its sender. */
+
 import { lengthOfSchema } from "../../core/schema-record.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { ErrorHeader, TypeHeader } from "../../protocol/client/frames.ts";
 import { ClosedError, CodecError, PeerError, UsageError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { Rejection } from "../catalog/rejection.ts";
 import type { Share } from "../catalog/shared.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
@@ -123,7 +125,8 @@ export function errorOf(cause: unknown): ErrorHeader {
   const message = reasonOf(cause).slice(0, errorLengthMax);
   if (cause instanceof Refusal)
     return { op: "error", code: cause.code, message, field: cause.field?.slice(0, errorLengthMax) };
-  if (cause instanceof CodecError) return { op: "error", code: "payload", message };
+  if (cause instanceof CodecError || cause instanceof Rejection)
+    return { op: "error", code: "payload", message };
   if (!(cause instanceof UsageError)) return { op: "error", code: "unavailable", message };
   const isLimit = Object.keys(cause.details).some((name) => name.endsWith("Max"));
   return { op: "error", code: isLimit ? "limit" : "invalid", message };

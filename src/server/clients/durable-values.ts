@@ -1,4 +1,5 @@
 /** Passes the durable values of clients to the server's store, where they outlive their clients. */
+
 import { randomBytes } from "node:crypto";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import {
@@ -6,9 +7,9 @@ import {
   deleteDurable,
   prepareStore,
   reportRemainingValue,
-  storeDurable,
 } from "../store/durable-changes.ts";
 import { SentStore } from "../store/sent-store.ts";
+import { type Access, checkKey } from "./access.ts";
 import type { Value } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import type { Session } from "./sessions.ts";
@@ -18,16 +19,19 @@ type Withdrawal = Omit<Value, "payload">;
 /** For the clients that have named no session. */
 const names = new WeakMap<Session, string>();
 
-/** See `storeDurable`. */
+/** See `Catalog.store`. */
 export async function storeValue(
   hub: Hub,
+  access: Access,
   value: Value,
   session: Session,
   seq: number,
 ): Promise<void> {
   const { payload, type } = value;
   const change = prepare(hub, value, session, seq);
-  await storeDurable(hub.plexus, { ...change, payload, schema: type.schema });
+  await hub.catalog.store({ ...change, payload, schema: type.schema }, (key) =>
+    checkKey(access, key, "key"),
+  );
 }
 
 /** See `deleteDurable`. */
@@ -57,8 +61,8 @@ function prepare(
   const { plexus, declarations } = hub.catalog;
   const { topic } = type;
   const isEmbedded = SentStore.of(plexus) === undefined;
-  const declared = isEmbedded ? declarations.get(topic)?.neuron : undefined;
-  if (declared?.isDurable) plexus.internals.host.synapseOf(declared);
+  const declared = declarations.get(topic)?.neuron;
+  if (isEmbedded && declared?.isDurable) plexus.internals.host.synapseOf(declared);
   const problem =
     isEmbedded && !declared?.isDurable
       ? "it is not a durable neuron in the server's types"
@@ -67,8 +71,8 @@ function prepare(
     throw new Refusal("unavailable", `${topic} cannot be stored: ${problem}`);
   const name = session.id?.slice(0, 16) ?? names.get(session) ?? randomBytes(12).toString("base64");
   names.set(session, name);
-  const hasKeys = declared?.hasKeys ?? type.keep !== true;
-  const { staleAfterMs } = declared ?? type;
+  const hasKeys = declared?.isKept ? declared.hasKeys : type.keep !== true;
+  const staleAfterMs = declared?.staleAfterMs ?? type.staleAfterMs;
   const client = { session: name, seq, sentMs };
   return { topic, hasKeys, key: hasKeys ? key : undefined, staleAfterMs, client };
 }

@@ -44,11 +44,11 @@ export class Publisher {
     const value = { type, payload, key, sentMs };
     // The store still has a durable value, or a newer one.
     if (header.op === "restore") {
-      if (!type.isDurable) client.sender?.values.restore(value, this.#session);
+      if (!this.#isDurable(type)) client.sender?.values.restore(value, this.#session);
       return undefined;
     }
-    if (type.isDurable)
-      return storeValue(client.hub, value, this.#session, header.seq).then(() =>
+    if (this.#isDurable(type))
+      return storeValue(client.hub, access, value, this.#session, header.seq).then(() =>
         this.#settle(header),
       );
     const wait = client.sender?.values.publish(value, this.#session);
@@ -59,12 +59,16 @@ export class Publisher {
   async #prepare(type: DeclaredType): Promise<void> {
     const { hub, grant, identity } = this.#client;
     const access = await accessOf(hub, grant, "send", type);
-    if (type.isDurable && grant.user === publishOnly)
-      throw new Refusal("forbidden", "a publish token cannot change durable values", "type");
+    if (type.isDurable && grant.user === publishOnly && !hub.catalog.isDeclaredDurable(type.topic))
+      throw new Refusal(
+        "forbidden",
+        "a publish token can store only the durable types that the server declares",
+        "type",
+      );
     // Its value would travel without the key that was checked.
     if (access.keyReader !== undefined && type.keep === true)
       throw new Refusal("forbidden", `${type.topic} has keys, so keep must name a field`, "type");
-    const neverExpires = type.keep !== undefined && !type.isDurable && !type.staleAfterMs;
+    const neverExpires = type.keep !== undefined && !this.#isDurable(type) && !type.staleAfterMs;
     if (identity.sleeps && neverExpires) {
       const text = `${type.topic} needs staleAfterMs, because this client sleeps`;
       throw new Refusal("invalid", text, "staleAfterMs");
@@ -72,20 +76,26 @@ export class Publisher {
     this.#client.checkOpen();
     // Its values stay visible if it goes offline before the first reader comes.
     if (type.keep !== undefined) hub.replicaOf(access);
-    if (!type.isDurable) await this.#client.join();
+    if (!this.#isDurable(type)) await this.#client.join();
     this.#accesses.set(type, access);
   }
 
   async #withdraw(access: Access, header: WithdrawHeader, sentMs: number): Promise<void> {
-    const { hub, sender } = this.#client;
+    const { hub, grant, sender } = this.#client;
+    if (grant.user === publishOnly && this.#isDurable(access.type))
+      throw new Refusal("forbidden", "a publish token cannot withdraw durable values", "type");
     checkKey(access, header.key, "key");
     // Subscribers drop the value of an earlier connection only when they see it restored.
     await sender?.values.announcing;
     this.#client.checkOpen();
     const withdrawal = { type: access.type, key: header.key, sentMs };
-    if (access.type.isDurable) await deleteValue(hub, withdrawal, this.#session, header.seq);
+    if (this.#isDurable(access.type)) await deleteValue(hub, withdrawal, this.#session, header.seq);
     else sender?.values.withdraw(access.type, header.key);
     this.#settle(header);
+  }
+
+  #isDurable({ topic, isDurable }: DeclaredType): boolean {
+    return isDurable === true || this.#client.hub.catalog.isDeclaredDurable(topic);
   }
 
   #settle({ seq }: PublishHeader | WithdrawHeader): void {

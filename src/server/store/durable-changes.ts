@@ -7,7 +7,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
-import { keepsAs, keptRawNeuron, sentKeys } from "../../tools/monitor/raw-neuron.ts";
+import { keepsAs, keptRawNeuron } from "../../tools/monitor/raw-neuron.ts";
 import { checkSentKey, type RawSender } from "../../tools/monitor/raw-sender.ts";
 import { StoreError } from "../../util/errors.ts";
 import { impulseOf, lateMsMin } from "../relayed-impulse.ts";
@@ -71,7 +71,7 @@ export async function storeDurable(plexus: Plexus, value: DurableValue): Promise
     const synapse = host.synapseOf(neuron);
     const sentMs = client?.sentMs ?? systemClock.nowMs();
     const impulse = impulseOf({ type: { schema }, payload, key, sentMs }, neuron, synapse);
-    sentKeys.set(payload, key);
+    impulse.mark({ key, sentAtMs: impulse.sentAtMs });
     writers.set(payload, writerOf(client));
     const storing = host.transmit(synapse, impulse);
     // The store of `plexo serve` and a bucket learn of a newer value by themselves.

@@ -13,6 +13,9 @@ import { StoreError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { anyWriter, Records, writers } from "./records.ts";
 
+/** Reads the key of another sender's value that has come without one. */
+type KeyReader = (topic: string, payload: Uint8Array) => string | undefined;
+
 const stores = new WeakMap<object, SentStore>();
 
 class Publisher extends Plexus {
@@ -29,13 +32,15 @@ export class SentStore {
   problem: string | undefined;
   readonly #parent: Plexus;
   readonly #store: Store;
+  readonly #keyOf: KeyReader | undefined;
   /** By topic. Through them the publisher learns, and stores, that a value has been replaced. */
   readonly #states = new Map<string, State<Uint8Array>>();
   /** The durable topics, and whether a bucket is watched for their first record. */
   readonly #followed = new Map<string, boolean>();
 
   /** @param parent An outermost plexus. */
-  constructor(parent: Plexus, store: Store) {
+  constructor(parent: Plexus, store: Store, keyOf?: KeyReader) {
+    this.#keyOf = keyOf;
     this.#parent = parent;
     this.#store = store;
     stores.set(parent, this);
@@ -113,7 +118,7 @@ export class SentStore {
     const synapse = this.publisher?.internals.synapses.find(topic);
     const last = synapse?.kept;
     if (last !== undefined && keepsAs(last, keeping)) return last;
-    const neuron = keptRawNeuron(topic, keeping);
+    const neuron = keptRawNeuron(topic, keeping, (payload) => this.#keyOf?.(topic, payload));
     // The type may have changed since the first value.
     if (synapse !== undefined) synapse.kept = neuron;
     if (this.publisher !== undefined && last?.hasKeys !== neuron.hasKeys) {

@@ -1,6 +1,8 @@
 /** Creates neurons for topics whose types the monitor does not know. */
+
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron, type NeuronOptions } from "../../core/neuron.ts";
+import { UsageError } from "../../util/errors.ts";
 
 const asIs = (bytes: Uint8Array): Uint8Array => bytes;
 
@@ -20,16 +22,21 @@ export function rawNeuron(
 export type Keeping = Pick<Neuron, "hasKeys" | "staleAfterMs" | "isDurable">;
 
 /**
- * The key of each payload that is being sent. A plexus stays with the first `keep` of a topic, which
- * may be that of an earlier monitor.
+ * A neuron whose messages carry their keys.
+ * @param keyOf For a received value that has none.
  */
-export const sentKeys: WeakMap<Uint8Array, string> = new WeakMap();
-
-/** A neuron that takes its keys from `sentKeys`. */
-export function keptRawNeuron(topic: string, keeping: Keeping): Neuron<Uint8Array> {
+export function keptRawNeuron(
+  topic: string,
+  keeping: Keeping,
+  keyOf?: (payload: Uint8Array) => string | undefined,
+): Neuron<Uint8Array> {
   const { hasKeys, staleAfterMs, isDurable: durable } = keeping;
-  // "as": for any other payload, `transmitRaw` rejects the missing key.
-  const keep = !hasKeys || ((bytes: Uint8Array): string => sentKeys.get(bytes) as string);
+  const readKey = (payload: Uint8Array): string => {
+    const key = keyOf?.(payload);
+    if (key === undefined) throw new UsageError(`a value of ${topic} has come without its key`);
+    return key;
+  };
+  const keep = !hasKeys || readKey;
   return rawNeuron(topic, { keep, usesSentKeys: true, staleAfterMs, durable });
 }
 

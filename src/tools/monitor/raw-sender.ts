@@ -1,16 +1,20 @@
 /** Sends encoded values, and keeps them as a program with their neuron would. */
 
 import type { SchemaText } from "../../codec/schema.ts";
+import { Impulse } from "../../core/impulse.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import { checkTopic } from "../../core/topic.ts";
+import { checkPayload } from "../../ganglion/argument-checks.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { wrongArgument } from "../../util/checks/arguments.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { UsageError } from "../../util/errors.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import type { Network } from "../network/network.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { MessageEvent, StatusEvent } from "./events.ts";
 import type { KeptTopics } from "./kept-topics.ts";
-import { keepsAs, keptRawNeuron, sentKeys } from "./raw-neuron.ts";
+import { keepsAs, keptRawNeuron } from "./raw-neuron.ts";
 
 interface RawSenderOwner {
   readonly plexus: Plexus;
@@ -42,8 +46,8 @@ export class RawSender {
     this.#owner = owner;
   }
 
-  /** @throws {UsageError} @throws {ClosedError} (rejects) */
-  send(topic: string, payload: Uint8Array, options: SendOptions): Promise<void> {
+  /** @throws {UsageError} @throws {ClosedError} */
+  send(topic: string, payload: Uint8Array, options: SendOptions): Wait {
     const { key, schema, kept: given } = options;
     const { plexus, network } = this.#owner;
     if (typeof topic !== "string")
@@ -66,12 +70,11 @@ export class RawSender {
     checkSentKey(topic, key, kept?.hasKeys, isRaw);
     if (kept === undefined && key === undefined)
       return plexus.transmitRaw(topic, payload, { schema });
-    const isBytes = ArrayBuffer.isView(payload);
-    if (key !== undefined && isBytes) sentKeys.set(payload, key);
+    checkPayload(payload);
     keeping.staleAfterMs = kept?.staleAfterMs;
     const neuron = own ?? keptRawNeuron(topic, keeping);
-    const sending = plexus.transmitRaw(neuron, payload, { schema });
-    if (isRaw && isBytes) this.hold(topic, key ?? "", payload);
+    const sending = transmitKept(plexus, neuron, payload, options);
+    if (isRaw) this.hold(topic, key ?? "", payload);
     return sending;
   }
 
@@ -171,6 +174,21 @@ export function checkSentKey(
       details: { topic, key },
     });
   }
+}
+
+/** Like `transmitRaw`, but the message carries its key. */
+function transmitKept(
+  plexus: Plexus,
+  neuron: Neuron,
+  payload: Uint8Array,
+  { key, schema }: SendOptions,
+): Wait {
+  const { host } = plexus.internals;
+  const synapse = host.synapseOf(neuron);
+  const impulse = Impulse.ofBytes(synapse.neuron ?? synapse.topic, payload);
+  if (schema !== undefined) synapse.markSchema(impulse, schema);
+  if (key !== undefined) impulse.mark({ key });
+  return host.transmit(synapse, impulse);
 }
 
 function isEqual(one: Uint8Array, other: Uint8Array): boolean {

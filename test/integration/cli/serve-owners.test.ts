@@ -1,10 +1,12 @@
 /** `plexo serve` stores the durable values that it publishes, and its readers change nothing. */
+
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { Neuron, openGanglion } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { Network } from "plexo/network";
 import { fileStore } from "plexo/store";
 import { expect, test } from "vitest";
+import { TestShell } from "../../support/cli/shell.ts";
 import { openNetwork } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
 import { makeFolder, spawnServe, startServe } from "../../support/console/running-serve.ts";
@@ -65,6 +67,20 @@ test.each(["serve", "controller"])("values survive a kill; %s restarts first", a
   expect(await again.call("withdraw", { topic, key: "B" })).toBe(true);
   await after.shows(undefined, undefined, "B");
   expect(String(again.command.stderr)).toBe("");
+});
+
+test("a message without a key replaces the stored value, and send says that it stores nothing", async () => {
+  const cellar = await openCellar();
+  const [served, controller] = await Promise.all([cellar.serve(), cellar.controller()]);
+  await served.post(at(12));
+  await controller.shows(12);
+  const device = plexusOf("device", [await openGanglion(cellar.via)]);
+  await device.ready(topic, { receivers: 2, watchers: true });
+  await device.transmitRaw(topic, Target.codec.encode(at(4)));
+  await controller.shows(4);
+  await (await cellar.join("panel")).shows(12, "replaced");
+  const sent = await new TestShell().run("send", topic, JSON.stringify(at(5)), "--via", cellar.via);
+  expect(sent).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("stores nothing") });
 });
 
 test("a stored value that was replaced while serve was down does not pass as fresh", async () => {

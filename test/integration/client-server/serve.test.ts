@@ -1,11 +1,14 @@
 /** Clients of `plexo serve`, across an upgrade. */
+
 import { writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { pathToFileURL } from "node:url";
 import { Neuron } from "plexo";
 import { openRecording } from "plexo/record";
 import { expect, test } from "vitest";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { needs } from "../../support/platform.ts";
-import { brewery, Celsius, Note, reading, session, Wire } from "./wire.ts";
+import { brewery, Celsius, Fahrenheit, Note, reading, schemaOf, session, Wire } from "./wire.ts";
 
 const Setpoint = new Neuron("Setpoint", brewery, Celsius.codec, { keep: "tank" });
 
@@ -80,4 +83,44 @@ test("after a restart with lost acks, the log has each reading once, at its time
     logged.push([Celsius.codec.decode(event.payload).value, minute]);
   }
   expect(logged).toEqual(Array.from({ length: count }, (_, index) => [index + 1, index + 1]));
+});
+
+test("a declared durable type holds for every client, and a refused value replaces nothing", async () => {
+  const file = makeFolder();
+  const urlOf = (name: string) =>
+    JSON.stringify(pathToFileURL(createRequire(import.meta.url).resolve(name)));
+  writeFileSync(
+    file("types.mjs"),
+    `import { Namespace, Neuron } from ${urlOf("plexo")};
+    import { jsonCodec } from ${urlOf("plexo/json")};
+    import * as z from ${urlOf("zod")};
+    const codec = jsonCodec(z.object({ tank: z.string(), value: z.number().max(30).meta({ unit: "°C" }) }));
+    export const Setpoint = new Neuron("Setpoint", new Namespace("dev.brewery"), codec, { keep: "tank", durable: true });`,
+  );
+  writeFileSync(file("tokens"), `${Setpoint.name} dial\n`, { mode: 0o600 });
+  const files = ["--types", file("types.mjs"), "--publish-token-file", file("tokens")];
+  const served = await startServe(["pair://127.0.0.1:0?bind", ...files, "--store", file("store")]);
+  const dial = await Wire.connect(served.socketUrl, { token: "dial" });
+  const type = dial.declare(Setpoint);
+  await dial.publish(type, reading("A", 12));
+  await dial.publish(dial.declare(Setpoint, { keep: undefined }), reading("B", 12));
+  await dial.publish(type, reading("C", 12), { key: "A" });
+  const inFahrenheit = dial.declare(Setpoint, { schema: schemaOf(Fahrenheit) });
+  expect([
+    await dial.publish(type, reading("A", 120)),
+    await dial.publish(inFahrenheit, reading("A", 20)),
+    await dial.publish(type, undefined, { op: "withdraw", key: "A" }),
+  ]).toMatchObject([
+    { code: "payload", message: expect.stringContaining("/value") },
+    { code: "payload", message: expect.stringContaining("°F") },
+    { code: "forbidden" },
+  ]);
+  for (const tank of "ABC")
+    await expect
+      .poll(() => served.json(`/state/${Setpoint.name}/${tank}`))
+      .toMatchObject({
+        value: { tank, value: 12 },
+        isStale: false,
+        senderName: "plexo serve (store)",
+      });
 });

@@ -64,8 +64,8 @@ export async function serve(
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
     const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
     const restored = await log?.restore(plexus, shell);
-    const store = attachStore(plexus, urls, flags, shell);
     const catalog = Catalog.share(plexus, { types, ignored });
+    const store = attachStore(catalog, urls, flags, shell);
     const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, isOwnClient);

@@ -1,9 +1,11 @@
 /** Chooses the directory in which `plexo serve` stores the durable values that it publishes. */
+
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Plexus, StoreError } from "plexo";
+import { StoreError } from "plexo";
 import { fileStore } from "plexo/store";
 import type { Store } from "../../../plexus/kept/store.ts";
+import type { Catalog } from "../../../server/catalog/catalog.ts";
 import { SentStore } from "../../../server/store/sent-store.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { withLoginHidden } from "../../connect/via.ts";
@@ -13,13 +15,17 @@ import { type ServeFlags, storeDefault } from "./flags.ts";
 
 /** Restores the stored values, if there are any. @throws {StoreError} if `--store` cannot be used. */
 export function attachStore(
-  plexus: Plexus,
+  catalog: Catalog,
   urls: readonly string[],
   { store: given, port }: ServeFlags,
   shell: Shell,
 ): SentStore {
   const marks = [...urls.map(withLoginHidden), ...(port === 0 ? [] : [`port ${port}`])];
-  const store = new SentStore(plexus, given === undefined ? defaultStore(marks) : fileStore(given));
+  const store = new SentStore(
+    catalog.plexus,
+    given === undefined ? defaultStore(marks) : fileStore(given),
+    (topic, payload) => catalog.find(topic)?.keyOfPayload(payload),
+  );
   // A store in the working directory belongs to another server.
   if (isPrivateChild(shell)) return store;
   const problem = given !== undefined || existsSync(storeDefault) ? store.open() : undefined;
