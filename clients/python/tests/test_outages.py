@@ -4,10 +4,10 @@ import asyncio
 import sys
 
 import pytest
-from brewery import A, B
+from brewery import A, B, Reading
 from support import TOKEN, serve, until
 
-from plexo_connect import RefusedError, TransportError, connect, connect_blocking
+from plexo_connect import Neuron, RefusedError, TransportError, connect, connect_blocking
 from plexo_connect._lines import now_ms
 
 
@@ -61,6 +61,37 @@ async def test_a_reader_is_stale_and_then_catches_up(client, remote, link, types
     assert (list(state.entries()), subscription.gaps) == (["B"], 1)
     await client.transmit(types.count, 1)
     assert await until(lambda: got) == [1]
+
+
+async def test_a_queued_withdrawal_leaves_a_newer_setting(client, remote, link, types):
+    target = Neuron("Target", types.namespace, Reading, keep="tank", durable=True)
+    link.cut()
+    await until(lambda: not remote.is_connected)
+
+    async def withdraw():
+        await remote.withdraw(target, "A")
+        await remote.flush()
+
+    withdrawing = asyncio.create_task(withdraw())
+    await asyncio.sleep(0.5)
+    await client.transmit(target, A)
+    link.is_up = True
+    with pytest.raises(RefusedError, match="a newer one was set"):
+        await withdrawing
+    state = client.state(target)
+    assert await until(lambda: state.fresh("A")) == A
+
+
+async def test_an_incomplete_snapshot_leaves_only_the_unknown_keys(client, remote, link, types):
+    state = remote.state(types.heat)
+    await client.transmit(types.heat, A)
+    await client.transmit(types.heat, B)
+    await until(lambda: state.fresh("A") and state.fresh("B"))
+    link.cut()
+    await until(lambda: state.entry("A").stale)
+    # The tokens of plexo serve cannot be limited to keys.
+    state._receive({"op": "ready", "isComplete": False, "unknownKeys": ["B"]}, b"")
+    assert list(state.entries()) == ["B"]
 
 
 async def test_a_new_server_gets_the_kept_values(remote, link, types, tmp_path):

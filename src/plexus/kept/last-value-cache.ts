@@ -45,7 +45,7 @@ export interface CacheWatcher {
   versionOf(topic: string, key: string): number;
 }
 
-/** See `Records`. */
+/** Orders the durable values that are written through a server; see `Records` in server/store. */
 export interface RecordKeeper {
   /** A promise while the values of a file are being compared with the bucket. */
   readonly checking: Wait;
@@ -65,6 +65,7 @@ export class LastValueCache {
   watcher: CacheWatcher | undefined;
   /** Holds the durable values; undefined if the plexus has no `store`. */
   store: OpenStore | undefined;
+  /** See `StoreHost`. */
   hasOnlyRecords = false;
   /** By topic. */
   readonly records: Map<string, RecordKeeper> = new Map();

@@ -34,6 +34,8 @@ export interface ServerValuesOwner {
   /** @param isForReactants False if reactants get its message from the stream. */
   added(value: ServerValue, isForReactants: boolean): void;
   removed(key: string): void;
+  /** See `StoreWatcher.withdrawn`. */
+  withdrawn?(key: string): void;
   failed(key: string, cause: unknown): void;
   /** A value cannot be decoded, or there is no room for it. */
   unusable(key: string, impulse: Impulse): void;
@@ -114,6 +116,7 @@ export class ServerValues {
         const isNewer = isUpToDate;
         this.#change(key, impulse, () => this.#stored(key, impulse, storedAt, isNewer));
       },
+      withdrawn: (key) => this.#owner.withdrawn?.(key),
       deleted: (key, isWithdrawal) => {
         const supersedes = isUpToDate && isWithdrawal;
         this.#change(key, undefined, () => {

@@ -1,6 +1,5 @@
 /** The commands `subscribe` and `state`. */
 import type { StateHeader, SubscribeHeader } from "../../protocol/client/frames.ts";
-import { recordsOf } from "../store/sent-store.ts";
 import { type Access, accessOf, chosenKeys } from "./access.ts";
 import type { FeedOptions } from "./audience.ts";
 import type { Client } from "./client.ts";
@@ -13,9 +12,7 @@ export async function openState(client: Client, header: StateHeader): Promise<vo
   client.checkOpen();
   const keys = chosenKeys(options, header.keys);
   const feed = client.hub.stateFeed(options, header.staleAfterMs ?? options.type.staleAfterMs);
-  const withdrawn = (): string[] =>
-    recordsOf(client.hub.plexus, options.type.topic)?.withdrawnAmong(keys) ?? [];
-  const writer = new StateWriter(header.id, keys, client.output, feed.value, withdrawn);
+  const writer = new StateWriter(header.id, keys, client.output, feed.value);
   client.commands.set(header.id, () => {
     writer.end();
     feed.release();

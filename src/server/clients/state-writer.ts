@@ -5,20 +5,20 @@ import type { KeyLines, StateFeed, StateReader } from "./state-feed.ts";
 
 /** Twice what a replica holds. Only keys that come and go can exceed it. */
 const changedMax = 200_000;
+/** In characters. A client removes its stale values of the keys beyond it. */
+const unknownKeysLengthMax = 65_536;
 
 export class StateWriter implements StateReader, Producer {
   readonly keys: Keys;
   readonly #id: number;
   readonly #output: Output;
   readonly #feed: StateFeed;
-  readonly #withdrawn: () => string[];
   /** The keys that are held back, oldest change first. */
   #changed: Set<string> | undefined;
   /** The keys that `ready` waits for; undefined after it. */
   #owed: Set<string> | undefined = new Set();
 
-  constructor(id: number, keys: Keys, output: Output, feed: StateFeed, withdrawn: () => string[]) {
-    this.#withdrawn = withdrawn;
+  constructor(id: number, keys: Keys, output: Output, feed: StateFeed) {
     this.#id = id;
     this.keys = keys;
     this.#output = output;
@@ -75,9 +75,31 @@ export class StateWriter implements StateReader, Producer {
     const { readiness } = this.#feed;
     if (readiness === undefined || this.#owed?.size !== 0) return;
     this.#owed = undefined;
-    // After an incomplete snapshot, a client keeps the keys that the server has not named.
-    for (const key of readiness.isComplete ? [] : this.#withdrawn())
-      if (!this.#feed.source.current(key)) this.#offer(key, this.#feed.linesOf(key));
-    this.#output.send({ op: "ready", id: this.#id, ...readiness });
+    if (!readiness.isComplete) this.#sendRemovals();
+    const unknownKeys = readiness.isComplete ? undefined : this.#unknownKeys();
+    this.#output.send({ op: "ready", id: this.#id, ...readiness, unknownKeys });
+  }
+
+  /** After an incomplete snapshot, a client would keep these keys from its previous connection. */
+  #sendRemovals(): void {
+    const { source } = this.#feed;
+    for (const key of source.removedKeys ?? []) {
+      const isWanted = this.keys === "all" || this.keys.has(key);
+      if (isWanted && source.current(key) === undefined) this.#offer(key, this.#feed.linesOf(key));
+    }
+  }
+
+  /** A client infers from them which keys it may no longer read. Naming those would reveal other users' keys. */
+  #unknownKeys(): string[] | undefined {
+    if (this.keys === "all") return undefined;
+    const unknown: string[] = [];
+    let length = 0;
+    for (const key of this.keys) {
+      if (this.#feed.source.current(key) !== undefined) continue;
+      length += key.length;
+      if (length > unknownKeysLengthMax) break;
+      unknown.push(key);
+    }
+    return unknown;
   }
 }

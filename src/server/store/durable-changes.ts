@@ -15,7 +15,7 @@ import { anyWriter, Records, writers } from "./records.ts";
 import { publisherOf, recordsOf, SentStore } from "./sent-store.ts";
 
 /** A client queues its changes while it is offline, and repeats those that are not acknowledged. */
-export interface QueuedBy {
+interface QueuedBy {
   /** The same on every replica. It has no dot and no space. */
   readonly session: string;
   readonly seq: number;
@@ -80,7 +80,7 @@ export async function storeDurable(plexus: Plexus, value: DurableValue): Promise
     // A message carries no age, so other processes learn that from a snapshot.
     if (cached !== undefined && impulse.heldAtMs !== undefined)
       control.services?.router.publishChanges(topic, cached.sequence - 1);
-    await storing;
+    await records.confirm(key, storing);
   };
   const apply = (): Promise<void> => store?.watch(send()) ?? send();
   if (schedule === undefined) return await apply();
@@ -110,7 +110,7 @@ export async function deleteDurable(plexus: Plexus, change: DurableChange): Prom
       ? records.withdraw(key, writerOf(client), systemClock.nowMs() - client.sentMs)
       : withdrawPosted(publisher, records, change);
     if (isDeleted) sender?.release(topic, key);
-    if (cache().store === undefined) await publisher.flush();
+    if (cache().store === undefined) await records.confirm(key, publisher.flush());
   };
   await (schedule ? schedule(apply) : apply());
   // Also for a retry, whose first attempt could not write the deletion.

@@ -2,6 +2,7 @@
  * The durable values of one topic that pages, HTTP and the console write. With a NATS stream, each is one
  * record in the bucket. Every server publishes a copy with the id of the original, so readers see one value.
  */
+import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { ServerEntry, ServerStore, Stamp, StoreWatch } from "../../core/server-store.ts";
@@ -13,7 +14,7 @@ import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import { durableIdOf } from "../../plexus/kept/store.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
-import { type CachedValue, withdrawalsMax } from "../../protocol/kept/topic-cache.ts";
+import type { CachedValue } from "../../protocol/kept/topic-cache.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -32,12 +33,15 @@ interface Change extends Stamp {
   readonly entry?: ServerEntry;
 }
 
+/** The oldest are forgotten. With a bucket, `refresh` reads them again. */
 const changesMax = 200_000;
+/** How long a change, or a value from a file, waits for the bucket. */
 const readMsMax = 1_000;
+const schemaIdsMax = 1_000;
 
 export class Records implements RecordKeeper {
   checking: Wait;
-  /** By key. A withdrawal moves its key to the end. */
+  /** By key. */
   readonly #changes = new Map<string, Change>();
   readonly #firstRead = makeLatch();
   readonly #plexus: Plexus["internals"];
@@ -81,7 +85,7 @@ export class Records implements RecordKeeper {
     const { hasKeys, codec } = this.#neuron;
     const [server] = serverStoresOf(this.#plexus.host, this.#topic);
     if (hasKeys && codec.isSecret === true) return;
-    // They may have been withdrawn while this server was down.
+    // The values of a file may have been withdrawn while this server was down.
     if (server && this.#cache.store && this.#values()) {
       const checking = waitAtMost(readMsMax, this.#firstRead.opened).then(() => {
         if (this.checking === checking) this.checking = undefined;
@@ -133,17 +137,33 @@ export class Records implements RecordKeeper {
     return value !== undefined && writers.has(value.payload);
   }
 
-  withdrawnAmong(keys: "all" | Iterable<string>): string[] {
-    const all = [...(keys === "all" ? this.#changes.keys() : keys)];
-    return all.filter((key) => this.#changes.get(key)?.isWithdrawal).slice(-withdrawalsMax);
-  }
-
   /** Call it before a change, which then follows all that are confirmed, whatever the clocks say. */
   async refresh(key: string): Promise<void> {
     const reading = this.#server?.read?.(this.#topic, key).then((entry) => {
       if (entry && entry.version > this.versionOf(key)) this.#apply(key, entry, true);
     });
     if (reading) await waitAtMost(readMsMax, reading);
+  }
+
+  /**
+   * Awaits the storing of the key's latest change. If that fails, and no file has the change, the bucket's
+   * entry counts again. This server would otherwise disagree with the others.
+   */
+  async confirm(key: string, storing: Wait): Promise<void> {
+    const change = this.#changes.get(key);
+    try {
+      await storing;
+    } catch (cause) {
+      if (this.#cache.store === undefined) void this.#revert(key, change);
+      throw cause;
+    }
+  }
+
+  async #revert(key: string, failed: Change | undefined): Promise<void> {
+    const entry = await this.#server?.read?.(this.#topic, key);
+    if (entry === undefined || this.#changes.get(key) !== failed) return;
+    this.#changes.delete(key);
+    this.#apply(key, entry);
   }
 
   withdraw(key: string, writer: string = anyWriter, ageMs = 0): boolean {
@@ -160,7 +180,6 @@ export class Records implements RecordKeeper {
   }
 
   #note(key: string, change: Change): Change {
-    if (change.isWithdrawal) this.#changes.delete(key);
     evictOldest(this.#changes.set(key, change), changesMax);
     return change;
   }
@@ -174,57 +193,78 @@ export class Records implements RecordKeeper {
     return [...(this.#values() ?? [])].flatMap(([key, { isCopy }]) => (isCopy ? [key] : []));
   }
 
-  /** Of two changes with one version, that in the bucket counts. */
+  /**
+   * Of two changes with one version, that in the bucket counts.
+   * @param isAhead True if the watch has not delivered the entry yet.
+   */
   #apply(key: string, entry: ServerEntry | undefined, isAhead = false): void {
-    const { host, obtainSynapse, control } = this.#plexus;
+    const { host, obtainSynapse } = this.#plexus;
     if (entry === undefined || entry.version < this.versionOf(key) || host.isClosing()) return;
     const { version, writer, impulse } = entry;
-    const known = this.#changes.get(key);
-    const knownMs = known?.version === version ? known.madeMs : undefined;
-    const nowMs = systemClock.nowMs();
-    const madeMs = knownMs ?? nowMs - Math.max(0, Date.now() - version / 1_000);
-    this.#note(key, {
-      version,
-      writer,
-      madeMs,
-      isWithdrawal: !impulse,
-      ...(!isAhead && { entry }),
-    });
-    const synapse = obtainSynapse(this.#topic);
+    const madeMs = this.#madeMsOf(key, version);
+    const isWithdrawal = impulse === undefined;
+    this.#note(key, { version, writer, madeMs, isWithdrawal, ...(!isAhead && { entry }) });
     const own = this.#values()?.get(key);
-    const label = impulse?.label;
-    const durableId = label && durableIdOf(textOfOrigin(label), label.sequence);
-    const ownId =
-      own && (decodeFields(own.fields).durableId ?? durableIdOf(host.origin.text, own.sequence));
-    if (own && ownId === durableId && !(own.isCopy && own.mark)) {
-      if (writer !== undefined) writers.set(own.payload, writer);
-    } else if (impulse === undefined) {
+    if (isWithdrawal) {
       // Between ordinary publishers, a withdrawal uncovers the older value.
       if (writer !== undefined || this.has(key)) this.forget(key);
+    } else if (own !== undefined && this.#isCurrent(own, impulse)) {
+      if (writer !== undefined) writers.set(own.payload, writer);
     } else if (writer !== undefined) {
-      const { key: sentKey, sentAtMs, staleAfterMs, schemaId, bytes: payload } = impulse;
-      const fields = { key: sentKey, sentAtMs, staleAfterMs, schemaId, version, durableId };
-      const copy = { payload, fields: encodeFields(fields) };
-      if (synapse.kept === undefined) host.synapseOf(this.#neuron);
-      writers.set(payload, writer);
-      this.#cache.store?.forget(this.#topic, key);
-      this.#cache.keepCopy(synapse, key, copy, version, nowMs - madeMs);
-      control.loadIfNeeded(true);
-      if (schemaId !== undefined) void this.#serveSchema(schemaId);
+      writers.set(impulse.bytes, writer);
+      this.#serveCopy(key, impulse, version, systemClock.nowMs() - madeMs);
     } else if (this.has(key) && version >= (own?.versionMin ?? 0)) {
       this.#cache.setReplaced(this.#topic, key, undefined, true);
       // With a mark of its own, it does not return when the newer value is withdrawn.
-      this.#cache.markStale(synapse, key);
+      this.#cache.markStale(obtainSynapse(this.#topic), key);
     }
+  }
+
+  /** A version is a time in microseconds, by its writer's clock. */
+  #madeMsOf(key: string, version: number): number {
+    const known = this.#changes.get(key);
+    if (known?.version === version && known.madeMs !== undefined) return known.madeMs;
+    return systemClock.nowMs() - Math.max(0, Date.now() - version / 1_000);
+  }
+
+  /** Whether a value is the stored one, and needs no renewal after an outage. */
+  #isCurrent({ fields, sequence, isCopy, mark }: CachedValue, stored: Impulse): boolean {
+    if (isCopy && mark !== undefined) return false;
+    const id =
+      decodeFields(fields).durableId ?? durableIdOf(this.#plexus.host.origin.text, sequence);
+    return id === idOf(stored);
+  }
+
+  #serveCopy(key: string, stored: Impulse, version: number, ageMs: number): void {
+    const { host, obtainSynapse, control } = this.#plexus;
+    const { sentAtMs, staleAfterMs, schemaId, bytes: payload } = stored;
+    const fields = {
+      key: stored.key,
+      sentAtMs,
+      staleAfterMs,
+      schemaId,
+      version,
+      durableId: idOf(stored),
+    };
+    const synapse = obtainSynapse(this.#topic);
+    if (synapse.kept === undefined) host.synapseOf(this.#neuron);
+    this.#cache.store?.forget(this.#topic, key);
+    this.#cache.keepCopy(synapse, key, { payload, fields: encodeFields(fields) }, version, ageMs);
+    control.loadIfNeeded(true);
+    if (schemaId !== undefined) void this.#serveSchema(schemaId);
   }
 
   /** For the readers that cannot read the bucket. */
   async #serveSchema(id: string): Promise<void> {
     if (this.#schemaIds.has(id)) return;
-    this.#schemaIds.add(id);
+    evictOldest(this.#schemaIds.add(id), schemaIdsMax);
     const synapse = this.#plexus.obtainSynapse(this.#topic);
     const schema = await this.#server?.schemaOf?.(this.#topic, id);
     if (schema === undefined) this.#schemaIds.delete(id);
     else synapse.noteServed(id, schema);
   }
+}
+
+function idOf({ label }: Impulse): string | undefined {
+  return label && durableIdOf(textOfOrigin(label), label.sequence);
 }

@@ -222,3 +222,17 @@ leafnodes { remotes: [{ url: "nats://127.0.0.1:${port}" }] }`,
   expect(await client.read()).toEqual({ A: "1" });
   expect(await (await StoreClient.open(hub)).read()).toEqual({ A: "1" });
 });
+
+test("of racing records, the bucket keeps the highest version", async () => {
+  const server = await startServer({ jetstream: true });
+  const [one, two] = [await StoreClient.open(server), await StoreClient.open(server)];
+  const put = ({ store }: StoreClient, key: string, version: number) =>
+    store.put(topic, key, Impulse.ofBytes(topic, utf8.encode("1")), { version, writer: "-" });
+  const keys = Array.from({ length: 50 }, (_, index) => `${index}`);
+  await Promise.all(keys.flatMap((key) => [put(one, key, 2), put(two, key, 1)]));
+  await Promise.all(keys.flatMap((key) => [put(one, key, 4), put(two, key, 3)]));
+  for (const key of keys) expect(await one.store.read(topic, key)).toMatchObject({ version: 4 });
+  await one.store.delete(topic, "0", { version: 6, writer: "-" });
+  await put(two, "0", 5);
+  expect(await two.store.read(topic, "0")).toMatchObject({ version: 6, impulse: undefined });
+});

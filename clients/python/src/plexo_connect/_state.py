@@ -106,7 +106,7 @@ class State(Command, Generic[T]):
             case "removed":
                 self._entries.pop(key, None)
             case "ready":
-                self._end_snapshot(header["isComplete"])
+                self._end_snapshot(header["isComplete"], header.get("unknownKeys"))
             case _:
                 return
         self._changed()
@@ -126,13 +126,14 @@ class State(Command, Generic[T]):
 
     def _mark_unreadable(self, key: str) -> None:
         self._has_unreadable = True
+        self._unconfirmed.discard(key)
         if key in self._entries:
             self._entries[key] = replace(self._entries[key], stale="unreadable")
 
-    def _end_snapshot(self, is_complete: bool) -> None:
+    def _end_snapshot(self, is_complete: bool, unknown_keys: list[str] | None) -> None:
         self.is_complete = is_complete and not self._has_unreadable
-        if self.is_complete:
-            for key in self._unconfirmed:
+        if is_complete or unknown_keys is not None:
+            for key in self._unconfirmed.difference(unknown_keys or ()):
                 self._entries.pop(key, None)
         self._set_ready()
 

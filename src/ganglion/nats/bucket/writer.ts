@@ -241,8 +241,11 @@ export class BucketWriter {
     else void this.#compareAndSet(change, stamp);
   }
 
+  /** A record replaces only a lower version. Otherwise the entry counts as a later change. */
   async #compareAndSet(change: Change<TopicContent>, { version, writer }: Stamp): Promise<void> {
-    const [bucket, open, { name }] = [this.#bucket, this.#open, change.content.topic];
+    const bucket = this.#bucket;
+    const open = this.#open;
+    const { name } = change.content.topic;
     const isDue = (): boolean =>
       open === this.#open && this.#changes.find(change.number) === change;
     const line = `${recordHeaderName}: ${version} ${writer}`;
@@ -274,6 +277,11 @@ export class BucketWriter {
       messageId: `${this.#id}.${number}${attempt}`,
       line: (marks ? lines : [deleteMarkerLine, ...lines]).join("\r\n") || undefined,
     });
+    if (lines.length > 0 && headers.length + payload.length > link.messageBytesMax) {
+      const what = `has no room for the headers of a record of ${topic.name}, so replicas do not share that value; raise max_payload`;
+      this.#failure(`record ${topic.name}`, what, undefined, topic.name);
+      return this.#publish(change, [], "");
+    }
     try {
       const options = publishOptionsOf(headers, `${this.#inbox}.${number}`);
       link.publishUncounted(this.#bucket.publishSubjectOf(entryName), payload, options);

@@ -1,0 +1,387 @@
+/** Replicas on one stream share the durable values that are written through them. */
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import * as plexo from "plexo";
+import { connect } from "plexo/client";
+import { ClientServer } from "plexo/client/server";
+import { HttpGateway } from "plexo/http";
+import { jsonCodec } from "plexo/json";
+import { fileStore } from "plexo/store";
+import { expect, onTestFinished, test } from "vitest";
+import { systemClock } from "../../../src/io/clock.ts";
+import { storeDurable } from "../../../src/server/store/durable-changes.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
+import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { NatsCluster } from "../../support/nats-cluster.ts";
+import { ReleasedPackage } from "../../support/released-package.ts";
+import { manage } from "./brewery.ts";
+import { startServer } from "./server.ts";
+
+const today = { ...plexo, jsonCodec, ClientServer, HttpGateway, fileStore };
+
+async function released(commit: "b96e2754" | "6398ae39", ...more: string[]): Promise<typeof today> {
+  const release = new ReleasedPackage(commit);
+  onTestFinished(() => release.remove());
+  const names = ["index", "codec/json", ...more];
+  return Object.assign({}, ...(await Promise.all(names.map((name) => release.load(name)))));
+}
+
+function targetIn(library: typeof today, durable = true) {
+  const namespace = new library.Namespace("dev.brewery");
+  return new library.Neuron("Target", namespace, library.jsonCodec(), { keep: "tank", durable });
+}
+
+const Target = targetIn(today);
+const topic = Target.name;
+const patiently = { timeoutMs: 100_000 };
+
+async function startStream(configuration = "") {
+  const nats = await startServer({ jetstream: true, configuration });
+  return { nats, url: `nats://${nats.address}?stream=SITE`, plainUrl: `nats://${nats.address}` };
+}
+
+async function startProgram(url: string, { library = today, transport = {}, store = "" } = {}) {
+  const plexus = new library.Plexus({
+    ganglia: [await library.openGanglion(url, transport)],
+    ...(store && { store: library.fileStore(store) }),
+  });
+  const incidents: string[] = [];
+  plexus.on("incident", ({ message }) => incidents.push(message));
+  // It rejects after a deletion that NATS has denied.
+  onTestFinished(() => plexus.close().catch(() => {}));
+  return { plexus, incidents, type: targetIn(library) };
+}
+
+function pageOf(url: string, options = {}) {
+  const page = connect(url, options);
+  page.on("incident", () => {});
+  onTestFinished(() => page.close({ lingerMs: 0 }).catch(() => {}));
+  return page;
+}
+
+async function startReplica(url: string, { library = today, clients = {}, ...options } = {}) {
+  const program = await startProgram(url, { library, ...options });
+  const types = [program.type];
+  const server = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void server.close());
+  await once(server, "listening");
+  void new library.ClientServer(program.plexus, { server, types, ...clients });
+  const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const page = pageOf(`ws://${address}`);
+  return {
+    ...program,
+    page,
+    server,
+    url: `ws://${address}`,
+    set: (tank: string, degrees: unknown) => page.transmit(Target, { tank, degrees }, patiently),
+    async remove(tank: string) {
+      const remover = pageOf(`ws://${address}`);
+      await remover.state(Target).ready;
+      remover.withdraw(Target, tank);
+      await remover.close({ lingerMs: Infinity });
+    },
+    openGateway() {
+      server.on("request", new HttpGateway(program.plexus, { types }).handle);
+      return async (method: string, path: string, value?: object) => {
+        const headers = { "content-type": "application/json" };
+        const request = { method, headers, body: JSON.stringify(value) };
+        return await (await fetch(`http://${address}${path}`, request)).json();
+      };
+    },
+  };
+}
+
+/** A stale value is expected as its degrees and its reason. */
+async function expectAll(states, expected: object): Promise<void> {
+  const shownBy = (state) =>
+    Object.fromEntries(
+      Array.from(state.entries(), ({ key, value: { degrees }, stale }) => [
+        key,
+        stale ? [degrees, stale.reason] : degrees,
+      ]),
+    );
+  await Promise.all(states.map(({ ready }) => ready));
+  await expect.poll(() => states.map(shownBy)).toEqual(states.map(() => expected));
+}
+
+test("a deletion is final and a deploy changes nothing, also for readers of 0.5 and 0.6", async () => {
+  const { url, plainUrl } = await startStream();
+  const [one, two] = [await startReplica(url), await startReplica(url)];
+  const states = [];
+  for (const library of [today, await released("b96e2754"), await released("6398ae39")]) {
+    for (const each of [url, plainUrl]) {
+      const { plexus, type } = await startProgram(each, { library });
+      states.push(plexus.state(type));
+    }
+  }
+  for (const tank of ["A", "B", "C"]) await one.set(tank, 12);
+  await two.set("A", 22);
+  await expectAll(states, { A: 22, B: 12, C: 12 });
+  await two.remove("A");
+  await two.remove("B");
+  await expectAll([...states, one.page.state(Target)], { C: 12 });
+
+  await one.plexus.close();
+  const successor = await startReplica(url);
+  await two.plexus.close();
+  await expectAll([...states, successor.page.state(Target)], { C: 12 });
+});
+
+test("a queued change replaces neither a newer value nor a deletion", async () => {
+  const { url } = await startStream();
+  const [one, two] = [await startReplica(url), await startReplica(url)];
+  const online = makeLatch();
+  const phone = pageOf(one.url, { token: () => online.opened.then(() => "phone") });
+  phone.withdraw(Target, "D");
+  const queued = Promise.allSettled(
+    ["A", "B", "C"].map((tank) => phone.transmit(Target, { tank, degrees: 14 }, patiently)),
+  );
+  const state = two.page.state(Target);
+  await two.set("B", 24);
+  // The server takes a change that has waited less than 100 ms for a new one.
+  await expect.poll(() => state.entry("B")?.ageMs).toBeGreaterThan(1_000);
+  await two.set("A", 24);
+  await two.set("D", 24);
+  await two.remove("B");
+  online.open();
+  expect(await queued).toMatchObject([
+    { reason: { message: expect.stringContaining("a newer one was set") } },
+    { reason: { message: expect.stringContaining("its key was withdrawn") } },
+    { status: "fulfilled" },
+  ]);
+  await expectAll([state, (await startReplica(url)).page.state(Target)], { A: 24, C: 14, D: 24 });
+});
+
+test("a value whose acknowledgement was lost is accepted by another replica", async () => {
+  const { url } = await startStream();
+  const replicas = [await startReplica(url), await startReplica(url)];
+  for (const [index, { plexus }] of replicas.entries()) {
+    // The replicas estimate different times for it.
+    const client = { session: "phone", seq: 1, sentMs: systemClock.nowMs() - index * 60_000 };
+    const payload = Target.codec.encode({ tank: "A", degrees: 12 });
+    await storeDurable(plexus, {
+      topic,
+      hasKeys: true,
+      key: "A",
+      payload,
+      schema: undefined,
+      client,
+    });
+  }
+  await expectAll(
+    replicas.map(({ page }) => page.state(Target)),
+    { A: 12 },
+  );
+});
+
+test("racing replicas agree with the bucket, although its leader is killed", {
+  tags: "long",
+}, async () => {
+  await using cluster = await NatsCluster.start(startServer);
+  const url = `nats://${cluster.addresses.join(",")}`;
+  const transport = { stream: { name: "SITE", replicas: 3 }, sendTimeoutMs: 100_000 };
+  const replicas = [await startReplica(url, { transport }), await startReplica(url, { transport })];
+  const [one, two] = replicas;
+  await one.set("B", 1);
+  const { streams } = await manage(...cluster.addresses);
+  const leader = await cluster.leaderOf(() => streams.info("KV_plexo_SITE"));
+  const race = async ({ set }, index: number) => {
+    for (let round = 0; round < 20; round += 1) {
+      if (round === 5 && index === 0) await leader.stop("SIGKILL");
+      await set("A", `${index}.${round}`).catch(({ message }) => {
+        expect(message).toContain("a newer one was set");
+      });
+    }
+  };
+  await Promise.all(replicas.map(race));
+  await two.remove("B");
+  const query = { last_by_subj: `$KV.plexo_SITE.${topic}.A` };
+  const survivors = await manage(...cluster.addresses.filter((each) => each !== leader.address));
+  const { degrees } = (await survivors.streams.getMessage("KV_plexo_SITE", query)).json();
+  await expectAll(
+    replicas.map(({ page }) => page.state(Target)),
+    { A: degrees },
+  );
+  await Promise.all(replicas.map(({ plexus }) => plexus.close()));
+});
+
+test("a copy is stale while NATS is down", async () => {
+  const { nats, url } = await startStream();
+  const writer = await startReplica(url);
+  await writer.set("A", 12);
+  await writer.plexus.close();
+  const states = [(await startReplica(url)).page.state(Target)];
+  await expectAll(states, { A: 12 });
+  await nats.stop();
+  await expectAll(states, { A: [12, "marked"] });
+  await nats.restart();
+  await expectAll(states, { A: 12 });
+});
+
+test("the console and HTTP change the values of another serve, whose file does not revive them", async () => {
+  const { url } = await startStream();
+  const file = makeFolder();
+  const states = [(await startProgram(url)).plexus.state(Target)];
+  const serve = async (name: string) => {
+    const served = await startServe([url, "--store", file(name)]);
+    await expect.poll(async () => (await served.request(`/state/${topic}`)).status).toBe(200);
+    return served;
+  };
+  const [one, two] = await Promise.all([serve("one"), serve("two")]);
+  for (const tank of ["A", "B", "C"]) await one.json(`/topics/${topic}`, { tank, degrees: 12 });
+  await one.call("send", { topic, json: '{"tank":"D","degrees":12}' });
+  await expectAll([pageOf(two.socketUrl, { token: two.token }).state(Target)], {
+    A: 12,
+    B: 12,
+    C: 12,
+    D: 12,
+  });
+  await two.call("send", { topic, json: '{"tank":"A","degrees":22}' });
+  expect(await two.call("withdraw", { topic, key: "B" })).toBe(true);
+  await expectAll(states, { A: 22, C: 12, D: 12 });
+
+  one.command.child.kill("SIGTERM");
+  await one.command.exitCode;
+  const request = { method: "DELETE", headers: { authorization: `Bearer ${two.token}` } };
+  expect((await fetch(`${two.origin}/state/${topic}/C`, request)).ok).toBe(true);
+  await expectAll(states, { A: 22, D: 12 });
+  const again = await serve("one");
+  states.push(pageOf(again.socketUrl, { token: again.token }).state(Target));
+  await expectAll(states, { A: 22, D: 12 });
+});
+
+test("a gateway deletes what was posted to another", async () => {
+  const { url } = await startStream();
+  const replicas = [await startReplica(url), await startReplica(url)];
+  const [one, two] = replicas.map((each) => each.openGateway());
+  for (const tank of ["A", "B"])
+    expect(await one("POST", `/topics/${topic}`, { tank, degrees: 12 })).toMatchObject({
+      warnings: [],
+    });
+  expect(await two("DELETE", `/state/${topic}/A`)).toMatchObject({ kept: false, warnings: [] });
+  await expectAll(
+    replicas.map(({ page }) => page.state(Target)),
+    { B: 12 },
+  );
+});
+
+test("without a stream, a deletion reports the value that remains in another store", async () => {
+  const { plainUrl } = await startStream();
+  const file = makeFolder();
+  const one = await startReplica(plainUrl, { store: file("one") });
+  const two = await startReplica(plainUrl, { store: file("two") });
+  const request = two.openGateway();
+  const remains = (key: string) => expect.stringContaining(`"${key}" is withdrawn here, but`);
+  await one.set("A", 12);
+  await expect.poll(() => request("GET", `/state/${topic}/A`)).toHaveProperty("value");
+  await two.remove("A");
+  await expect.poll(() => two.incidents).toContainEqual(remains("A"));
+  await two.set("A", 22);
+  expect(await request("DELETE", `/state/${topic}/A`)).toMatchObject({ warnings: [remains("A")] });
+});
+
+test.each(["the bucket", "a file"])(
+  "values that 0.6 has stored in %s stay, and can be changed",
+  async (place) => {
+    const { url } = await startStream();
+    const store = place === "a file" ? makeFolder()("store") : "";
+    const library = await released("6398ae39", "clients/index", "store/index");
+    const old = await startReplica(url, { library, store });
+    for (const tank of ["A", "B", "C", "D"]) await old.set(tank, 12);
+    await old.remove("D");
+    await old.plexus.close();
+    const [one, two] = [await startReplica(url, { store }), await startReplica(url)];
+    const states = [one.page.state(Target), two.page.state(Target)];
+    const kept = store ? 12 : [12, "restored"];
+    await expectAll(states, { A: kept, B: kept, C: kept });
+    await two.set("A", 22);
+    await two.remove("B");
+    await expectAll(states, { A: 22, C: kept });
+  },
+);
+
+test("a value that leaves no room for the headers of a record is stored without them", async () => {
+  const { url } = await startStream("max_payload: 4096");
+  const replica = await startReplica(url);
+  const long = "x".repeat(4096 - 106 - topic.length - '{"tank":"A","degrees":""}'.length);
+  await replica.set("A", long);
+  expect(replica.incidents).toContainEqual(expect.stringContaining("replicas do not share"));
+  await replica.plexus.close();
+  await expectAll([(await startProgram(url)).plexus.state(Target)], { A: [long, "restored"] });
+});
+
+test("a replica with a read-only NATS user follows the values, and cannot change them", async () => {
+  const publish = [
+    "$JS.API.>",
+    "$JS.ACK.>",
+    "$plexo.$plexo.>",
+    `$plexo.${topic}`,
+    `$plexo.${topic}.*`,
+  ];
+  const stream = await startStream(`authorization { users: [
+    { user: dial, password: test }
+    { user: display, password: test, permissions: { publish: ${JSON.stringify(publish)} } }
+  ] }`);
+  const url = `${stream.url}&protectedState`;
+  const dial = await startReplica(url, { transport: { user: "dial", password: "test" } });
+  const display = await startReplica(url, { transport: { user: "display", password: "test" } });
+  const states = [dial.page.state(Target), display.page.state(Target)];
+  for (const tank of ["A", "B", "C"]) await dial.set(tank, 12);
+  await expectAll(states, { A: 12, B: 12, C: 12 });
+  await dial.remove("C");
+  await expectAll(states, { A: 12, B: 12 });
+  expect(display.incidents.filter((each) => !each.includes("$values"))).toEqual([]);
+  await expect(display.set("A", 22)).rejects.toThrow(/permission/i);
+  await display.remove("B");
+  await expectAll(states, { A: 12, B: 12 });
+  await dial.plexus.close();
+  await expectAll(states.slice(1), { A: 12, B: 12 });
+});
+
+test.each(["url", "plainUrl"])(
+  "a page that reconnects drops deleted and forbidden keys: %s",
+  async (name) => {
+    const url = (await startStream())[name];
+    const Status = targetIn(today, false);
+    let keys = ["kept", "sold", "scrapped"];
+    const authorize = (_request, user) => ({
+      receive: [user === "ann" ? { type: Status, keys } : Status],
+    });
+    const replica = await startReplica(url, { clients: { types: [Status], authorize } });
+    const { plexus } = await startProgram(url);
+    for (const tank of keys) await plexus.transmit(Status, { tank, degrees: 12 });
+    let online = Promise.resolve();
+    const pages = ["ann", "admin"].map((user) =>
+      pageOf(replica.url, { token: () => online.then(() => user) }),
+    );
+    const [ann, admin] = pages.map((page) => page.state(Status));
+    await expectAll([ann, admin], { kept: 12, sold: 12, scrapped: 12 });
+
+    const outage = makeLatch();
+    online = outage.opened;
+    for (const page of pages) page.reconnect();
+    keys = ["kept", "scrapped"];
+    plexus.withdraw(Status, "scrapped");
+    await expectAll([replica.page.state(Status)], { kept: 12, sold: 12 });
+    outage.open();
+    await expectAll([ann], { kept: 12 });
+    await expectAll([admin], { kept: 12, sold: 12 });
+  },
+);
+
+test("a page drops a key that was deleted while no server ran", async () => {
+  const { url } = await startStream();
+  const Status = targetIn(today, false);
+  const replica = await startReplica(url, { clients: { types: [Status] } });
+  const [device, successor] = [await startProgram(url), await startProgram(url)];
+  for (const tank of ["A", "B"]) await device.plexus.transmit(Status, { tank, degrees: 12 });
+  const states = [replica.page.state(Status)];
+  await expectAll(states, { A: 12, B: 12 });
+  await replica.plexus.close();
+  device.plexus.withdraw(Status, "A");
+  await device.plexus.flush();
+  void new ClientServer(successor.plexus, { server: replica.server });
+  replica.page.reconnect();
+  await expectAll(states, { B: 12 });
+});
