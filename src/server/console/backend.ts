@@ -2,7 +2,9 @@
 import type { Plexus } from "plexo";
 import { Monitor, type MonitorEvent } from "plexo/monitor";
 import { Catalog } from "../catalog/catalog.ts";
-import type { Commands, RecordCommands, Status } from "./api.ts";
+import { listenerOf } from "../catalog/declared-types.ts";
+import type { ServedType } from "../catalog/served-type.ts";
+import type { Commands, RecordCommands, Status, TypeDetail } from "./api.ts";
 import { type Handlers, refusedCommands, refusedRecordCommands, runCall } from "./calls.ts";
 import { createCommands } from "./commands.ts";
 import { CounterLease } from "./counter-lease.ts";
@@ -112,6 +114,11 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
         ...(fileProblem !== undefined && { fileProblem }),
       };
     },
+    async type(query) {
+      const detail = await queries.handlers.type(query);
+      const served = options.network?.catalog?.find(query.topic);
+      return detail && served ? withServedForm(detail, served) : detail;
+    },
     ...(live?.commands ?? refusalsOf(offlineReason)),
   };
   const refused = { readOnlyReason: tokenReason, recordRefusal: tokenReason };
@@ -142,6 +149,17 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
       counters?.close();
       await Promise.all([live?.close(), givenLog?.close(), own?.close(), downloads.settled()]);
     },
+  };
+}
+
+/** The form follows the catalog that checks it, also if no running program announces the type. */
+function withServedForm(detail: TypeDetail, { kept, declaration }: ServedType): TypeDetail {
+  const keyField = kept?.keyField;
+  const schema = declaration && listenerOf(declaration).schema;
+  return {
+    ...detail,
+    ...(detail.kept && keyField !== undefined && { kept: { ...detail.kept, keyField } }),
+    ...(schema?.notation === "json-schema" && { formSchema: schema.text }),
   };
 }
 

@@ -1,6 +1,6 @@
 /** Edits one message of a type, and sends it. */
 import type { ComponentChildren, VNode } from "preact";
-import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { TypeDetail } from "../../../../src/server/console/api.ts";
 import { Choice, CopyButton } from "../../controls.tsx";
 import { Icon } from "../../icon.tsx";
@@ -45,7 +45,7 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
 
   // A schema's patterns are another program's code, so nothing is checked before the user acts.
   const isChecked = hasTried || touched.size > 0;
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isChecked) return undefined;
     let isCurrent = true;
     const timer = setTimeout(() => {
@@ -119,6 +119,8 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
             draft={editing.draft}
             problems={problems}
             onChange={(pointer, text) => {
+              // A problem that vanished only after the check would move the button during a click.
+              setFound(new Map([...found].filter(([at]) => at !== pointer && at !== "")));
               message.edit({ ...editing, draft: new Map(editing.draft).set(pointer, text) });
             }}
           />
@@ -133,9 +135,10 @@ export function Editor({ detail, earlier, obstacle }: EditorProps): VNode {
               rows={6}
               spellcheck={false}
               value={editing.text}
-              onInput={({ currentTarget }) =>
-                message.edit({ mode: "json", text: currentTarget.value })
-              }
+              onInput={({ currentTarget }) => {
+                setFound(none);
+                message.edit({ mode: "json", text: currentTarget.value });
+              }}
             />
           </div>
         )}

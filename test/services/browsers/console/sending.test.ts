@@ -10,6 +10,7 @@ import * as z from "zod";
 import { openNetwork } from "../../../support/console/network.ts";
 import { newFolder } from "../../../support/console/recordings.ts";
 import { startConsole } from "../../../support/console/running-console.ts";
+import { startServe } from "../../../support/console/running-serve.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { needs } from "../../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
@@ -126,6 +127,26 @@ test("a request shows its reply or the reason for none, and a kept value keeps i
   await pressControlEnter(tab);
   await expect.poll(() => targets.get("B")).toEqual({ tank: "B", celsius: 7 });
   expect(targets.get("A")?.celsius).toBe(11);
+});
+
+test("in serve, the form follows the declared type, with its key and its refinement", async () => {
+  const { via } = await openNetwork();
+  const types = "test/support/console/band.js";
+  const server = await startServe([via, "--types", types, "--store", `${newFolder()}/store`]);
+  const topic = "dev.brewery.Band.json";
+  const send = (value: object) => server.call("send", { topic, json: JSON.stringify(value) });
+  const value = { tank: "A", low: 10, high: 12 };
+  await send(value);
+  await expect(send({ ...value, low: 14 })).rejects.toThrow("low must be below high");
+
+  const tab = await browser.open(`${server.url}&topic=${topic}&key=A`);
+  await tab.setViewport({ width: 1440, height: 900 });
+  await fill(tab, '#send [name="/high"]', "9");
+  await fill(tab, '#send [name="/low"]', "14");
+  await pressControlEnter(tab);
+  await expectText(tab, "#send").toContain("Low must be below high.");
+  await expectText(tab, "#send").not.toContain("Key of the kept value");
+  expect(await server.json(`/state/${topic}/A`)).toMatchObject({ value });
 });
 
 test("a read-only console disables sending, and says why", async () => {
