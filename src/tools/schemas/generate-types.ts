@@ -1,6 +1,6 @@
 /** Generates a TypeScript module with neurons from the types of a network. */
 
-import type { Neuron } from "../../core/neuron.ts";
+import type { NeuronOptions } from "../../core/neuron.ts";
 import {
   isKeptDescription,
   type KeptDescription,
@@ -31,7 +31,7 @@ export interface AnnouncedType {
   /** How its values are kept, if they are. */
   readonly kept?: KeptDescription | undefined;
   /** The option of the generated neuron. Running programs do not announce theirs. */
-  readonly mismatch?: Neuron["mismatch"];
+  readonly mismatch?: NeuronOptions<never>["mismatch"];
 }
 
 /** Options of `generateTypes`. */
