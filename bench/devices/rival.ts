@@ -14,8 +14,8 @@ export interface Addresses {
   readonly networkUrl: string;
 }
 
-export type ReaderKind = "node" | "page";
-export type Changed = (id: string, isFresh: boolean) => void;
+type ReaderKind = "node" | "page";
+type Changed = (id: string, isFresh: boolean) => void;
 export type Ask = (request: Reading) => Promise<Reading>;
 
 export interface Rival {
