@@ -114,6 +114,8 @@ export interface Talk {
    * for such topics.
    */
   readonly serve?: (topic: string) => void;
+  /** @internal False if no sender of the topic is behind it, so subscriptions need not go there. */
+  mayKeep?(topic: string): boolean;
   /** @internal The id of the server's outermost plexus, if only its handlers know this client's user. */
   readonly home?: () => string | undefined;
   /** @internal Why the server would refuse a message of the topic; undefined if it would not. */

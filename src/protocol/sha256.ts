@@ -3,10 +3,13 @@
  * sections 4.2.2, 5.3.3 and 6.2.
  */
 
+let primes: readonly number[] | undefined;
+let constants: Int32Array | undefined;
+
 /** Returns the eight words of the hash. */
 export function sha256(bytes: Uint8Array): Int32Array {
-  const primes = firstPrimes(64);
-  const constants = Int32Array.from(primes, (prime) => fractionOf(Math.cbrt(prime)));
+  primes ??= firstPrimes(64);
+  constants ??= Int32Array.from(primes, (prime) => fractionOf(Math.cbrt(prime)));
   const hash = Int32Array.from(primes.slice(0, 8), (prime) => fractionOf(Math.sqrt(prime)));
   const message = padded(bytes);
   const schedule = new Int32Array(64);
@@ -52,9 +55,9 @@ function fractionOf(root: number): number {
 }
 
 function firstPrimes(count: number): number[] {
-  const primes: number[] = [];
-  for (let number = 2; primes.length < count; number++) {
-    if (primes.every((prime) => number % prime !== 0)) primes.push(number);
+  const found: number[] = [];
+  for (let number = 2; found.length < count; number++) {
+    if (found.every((prime) => number % prime !== 0)) found.push(number);
   }
-  return primes;
+  return found;
 }

@@ -75,6 +75,10 @@ export class ControlChannel implements Channel {
     return this.control.covers?.(topic, sender);
   }
 
+  mayKeep(topic: string): boolean {
+    return this.control.mayKeep?.(topic) ?? true;
+  }
+
   isSameSegment(other: Channel): boolean {
     const { ganglion } = this;
     if (ganglion?.segment === undefined || !(other instanceof ControlChannel)) return false;
@@ -104,8 +108,4 @@ export class AbsentClientsChannel extends ControlChannel {
 /** One client of a server. Subscriptions go only to the clients that keep values. */
 export class ClientChannel extends ControlChannel {
   declare readonly control: ClientTalk;
-
-  mayKeep(topic: string): boolean {
-    return this.control.mayKeep(topic);
-  }
 }

@@ -3,7 +3,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { keyInField, Neuron, type NeuronOptions } from "../../core/neuron.ts";
 import { identityOf } from "../../core/schema-identity.ts";
 import { State, type StateReadiness } from "../../core/state.ts";
-import { Plexus } from "../../plexus/plexus.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
 import { rawNeuron } from "../../tools/monitor/raw-neuron.ts";
 import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
@@ -119,7 +120,7 @@ export class Replicas {
     const replicas = this.#replicasOf(topic);
     replicas[index]?.close();
     const holder = obtain(this.#holders, index, () => {
-      const created = new Plexus({ name: "server", visibility: "hidden" });
+      const created = new SubscribingPlexus("server");
       this.#plexus.infuse(created);
       return created;
     });
@@ -158,7 +159,7 @@ export class Replica {
   /** Not marked as raw, because the limit of a raw state cannot override a sender's. */
   #overriding: Neuron<Uint8Array> | undefined;
   #state: State<Uint8Array> | undefined;
-  #resyncs: Promise<void> | undefined;
+  #isSeeking = false;
 
   constructor(holder: Plexus, topic: string, keep: Keep) {
     this.hasKeys = keep !== true;
@@ -171,12 +172,13 @@ export class Replica {
 
   /** A state is ready only once, which may be while a server or a publisher is still starting. */
   seekCompleteness(): void {
-    if (this.lateReadiness !== undefined) return;
+    if (this.#isSeeking || this.lateReadiness !== undefined) return;
+this.#isSeeking = true;
     const end = (): void => {
-      this.#resyncs = undefined;
+      this.#isSeeking = false;
     };
     // Only closing rejects.
-    this.#resyncs ??= this.#resyncUntilComplete().then(end, end);
+    this.#resyncUntilComplete().then(end, end);
   }
 
   suits(keep: Keep): boolean {

@@ -2,7 +2,8 @@
 
 import { isTopic } from "../../core/topic.ts";
 import { Senders } from "../../ganglion/websocket/senders.ts";
-import { Plexus } from "../../plexus/plexus.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
+import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import { computedKeys, type TypeHeader } from "../../protocol/client/frames.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -32,7 +33,7 @@ const topicsMax = 10_000;
 const timeoutsMax = 256;
 
 /** Receives the messages for clients, and learns first that its parent closes. */
-class Subscriber extends Plexus {
+class Subscriber extends SubscribingPlexus {
   onDrain: (() => Wait) | undefined;
 
   protected override drain(): Wait {
@@ -51,7 +52,7 @@ export class Hub {
   readonly table: SenderTable;
   readonly trustedKeys: TrustedKeys;
   readonly #replicas: Replicas;
-  readonly #subscriber = new Subscriber({ name: "client server", visibility: "hidden" });
+  readonly #subscriber = new Subscriber("client server");
   readonly #usedTopics = new Set<string>();
   readonly #types = new Shared<DeclaredType>();
   readonly #verdicts = new WeakMap<DeclaredType, Promise<Verdicts>>();

@@ -6,7 +6,7 @@
 import { Impulse } from "../../core/impulse.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { Control } from "../../plexus/internals.ts";
-import { Plexus } from "../../plexus/plexus.ts";
+import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import type { Heartbeat, Snapshot } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
@@ -28,12 +28,12 @@ export function reportedValueOf(payload?: Uint8Array, reusable?: ReportedValue):
   return reusable;
 }
 
-export class KeptSubscriber extends Plexus {
+export class KeptSubscriber extends SubscribingPlexus {
   readonly #control: Control = this.internals.control;
 
   /** @param controlReceived Called with each heartbeat, and each part of a snapshot. */
   constructor(controlReceived: (message: Heartbeat | Snapshot) => void) {
-    super({ name: "monitor", visibility: "hidden" });
+    super("monitor");
     void this.#control.whenLoaded(({ router }) => {
       router.register({
         messageReceived: (message) => {
