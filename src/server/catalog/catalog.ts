@@ -75,6 +75,8 @@ export class Catalog {
   readonly plexus: Plexus;
   readonly topics: readonly TopicPattern[];
   readonly declarations: ReadonlyMap<string, Declaration>;
+  /** The monitor of the server's log and console, if it has one. The gateway shares its descriptions. */
+  observer: Monitor | undefined;
   readonly #types = new Map<string, ServedType>();
   readonly #served = new TopicSet();
   readonly #ignored = new TopicSet();

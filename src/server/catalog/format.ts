@@ -10,7 +10,7 @@ import type { Verdict } from "../../tools/json-check.ts";
 import { readUnits } from "../../tools/schemas/declared-units.ts";
 import { type Leaf, leavesOf } from "../../tools/schemas/leaves.ts";
 import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
-import { loadTranscoder } from "../../tools/schemas/load-transcoder.ts";
+import { jsonTextOf, loadTranscoder } from "../../tools/schemas/load-transcoder.ts";
 import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
@@ -31,8 +31,8 @@ export interface Format {
   verdictOf(value: unknown): Verdict | Promise<Verdict>;
   /** The value that a program's codec reads, before it validates. @throws {CodecError} */
   decode(payload: Uint8Array): unknown;
-  /** The parsed JSON, with bigints for 64-bit integers. @throws {CodecError} */
-  toExactValue(payload: Uint8Array): unknown;
+  /** As `toJson`, and its parsed value, with bigints for 64-bit integers. @throws {CodecError} */
+  read(payload: Uint8Array): { json: string; value: unknown };
   /** @throws {CodecError} */
   encode(json: string): Uint8Array;
   /** JSON on one line. @throws {CodecError} */
@@ -60,6 +60,8 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     const check = schema?.notation === "json-schema" ? new SchemaCheck(schema.text) : undefined;
     const isCheckedByCodec = needsSchema || codecName === stringCodec.name;
     const unchecked = isCheckedByCodec ? [] : ["the value, because no program announces a schema"];
+    // For JSON, `toJson` would parse the text once more.
+    const textOf = codecName === "json" && compression === undefined ? jsonTextOf : toJson;
     const units = readUnits(schema);
     return {
       schema,
@@ -68,14 +70,18 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       leavesOf: (value) => leavesOf(value, units),
       verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
       decode: (payload) => reader.decode(packing?.decode(payload) ?? payload),
-      toExactValue,
+      read: (payload) => ({ json: onOneLine(textOf(payload)), value: toExactValue(payload) }),
       encode: (json) => packing?.encode(toBytes(json)) ?? toBytes(json),
-      // In JSON, a line break can only be white space.
-      toJson: (payload) => toJson(payload).replace(/[\r\n]/g, " "),
+      toJson: (payload) => onOneLine(toJson(payload)),
     };
   } catch (cause) {
     throw new Rejection("unsupported", `${topic} cannot be converted: ${reasonOf(cause)}`);
   }
+}
+
+/** In JSON, a line break can only be white space. */
+function onOneLine(json: string): string {
+  return json.replace(/[\r\n]/g, " ");
 }
 
 /** The fields of a binary format's JSON, by which a form's strings are converted. */

@@ -173,7 +173,7 @@ export class Replica {
   /** A state is ready only once, which may be while a server or a publisher is still starting. */
   seekCompleteness(): void {
     if (this.#isSeeking || this.lateReadiness !== undefined) return;
-this.#isSeeking = true;
+    this.#isSeeking = true;
     const end = (): void => {
       this.#isSeeking = false;
     };

@@ -315,10 +315,10 @@ export class ServedType {
 
   async #read(payload: Uint8Array, format: Format, mustFit: boolean): Promise<Decoded | undefined> {
     try {
-      const json = format.toJson(payload);
+      const { json, value } = format.read(payload);
       const isChecked = mustFit && this.topic.endsWith(".json");
       if (isChecked && "misfits" in (await this.#try(format, json, payload))) return undefined;
-      return { json, leaves: format.leavesOf(format.toExactValue(payload)) };
+      return { json, leaves: format.leavesOf(value) };
     } catch {
       return undefined;
     }

@@ -28,6 +28,11 @@ interface Opened {
   readonly onSchema: () => void;
 }
 
+interface Decoding {
+  readonly schema: SchemaText | undefined;
+  readonly result: Promise<Decoded | undefined>;
+}
+
 /** @param goneKeys The keys that only the topic's previous state had. */
 type StateListener = (topic: string, goneKeys: readonly string[]) => void;
 
@@ -47,6 +52,8 @@ export class Values {
   readonly #expired = new WeakMap<Uint8Array, Staleness>();
   /** The schema by which each kept value was last read. */
   readonly #usedSchemas = new WeakMap<Uint8Array, SchemaText | undefined>();
+  /** The payloads that are being decoded. All event streams get a change at once, and share the result. */
+  readonly #decodings = new WeakMap<Uint8Array, Decoding>();
   /** Unset during construction, when the caller cannot take a call yet. */
   readonly #onNewState: StateListener | undefined;
   readonly #onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void;
@@ -71,6 +78,7 @@ export class Values {
     this.monitor = new Monitor(plexus, {
       topics,
       onlyMessages: true,
+      describedBy: catalog.observer,
       skipsCounters: true,
       onEvent: (event) => {
         if (event.kind === "message" || event.kind === "loss") onMessage(event);
@@ -137,7 +145,15 @@ export class Values {
   ): Promise<Decoded | undefined> {
     const type = this.catalog.find(origin.topic) ?? this.#undescribedType(origin.topic);
     const isBorrowed = this.monitor.schemas.isLeftToSubscribers(origin);
-    return await (isBorrowed ? type.decodeAsSubscribers(payload) : type.decode(payload, schema));
+    const known = this.#decodings.get(payload);
+    if (known !== undefined && known.schema === schema) return await known.result;
+    const result = isBorrowed ? type.decodeAsSubscribers(payload) : type.decode(payload, schema);
+    this.#decodings.set(payload, { schema, result });
+    try {
+      return await result;
+    } finally {
+      this.#decodings.delete(payload);
+    }
   }
 
   async close(): Promise<void> {

@@ -1,7 +1,7 @@
 /** HTTP and clients read the same replicas. */
 import { Neuron, Plexus } from "plexo";
 import { serveHttp } from "plexo/http";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { clientOf } from "../http/site.ts";
 import { brewery, Celsius, Fahrenheit, startServer } from "./wire.ts";
 
@@ -61,4 +61,31 @@ test("a page's limit and key change nothing for HTTP", async () => {
   await expect.poll(() => read("A")).toMatchObject({ stale: { reason: "expired" } });
   await page.line({ id: single, key: "", stale: "expired" });
   expect(page.all({ id: patient, key: "A" }).at(-1)).not.toHaveProperty("stale");
+});
+
+test("a change is parsed once for all event streams and pages", async () => {
+  const { join, page, events } = await startBoth([Celsius]);
+  const id = await page.state(page.declare(Celsius));
+  const streams = [await events(topic), await events("dev.brewery.%3E")];
+  const parse = vi.spyOn(JSON, "parse");
+  onTestFinished(() => parse.mockRestore());
+  await join().transmit(Celsius, { tank: "A", value: 1 });
+  const { text } = await page.line({ id, key: "A" });
+  for (const stream of streams) await expect.poll(() => stream.at(-1)?.[0]).toBe("entry");
+  const changeCount = streams[0].filter(([name]) => name === "entry").length;
+  expect(parse.mock.calls.filter(([json]) => json === text)).toHaveLength(changeCount);
+});
+
+test("an event stream learns that a value without a key has gone when its type gains keys", async () => {
+  const { join, events } = await startBoth([]);
+  const old = join();
+  await old.transmit(new Neuron("Temperature", brewery, Celsius.codec, { keep: true }), {
+    tank: "A",
+    value: 1,
+  });
+  const stream = await events(topic);
+  await expect.poll(() => stream.map(([name]) => name)).toContain("entry");
+  await old.close();
+  await join().transmit(Celsius, { tank: "B", value: 2 });
+  await expect.poll(() => stream).toContainEqual(["withdrawn", { key: "" }]);
 });

@@ -7,6 +7,7 @@ import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
+import { paceDescriptions } from "../../../server/catalog/description-pacing.ts";
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
@@ -69,6 +70,8 @@ export async function serve(
     const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, isOwnClient);
+    catalog.observer = observer.monitor;
+    paceDescriptions(plexus);
     observer.subscribe((event) => {
       if (event.kind === "message" && isOwnClient(event.sender)) restored?.replace(event);
     });
