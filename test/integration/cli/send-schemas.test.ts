@@ -1,13 +1,5 @@
 import { create, toJson } from "@bufbuild/protobuf";
-import {
-  type Codec,
-  Namespace,
-  Neuron,
-  openGanglion,
-  Plexus,
-  type PlexusOptions,
-  Question,
-} from "plexo";
+import { type Codec, Namespace, Neuron, openGanglion, Plexus, type PlexusOptions } from "plexo";
 import { avroCodec } from "plexo/avro";
 import { capnpCodec } from "plexo/capnp";
 import { cborCodec } from "plexo/cbor";
@@ -207,15 +199,6 @@ describe.concurrent("plexo send, with a JSON Schema", () => {
 
   test("--no-check reports nothing", async () => {
     expect(await send(await openOffice(jsonCodec(reading)), [quoted, "--no-check"])).toEqual(done);
-  });
-
-  test("ask gets the field from the responder", async () => {
-    const { plexus, url } = await openOffice(jsonCodec());
-    const Stock = new Neuron("Stock", brewery, jsonCodec(reading));
-    plexus.answer(new Question(Stock, new Neuron("Count", brewery, jsonCodec())), () => 1);
-    const { exitCode, stderr } = await new TestShell().run("ask", Stock.name, quoted, "--via", url);
-    expect(stderr).toContain("/celsius");
-    expect(exitCode).toBe(1);
   });
 });
 

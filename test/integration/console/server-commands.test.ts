@@ -1,7 +1,5 @@
 /** The commands `check`, `send` and `ask` of the console, with real receivers. */
 import { Neuron, Question } from "plexo";
-import { avroCodec } from "plexo/avro";
-import { compressedCodec } from "plexo/compressed";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
 import * as z from "zod";
@@ -63,24 +61,6 @@ test("a value that only some receivers accept is sent with a warning", async () 
   await expect.poll(() => brewery.valves).toContainEqual({ percent: 1 });
 });
 
-test("a binary request and its reply use the responder's schemas", async () => {
-  const { server, cellar, receiversOf } = await start();
-  const record = (name: string, field: string, type: "string" | "int") =>
-    new Neuron(
-      name,
-      namespace,
-      avroCodec({ type: "record", name, fields: [{ name: field, type }] }),
-    );
-  const [stock, count] = [record("Stock", "beer", "string"), record("Count", "bottles", "int")];
-  cellar.answer(new Question(stock, count), ({ beer }) => ({ bottles: beer.length }));
-  await expect.poll(() => receiversOf(stock)).toEqual(["cellar"]);
-  expect(await server.call("ask", { topic: stock.name, json: '{"beer":"stout"}' })).toMatchObject({
-    reply: { kind: "json", json: '{"bottles":5}' },
-    responderName: "cellar",
-  });
-  await expect(server.call("ask", { topic: stock.name, json: "{}" })).rejects.toThrow("beer");
-});
-
 test("each reply is read by its own schema, and names its responder", async () => {
   const { server, cellar, program, receiversOf } = await start();
   const asked = degreesIn("°C");
@@ -115,16 +95,6 @@ test("a message and a request name the schema that has accepted them", async () 
     await server.call(command, { topic: neuron.name, json });
     await expect.poll(() => ids[neuron.name]).toBe(identityOf(neuron.codec).id);
   }
-});
-
-test("a compressed request and its reply are JSON for the page", async () => {
-  const { server, cellar, receiversOf } = await start();
-  const codec = compressedCodec(jsonCodec(z.string()), "gzip");
-  const [word, loud] = [new Neuron("Word", namespace, codec), new Neuron("Loud", namespace, codec)];
-  cellar.answer(new Question(word, loud), (text) => text.toUpperCase());
-  await expect.poll(() => receiversOf(word)).toEqual(["cellar"]);
-  const asked = await server.call("ask", { topic: word.name, json: '"ale"' });
-  expect(asked).toMatchObject({ reply: { kind: "json", json: '"ALE"' } });
 });
 
 test("a request that fails runs once, and gives its reason", async () => {

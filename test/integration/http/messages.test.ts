@@ -214,20 +214,6 @@ test.for([
   });
 });
 
-test("the data of a handler's error arrives from a binary codec too", async () => {
-  const { program, call } = await openSite();
-  const neuron = (name) => new Neuron(name, brewery, msgpackCodec(z.number()));
-  const failure = msgpackCodec(z.object({ left: z.number() }));
-  const Drain = new Question(neuron("Drain"), neuron("Drained"), { failure });
-  await program.answer(Drain, () => {
-    throw Drain.error("too little", { status: 409, data: { left: 2 } });
-  }).ready;
-  expect((await call(`/ask/${Drain.asked.name}`, { body: "5" })).json).toMatchObject({
-    status: 409,
-    data: { left: 2 },
-  });
-});
-
 test("pipelined requests for event streams leave no slot in use", async () => {
   const { program, url, open } = await openSite({ clientsMax: 2 });
   await program.react(Bubble, () => {}).ready;

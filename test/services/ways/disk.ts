@@ -4,14 +4,18 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { Plexus, type Store } from "plexo";
 import { fileStore } from "plexo/store";
-import { type Reading, Setting } from "./types.ts";
+import { type Reading, Setting, type Type } from "./types.ts";
 
 export class Disk {
   isFull = false;
   readonly #folder = mkdtempSync(join(tmpdir(), "plexo-ways-"));
 
+  newFolder(): string {
+    return mkdtempSync(join(this.#folder, "store-"));
+  }
+
   newStore(): Store {
-    const store = fileStore(mkdtempSync(join(this.#folder, "store-")));
+    const store = fileStore(this.newFolder());
     return {
       location: store.location,
       open: (host) => {
@@ -25,7 +29,7 @@ export class Disk {
   }
 
   /** The values that the programs would restore if they were killed now. */
-  async settingsAfterCrash(): Promise<Reading[]> {
+  async settingsAfterCrash(type: Type = Setting): Promise<Reading[]> {
     const copies = readdirSync(this.#folder).map((name) => {
       const copy = join(this.#folder, `${name}-copy`);
       cpSync(join(this.#folder, name), copy, {
@@ -37,7 +41,7 @@ export class Disk {
     const settings: Reading[] = [];
     for (const copy of copies) {
       const plexus = new Plexus({ store: fileStore(copy) });
-      for (const { value } of plexus.state(Setting).entries()) settings.push(value);
+      for (const { value } of plexus.state(type).entries()) settings.push(value);
       await plexus.close();
       rmSync(copy, { recursive: true });
     }

@@ -1,5 +1,5 @@
 /** What a scene can do through a way in. */
-import type { Plexus, Store } from "plexo";
+import type { Plexus, Question, Store } from "plexo";
 import type { Reading, Type } from "./types.ts";
 
 export interface Shown {
@@ -19,8 +19,8 @@ export interface Driver {
   react(type: Type, handler: (reading: Reading) => unknown): Promise<void>;
   /** The entries of `Heat` by key. The first call subscribes, and waits for the snapshot. */
   state(): Promise<Record<string, Shown>>;
-  /** Sends `Cool`. Without a reply, the error has a `reason`. */
-  ask(reading: Reading, timeoutMs: number): Promise<Reading>;
+  /** Sends `Cool` by default. Without a reply, the error has a `reason`. */
+  ask(reading: Reading, timeoutMs: number, question?: Question<Reading, Reading>): Promise<Reading>;
   /** Answers `Cool`, one request at a time. */
   answer(handler: (reading: Reading) => Reading | Promise<Reading>): Promise<void>;
   close(): Promise<void>;
@@ -28,6 +28,7 @@ export interface Driver {
 
 export interface DriverOptions {
   readonly url: string;
+  readonly token?: string | undefined;
   readonly sleeps: boolean;
   /** For a program that stores its own durable values. */
   readonly newStore: () => Store;

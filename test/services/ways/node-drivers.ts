@@ -14,8 +14,8 @@ export async function startPlexus({ url, newStore, defer }: DriverOptions): Prom
   return driverOf(plexus, () => plexus.flush());
 }
 
-export async function startClient({ url, sleeps, defer }: DriverOptions): Promise<Driver> {
-  const client = connect(url, { name: "device", sleeps, retryMinMs: 10, retryMaxMs: 50 });
+export async function startClient({ url, token, sleeps, defer }: DriverOptions): Promise<Driver> {
+  const client = connect(url, { name: "device", token, sleeps, retryMinMs: 10, retryMaxMs: 50 });
   defer(() => client.close({ lingerMs: 0 }));
   // A client has no flush, but its server handles commands in order.
   return driverOf(client, async () => {
@@ -53,7 +53,7 @@ function driverOf(program: Program, flush: Driver["flush"]): Driver {
         ]),
       );
     },
-    ask: (reading, timeoutMs) => program.ask(Cool, reading, { timeoutMs }),
+    ask: (reading, timeoutMs, question = Cool) => program.ask(question, reading, { timeoutMs }),
     answer: (handler) => program.answer(Cool, handler, { concurrency: 1 }).ready,
     close: () => program.close({ lingerMs: 60_000 }),
   };

@@ -9,7 +9,7 @@ from concurrent.futures import Future
 from typing import Annotated
 
 from plexo_connect import Neuron, Question, Unit, connect_blocking
-from pydantic import BaseModel, Field
+from pydantic import BaseModel, Field, field_validator
 
 
 class Reading(BaseModel):
@@ -17,11 +17,23 @@ class Reading(BaseModel):
     value: Annotated[float, Field(le=1000), Unit("°C")]
 
 
+class CheckedReading(BaseModel):
+    tank: Annotated[str, Field(pattern=r"\d$")]
+    value: Annotated[float, Field(le=30), Unit("°C")]
+
+    @field_validator("value")
+    @classmethod
+    def refine(cls, value):
+        if value == 13:
+            raise ValueError("must not be 13")
+        return value
+
+
 types = {}
 
 
-def declare(name, **options):
-    neuron = Neuron(name, "dev.brewery", Reading, **options)
+def declare(name, namespace="dev.brewery", model=Reading, **options):
+    neuron = Neuron(name, namespace, model, **options)
     types[neuron.topic] = neuron
     return neuron
 
@@ -33,6 +45,14 @@ declare("Brief", keep="tank", stale_after_ms=5_000)
 declare("Setting", keep="tank", durable=True)
 Heat = declare("Heat", keep="tank")
 Cool = Question(declare("Cool"), declare("Cooled"))
+questions = {Cool.asked.topic: Cool}
+
+# The types of serve/formats.js. The setting is the outdated one.
+for source in ("dev.declared", "dev.announced"):
+    declare("Sample", source, CheckedReading)
+    declare("Setting", source, keep="tank", durable=True)
+    asked = declare("Cool", source, CheckedReading)
+    questions[asked.topic] = Question(asked, declare("Cooled", source))
 
 output_lock = threading.Lock()
 call_ids = itertools.count()
@@ -54,20 +74,26 @@ def call_handler(handler, reading):
     return line.get("result")
 
 
+def unchecked(topic, reading):
+    # The client must refuse an invalid value, so pydantic does not validate it here.
+    return types[topic].model.model_construct(**reading)
+
+
 def show(entry):
     shown = {"value": entry.value, "isStale": entry.is_stale}
     return {**shown, "reason": entry.stale} if entry.is_stale else shown
 
 
 class Program:
-    def connect(self, url, sleeps):
-        self.client = connect_blocking(url, name="device", sleeps=sleeps, close_timeout_ms=60_000)
+    def connect(self, url, token, sleeps):
+        self.client = connect_blocking(
+            url, name="device", token=token, sleeps=sleeps, close_timeout_ms=60_000
+        )
         self.heat = None
 
     def transmit(self, topic, readings):
         for reading in readings:
-            # The client must refuse an invalid value, so pydantic does not validate it here.
-            self.client.transmit(types[topic], Reading.model_construct(**reading))
+            self.client.transmit(types[topic], unchecked(topic, reading))
         if types[topic].durable:
             self.flush()
 
@@ -86,8 +112,8 @@ class Program:
             self.heat.ready()
         return {key: show(entry) for key, entry in self.heat.entries().items()}
 
-    def ask(self, reading, timeout_ms):
-        return self.client.ask(Cool, Reading(**reading), timeout_ms=timeout_ms)
+    def ask(self, topic, reading, timeout_ms):
+        return self.client.ask(questions[topic], unchecked(topic, reading), timeout_ms=timeout_ms)
 
     def answer(self, handler):
         self.client.answer(Cool, lambda reading: Reading(**call_handler(handler, reading))).ready()
@@ -100,8 +126,8 @@ def run(program, line):
     try:
         send(id=line["id"], result=getattr(program, line["method"])(*line["args"]))
     except Exception as error:
-        name, reason = type(error).__name__, getattr(error, "reason", None)
-        send(id=line["id"], error={"name": name, "message": str(error), "reason": reason})
+        details = {name: getattr(error, name, None) for name in ("reason", "data")}
+        send(id=line["id"], error={"name": type(error).__name__, "message": str(error), **details})
 
 
 def main():

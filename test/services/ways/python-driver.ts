@@ -8,7 +8,7 @@ import { createInterface } from "node:readline";
 import { BuiltPackage } from "../../support/built-package.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 import type { Driver, DriverOptions } from "./driver.ts";
-import type { Reading } from "./types.ts";
+import { Cool, type Reading } from "./types.ts";
 
 interface Line {
   readonly id: number;
@@ -31,7 +31,7 @@ export async function setUpPython(): Promise<() => void> {
   return () => built.remove();
 }
 
-export async function startPython({ url, sleeps, defer }: DriverOptions): Promise<Driver> {
+export async function startPython({ url, token, sleeps, defer }: DriverOptions): Promise<Driver> {
   const child = spawn(python, ["test/services/ways/program.py"], {
     env: {
       ...process.env,
@@ -70,7 +70,7 @@ export async function startPython({ url, sleeps, defer }: DriverOptions): Promis
     return result as Result;
   }
 
-  await run("connect", url, sleeps);
+  await run("connect", url, token, sleeps);
   return {
     reports,
     transmit: (type, ...readings) => run("transmit", type.name, readings),
@@ -78,7 +78,8 @@ export async function startPython({ url, sleeps, defer }: DriverOptions): Promis
     flush: () => run("flush"),
     react: (type, handler) => run("react", type.name, handlers.push(handler) - 1),
     state: () => run("state"),
-    ask: (reading, timeoutMs) => run("ask", reading, timeoutMs),
+    ask: (reading, timeoutMs, question = Cool) =>
+      run("ask", question.asked.name, reading, timeoutMs),
     answer: (handler) => run("answer", handlers.push(handler) - 1),
     close: () => run("close"),
   };

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import type { Shown } from "./driver.ts";
 import { collect, type Site } from "./site.ts";
+import type { Scene } from "./table.ts";
 import {
   a,
   Brief,
@@ -20,21 +21,6 @@ import {
 } from "./types.ts";
 import type { WayName } from "./ways.ts";
 
-/** What happens in the ways that cannot keep a promise. */
-interface Lack {
-  readonly ways: readonly WayName[];
-  /** The text of their cells in the table. */
-  readonly instead: string;
-  readonly run: (site: Site) => Promise<void>;
-}
-
-interface Scene {
-  /** Its heading in docs/guarantees.md. */
-  readonly promise: string;
-  readonly run: (site: Site) => Promise<void>;
-  readonly lacks?: readonly Lack[];
-}
-
 const patient = { timeoutMs: 60_000 };
 const series = Array.from({ length: 50 }, (_, value) => ({ tank: "A", value }));
 const bulky = (value: number): Reading => ({ tank: "A".repeat(500_000), value });
@@ -50,7 +36,7 @@ function echo(runs: Reading[], gate?: Promise<unknown>): (request: Reading) => P
   };
 }
 
-const messages: Scene[] = [
+const messages: Scene<WayName, Site>[] = [
   {
     promise: "Messages arrive once and in order",
     async run({ expect, plexus, start, probe }) {
@@ -166,7 +152,7 @@ const messages: Scene[] = [
   },
 ];
 
-const types: Scene[] = [
+const types: Scene<WayName, Site>[] = [
   {
     promise: "An invalid value reaches no remote handler",
     async run({ expect, plexus, start, probe }) {
@@ -199,7 +185,7 @@ const types: Scene[] = [
   },
 ];
 
-const states: Scene[] = [
+const states: Scene<WayName, Site>[] = [
   {
     promise: "A late subscriber gets the last values",
     async run({ expect, plexus, start }) {
@@ -345,7 +331,7 @@ const states: Scene[] = [
   },
 ];
 
-const requests: Scene[] = [
+const requests: Scene<WayName, Site>[] = [
   {
     promise: "A request runs at most once",
     async run({ expect, plexus, start, probe, cut, restore }) {
@@ -427,4 +413,9 @@ async function askOverStalledLink(
   await expect.poll(() => ask(c, patient.timeoutMs)).toEqual(c);
 }
 
-export const scenes: readonly Scene[] = [...messages, ...types, ...states, ...requests];
+export const scenes: readonly Scene<WayName, Site>[] = [
+  ...messages,
+  ...types,
+  ...states,
+  ...requests,
+];
