@@ -21,7 +21,7 @@ export const plantedBugs: readonly PlantedBug[] = [
   {
     name: "state-route-fails",
     check: showsCurrentValue,
-    code: "entries.map((entry) => catalog.read(topic, entry))",
+    code: "entries.map((entry) => view.read(topic, entry))",
     broken: 'entries.map(() => Promise.reject(new Error("planted")))',
   },
   {
