@@ -6,6 +6,7 @@ import type { SchemaText } from "../../codec/schema.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { Question } from "../../core/question.ts";
 import { idOfSchema } from "../../core/schema-identity.ts";
+import type { State } from "../../core/state.ts";
 import { checkPattern, isTopic, type TopicPattern, TopicSet } from "../../core/topic.ts";
 import { systemClock } from "../../io/clock.ts";
 import { networkNeuron } from "../../plexus/network/description.ts";
@@ -17,9 +18,11 @@ import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError, NoAnswerError, StoreError, UsageError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import {
+  type DurableChange,
   type DurableValue,
   deleteDurable,
   prepareStore,
+  reportRemainingValue,
   storeDurable,
 } from "../store/durable-changes.ts";
 import { followRecords } from "../store/sent-store.ts";
@@ -77,6 +80,8 @@ export class Catalog {
   readonly declarations: ReadonlyMap<string, Declaration>;
   /** The monitor of the server's log and console, if it has one. The gateway shares its descriptions. */
   observer: Monitor | undefined;
+  /** The gateway's states by topic, if the server has a gateway. */
+  states: ReadonlyMap<string, State<Uint8Array>> | undefined;
   readonly #types = new Map<string, ServedType>();
   readonly #served = new TopicSet();
   readonly #ignored = new TopicSet();
@@ -212,6 +217,23 @@ export class Catalog {
     await storeDurable(this.plexus, { ...value, key });
   }
 
+  /**
+   * The only way to delete from the store; see `deleteDurable`.
+   * @throws {Rejection} (rejects) if a client names no key of a type that has keys.
+   */
+  async delete(change: DurableChange): Promise<boolean> {
+    const { topic, hasKeys, key } = change;
+    if (hasKeys && key === undefined)
+      throw new Rejection("malformed", `nothing was withdrawn: ${topic} has one value per key`);
+    return await deleteDurable(this.plexus, change);
+  }
+
+  /** Call it after a withdrawal; see `reportRemainingValue`. */
+  reportRemaining(topic: string, key: string | undefined): string | undefined {
+    const state = this.find(topic)?.kept?.isDurable ? this.states?.get(topic) : undefined;
+    return state && reportRemainingValue(this.plexus, { topic, key }, state.source);
+  }
+
   /** A declared `durable` holds for every writer. */
   isDeclaredDurable(topic: string): boolean {
     return this.declarations.get(topic)?.neuron.isDurable === true;
@@ -224,7 +246,7 @@ export class Catalog {
     { monitor, schedule = immediately }: Writer,
   ): Promise<boolean> {
     const change = { topic, hasKeys: key !== undefined, key, sender: monitor.sender, schedule };
-    if (await deleteDurable(this.plexus, change)) return true;
+    if (await this.delete(change)) return true;
     let isWithdrawn = false;
     await schedule(() => {
       isWithdrawn = monitor.withdraw(topic, { key });

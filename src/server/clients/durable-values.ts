@@ -4,7 +4,6 @@ import { randomBytes } from "node:crypto";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import {
   type DurableChange,
-  deleteDurable,
   prepareStore,
   reportRemainingValue,
 } from "../store/durable-changes.ts";
@@ -34,7 +33,7 @@ export async function storeValue(
   );
 }
 
-/** See `deleteDurable`. */
+/** See `Catalog.delete`. */
 export async function deleteValue(
   hub: Hub,
   withdrawal: Withdrawal,
@@ -42,7 +41,9 @@ export async function deleteValue(
   seq: number,
 ): Promise<void> {
   const change = prepare(hub, withdrawal, session, seq);
-  await deleteDurable(hub.plexus, change);
+  // The server's type may have keys although the client's has none.
+  const key = withdrawal.type.keep === true ? undefined : change.key;
+  await hub.catalog.delete({ ...change, key });
   const state = hub.replicaOf({ type: withdrawal.type, keyReader: undefined })?.open(undefined);
   // It rejects only when the server closes.
   void state?.ready

@@ -43,8 +43,8 @@ export interface Commands {
     command: Topic & { readonly json: string },
   ): readonly { readonly pointer: string; readonly detail: string }[];
   send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
-  /** Returns false if the console no longer keeps a value for this key. */
-  withdraw(command: RowId): boolean;
+  /** Returns false if the console no longer keeps a value for this key, and a warning if another remains. */
+  withdraw(command: RowId): boolean | { readonly warning: string };
   ask(command: Topic & { readonly json: string }): Asked;
 }
 

@@ -32,11 +32,10 @@ const oneTransportWarning =
   "the message went only through the first transport that may have a receiver";
 
 export function createCommands(options: CommandOptions): Handlers<keyof Commands> {
-  const { catalog, monitor } = options;
   return {
-    check: (input) => check(input, catalog),
+    check: (input) => check(input, options.catalog),
     send: (input) => send(input, options),
-    withdraw: ({ topic, key }) => catalog.withdraw(topic, key, { monitor }),
+    withdraw: (input) => withdraw(input, options),
     ask: (input) => ask(input, options),
   };
 }
@@ -80,6 +79,15 @@ async function send(
     ...(type.kept !== undefined && { kept: key === undefined ? {} : { key } }),
     ...(warnings.length > 0 && { warnings }),
   };
+}
+
+async function withdraw(
+  { topic, key }: Input<"withdraw">,
+  { catalog, monitor }: CommandOptions,
+): Promise<Output<"withdraw">> {
+  if (!(await catalog.withdraw(topic, key, { monitor }))) return false;
+  const warning = catalog.reportRemaining(topic, key);
+  return warning === undefined ? true : { warning };
 }
 
 /** Names the subscribers whose version of the type has refused the value. */

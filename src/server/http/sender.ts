@@ -6,7 +6,6 @@ import type { Plexus } from "../../plexus/plexus.ts";
 import { millisecondsOf } from "../../util/text/duration.ts";
 import { checkedKey } from "../catalog/catalog.ts";
 import type { Encoded, ServedType } from "../catalog/served-type.ts";
-import { reportRemainingValue } from "../store/durable-changes.ts";
 import { DeviceStates } from "./device-states.ts";
 import type { Limits } from "./options.ts";
 import { Problem } from "./problem.ts";
@@ -35,6 +34,7 @@ export class Sender {
     this.#plexus = plexus;
     this.#view = view;
     this.#limits = limits;
+    view.catalog.states = view.states;
     this.#deviceStates = new DeviceStates(plexus, view.states);
   }
 
@@ -91,8 +91,7 @@ export class Sender {
       monitor,
       schedule: (send) => this.#sendAndFlush(topic, warnings, send),
     });
-    const source = isWithdrawn && kept?.isDurable ? states.get(topic)?.source : undefined;
-    const remaining = source && reportRemainingValue(catalog.plexus, { topic, key }, source);
+    const remaining = isWithdrawn ? catalog.reportRemaining(topic, key) : undefined;
     if (remaining !== undefined && mayRead) warnings.push(remaining);
     if (isWithdrawn) return JSON.stringify({ topic, kept: false, key, warnings });
     if (!mayRead) throw new Problem(404, "unknown-key", `${topic} has no such posted value`);

@@ -69,6 +69,17 @@ test.each(["serve", "controller"])("values survive a kill; %s restarts first", a
   expect(String(again.command.stderr)).toBe("");
 });
 
+test("a withdrawal in the console says that the value of another store remains", async () => {
+  const cellar = await openCellar();
+  const [served, controller] = await Promise.all([cellar.serve(), cellar.controller()]);
+  await controller.plexus.transmit(Target, at(18));
+  await expect.poll(() => served.json(`/state/${topic}/A`)).toMatchObject({ value: at(18) });
+  await served.post(at(2));
+  expect(await served.call("withdraw", { topic, key: "A" })).toEqual({
+    warning: expect.stringContaining("also has a value"),
+  });
+});
+
 test("a message without a key replaces the stored value, and send says that it stores nothing", async () => {
   const cellar = await openCellar();
   const [served, controller] = await Promise.all([cellar.serve(), cellar.controller()]);

@@ -115,6 +115,11 @@ test("a declared durable type holds for every client, and a refused value replac
     { code: "payload", message: expect.stringContaining("°F") },
     { code: "forbidden" },
   ]);
+  const page = await Wire.connect(served.socketUrl, { token: served.token });
+  const keyless = page.declare(Setpoint, { keep: true });
+  expect(await page.publish(keyless, undefined, { op: "withdraw", key: "" })).toMatchObject({
+    message: expect.stringContaining("nothing was withdrawn"),
+  });
   for (const tank of "ABC")
     await expect
       .poll(() => served.json(`/state/${Setpoint.name}/${tank}`))

@@ -63,7 +63,10 @@ export async function submit(outgoing: Outgoing): Promise<void> {
 
 async function withdraw(id: number, kept: RowId): Promise<void> {
   const outcome = await command("withdraw", kept).then(
-    (wasKept): Outcome => ({ text: wasKept ? "Withdrawn" : "Already replaced or withdrawn" }),
+    (result): Outcome =>
+      typeof result === "object"
+        ? { text: `Withdrawn, with a warning: ${result.warning}`, isFailure: true }
+        : { text: result ? "Withdrawn" : "Already replaced or withdrawn" },
     (cause: unknown): Outcome => {
       const reason = cause instanceof Error ? cause.message : String(cause);
       return { text: `Withdrawing failed: ${reason}`, isFailure: true, kept };
