@@ -86,7 +86,7 @@ export class Hub {
   /** @throws {Refusal} */
   declare(header: TypeHeader): Share<DeclaredType> {
     // An older page may lack the option, and its value must not bypass the store.
-    const isStored = header.keep !== undefined && this.#stores(header.topic);
+    const isStored = header.keep !== undefined && this.stores(header.topic);
     const declared = declaredIn(isStored ? { ...header, isDurable: true } : header);
     return this.#types.use(JSON.stringify(declared), () => {
       const { topic } = declared;
@@ -98,9 +98,10 @@ export class Hub {
     });
   }
 
-  #stores(topic: string): boolean {
+  /** Whether the server stores a topic even for a client that omits `durable`. */
+  stores(topic: string): boolean {
     const { plexus } = this;
-    if (this.catalog.declarations.get(topic)?.neuron.isDurable !== true) return false;
+    if (!this.catalog.isDeclaredDurable(topic)) return false;
     const store = SentStore.of(plexus) ?? plexus.internals.cache().store;
     return store !== undefined || recordsOf(plexus, topic)?.isShared === true;
   }

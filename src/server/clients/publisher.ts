@@ -14,6 +14,8 @@ type Header = PublishHeader | WithdrawHeader | RestoreHeader;
 export class Publisher {
   readonly #client: Client;
   readonly #session: Session;
+  /** Decided once for each type, because only the others get a sender. */
+  readonly #durableTypes = new WeakSet<DeclaredType>();
   readonly #accesses = new Map<DeclaredType, Access>();
 
   constructor(client: Client, session: Session) {
@@ -44,10 +46,10 @@ export class Publisher {
     const value = { type, payload, key, sentMs };
     // The store still has a durable value, or a newer one.
     if (header.op === "restore") {
-      if (!this.#isDurable(type)) client.sender?.values.restore(value, this.#session);
+      if (!this.#durableTypes.has(type)) client.sender?.values.restore(value, this.#session);
       return undefined;
     }
-    if (this.#isDurable(type))
+    if (this.#durableTypes.has(type))
       return storeValue(client.hub, access, value, this.#session, header.seq).then(() =>
         this.#settle(header),
       );
@@ -68,7 +70,9 @@ export class Publisher {
     // Its value would travel without the key that was checked.
     if (access.keyReader !== undefined && type.keep === true)
       throw new Refusal("forbidden", `${type.topic} has keys, so keep must name a field`, "type");
-    const neverExpires = type.keep !== undefined && !this.#isDurable(type) && !type.staleAfterMs;
+    if (type.isDurable || hub.stores(type.topic)) this.#durableTypes.add(type);
+    const neverExpires =
+      type.keep !== undefined && !this.#durableTypes.has(type) && !type.staleAfterMs;
     if (identity.sleeps && neverExpires) {
       const text = `${type.topic} needs staleAfterMs, because this client sleeps`;
       throw new Refusal("invalid", text, "staleAfterMs");
@@ -76,26 +80,23 @@ export class Publisher {
     this.#client.checkOpen();
     // Its values stay visible if it goes offline before the first reader comes.
     if (type.keep !== undefined) hub.replicaOf(access);
-    if (!this.#isDurable(type)) await this.#client.join();
+    if (!this.#durableTypes.has(type)) await this.#client.join();
     this.#accesses.set(type, access);
   }
 
   async #withdraw(access: Access, header: WithdrawHeader, sentMs: number): Promise<void> {
     const { hub, grant, sender } = this.#client;
-    if (grant.user === publishOnly && this.#isDurable(access.type))
+    if (grant.user === publishOnly && this.#durableTypes.has(access.type))
       throw new Refusal("forbidden", "a publish token cannot withdraw durable values", "type");
     checkKey(access, header.key, "key");
     // Subscribers drop the value of an earlier connection only when they see it restored.
     await sender?.values.announcing;
     this.#client.checkOpen();
     const withdrawal = { type: access.type, key: header.key, sentMs };
-    if (this.#isDurable(access.type)) await deleteValue(hub, withdrawal, this.#session, header.seq);
+    if (this.#durableTypes.has(access.type))
+      await deleteValue(hub, withdrawal, this.#session, header.seq);
     else sender?.values.withdraw(access.type, header.key);
     this.#settle(header);
-  }
-
-  #isDurable({ topic, isDurable }: DeclaredType): boolean {
-    return isDurable === true || this.#client.hub.catalog.isDeclaredDurable(topic);
   }
 
   #settle({ seq }: PublishHeader | WithdrawHeader): void {

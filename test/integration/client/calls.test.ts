@@ -124,6 +124,16 @@ describe("messages", () => {
     await expect.poll(() => state.size).toBe(0);
   });
 
+  test("a server without a store passes on the value of a client that omits durable", async () => {
+    const { typeName, namespace: space, codec } = Temperature;
+    const declared = new Neuron(typeName, space, codec, { keep: "tank", durable: true });
+    const site = await serve({ types: [declared] });
+    const state = site.plexus.state(declared);
+    const { client } = await visit(site);
+    await client.transmit(Temperature, { tank: "A", celsius: 4 });
+    await expect.poll(() => state.get("A")?.celsius).toBe(4);
+  });
+
   test("a durable value waits for the server, and rejects if that has no store", async () => {
     const { client } = await visit(await serve());
     await expect(client.transmit(Target, 7)).rejects.toThrow(TransportError);
