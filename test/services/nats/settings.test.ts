@@ -194,10 +194,11 @@ test("racing replicas agree with the bucket, although its leader is killed", {
       });
     }
   };
+  // During an election, the cluster may not reply to the first request of a manager.
+  const survivors = await manage(...cluster.addresses.filter((each) => each !== leader.address));
   await Promise.all(replicas.map(race));
   await two.remove("B");
   const query = { last_by_subj: `$KV.plexo_SITE.${topic}.A` };
-  const survivors = await manage(...cluster.addresses.filter((each) => each !== leader.address));
   const { degrees } = (await survivors.streams.getMessage("KV_plexo_SITE", query)).json();
   await expectAll(
     replicas.map(({ page }) => page.state(Target)),
