@@ -5,7 +5,7 @@ import { remoteOf } from "../../ganglion/websocket/admission.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { AcceptedSocket, StartSocket, UpgradeRequest } from "../../io/websocket-listener.ts";
-import { checkHeader, Refusal } from "../../protocol/client/check-header.ts";
+import { checkHeader, isId, Refusal } from "../../protocol/client/check-header.ts";
 import { ClientClock } from "../../protocol/client/client-clock.ts";
 import { readLines } from "../../protocol/client/lines.ts";
 import { TokenBucket } from "../../protocol/token-bucket.ts";
@@ -175,9 +175,13 @@ export class Connection {
   }
 
   #add(line: ReceivedLine): void {
-    const { op } = line.header;
+    const { op, id } = line.header;
     if (!this.#isDraining) this.#lines.push(line);
     else if (op === "result" || op === "fail") void this.#commands?.handle(line);
+    else if (op === "ask" && isId(id)) {
+      const message = "the connection is closing, and the request has not started";
+      this.#output.send({ op: "error", code: "no-answer", reason: "busy", id, message });
+    }
   }
 
   #handleLines(): void {

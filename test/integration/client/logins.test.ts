@@ -68,7 +68,9 @@ test.each(["asks", "answers"])(
     await started.opened;
     keys.push("B");
     site.clients.clients[0].reauthorize();
-    setTimeout(gate.open, 20);
+    const late = client.ask(SetTarget, { tank: "A", celsius: 8 });
+    await expect(late).rejects.toMatchObject({ reason: "busy" });
+    gate.open();
     expect(await reply).toBe("set");
     await expect.poll(() => state.get("B")).toBeDefined();
   },
