@@ -35,7 +35,9 @@ export class Stamper {
     const { traceContext, timestamps } = this.options;
     impulse.mark({
       trace: traceContext && currentTrace(traceContext, this.#failed),
-      sentAtMs: timestamps ? Date.now() : undefined,
+      // A server passes on the key and the time that its writer has given.
+      key: impulse.key,
+      sentAtMs: impulse.sentAtMs ?? (timestamps ? Date.now() : undefined),
       call,
     });
   }
