@@ -58,7 +58,9 @@ export async function listenHttp(
       ? (await import("node:https")).createServer({ ...options, ...tls }, handle)
       : createServer(options, handle);
     server.maxConnections = 4_096;
-    await once(server.listen(port, host === allHosts ? undefined : host), "listening");
+    // After a restart, all devices connect at once. One beyond the backlog retries only after seconds.
+    const backlog = 4_096;
+    await once(server.listen(port, host === allHosts ? undefined : host, backlog), "listening");
     // A failure to accept one connection, as when descriptors run out, must not end the process.
     server.on("error", () => {});
     // "as": it listens on TCP.
