@@ -11,12 +11,13 @@ import { readUnits } from "../../tools/schemas/declared-units.ts";
 import { type Leaf, leavesOf } from "../../tools/schemas/leaves.ts";
 import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
 import { jsonTextOf, loadTranscoder } from "../../tools/schemas/load-transcoder.ts";
-import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
+import { loadDecoder, parseExactly } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { jsonFormOf } from "./json-forms.ts";
 import { Rejection } from "./rejection.ts";
 import { SchemaCheck } from "./schema-check.ts";
+import { parseShared } from "./shared-json.ts";
 
 export interface Format {
   readonly schema: SchemaText | undefined;
@@ -31,7 +32,7 @@ export interface Format {
   verdictOf(value: unknown): Verdict | Promise<Verdict>;
   /** The value that a program's codec reads, before it validates. @throws {CodecError} */
   decode(payload: Uint8Array): unknown;
-  /** As `toJson`, and its parsed value, with bigints for 64-bit integers. @throws {CodecError} */
+  /** As `toJson`, and its shared value, with bigints for 64-bit integers. @throws {CodecError} */
   read(payload: Uint8Array): { json: string; value: unknown };
   /** @throws {CodecError} */
   encode(json: string): Uint8Array;
@@ -70,7 +71,13 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       leavesOf: (value) => leavesOf(value, units),
       verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
       decode: (payload) => reader.decode(packing?.decode(payload) ?? payload),
-      read: (payload) => ({ json: onOneLine(textOf(payload)), value: toExactValue(payload) }),
+      read(payload) {
+        const json = textOf(payload);
+        // ProtoJSON quotes 64-bit integers, so its text does not suffice.
+        const value =
+          codecName === "protobuf" ? toExactValue(payload) : parseExactly(json, parseShared);
+        return { json: onOneLine(json), value };
+      },
       encode: (json) => packing?.encode(toBytes(json)) ?? toBytes(json),
       toJson: (payload) => onOneLine(toJson(payload)),
     };

@@ -7,10 +7,10 @@ import type { Plexus } from "../../plexus/plexus.ts";
 import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
 import { rawNeuron } from "../../tools/monitor/raw-neuron.ts";
-import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { UsageError } from "../../util/errors.ts";
 import { Shared } from "./shared.ts";
+import { sharedDecoderOf } from "./shared-json.ts";
 import { type ReaderType, Verdicts } from "./verdicts.ts";
 
 /** True for a single value; otherwise the key field, or `computedKeys`. */
@@ -222,7 +222,7 @@ export class Replica {
     const keyOf = (payload: Uint8Array): string => {
       const { keep } = this;
       if (keep === true) return "";
-      const decoder = keep === computedKeys ? undefined : textDecoderOf(topic);
+      const decoder = keep === computedKeys ? undefined : sharedDecoderOf(topic);
       if (decoder !== undefined) return keyInField(decoder.toValue(payload), keep, topic);
       throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
     };

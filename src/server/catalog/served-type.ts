@@ -9,7 +9,6 @@ import type { KeptDescription, SchemaText } from "../../plexus/network/descripti
 import type { Misfit } from "../../tools/json-check.ts";
 import type { NetworkType, TypeListener, TypeSender } from "../../tools/network/network.ts";
 import { disputedIn, type Leaf } from "../../tools/schemas/leaves.ts";
-import { textDecoderOf } from "../../tools/schemas/payload-decoder.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { UsageError } from "../../util/errors.ts";
@@ -17,6 +16,7 @@ import { reasonOf } from "../../util/text/failure-reason.ts";
 import { type Declaration, listenerOf } from "./declared-types.ts";
 import { type Format, loadFormat } from "./format.ts";
 import { Rejection } from "./rejection.ts";
+import { sharedDecoderOf } from "./shared-json.ts";
 
 /** A value, and its JSON text, in which no integer is rounded. */
 export interface Posted {
@@ -210,7 +210,7 @@ export class ServedType {
 
   /** Prepares `keyOfPayload` for an announced binary format. */
   async loadKeyFormat(): Promise<void> {
-    if (this.declaration !== undefined || textDecoderOf(this.topic) !== undefined) return;
+    if (this.declaration !== undefined || sharedDecoderOf(this.topic) !== undefined) return;
     [this.#keyFormat] = await this.readers().catch(() => []);
   }
 
@@ -220,7 +220,7 @@ export class ServedType {
     const declared = this.checkPayload(payload, undefined);
     if (declared !== undefined) return declared;
     const field = this.kept?.keyField;
-    const value = textDecoderOf(topic)?.toValue(payload) ?? this.#keyFormat?.decode(payload);
+    const value = sharedDecoderOf(topic)?.toValue(payload) ?? this.#keyFormat?.decode(payload);
     if (field !== undefined && value !== undefined)
       return keyOfMember(memberOf(value, field), field, topic);
     throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);

@@ -5,6 +5,7 @@ import { computedKeys } from "../../protocol/client/frames.ts";
 import { payloadBytes } from "../../protocol/client/lines.ts";
 import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
+import { parseShared } from "../catalog/shared-json.ts";
 import type { Keys } from "./audience.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
@@ -89,7 +90,7 @@ export function checkedKeyOf(
 
 function parsed(payload: Uint8Array): unknown {
   try {
-    return JSON.parse(jsonTextOf(payload));
+    return parseShared(jsonTextOf(payload), JSON.parse);
   } catch (cause) {
     throw new Refusal("payload", because("the payload is not JSON", cause));
   }

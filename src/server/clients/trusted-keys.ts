@@ -13,6 +13,7 @@ import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Declaration } from "../catalog/declared-types.ts";
+import { sharedDecoderOf } from "../catalog/shared-json.ts";
 
 export interface KeyReader {
   /** Undefined for a type whose `keep` is a function. */
@@ -121,6 +122,7 @@ async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReade
   });
   const { codecName } = payloadFormatOf(topic);
   const textOf = codecNameOf(topic) === "json" ? jsonTextOf : decoder?.toJson;
+  const toValue = (sharedDecoderOf(topic) ?? decoder)?.toValue;
   const decode = (payload: Uint8Array): unknown => {
     try {
       // A schema may normalise the key, and a codec may modify the bytes.
@@ -129,7 +131,7 @@ async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReade
       // Another version of the type still has the field.
       if (field === undefined || decoder === undefined) throw cause;
     }
-    return decoder?.toValue(payload);
+    return toValue?.(payload);
   };
   const keyOf = (payload: Uint8Array, schemaId: string | undefined): string => {
     // Readers decode Avro by the writer's schema, which could move the key.

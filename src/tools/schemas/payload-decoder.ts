@@ -97,8 +97,9 @@ function decoderOf(codecName: string, { toJson, decode }: Transcoder): Decoder {
   };
 }
 
-function parseExactly(json: string): unknown {
-  return /(?<![.\d])\d{16}/.test(json) ? parseJsonWithBigints(json) : parseJson(json);
+/** @internal @param parse For a text without large integers. */
+export function parseExactly(json: string, parse: (json: string) => unknown = parseJson): unknown {
+  return /(?<![.\d])\d{16}/.test(json) ? parseJsonWithBigints(json) : parse(json);
 }
 
 function bigintsIn(value: unknown, found: Set<string>): Set<string> {

@@ -69,11 +69,10 @@ test("a change is parsed once for all event streams and pages", async () => {
   const streams = [await events(topic), await events("dev.brewery.%3E")];
   const parse = vi.spyOn(JSON, "parse");
   onTestFinished(() => parse.mockRestore());
-  await join().transmit(Celsius, { tank: "A", value: 1 });
+  await join().transmit(Celsius, { tank: "A", value: 7.25 });
   const { text } = await page.line({ id, key: "A" });
   for (const stream of streams) await expect.poll(() => stream.at(-1)?.[0]).toBe("entry");
-  const changeCount = streams[0].filter(([name]) => name === "entry").length;
-  expect(parse.mock.calls.filter(([json]) => json === text)).toHaveLength(changeCount);
+  expect(parse.mock.calls.filter(([json]) => json === text)).toHaveLength(1);
 });
 
 test("an event stream learns that a value without a key has gone when its type gains keys", async () => {

@@ -1,6 +1,7 @@
 /** Holds the decoder of one codec and schema, which may still be loading. */
 import type { SchemaText } from "plexo/network";
-import { type Decoder, loadDecoder, payloadFormatOf, textDecoderOf } from "plexo/schemas";
+import { type Decoder, loadDecoder, payloadFormatOf } from "plexo/schemas";
+import { sharedDecoderOf } from "../../catalog/shared-json.ts";
 import { limits } from "./limits.ts";
 
 export class Decoding {
@@ -29,7 +30,7 @@ export class Decoding {
     }
     // Text needs no waiting, so that the first message of a type is plotted at once.
     this.decoder =
-      textDecoderOf(codec) ??
+      sharedDecoderOf(codec) ??
       (await loadDecoder(`payload.${codec}`, schema, { bytesMax: limits.decodedBytesMax }));
   }
 }
