@@ -1,6 +1,6 @@
 /** The brewery of `npm start` explains its staged faults, and chooses the first plot. Not a public interface. */
 import { useEffect } from "preact/hooks";
-import { fieldsOf } from "../../src/server/console/device-states.ts";
+import { fieldsOf } from "../../src/server/catalog/device-states.ts";
 import { useQuery } from "./client.ts";
 import { types } from "./network.ts";
 import { shownPage } from "./selection.ts";

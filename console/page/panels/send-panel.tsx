@@ -1,8 +1,8 @@
 /** Sends a message or a request of any type. It starts with the selected one. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { deviceCommandOf, isDeviceState } from "../../../src/server/catalog/device-states.ts";
 import type { TreeType, TypeDetail } from "../../../src/server/console/api.ts";
-import { deviceCommandOf, isDeviceState } from "../../../src/server/console/device-states.ts";
 import { useQuery } from "../client.ts";
 import { Icon } from "../icon.tsx";
 import { status, types } from "../network.ts";

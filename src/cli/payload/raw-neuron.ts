@@ -1,5 +1,5 @@
 /** Creates a neuron of raw bytes for a topic whose type the command does not know. */
-import { bytesCodec, Namespace, Neuron, type NeuronOptions } from "plexo";
+import { bytesCodec, Namespace, Neuron } from "plexo";
 
 /** Whether this is a complete topic, rather than a pattern or a part of a topic. */
 export function isCompleteTopic(topic: string): boolean {
@@ -11,10 +11,13 @@ export function isPattern(topic: string): boolean {
   return parts.includes("*") || parts.includes(">");
 }
 
-/** @param topic A complete topic. */
-export function rawNeuron(topic: string, options?: NeuronOptions<Uint8Array>): Neuron<Uint8Array> {
+/**
+ * Unlike the monitor's, it copies its payloads, and is not announced as raw.
+ * @param topic A complete topic.
+ */
+export function rawNeuron(topic: string): Neuron<Uint8Array> {
   const parts = topic.split(".");
   const [type = "", codecName = ""] = parts.slice(-2);
   const namespace = new Namespace(parts.slice(0, -2).join("."));
-  return new Neuron(type, namespace, { ...bytesCodec, name: codecName }, options);
+  return new Neuron(type, namespace, { ...bytesCodec, name: codecName });
 }

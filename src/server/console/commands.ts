@@ -7,11 +7,11 @@ import { loadDecoder } from "plexo/schemas";
 import { idOfSchema } from "../../core/schema-identity.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { deviceCommandOf, isDeviceState } from "../catalog/device-states.ts";
 import { Rejection } from "../catalog/rejection.ts";
 import type { Encoded, ServedType } from "../catalog/served-type.ts";
 import type { Asked, Commands, Content, Input, Output, Sent } from "./api.ts";
 import type { Handlers } from "./calls.ts";
-import { deviceCommandOf, isDeviceState } from "./device-states.ts";
 
 export interface CommandOptions {
   readonly plexus: Plexus;

@@ -3,6 +3,7 @@
 import type { State } from "../../core/state.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { fieldsOf } from "../catalog/device-states.ts";
 import { Problem } from "./problem.ts";
 
 type Fields = Partial<Record<"entity" | "command" | "device" | "sensor" | "quantity", string>>;
@@ -38,13 +39,13 @@ export class DeviceStates {
     if (isOnlyReported(topic))
       throw refusal(topic, relayTopic.test(topic) ? "SetRelay" : undefined);
     await this.#states.get(topic)?.ready;
-    const { entity = "", command, device, sensor, quantity } = fieldsOf(payload);
+    const { entity = "", command, device, sensor, quantity } = fieldsIn(payload);
     const ownKey = entityTopic.test(topic) ? entity : `${device}/${sensor}/${quantity}`;
     // A typed subscriber computes the key from the value, whatever the post gives.
     const keys = [ownKey, givenKey ?? ownKey];
     for (const key of keys) {
       const entry = this.#states.get(topic)?.entry(key);
-      const taken = (entry && fieldsOf(entry.value).command) ?? command;
+      const taken = (entry && fieldsIn(entry.value).command) ?? command;
       if (taken !== undefined || this.#belongsToAnother(topic, key)) throw refusal(topic, taken);
     }
     for (const key of keys) evictOldest(this.#posted.set(`${topic} ${key}`, true), keysMax);
@@ -63,13 +64,8 @@ export class DeviceStates {
   }
 }
 
-function fieldsOf(payload: Uint8Array): Fields {
-  try {
-    // "as": the types of these topics have such fields.
-    return (JSON.parse(decoder.decode(payload)) as Fields | null) ?? {};
-  } catch {
-    return {};
-  }
+function fieldsIn(payload: Uint8Array): Fields {
+  return fieldsOf(decoder.decode(payload));
 }
 
 function refusal(topic: string, command: string | undefined): Problem {

@@ -1,12 +1,13 @@
 /** `plexo answer`: replies to each request with the output of a command. */
 import { AnswerError, Plexus } from "plexo";
+import { rawQuestion } from "../../../server/catalog/raw-question.ts";
 import { describeTransports } from "../../connect/listen.ts";
 import { MeshFinder } from "../../connect/mesh-finder.ts";
 import { chooseVia, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { codecNameOf, payloadReaderOf } from "../../payload/payload-text.ts";
 import { lineOfPayload, loadSchemalessDecoder } from "../../payload/print-payload.ts";
-import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
+import { defaultReplyTopic, wholeTopic } from "../../payload/request-topics.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
 import { runCommand } from "./run-command.ts";
 
@@ -31,7 +32,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   const { answerTopic = defaultReplyTopic(topic), command, quiet } = options;
   // Check the request topic first, because a mistake in it would also show in the reply topic.
   await payloadReaderOf(topic);
-  const question = rawQuestion(topic, answerTopic);
+  const question = rawQuestion(wholeTopic(topic), undefined, wholeTopic(answerTopic));
   const codecName = codecNameOf(topic);
   const decoder = await loadSchemalessDecoder(topic);
   const readPayload = await payloadReaderOf(answerTopic);

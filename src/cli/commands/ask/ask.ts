@@ -5,6 +5,7 @@ import { Network } from "plexo/network";
 import { payloadFormatOf } from "plexo/schemas";
 import { traitsOf } from "../../../ganglion/openable.ts";
 import { Catalog, type EncodedRequest } from "../../../server/catalog/catalog.ts";
+import { rawQuestion } from "../../../server/catalog/raw-question.ts";
 import { Rejection } from "../../../server/catalog/rejection.ts";
 import { ServedType } from "../../../server/catalog/served-type.ts";
 import { closeListener } from "../../connect/listen.ts";
@@ -16,7 +17,7 @@ import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { codecNameOf, isKnownCodec, payloadReaderOf } from "../../payload/payload-text.ts";
 import { isCompleteTopic } from "../../payload/raw-neuron.ts";
-import { defaultReplyTopic, rawQuestion } from "../../payload/raw-question.ts";
+import { defaultReplyTopic, wholeTopic } from "../../payload/request-topics.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { printAllReplies, printReply } from "./print-replies.ts";
 
@@ -59,7 +60,7 @@ export async function ask(
   const [message] = inputOfArguments([request], await payloadReaderOf(topic, asJson));
   const payload = message?.payload ?? new Uint8Array(0);
   const givenTopic = options.answerTopic ?? (isSubject ? defaultReplyTopic(topic) : undefined);
-  if (givenTopic !== undefined) rawQuestion(topic, givenTopic);
+  if (givenTopic !== undefined) rawQuestion(wholeTopic(topic), undefined, wholeTopic(givenTopic));
   const deadlineMs = Date.now() + options.timeoutMs;
   const leftMs = (): number => Math.max(1, deadlineMs - Date.now());
   const plexus = new Plexus({ visibility: "hidden" });
