@@ -162,7 +162,7 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
 
   /** True if one of its ganglia reaches other processes. */
   get external(): boolean {
-    return this.#ganglia.external.length > 0;
+    return this.#ganglia.all.some(({ ganglion }) => ganglion.external);
   }
 
   /**

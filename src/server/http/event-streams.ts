@@ -30,6 +30,11 @@ export class EventStreams {
     this.#fellBehind = fellBehind;
   }
 
+  /** True if no stream is open, and none can be resumed. */
+  get isUnused(): boolean {
+    return this.#feeds.size === 0;
+  }
+
   /**
    * @param lastId The id of the last event that a reconnecting client has received.
    * @throws {Problem} (rejects)
@@ -80,7 +85,7 @@ export class EventStreams {
   }
 
   receive(event: MessageEvent | LossEvent): void {
-    if (this.#feeds.size === 0) return;
+    if (this.isUnused) return;
     if (event.kind === "loss") return this.#receiveLoss(event);
     if (this.#view.states.has(event.topic)) return;
     const feeds = this.#feedsOf(event.topic).filter(

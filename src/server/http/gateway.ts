@@ -115,6 +115,10 @@ export class HttpGateway implements AsyncDisposable {
       const cause = new Error("the reader of an event stream fell behind, so its stream was ended");
       plexus.internals.synapses.find(topic)?.dropped("queue-full", count, cause);
     });
+    // Without an observer, this monitor needs every message to discover senders and schemas.
+    if (this.#catalog.observer !== undefined)
+      this.#view.monitor.skipsMessages = (topic) =>
+        this.#streams.isUnused && !this.#view.states.has(topic);
     void this.#view.monitor.closed.then(() => this.close());
   }
 

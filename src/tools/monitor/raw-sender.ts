@@ -99,6 +99,11 @@ export class RawSender {
     return neuron !== undefined && isHeld && plexus.withdraw(neuron, key);
   }
 
+  /** Whether `observe` needs the messages of a topic. */
+  observes(topic: string): boolean {
+    return this.#held.has(topic);
+  }
+
   /**
    * Gives up a value that another sender has replaced. It would otherwise return, and look fresh, when
    * that sender ends.
