@@ -5,6 +5,7 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import type { Browser, Page } from "puppeteer-core";
+// oxlint-disable-next-line no-restricted-imports -- The API of the console has no entry point, and these are only its types.
 import type { Api, Input, Output, Result } from "../../src/server/console/api.ts";
 import { endWithUs } from "../../test/support/end-with-us.ts";
 
