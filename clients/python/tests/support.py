@@ -10,6 +10,7 @@ from urllib.parse import urlsplit
 
 ROOT = Path(__file__).resolve().parents[3]
 MAIN = ROOT / "dist/cli/main.js"
+IS_SERVER_0_6 = ROOT.parent.name == "plexo-6398ae39"
 TOKEN = token_hex(16)
 READ_TOKEN = token_hex(16)
 

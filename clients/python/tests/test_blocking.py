@@ -9,7 +9,7 @@ from threading import Barrier, Event
 
 import pytest
 from brewery import A, B
-from support import ROOT, TOKEN
+from support import IS_SERVER_0_6, TOKEN
 
 from plexo_connect import AnswerError, Neuron, NoAnswerError, TransportError, connect_blocking
 
@@ -173,5 +173,4 @@ def test_a_sleeper_needs_a_name_a_limit_and_a_server_that_knows_it(server, types
         with pytest.raises(ValueError, match="stale_after_ms"):
             probe.transmit(types.heat, A)
         probe.transmit(Neuron("Level", types.namespace, int, keep=True, stale_after_ms=1000), 1)
-    is_release_0_6 = ROOT.parent.name == "plexo-6398ae39"
-    assert ("too old" in caplog.text) == is_release_0_6
+    assert ("too old" in caplog.text) == IS_SERVER_0_6
