@@ -80,6 +80,12 @@ export const durableNeurons: Map<string, Neuron | undefined> = shareState(
   new Map<string, Neuron | undefined>(),
 );
 
+/** Called after each change of `durableNeurons`. */
+export const durableNeuronListeners: Set<() => void> = shareState(
+  "durableNeuronListeners",
+  new Set<() => void>(),
+);
+
 // Minifiers leave one or two letters; people rarely choose so few.
 const shortenedNameLengthMax = 2;
 
@@ -163,8 +169,10 @@ export class Neuron<T = unknown> {
     this.keyField = typeof keep === "string" ? keep : undefined;
     if (typeof keep === "string") this.#keyOf = (value) => keyInField(value, keep, this.name);
     else if (typeof keep === "function") this.#keyOf = keep;
-    if (durable && !codec.isRaw)
+    if (durable && !codec.isRaw) {
       durableNeurons.set(this.name, durableNeurons.has(this.name) ? undefined : this);
+      for (const listener of durableNeuronListeners) listener();
+    }
   }
 
   /** @internal True if `keep` is a field or a function, so that there may be several values. */

@@ -2,7 +2,7 @@
 
 import { judgeSchema } from "../codec/schema-verdict.ts";
 import { Impulse } from "../core/impulse.ts";
-import { durableNeurons, type Neuron } from "../core/neuron.ts";
+import { durableNeuronListeners, durableNeurons, type Neuron } from "../core/neuron.ts";
 import type { SchemaCheck } from "../core/schema-check.ts";
 import { identityOf } from "../core/schema-identity.ts";
 import { type ClockTimer, systemClock } from "../io/clock.ts";
@@ -89,11 +89,14 @@ export class DurableValues implements OpenStore {
       throw new StoreError(message, { cause, details: { path } });
     }
     if (this.#unchecked.size === 0) return;
-    // Before any value is served, but after the program has added its listener for incidents.
-    queueMicrotask(() => this.#checkByCreated());
+    this.#scheduleCheck();
+    durableNeuronListeners.add(this.#scheduleCheck);
     this.#neuronWait = systemClock.startTimer(neuronWaitMs, () => this.#reportUnchecked());
     this.#neuronWait.unref();
   }
+
+  /** Before the next value is served, but after the program has added its listener for incidents. */
+  readonly #scheduleCheck = (): void => queueMicrotask(() => this.#checkByCreated());
 
   /** A program may use a neuron only much later, as in a request handler. */
   #checkByCreated(): void {
@@ -107,7 +110,6 @@ export class DurableValues implements OpenStore {
   }
 
   #reportUnchecked(): void {
-    this.#checkByCreated();
     for (const [topic, { checkedBy }] of this.#unchecked) {
       if (checkedBy !== undefined) continue;
       const cause = new UsageError(
@@ -283,6 +285,7 @@ export class DurableValues implements OpenStore {
 
   close(): Promise<void> {
     this.#neuronWait?.cancel();
+    durableNeuronListeners.delete(this.#scheduleCheck);
     this.#unchecked.clear();
     this.#servers.close();
     return this.#log.close();

@@ -2,7 +2,7 @@
 import process from "node:process";
 import fc from "fast-check";
 import { vi } from "vitest";
-import { durableNeurons } from "../../../src/core/neuron.ts";
+import { durableNeuronListeners, durableNeurons } from "../../../src/core/neuron.ts";
 import { cancelAllTimers } from "../../../src/io/due-timers.ts";
 import { resetThrottling } from "../../../src/io/throttling.ts";
 import { resetWarnings } from "../../../src/io/unhandled-incidents.ts";
@@ -14,6 +14,7 @@ cancelAllTimers();
 resetThrottling();
 resetWarnings();
 durableNeurons.clear();
+durableNeuronListeners.clear();
 
 // Properties are tried with the same values in every run, unless TEST_SEED asks for others.
 fc.configureGlobal({ seed: Number(process.env["TEST_SEED"] ?? 1) });

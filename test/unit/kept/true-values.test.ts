@@ -298,6 +298,16 @@ describe("a restored value", () => {
     expect(incidents).toEqual([expect.stringContaining("does not fit its neuron")]);
   });
 
+  test.each([0, 10_000])("is checked by a neuron that is created after %i ms", async (delayMs) => {
+    const cellar = quietPlexus({ store: await storeWith("jammed") });
+    const incidents = incidentsOf(cellar);
+    await sleep(delayMs);
+    valve({ durable: true }, jsonCodec(oldSchema));
+    await sleep(0);
+    expect(incidents.at(-1)).toContain("does not fit its neuron");
+    expect(shown(await stateAt(cellar, valve()))).toEqual([]);
+  });
+
   test("that its schema refuses keeps an older value stale until a new one is sent", async () => {
     const [Wide, Narrow] = [jsonCodec(), jsonCodec(oldSchema)].map((codec) =>
       valve({ durable: true }, codec),
