@@ -160,14 +160,16 @@ describe("DuplicateFilter", () => {
     );
   });
 
-  test("1,024 origins are remembered; then the one longest unheard is forgotten", () => {
+  test("10,000 origins are remembered; then those longest unheard are forgotten", () => {
     const filter = new DuplicateFilter();
-    for (let origin = 0; origin < 1_024; origin++) filter.accept(labelOf(origin, 0));
+    const labels = Array.from({ length: 10_000 }, (_, origin) => labelOf(origin, 0));
+    for (const label of labels) filter.accept(label);
+    expect(new Set(labels.map((label) => filter.accept(label)))).toEqual(new Set(["duplicate"]));
     // Heard again, so now 1 is the one longest unheard.
     expect(filter.accept(labelOf(0, 0))).toBe("duplicate");
-    expect(filter.accept(labelOf(1_024, 0))).toBe("fresh");
+    expect(filter.accept(labelOf(10_000, 0))).toBe("fresh");
     expect(filter.accept(labelOf(0, 0))).toBe("duplicate");
-    expect(filter.accept(labelOf(2, 0))).toBe("duplicate");
+    expect(filter.accept(labelOf(626, 0))).toBe("duplicate");
     expect(filter.accept(labelOf(1, 0))).toBe("fresh");
   });
 });

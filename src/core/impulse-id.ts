@@ -33,8 +33,8 @@ export const duplicateWindowWidth = 4_096;
 // A window takes 512 bytes once messages have arrived out of order.
 const windowsMaxDefault = 16_384;
 
-// Origins remembered per neuron. The least recently seen is evicted first.
-const originsMax = 1_024;
+// Origins remembered per neuron. That covers a fleet of devices, and leaves windows for other neurons.
+const originsMax = 10_000;
 
 /** Formats the origin of an id as 16 hexadecimal digits. */
 export function textOfOrigin({
@@ -258,10 +258,10 @@ export class DuplicateFilter {
 
   #evictOldest(): void {
     if (this.#windows === undefined || this.#windows.size <= originsMax) return;
-    for (const window of this.#windows.values()) {
-      this.evict(window);
-      return;
-    }
+    evictOldest(this.#windows, originsMax, (key) => {
+      const window = this.#windows?.get(key);
+      if (window !== undefined) this.evict(window);
+    });
   }
 
   evict(window: OriginWindow): void {

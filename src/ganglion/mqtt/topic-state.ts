@@ -2,6 +2,7 @@
 
 import type { Label } from "../../core/impulse-id.ts";
 import { topicHashOf, topicHashTextOf } from "../../protocol/nats-headers.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { UsageError } from "../../util/errors.ts";
 import type { BrokeredSynapse } from "../brokered/synapse.ts";
 import { commandTopics } from "./command-topics.ts";
@@ -12,7 +13,7 @@ export type MqttSynapse = BrokeredSynapse<MqttTopicState>;
 
 /** The user properties with the id, the topic hash, the client and the skip mark. */
 const idPropertiesByteCount = 47 + 29 + 38 + 16;
-const sendersMax = 1_000;
+const sendersMax = 10_000;
 
 export class MqttTopicState {
   readonly hashText: string;
@@ -49,9 +50,8 @@ export class MqttTopicState {
     const sequences = (this.#lastSequences ??= new Map<number, number>());
     const sender = (label.originHigh >>> 11) * 2 ** 32 + (label.originLow >>> 0);
     const last = sequences.get(sender);
-    if (last === undefined && sequences.size === sendersMax) sequences.clear();
     if (last !== undefined && label.sequence <= last) return 0;
-    sequences.set(sender, label.sequence);
+    evictOldest(sequences.set(sender, label.sequence), sendersMax);
     return last === undefined ? 0 : label.sequence - last - 1;
   }
 
