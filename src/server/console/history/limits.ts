@@ -5,8 +5,8 @@ export const limits = {
   /** Keys of one type, or its senders if it has no keys. */
   linesMax: 10_000,
   keyLengthMax: 1_024,
-  /** Of one type. A fleet of 1,000 devices has new ids after a restart of its server. */
-  sendersMax: 2_048,
+  /** Of one type. It has room for a fleet of 3,000 devices. */
+  sendersMax: 4_096,
   sendersPerKeyMax: 8,
   /** Plotted senders of one key. The runs of one program count as one. */
   tracksMax: 2_048,

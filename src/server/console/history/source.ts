@@ -23,7 +23,7 @@ const baseOverheadBytes = 300;
 
 export class Source {
   readonly key: string | undefined;
-  readonly sender: Sender;
+  sender: Sender;
   readonly firstMs: number;
   lastMs: number;
   /** The chunks that hold its messages, oldest first, and its slot in the last one. */

@@ -129,6 +129,9 @@ export class TypeHistory {
       source = sourceOf(line, found);
       isNewSource = source === undefined || source.changes.at(-1)?.status === "withdrawn";
       source ??= this.lines.addSource(line, found, timeMs);
+      // A source outlasts a forgotten sender, and continues when that returns.
+      found.description ??= source.sender.description;
+      source.sender = found;
       if (event.sequence !== undefined) {
         source.firstSequence ??= event.sequence + (role === "snapshot" ? 1 : 0);
       }
@@ -439,6 +442,6 @@ export class TypeHistory {
 }
 
 function sourceOf(line: Line, sender: Sender): Source | undefined {
-  for (const source of line.sources) if (source.sender === sender) return source;
+  for (const source of line.sources) if (source.sender.id === sender.id) return source;
   return undefined;
 }

@@ -7,6 +7,7 @@ import {
   startMs,
   topic,
 } from "../../../../test/support/console/events.ts";
+import { limits } from "../history/limits.ts";
 import { Context } from "./context.ts";
 import { plotSteps } from "./plot.ts";
 
@@ -196,4 +197,16 @@ test.each([
   send(9_000, { degrees: 2 }, { key, sequence: 3, role: "snapshot" });
   send(9_000, { degrees: 3 }, { key, sequence: 4, ageMs: 9_000 - sentMs });
   expect(plotOf(queries).lines).toMatchObject([{ values }]);
+});
+
+test("a sender that the history has forgotten continues its own value", () => {
+  const { queries, send, describe, status } = openHistory();
+  describe(0, { schema: schemaIn("°C"), kept: keptByTank });
+  send(1, { degrees: 20 }, { key: "A" });
+  for (let index = 0; index < limits.sendersMax; index++)
+    describe(2, { sender: `device ${index}`, kept: keptByTank });
+  send(3, { degrees: 21 }, { key: "A" });
+  status(4, "closed", { key: "A" });
+  expect(cardsOf(queries)).toEqual(["21 °C"]);
+  expect(linesOf(queries)).toHaveLength(1);
 });
