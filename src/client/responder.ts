@@ -22,6 +22,7 @@ interface Run {
   /** Opens when a stream may continue. */
   credit?: Latch;
   readonly finished: Latch;
+  release?: () => void;
   unschedule?: () => void;
 }
 
@@ -112,14 +113,17 @@ export function respond(
       });
     },
     receive(header, text) {
+      if (header.op === "start") runs.get(header.call)?.release?.();
       if (header.op === "next") runs.get(header.call)?.credit?.open();
       if (header.op === "cancel") abort(header.call);
       if (header.op !== "request") return;
       const run: Run = { controller: new AbortController(), finished: makeLatch() };
       runs.set(header.call, run);
       let hasStarted = false;
-      const remove = connection.scheduler.addRequest(() => {
-        // On a stalled link, the cancellation comes later than the request.
+      // On a stalled link, the cancellation comes later than the request.
+      const isLate = connection.nowMs() > (header.lateMs ?? Infinity);
+      if (isLate) connection.send({ op: "check", call: header.call });
+      const scheduled = connection.scheduler.addRequest(() => {
         if (connection.nowMs() > (header.deadlineMs ?? Infinity)) {
           runs.delete(header.call);
           run.finished.open();
@@ -128,9 +132,10 @@ export function respond(
         hasStarted = true;
         void handle(header, text, run).then(run.finished.open);
         return true;
-      });
+      }, isLate);
+      run.release = () => scheduled.release();
       run.unschedule = () => {
-        remove();
+        scheduled.remove();
         if (!hasStarted) run.finished.open();
       };
     },

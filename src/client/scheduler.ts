@@ -10,6 +10,11 @@ import { Deque } from "../util/collections/deque.ts";
  */
 type Task = () => boolean | void;
 
+export interface ScheduledRequest {
+  release(): void;
+  remove(): void;
+}
+
 const sliceMs = 10;
 /** Enough for a few nested `await`s. An event-loop tick for each handler would lower the rate. */
 const settlingMicrotasks = 12;
@@ -22,7 +27,7 @@ export class Scheduler {
   readonly #arrivals = new Deque<{ readonly task: Task; readonly byteCount: number }>();
   readonly #resumed = new Deque<Task>();
   /** Limited by the `concurrency` of the responders. */
-  readonly #requests = new Set<Task>();
+  readonly #requests = new Set<{ readonly task: Task; isHeld: boolean }>();
   #backlogBytes = 0;
   #sliceEndMs: number | undefined;
   #wasRequest = false;
@@ -51,12 +56,22 @@ export class Scheduler {
 
   /**
    * Requests alternate with other tasks, so that neither starves.
-   * @returns A function that removes the task.
+   * @param isHeld If true, this request and all later ones wait until it is released or removed.
    */
-  addRequest(task: Task): () => void {
-    this.#requests.add(task);
+  addRequest(task: Task, isHeld: boolean): ScheduledRequest {
+    const request = { task, isHeld };
+    this.#requests.add(request);
     this.#start();
-    return () => void this.#requests.delete(task);
+    return {
+      release: () => {
+        request.isHeld = false;
+        this.#start();
+      },
+      remove: () => {
+        // Deferred, because the next request may be removed with this one.
+        if (this.#requests.delete(request)) queueMicrotask(() => this.#start());
+      },
+    };
   }
 
   /** Resolves when the tasks that `add` has got so far have run. */
@@ -70,7 +85,13 @@ export class Scheduler {
   }
 
   get #hasTasks(): boolean {
-    return this.#arrivals.length + this.#resumed.length + this.#requests.size > 0;
+    return this.#arrivals.length + this.#resumed.length > 0 || this.#canStartRequest;
+  }
+
+  get #canStartRequest(): boolean {
+    if (this.#requests.size === 0) return false;
+    const [oldest] = this.#requests;
+    return oldest?.isHeld === false;
   }
 
   #start(): void {
@@ -109,11 +130,11 @@ export class Scheduler {
   }
 
   #take(): Task | undefined {
-    this.#wasRequest = !this.#wasRequest && this.#requests.size > 0;
+    this.#wasRequest = !this.#wasRequest && this.#canStartRequest;
     if (!this.#wasRequest) return this.#resumed.shift() ?? this.#takeArrival();
     const [oldest] = this.#requests;
     if (oldest) this.#requests.delete(oldest);
-    return oldest;
+    return oldest?.task;
   }
 
   #takeArrival(): Task | undefined {

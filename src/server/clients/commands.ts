@@ -113,6 +113,9 @@ export class Commands {
       case "fail":
         this.#responder?.receive(header, payload);
         return undefined;
+      case "check":
+        this.#responder?.check(header.call);
+        return undefined;
       case "end":
         this.#requester?.open.get(header.id)?.abort();
         client.commands.get(header.id)?.();

@@ -1,12 +1,14 @@
-/** The commands `answer`, `result` and `fail` of one client. */
+/** The commands `answer`, `check`, `result` and `fail` of one client. */
 import type { QuestionCall } from "../../core/question.ts";
 import type { Subscription } from "../../core/subscription.ts";
 import { inEffectMsMax, waitAtMost } from "../../core/wait-at-most.ts";
+import { systemClock } from "../../io/clock.ts";
 import { nextImmediate } from "../../io/immediate.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import type { ClientClock } from "../../protocol/client/client-clock.ts";
 import type { AnswerHeader, FailHeader, ResultHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
+import { stallMs } from "../../protocol/requests/call-frame.ts";
 import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError } from "../../util/errors.ts";
@@ -92,6 +94,11 @@ export class Responder {
     this.#step(call, Object.assign(error, { name: name.slice(0, messageLengthMax) }));
   }
 
+  /** A call that has ended needs no reply, because its `cancel` is on its way. */
+  check(call: number): void {
+    if (this.#calls.has(call)) this.#client.output.send({ op: "start", call });
+  }
+
   /** Withdraws the offers. Returns a promise while calls are running. */
   drain(): Wait {
     for (const subscription of this.#subscriptions) subscription.unsubscribe();
@@ -153,7 +160,11 @@ export class Responder {
     const { text, isBase64 } = payloadText(payload, access.type.isJson);
     const sentAtMs = sentAt?.getTime();
     const deadlineMs = this.#clock.clientMsOf(context.startByMs ?? Number.POSITIVE_INFINITY);
-    output.send({ op: "request", id, call: number, deadlineMs, sender, sentAtMs, isBase64 }, text);
+    const lateMs = this.#clock.clientMsOf(systemClock.nowMs() + stallMs);
+    output.send(
+      { op: "request", id, call: number, deadlineMs, lateMs, sender, sentAtMs, isBase64 },
+      text,
+    );
     try {
       for (;;) {
         const { early } = call;

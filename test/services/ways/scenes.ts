@@ -369,6 +369,35 @@ const requests: Scene<WayName, Site>[] = [
     },
   },
   {
+    promise: "A cancelled request does not start",
+    async run({ expect, plexus, relay, start }) {
+      const runs: Reading[] = [];
+      const driver = await start();
+      await driver.answer(echo(runs));
+      await expect.poll(() => plexus.ask(Cool, a, patient)).toEqual(a);
+      const askLate = async (request: Reading, isCancelled: boolean): Promise<unknown> => {
+        const controller = new AbortController();
+        const release = relay.hold();
+        const outcome = plexus
+          .ask(Cool, request, { ...patient, signal: controller.signal })
+          .catch((error: unknown) => error);
+        // The request arrives late, and the cancellation later still.
+        await sleep(250);
+        relay.stall();
+        if (isCancelled) controller.abort();
+        await sleep(1_500);
+        release();
+        await sleep(250);
+        relay.resume();
+        return outcome;
+      };
+      await askLate(b, true);
+      await expect.poll(() => plexus.ask(Cool, a, patient)).toEqual(a);
+      expect(await askLate(c, false)).toEqual(c);
+      expect(runs).toEqual([a, a, c]);
+    },
+  },
+  {
     promise: "A rolling restart fails no request",
     async run({ expect, plexus, start }) {
       const runs: Reading[] = [];

@@ -149,6 +149,9 @@ class Connection:
                 self._outbox.confirm(header["seq"])
             case "ping":
                 channel.send(format_line("pong", clockMs=now_ms(), serverMs=header.get("serverMs")))
+            case "start":
+                if placeholder := channel.calls.get(header["call"]):
+                    placeholder.set_result(None)
             case "cancel":
                 if call := channel.calls.pop(header["call"], None):
                     call.cancel()

@@ -1,7 +1,7 @@
 """The arguments of a handler."""
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from inspect import signature
 from typing import Any, TypeAlias, TypeVar
 
@@ -11,20 +11,28 @@ from .types import T
 Result = TypeVar("Result")
 
 
+class _WithDeadline:
+    """Keeps the deadline out of the fields, which `asdict` shows."""
+
+    __slots__ = ("_deadline_ms",)
+    _deadline_ms: float | None
+
+
 @dataclass(frozen=True, slots=True)
-class Metadata:
+class Metadata(_WithDeadline):
     """What a handler with a second parameter gets. A member is None if it is unknown."""
 
     sender: str | None
     sent_at_ms: float | None
-    _deadline_ms: float | None = field(default=None, repr=False, compare=False)
 
 
 Handler: TypeAlias = Callable[[T], Result] | Callable[[T, Metadata], Result]
 
 
 def metadata_of(header: Header) -> Metadata:
-    return Metadata(header.get("sender"), header.get("sentAtMs"), header.get("deadlineMs"))
+    metadata = Metadata(header.get("sender"), header.get("sentAtMs"))
+    object.__setattr__(metadata, "_deadline_ms", header.get("deadlineMs"))
+    return metadata
 
 
 def has_expired(metadata: Metadata) -> bool:

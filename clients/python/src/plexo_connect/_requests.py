@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass
 from inspect import isawaitable
+from math import inf
 from typing import Any
 
 from ._channel import Channel, logger
@@ -83,6 +84,7 @@ class _WaitingCall:
     header: Header
     payload: bytes
     # Stands for the handler's task among the channel's calls, where it can be cancelled.
+    # It is pending while a late request waits for `start`.
     placeholder: asyncio.Future[object]
 
 
@@ -106,16 +108,21 @@ class Responder(Command):
         if header["op"] == "request":
             waiting = _WaitingCall(header, payload, asyncio.Future())
             self._channel.calls[header["call"]] = waiting.placeholder
-            self._channel.scheduler.add_request(self._start, waiting)
+            # On a stalled link, a cancellation comes later than its request.
+            if now_ms() > header.get("lateMs", inf):
+                self._channel.send(format_line("check", call=header["call"]))
+            else:
+                waiting.placeholder.set_result(None)
+            self._channel.scheduler.add_request(self._start, waiting, waiting.placeholder)
         elif header["op"] == "ok":
             # The hello may have been slow, which would make the first deadlines too early.
             self._channel.send(format_line("pong", clockMs=now_ms()))
             self._set_ready()
 
     def _start(self, waiting: _WaitingCall) -> asyncio.Future[object] | None:
-        if waiting.placeholder.cancelled():
-            return None
         call = waiting.header["call"]
+        if self._channel.calls.get(call) is not waiting.placeholder:
+            return None
         del self._channel.calls[call]
         metadata = metadata_of(waiting.header)
         if has_expired(metadata):

@@ -28,6 +28,7 @@ class Scheduler:
         self._numbers = itertools.count()
         self._messages: deque[tuple[int, _Start, object]] = deque()
         self._requests: deque[tuple[int, _Start, object]] = deque()
+        self._held: deque[tuple[asyncio.Future[object], _Start, object]] = deque()
         self._starter: asyncio.Future[object] | None = None
         self._running: set[asyncio.Future[object]] = set()
         self._pausing = asyncio.Lock()
@@ -37,9 +38,20 @@ class Scheduler:
         self._messages.append((next(self._numbers), start, message))
         self._starter = self._starter or self._start_task(self._start_all())
 
-    def add_request(self, start: _Start, request: object) -> None:
-        self._requests.append((next(self._numbers), start, request))
-        self._starter = self._starter or self._start_task(self._start_all())
+    def add_request(self, start: _Start, request: object, gate: asyncio.Future[object]) -> None:
+        """This request and all later ones wait until `gate` is done or cancelled."""
+        self._held.append((gate, start, request))
+        if gate.done():
+            self._release()
+        else:
+            gate.add_done_callback(lambda _: self._release())
+
+    def _release(self) -> None:
+        while self._held and self._held[0][0].done():
+            gate, start, request = self._held.popleft()
+            if not gate.cancelled():
+                self._requests.append((next(self._numbers), start, request))
+                self._starter = self._starter or self._start_task(self._start_all())
 
     def must_pause(self) -> bool:
         return monotonic() >= self._slice_end
@@ -60,6 +72,8 @@ class Scheduler:
 
     async def started(self) -> None:
         """Wait until the plain handlers have run, and the async ones have their tasks."""
+        if self._held:
+            await asyncio.wait([gate for gate, _, _ in self._held])
         if self._starter is not None:
             await asyncio.wait([self._starter])
 
