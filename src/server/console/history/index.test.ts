@@ -136,3 +136,10 @@ test("events are not affected by what arrives while they are read, and report wh
   expect(later[0]).toMatchObject({ kind: "loss", reason: "history-limit" });
   expect(Math.abs(count - 50_000)).toBeLessThan(50);
 });
+
+test("the senders of stored messages count towards the budget", () => {
+  const { queries, send } = openHistory({ bytesMax });
+  for (let index = 0; index < bytesMax / 2_000; index += 1)
+    send(index, { celsius: 1 }, { key: "A", sender: `run ${index}` });
+  expect(queries.status({}).thinning.join()).toContain("The oldest messages");
+});

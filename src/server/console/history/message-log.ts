@@ -4,6 +4,7 @@ import { isLate, type MessageEvent, readingTimeOf } from "plexo/monitor";
 import { Chunk, headerBytes, type Placement, type StoredMessage } from "./chunk.ts";
 import type { Share } from "./pool.ts";
 import type { Format } from "./schemas.ts";
+import { senderBytes } from "./sender.ts";
 import { countEarly } from "./sorted.ts";
 import { type Source, sourceBytes } from "./source.ts";
 
@@ -55,6 +56,9 @@ export class MessageLog {
       // The chunk keeps a source alive even after its key is forgotten.
       const isFirst = source.chunks.length === 0;
       this.#charge(chunk, isFirst ? sourceBytes + 2 * (source.key?.length ?? 0) : slotBytes);
+      // It also keeps the sender alive, and a sensor may be a new sender for each reading.
+      if (!source.sender.isLogged) this.#charge(chunk, senderBytes);
+      source.sender.isLogged = true;
       source.slot = chunk.sources.push(source) - 1;
       source.chunks.push(chunk);
     }

@@ -22,6 +22,8 @@ export class Sender {
   lastMs: number;
   /** True once it has sent a value with a key. */
   hasKeys = false;
+  /** True once the message log has been charged for it. */
+  isLogged = false;
   description: Description | undefined;
   /** The sequence numbers of its latest plotted messages, among which none is missing. */
   readonly run: { first: number; last: number } = { first: Number.NaN, last: Number.NaN };
