@@ -312,6 +312,24 @@ test.for([
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });
 
+test.for([
+  ["unconfirmed while a peer is paused", {}, 0],
+  ["refused while a peer is paused", { error: "503 busy" }, 1],
+  ["unconfirmed after a short pause", { toMs: 11_000 }, 1],
+  ["unconfirmed during a pause in another network", { network: "office" }, 1],
+])("the brewery test judges a post that is %s", ([, facts, count]) => {
+  const { error, toMs = 18_000, network = "cellar" } = facts;
+  const { history, sender, reader, watch, bySender, item } = scene();
+  history.runs.push({ ...sender, name: "peer", place: "peer", network });
+  [sender.place, reader.place] = ["gateway", "panel-a"];
+  watch(0);
+  history.trouble("peer", "fault", 9_000, toMs);
+  bySender("sent", 10, { ...item(2), clockMs: 10_000 });
+  if (error) bySender("settled", 10, { serial: "2", error });
+  const check = checks["a valid value is accepted on a calm path"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});
+
 test("the brewery test notices a mismatch of a value whose meaning has not changed", () => {
   const { history, byReader, show, item } = scene();
   byReader("incident", 2, mismatchIncident);

@@ -25,6 +25,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     broken: 'entries.map(() => Promise.reject(new Error("planted")))',
   },
   {
+    name: "post-never-confirmed",
+    check: "a valid value is accepted on a calm path",
+    code: "isPartial ? this.#flushConnected() : this.#plexus.flush()",
+    broken: "new Promise(() => {})",
+  },
+  {
     name: "store-never-writes",
     check: showsCurrentValue,
     code: "put(topic, key, value, copies) {",

@@ -9,7 +9,8 @@ const lossMs = 10_000;
 export const messageChecks: Checks = {
   "a valid value is accepted on a calm path": {
     casesMin: { all: 100, posted: 10 },
-    judge({ history, sent, isConfirmed, isConnected, refusalOf }, expect) {
+    judge(truth, expect) {
+      const { history, sent, isConfirmed, isConnected, refusalOf } = truth;
       const subscribers = history.all("subscribes", "watches");
       for (const value of sent.values()) {
         if (value.isUnusable || value.type === "Reading") continue;
@@ -21,6 +22,8 @@ export const messageChecks: Checks = {
             isConnected(run, [value.run], value.atMs, value.atMs + delayMs),
         );
         if (!isKnown) continue;
+        const isOpen = !isConfirmed(value) && refusalOf(value) === undefined;
+        if (isOpen && waitsForDisturbedPeer(value, truth)) continue;
         const text = `cannot send ${describe(value)}: ${refusalOf(value) ?? "no confirmation"}`;
         expect(
           isConfirmed(value),
@@ -116,4 +119,17 @@ function lossesOf(reader: Run, { history }: Truth): (missing: Sent) => boolean {
     if (loss !== undefined) usedCounts.set(loss, (usedCounts.get(loss) ?? 0) + 1);
     return loss !== undefined;
   };
+}
+
+/** The status 202 follows a flush, which on a mesh waits until every peer has read the message. */
+function waitsForDisturbedPeer({ run, atMs }: Sent, { history }: Truth): boolean {
+  if (run.place !== "gateway") return false;
+  const peers = history.runs.filter(({ network }) => network === run.network);
+  return history.troubles.some(
+    ({ place, cause, fromMs, toMs }) =>
+      cause === "fault" &&
+      fromMs <= atMs &&
+      toMs > atMs + delayMs &&
+      peers.some((peer) => peer.place === place),
+  );
 }

@@ -81,7 +81,13 @@ class Client {
     const response = await this.#fetch(`/topics/${topic}`, message).catch(() => undefined);
     const text = await response?.text().catch(() => "");
     // After these, the value may or may not have been sent.
-    if (response === undefined || response.status === 502 || response.status === 504) return;
+    if (response === undefined || response.status === 502 || response.status === 504) {
+      history.add("incident", run, {
+        message: `${serial}: ${text ?? "no response"}`,
+        lostCount: 0,
+      });
+      return;
+    }
     const error = response.status === 202 ? undefined : `${response.status} ${text}`;
     history.add("settled", run, { serial, error });
   }
