@@ -38,6 +38,8 @@ const linesPerSecondDefault = 10_000;
 const ratePauseMs = 20;
 /** The time for the changes and requests that have begun, and again for the closing handshake. */
 const closeMsMax = 2_000;
+/** The lines that continue, complete or cancel an open request. */
+const drainingOps: ReadonlySet<unknown> = new Set(["check", "result", "fail", "end"]);
 /** A close frame has room for 123 bytes of text. */
 const reasonBytes = new Uint8Array(123);
 
@@ -61,7 +63,7 @@ export class Connection {
   /** The code with which the peer has closed. Its remaining lines still count. */
   #peerCode: number | undefined;
   #ending: Promise<void> | undefined;
-  /** True while open requests may finish. Only the lines that end a call are handled then. */
+  /** True while open requests may finish. Only `drainingOps` are handled then. */
   #isDraining = false;
   #tickCount = 0;
   #silentTicks = 0;
@@ -177,7 +179,7 @@ export class Connection {
   #add(line: ReceivedLine): void {
     const { op, id } = line.header;
     if (!this.#isDraining) this.#lines.push(line);
-    else if (op === "result" || op === "fail") void this.#commands?.handle(line);
+    else if (drainingOps.has(op)) void this.#commands?.handle(line);
     else if (op === "ask" && isId(id)) {
       const message = "the connection is closing, and the request has not started";
       this.#output.send({ op: "error", code: "no-answer", reason: "busy", id, message });

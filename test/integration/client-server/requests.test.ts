@@ -2,6 +2,7 @@
 import { AnswerError } from "plexo";
 import { Network } from "plexo/network";
 import { expect, test } from "vitest";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import {
   Celsius,
   Fahrenheit,
@@ -140,4 +141,29 @@ test("a request that expires behind earlier lines does not run", async () => {
   page.socket.send(`${'{"op":"pong"}\n'.repeat(20)}${header}\t${reading("A", 1)}`);
   expect(await page.line({ id: 99 })).toMatchObject({ reason: "unheard" });
   expect(handled).toEqual([]);
+});
+
+test("while a login is renewed, a late request can start, and a cancellation reaches its handler", async () => {
+  const { plexus, clients, device } = await startDevice();
+  const started = makeLatch();
+  const cancelled = makeLatch();
+  const untilCancelled = (value, { signal }) => {
+    signal.addEventListener("abort", () => cancelled.open());
+    started.open();
+    return cancelled.opened.then(() => value);
+  };
+  plexus.answer(SetTarget, untilCancelled, { keys: ["B"] });
+  const id = device.start({ ...ask, ...device.question() }, reading("B", 1));
+  const reply = plexus.ask(SetTarget, order, patient);
+  const { call } = await device.line({ op: "request" });
+  await started.opened;
+
+  clients.clients[0].reauthorize();
+  device.send({ op: "check", call });
+  device.send({ op: "end", id });
+  // The end of the connection also cancels, but too late for this reply.
+  void cancelled.opened.then(() => device.send({ op: "result", call }, order));
+  expect(await reply).toEqual(order);
+  await device.closed;
+  expect(device.all({ op: "start", call })).toHaveLength(1);
 });
