@@ -56,7 +56,7 @@ export interface ServerStore {
   put(topic: string, key: string, impulse: Impulse, stamp?: Stamp): Promise<void>;
   /** Resolves when the server has stored the deletion, or a later change to the same key. */
   delete(topic: string, key: string, stamp?: Stamp): Promise<void>;
-  /** Resolves with undefined if there is no entry, or it cannot be read. */
+  /** Resolves with the version 0 if there is no entry, and with undefined if it cannot be read. */
   read?(topic: string, key: string): Promise<ServerEntry | undefined>;
   /** Reports the stored values of a topic and then each change, also across reconnects. */
   watch(topic: string, watcher: StoreWatcher): StoreWatch;

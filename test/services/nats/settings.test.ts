@@ -386,3 +386,20 @@ test("a page drops a key that was deleted while no server ran", async () => {
   replica.page.reconnect();
   await expectAll(states, { B: 12 });
 });
+
+test("a value that the bucket refuses does not stay, also if its key has no record", async () => {
+  const { nats, url } = await startStream();
+  const program = await startProgram(url);
+  await program.plexus.transmit(program.type, { tank: "ordinary", degrees: 12 });
+  await program.plexus.close();
+  const replica = await startReplica(url);
+  await replica.set("record", 12);
+  const { streams } = await manage(nats.address);
+  await streams.update("KV_plexo_SITE", { max_msg_size: 1_000 });
+  for (const tank of ["new", "ordinary", "record"])
+    await expect(replica.set(tank, "x".repeat(1_000))).rejects.toThrow("has refused");
+  const states = [replica.page.state(Target)];
+  await expectAll(states, { ordinary: [12, "restored"], record: 12 });
+  await replica.set("new", 22);
+  await expectAll(states, { new: 22, ordinary: [12, "restored"], record: 12 });
+});

@@ -107,7 +107,7 @@ export class BucketStore implements ServerStore {
     if (!bucket.isUsable) return undefined;
     return await bucket
       .lastOf(bucket.subjectOf(bucket.entryPrefixOf(topic) + tokenOf(key)))
-      .then((message) => message && entryOf(message, impulseOf(topic, message)))
+      .then((message) => (message ? entryOf(message, impulseOf(topic, message)) : { version: 0 }))
       .catch(() => undefined);
   }
 
