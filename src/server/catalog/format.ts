@@ -10,14 +10,14 @@ import type { Verdict } from "../../tools/json-check.ts";
 import { readUnits } from "../../tools/schemas/declared-units.ts";
 import { type Leaf, leavesOf } from "../../tools/schemas/leaves.ts";
 import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
-import { jsonTextOf, loadTranscoder } from "../../tools/schemas/load-transcoder.ts";
-import { loadDecoder, parseExactly } from "../../tools/schemas/payload-decoder.ts";
+import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
+import { parseExactly } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { jsonFormOf } from "./json-forms.ts";
 import { Rejection } from "./rejection.ts";
 import { SchemaCheck } from "./schema-check.ts";
-import { parseShared } from "./shared-json.ts";
+import { loadSharedDecoder, loadSharedTranscoder, parseShared } from "./shared-decoding.ts";
 
 export interface Format {
   readonly schema: SchemaText | undefined;
@@ -47,11 +47,11 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
   const { codecName, compression, needsSchema } = payloadFormatOf(topic);
   try {
     const innerTopic = topic.slice(0, topic.lastIndexOf(".") + 1) + codecName;
-    const transcoder = await loadTranscoder(
+    const transcoder = await loadSharedTranscoder(
       innerTopic,
       needsSchema ? schema : (schema ?? anyValue),
     );
-    const { toJson, toExactValue } = await loadDecoder(topic, schema);
+    const { toJson, toExactValue } = await loadSharedDecoder(topic, schema);
     const method = compression && (await (await loadLibraryCodecs()).compression(compression));
     const packing = method && makeCompressedCodec(bytesCodec, compression, {}, () => method);
     // The server has parsed the text already.
@@ -61,7 +61,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
     const check = schema?.notation === "json-schema" ? new SchemaCheck(schema.text) : undefined;
     const isCheckedByCodec = needsSchema || codecName === stringCodec.name;
     const unchecked = isCheckedByCodec ? [] : ["the value, because no program announces a schema"];
-    // For JSON, `toJson` would parse the text once more.
+    // For JSON with large integers, `toJson` would parse the text once more.
     const textOf = codecName === "json" && compression === undefined ? jsonTextOf : toJson;
     const units = readUnits(schema);
     return {

@@ -10,7 +10,7 @@ import { rawNeuron } from "../../tools/monitor/raw-neuron.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { UsageError } from "../../util/errors.ts";
 import { Shared } from "./shared.ts";
-import { sharedDecoderOf } from "./shared-json.ts";
+import { sharedDecoderOf } from "./shared-decoding.ts";
 import { type ReaderType, Verdicts } from "./verdicts.ts";
 
 /** True for a single value; otherwise the key field, or `computedKeys`. */

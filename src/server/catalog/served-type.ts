@@ -16,7 +16,7 @@ import { reasonOf } from "../../util/text/failure-reason.ts";
 import { type Declaration, listenerOf } from "./declared-types.ts";
 import { type Format, loadFormat } from "./format.ts";
 import { Rejection } from "./rejection.ts";
-import { sharedDecoderOf } from "./shared-json.ts";
+import { sharedDecoderOf } from "./shared-decoding.ts";
 
 /** A value, and its JSON text, in which no integer is rounded. */
 export interface Posted {

@@ -15,12 +15,12 @@ import {
   loadAnnouncedCodec,
   loadLibraryCodecs,
 } from "../../tools/schemas/load-binary-codecs.ts";
-import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
+import { loadSharedDecoder } from "./shared-decoding.ts";
 
 /** How a reader declares a type. */
 export interface ReaderType {
@@ -161,7 +161,7 @@ export class Verdicts {
 async function codecOf(topic: string, schema: SchemaText): Promise<Codec<unknown>> {
   const { notation, text } = schema;
   if (!isBinaryNotation(notation)) {
-    const { toValue } = await loadDecoder(topic);
+    const { toValue } = await loadSharedDecoder(topic);
     const dataIn = (_: unknown, payload: Uint8Array): unknown[] => [toValue(payload)];
     return { ...bytesCodec, schema: { notation, text, obstaclesFrom: () => [], dataIn } };
   }

@@ -5,7 +5,7 @@ import { computedKeys } from "../../protocol/client/frames.ts";
 import { payloadBytes } from "../../protocol/client/lines.ts";
 import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
 import { because, reasonOf } from "../../util/text/failure-reason.ts";
-import { parseShared } from "../catalog/shared-json.ts";
+import { parseShared } from "../catalog/shared-decoding.ts";
 import type { Keys } from "./audience.ts";
 import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";

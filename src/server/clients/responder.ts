@@ -9,12 +9,12 @@ import type { ClientClock } from "../../protocol/client/client-clock.ts";
 import type { AnswerHeader, FailHeader, ResultHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
 import { stallMs } from "../../protocol/requests/call-frame.ts";
-import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { AnswerError } from "../../util/errors.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import { type RawQuestion, rawQuestion } from "../catalog/raw-question.ts";
+import { loadSharedDecoder } from "../catalog/shared-decoding.ts";
 import { withOrigin } from "../catalog/verdicts.ts";
 import { type Access, accessOf, bytesOf, chosenKeys } from "./access.ts";
 import type { Client } from "./client.ts";
@@ -210,6 +210,6 @@ async function keyOptionOf({
   const field = keyReader ? keyReader.field : type.key;
   if (field === undefined) throw new Refusal("invalid", `${topic} is declared without key`, "keys");
   if (keyReader) return { field, of: (payload) => keyReader.keyOf(payload, undefined) };
-  const { toValue } = await loadDecoder(topic, schema);
+  const { toValue } = await loadSharedDecoder(topic, schema);
   return { field, of: (payload) => keyIn(toValue(payload), field, topic) };
 }

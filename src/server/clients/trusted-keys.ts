@@ -7,13 +7,12 @@ import type { Plexus } from "../../plexus/plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import { Network } from "../../tools/network/network.ts";
 import { jsonTextOf } from "../../tools/schemas/load-transcoder.ts";
-import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import { because } from "../../util/text/failure-reason.ts";
 import type { Declaration } from "../catalog/declared-types.ts";
-import { sharedDecoderOf } from "../catalog/shared-json.ts";
+import { loadSharedDecoder } from "../catalog/shared-decoding.ts";
 
 export interface KeyReader {
   /** Undefined for a type whose `keep` is a function. */
@@ -117,12 +116,11 @@ export function verifiedKey(
 
 async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReader> {
   const { field, schema, neuron } = source;
-  const decoder = await loadDecoder(topic, schema).catch((cause: unknown) => {
+  const decoder = await loadSharedDecoder(topic, schema).catch((cause: unknown) => {
     if (neuron === undefined) throw unenforceable(topic, because("it cannot be decoded", cause));
   });
   const { codecName } = payloadFormatOf(topic);
   const textOf = codecNameOf(topic) === "json" ? jsonTextOf : decoder?.toJson;
-  const toValue = (sharedDecoderOf(topic) ?? decoder)?.toValue;
   const decode = (payload: Uint8Array): unknown => {
     try {
       // A schema may normalise the key, and a codec may modify the bytes.
@@ -131,7 +129,7 @@ async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReade
       // Another version of the type still has the field.
       if (field === undefined || decoder === undefined) throw cause;
     }
-    return toValue?.(payload);
+    return decoder?.toValue(payload);
   };
   const keyOf = (payload: Uint8Array, schemaId: string | undefined): string => {
     // Readers decode Avro by the writer's schema, which could move the key.

@@ -11,6 +11,7 @@ export function transcoderOf(
   return {
     decode: (payload) => codec.decode(payload),
     toJson: (payload) => jsonOfValue(codec.decode(payload)),
+    jsonOf: jsonOfValue,
     fromJson: (json) => codec.encode(valueOf(json)),
   };
 }

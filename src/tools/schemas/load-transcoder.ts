@@ -39,7 +39,11 @@ export async function loadTranscoder(topic: string, schema?: SchemaText): Promis
   return withChecks(await transcoderFor(topic, schema));
 }
 
-async function transcoderFor(topic: string, schema: SchemaText | undefined): Promise<Transcoder> {
+/** Like `loadTranscoder`, without the checks of arguments. */
+export async function transcoderFor(
+  topic: string,
+  schema: SchemaText | undefined,
+): Promise<Transcoder> {
   const codecName = codecNameOf(topic);
   const details = { topic, codecName };
   const text = textTranscoders.get(codecName);

@@ -50,9 +50,19 @@ export async function loadDecoder(
   options: DecoderOptions = {},
 ): Promise<Decoder> {
   checkOptions("loadDecoder", options, optionTable);
+  return await loadDecoderBy(loadTranscoder, topic, schema, options);
+}
+
+/** @internal @param load Loads the transcoder for the uncompressed payloads. */
+export async function loadDecoderBy(
+  load: typeof loadTranscoder,
+  topic: string,
+  schema: SchemaText | undefined,
+  options: DecoderOptions,
+): Promise<Decoder> {
   const { codecName, compression } = payloadFormatOf(topic);
   const innerTopic = topic.slice(0, topic.lastIndexOf(".") + 1) + codecName;
-  const decoder = decoderOf(codecName, await loadTranscoder(innerTopic, schema));
+  const decoder = decoderOf(codecName, await load(innerTopic, schema));
   if (compression === undefined) return decoder;
   const method = await (await loadLibraryCodecs()).compression(compression);
   const codec = makeCompressedCodec(bytesCodec, compression, options, () => method);

@@ -35,26 +35,34 @@ function protoJsonTranscoder(type: DescMessage, codec: Codec<Message>): Transcod
   );
   // The library looks up extensions and the contents of `Any` here.
   const registry = createRegistry(...wellKnownFiles, ...files);
+  const jsonOf = (message: Message): string => {
+    const urls = new Set<unknown>();
+    const originals = Array.from(
+      unknownAnysIn(message, registry),
+      (any) => [any, { ...any }] as const,
+    );
+    for (const [any] of originals) {
+      const wrapper = create(BytesValueSchema, { value: any.value });
+      any.value = toBinary(BytesValueSchema, wrapper);
+      any.typeUrl += asBytes;
+      urls.add(any.typeUrl);
+    }
+    const restore = (key: string, value: unknown): unknown =>
+      key === "@type" && urls.has(value) ? String(value).slice(0, -asBytes.length) : value;
+    try {
+      const json = toJson(type, message, { alwaysEmitImplicit: true, registry });
+      return JSON.stringify(json, urls.size > 0 ? restore : undefined);
+    } catch (cause) {
+      throw new CodecError(`no JSON can show it: ${reasonOf(cause)}`, { cause });
+    } finally {
+      for (const [any, original] of originals) Object.assign(any, original);
+    }
+  };
   return {
     decode: (bytes) => codec.decode(bytes),
-    toJson(bytes) {
-      const message = codec.decode(bytes);
-      const urls = new Set<unknown>();
-      for (const any of unknownAnysIn(message, registry)) {
-        const wrapper = create(BytesValueSchema, { value: any.value });
-        any.value = toBinary(BytesValueSchema, wrapper);
-        any.typeUrl += asBytes;
-        urls.add(any.typeUrl);
-      }
-      const restore = (key: string, value: unknown): unknown =>
-        key === "@type" && urls.has(value) ? String(value).slice(0, -asBytes.length) : value;
-      try {
-        const json = toJson(type, message, { alwaysEmitImplicit: true, registry });
-        return JSON.stringify(json, urls.size > 0 ? restore : undefined);
-      } catch (cause) {
-        throw new CodecError(`no JSON can show it: ${reasonOf(cause)}`, { cause });
-      }
-    },
+    toJson: (bytes) => jsonOf(codec.decode(bytes)),
+    // "as": it comes from `decode`.
+    jsonOf: (message) => jsonOf(message as Message),
     fromJson(json) {
       const value = parseExactJson(json, "; put it in quotes");
       try {

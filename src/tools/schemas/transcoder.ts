@@ -27,6 +27,8 @@ export interface Transcoder {
    *   rounded.
    */
   readonly fromJson: (json: string) => Uint8Array;
+  /** @internal For a binary codec: like `toJson`, for a result of `decode`, which stays unchanged. */
+  readonly jsonOf?: (value: unknown) => string;
 }
 
 /** The codec and the transcoder for an announced schema. */

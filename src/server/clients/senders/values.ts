@@ -13,8 +13,8 @@ import { computedKeys } from "../../../protocol/client/frames.ts";
 import { decodeFields } from "../../../protocol/compact/fields.ts";
 import type { CacheChange, CachedValue, TopicCache } from "../../../protocol/kept/topic-cache.ts";
 import { rawNeuron } from "../../../tools/monitor/raw-neuron.ts";
-import { textDecoderOf } from "../../../tools/schemas/payload-decoder.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
+import { sharedDecoderOf } from "../../catalog/shared-decoding.ts";
 import { impulseOf, markSchema, RelayedImpulse } from "../../relayed-impulse.ts";
 import type { DeclaredType, Value } from "../declared-type.ts";
 import type { Session } from "../sessions.ts";
@@ -240,7 +240,7 @@ function neuronOf(type: DeclaredType, isTrusted: boolean): Neuron {
 function keyOfReply({ topic, keep }: DeclaredType, payload: Uint8Array): string | undefined {
   if (keep === true) return "";
   if (keep === undefined || keep === computedKeys) return undefined;
-  const decoder = textDecoderOf(topic);
+  const decoder = sharedDecoderOf(topic);
   return decoder && keyInField(decoder.toValue(payload), keep, topic);
 }
 

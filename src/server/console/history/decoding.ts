@@ -1,7 +1,7 @@
 /** Holds the decoder of one codec and schema, which may still be loading. */
 import type { SchemaText } from "plexo/network";
-import { type Decoder, loadDecoder, payloadFormatOf } from "plexo/schemas";
-import { sharedDecoderOf } from "../../catalog/shared-json.ts";
+import { type Decoder, payloadFormatOf } from "plexo/schemas";
+import { loadSharedDecoder, sharedDecoderOf } from "../../catalog/shared-decoding.ts";
 import { limits } from "./limits.ts";
 
 export class Decoding {
@@ -31,7 +31,7 @@ export class Decoding {
     // Text needs no waiting, so that the first message of a type is plotted at once.
     this.decoder =
       sharedDecoderOf(codec) ??
-      (await loadDecoder(`payload.${codec}`, schema, { bytesMax: limits.decodedBytesMax }));
+      (await loadSharedDecoder(`payload.${codec}`, schema, { bytesMax: limits.decodedBytesMax }));
   }
 }
 
