@@ -24,7 +24,8 @@ export async function runServer(
   const tokenFile = join(folder, "token");
   writeFileSync(tokenFile, token, { mode: 0o600 });
   const files = ["--token-file", tokenFile, "--store", join(folder, "store")];
-  const end = new EndProcess(["serve", url, "--port", "0", "--origin", origin, ...files]);
+  const log = ["--log", join(folder, "log.mcap"), "--max-size", "1GB"];
+  const end = new EndProcess(["serve", url, "--port", "0", "--origin", origin, ...files, ...log]);
   return {
     url: `ws://${new URL(await end.firstLine()).host}/`,
     end,
