@@ -80,6 +80,25 @@ test("the last values of clients survive restarts as stale, and each key has one
   ]);
 });
 
+test("the values of the console survive a restart as stale, unless it has withdrawn them", async () => {
+  const file = makeFolder();
+  const first = await startLogging(file);
+  await (await first.connect({ name: "cellar" })).publish(1, reading("A", 1));
+  await expect.poll(first.state).toHaveLength(1);
+  for (const tank of "BC")
+    await first.call("send", { topic, json: JSON.stringify({ tank, value: 2 }) });
+  await expect.poll(first.state).toHaveLength(3);
+  await first.call("withdraw", { topic, key: "C" });
+  await expect.poll(first.state).toHaveLength(2);
+  await first.stop();
+
+  const second = await startLogging(file);
+  await expect.poll(second.state).toEqual([
+    ["A", 1, "restored"],
+    ["B", 2, "restored"],
+  ]);
+});
+
 test("a sensor that sleeps is fresh and one line, and a visit takes at most 150 B of log", async () => {
   const [file, visitCount] = [makeFolder(), 100];
   const serve = await startLogging(file);

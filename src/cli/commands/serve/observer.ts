@@ -1,4 +1,5 @@
 /** The one observer of `plexo serve`. It sees the bridge as any other program would. */
+import { hostname } from "node:os";
 import { Plexus } from "plexo";
 import { Monitor, type MonitorEvent } from "plexo/monitor";
 import type { SharedMonitor } from "../../../server/console/backend.ts";
@@ -15,6 +16,7 @@ export class Observer implements SharedMonitor {
   readonly #logger: Logger | undefined;
   readonly #subscribers: ((event: MonitorEvent) => void)[] = [];
   readonly #started = makeLatch();
+  #isLogged = false;
 
   /** Create it before the bridge has transports. The events wait for `start`. */
   constructor(
@@ -26,6 +28,7 @@ export class Observer implements SharedMonitor {
     const { plexus } = this;
     parent.infuse(plexus);
     const onEvent = (event: MonitorEvent): void => {
+      if (event.kind === "message" && event.sender === this.monitor.id) this.#logSelf(event.timeMs);
       for (const subscriber of this.#subscribers) subscriber(event);
     };
     const onWarning = (text: string): void => report(shell, text);
@@ -48,5 +51,19 @@ export class Observer implements SharedMonitor {
   close(): Promise<void> {
     this.#started.open();
     return (this.#logger ?? this.monitor).close();
+  }
+
+  /** The console is hidden, but the next run restores only the values of senders that the log names. */
+  #logSelf(timeMs: number): void {
+    if (this.#isLogged) return;
+    this.#isLogged = true;
+    const program = { id: this.monitor.id, name: this.plexus.name, host: hostname() };
+    void this.#log?.recorder.write({
+      kind: "program",
+      timeMs,
+      ...program,
+      status: "running",
+      isOwnClient: true,
+    });
   }
 }
