@@ -195,6 +195,7 @@ The topic's codec, its last part, determines what a message looks like:
   protobuf, avro, capnp
                  JSON as echo prints it, encoded by the schema of a subscriber;
                  protobuf and avro need their library
+  json_gzip, …   as without _gzip, _brotli or _zstd, and then compressed
 Put an argument in double quotes, and one that begins with - after "--". In a
 JSON object or array without any ", use ' instead: that works in every shell.
 Arguments are checked first: if one is invalid, send exits with 2 and sends

@@ -1,7 +1,6 @@
 /** Reads payloads from lines of text. The codec's name, the last part of a topic, decides how. */
 import { Buffer } from "node:buffer";
 import { bytesCodec, CodecError, stringCodec, UsageError } from "plexo";
-import { isSelfDescribing, transcoderOf } from "./binary-codecs.ts";
 import { explainJsonError } from "./json-error-hint.ts";
 
 /** The codec's name in a topic. */
@@ -54,7 +53,7 @@ export async function payloadReaderOf(
 ): Promise<PayloadReader> {
   const codecName = codecNameOf(topic);
   if (others.includes(codecName)) return readJsonLine;
-  if (isSelfDescribing(codecName)) return await transcodingReader(codecName);
+  if (codecName === "msgpack" || codecName === "cbor") return await transcodingReader(topic);
   const reader = readers.get(codecName);
   if (reader !== undefined) return reader;
   const known = [...readers.keys(), "msgpack", "cbor", ...others].join(", ");
@@ -79,8 +78,9 @@ function readJsonLine(line: string): Uint8Array | undefined {
 }
 
 /** Returns a reader that encodes lines of JSON as MessagePack or CBOR. */
-async function transcodingReader(codecName: string): Promise<PayloadReader> {
-  const { fromJson } = await transcoderOf(codecName);
+async function transcodingReader(topic: string): Promise<PayloadReader> {
+  const { loadTranscoder } = await import("plexo/schemas");
+  const { fromJson } = await loadTranscoder(topic);
   return (line) => {
     const json = readJsonLine(line);
     return json && fromJson(stringCodec.decode(json));

@@ -1,6 +1,6 @@
 /** The topics of a request and its reply, as the user gives them. */
 import { UsageError } from "plexo";
-import { isCompleteTopic } from "./raw-neuron.ts";
+import { isCompleteTopic } from "./topic-kinds.ts";
 
 /** @throws {UsageError} if the topic is incomplete. */
 export function wholeTopic(topic: string): string {

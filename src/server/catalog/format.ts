@@ -1,12 +1,13 @@
 /** Encodes, checks and decodes the values of a topic by one announced schema. */
 import { Buffer } from "node:buffer";
 import { bytesCodec } from "../../codec/bytes.ts";
+import type { Codec } from "../../codec/codec.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { jsonCodec } from "../../codec/json.ts";
 import { readFields, type SchemaField } from "../../codec/json-schema/fields.ts";
 import { stringCodec } from "../../codec/string.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
-import type { Verdict } from "../../tools/json-check.ts";
+import type { Misfit, Verdict } from "../../tools/json-check.ts";
 import { readUnits } from "../../tools/schemas/declared-units.ts";
 import { type Leaf, leavesOf } from "../../tools/schemas/leaves.ts";
 import { loadLibraryCodecs } from "../../tools/schemas/load-binary-codecs.ts";
@@ -30,6 +31,11 @@ export interface Format {
    * @throws as `SchemaCheck.verdictOf`.
    */
   verdictOf(value: unknown): Verdict | Promise<Verdict>;
+  /**
+   * The rules that a decoded value may violate, for a sender whose subscribers confirm each refusal.
+   * @throws {Error} if the schema is malformed, or takes too long.
+   */
+  suspectsOf(value: unknown): readonly Misfit[];
   /** The value that a program's codec reads, before it validates. @throws {CodecError} */
   decode(payload: Uint8Array): unknown;
   /** As `toJson`, and its shared value, with bigints for 64-bit integers. @throws {CodecError} */
@@ -52,8 +58,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       needsSchema ? schema : (schema ?? anyValue),
     );
     const { toJson, toExactValue } = await loadSharedDecoder(topic, schema);
-    const method = compression && (await (await loadLibraryCodecs()).compression(compression));
-    const packing = method && makeCompressedCodec(bytesCodec, compression, {}, () => method);
+    const packing = await loadPacking(topic);
     // The server has parsed the text already.
     const toBytes =
       codecName === "json" ? (json: string) => Buffer.from(json) : transcoder.fromJson;
@@ -70,6 +75,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       units,
       leavesOf: (value) => leavesOf(value, units),
       verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
+      suspectsOf: (value) => check?.suspectsOf(value) ?? [],
       decode: (payload) => reader.decode(packing?.decode(payload) ?? payload),
       read(payload) {
         const json = textOf(payload);
@@ -82,8 +88,17 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       toJson: (payload) => onOneLine(toJson(payload)),
     };
   } catch (cause) {
-    throw new Rejection("unsupported", `${topic} cannot be converted: ${reasonOf(cause)}`);
+    const text = `${topic} cannot be converted: ${reasonOf(cause)}`;
+    throw Object.assign(new Rejection("unsupported", text), { cause });
   }
+}
+
+/** The codec that compresses the payloads of a topic, if they are compressed. */
+export async function loadPacking(topic: string): Promise<Codec<Uint8Array> | undefined> {
+  const { compression } = payloadFormatOf(topic);
+  if (compression === undefined) return undefined;
+  const method = await (await loadLibraryCodecs()).compression(compression);
+  return makeCompressedCodec(bytesCodec, compression, {}, () => method);
 }
 
 /** In JSON, a line break can only be white space. */

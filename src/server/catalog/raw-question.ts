@@ -22,12 +22,16 @@ export function rawQuestion(
 ): RawQuestion {
   const asked = withSchema(rawNeuron(topic, {}), schema);
   // The reply is read after a wait for its schema, when its buffer may have been reused.
-  const copying = rawNeuron(replyTopic, {}, (bytes) => new Uint8Array(bytes));
-  const answered = withSchema(copying, replySchema);
+  const answered = withSchema(copyingNeuron(replyTopic), replySchema);
   // "as": the field is one of the decoded value, not of the bytes.
   const question = new Question(asked, answered, { failure: bytesCodec, key: key?.field as never });
   if (key !== undefined) question.keyOf = (payload) => key.of(payload);
   return question;
+}
+
+/** A raw neuron whose received payloads may be kept. @throws {UsageError} if the topic is malformed. */
+export function copyingNeuron(topic: string): Neuron<Uint8Array> {
+  return rawNeuron(topic, {}, (bytes) => new Uint8Array(bytes));
 }
 
 function withSchema(raw: Neuron<Uint8Array>, schema: SchemaText | undefined): Neuron<Uint8Array> {

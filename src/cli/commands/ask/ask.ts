@@ -16,8 +16,8 @@ import { asJsonIfSingleQuoted, inputOfArguments } from "../../input/messages.ts"
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { codecNameOf, isKnownCodec, payloadReaderOf } from "../../payload/payload-text.ts";
-import { isCompleteTopic } from "../../payload/raw-neuron.ts";
 import { defaultReplyTopic, wholeTopic } from "../../payload/request-topics.ts";
+import { isCompleteTopic } from "../../payload/topic-kinds.ts";
 import { exitCodes, type Shell } from "../../shell.ts";
 import { printAllReplies, printReply } from "./print-replies.ts";
 

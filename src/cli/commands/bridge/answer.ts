@@ -2,7 +2,8 @@
 
 import { type Plexus, UsageError } from "plexo";
 import { serveAsProxy } from "../../../plexus/requests/proxy-endpoint.ts";
-import { isCompleteTopic, rawNeuron } from "../../payload/raw-neuron.ts";
+import { copyingNeuron } from "../../../server/catalog/raw-question.ts";
+import { isCompleteTopic } from "../../payload/topic-kinds.ts";
 
 /**
  * Call it when the bridge has all its transports.
@@ -24,6 +25,6 @@ export async function answerClients(bridge: Plexus, topics: readonly string[]): 
           "this topic; check the URLs, --topic and --ignore",
       );
     }
-    serveAsProxy(await requests.load(), topic, rawNeuron);
+    serveAsProxy(await requests.load(), topic, copyingNeuron);
   }
 }

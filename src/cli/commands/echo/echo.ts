@@ -2,6 +2,7 @@
 import { PlexoError, Plexus, TransportError, UsageError } from "plexo";
 import { type MessageEvent, Monitor, type MonitorEvent, type StatusEvent } from "plexo/monitor";
 import { payloadFormatOf } from "plexo/schemas";
+import { copyingNeuron } from "../../../server/catalog/raw-question.ts";
 import { makeLatch } from "../../../util/waiting/latch.ts";
 import {
   chooseListenUrls,
@@ -15,7 +16,7 @@ import { MeshFinder } from "../../connect/mesh-finder.ts";
 import { EventPrinter } from "../../output/event-printer.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
-import { isCompleteTopic, isPattern, rawNeuron } from "../../payload/raw-neuron.ts";
+import { isCompleteTopic, isPattern } from "../../payload/topic-kinds.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type StopReason, waitForStop } from "../../stop-reason.ts";
 import { KeptFilter } from "./kept-filter.ts";
@@ -156,7 +157,7 @@ function mayNeedSchema(topic: string): boolean {
 function checkTopic(topic: string, isKept: boolean, plexus: Plexus): void {
   if (isPattern(topic)) return;
   if (!isKept) plexus.reactRaw(topic, () => {}).unsubscribe();
-  else if (isCompleteTopic(topic)) rawNeuron(topic);
+  else if (isCompleteTopic(topic)) copyingNeuron(topic);
   else {
     throw new UsageError(
       `--kept takes patterns and whole topics, such as dev.brewery.Temperature.json, and ${topic} is neither`,

@@ -2,10 +2,8 @@
 import type { Plexus } from "plexo";
 import type { MonitorEvent } from "plexo/monitor";
 import { Network } from "plexo/network";
-import { codecNameOf } from "../../payload/payload-text.ts";
-import { isCheckable } from "../../payload/schema-reader.ts";
 import type { Shell } from "../../shell.ts";
-import { RefusalReporter } from "../send/refusal-reporter.ts";
+import { isCheckable, RefusalReporter } from "../send/refusal-reporter.ts";
 import { SubscriberDiscovery } from "../send/subscriber-discovery.ts";
 
 export interface Refusals {
@@ -23,7 +21,7 @@ export async function watchRefusals(
 ): Promise<Refusals> {
   const network = new Network(plexus);
   const reporters = new Map<string, RefusalReporter>();
-  const checked = topics.filter((topic) => isCheckable(codecNameOf(topic)));
+  const checked = topics.filter(isCheckable);
   await Promise.all(
     checked.map(async (topic) => {
       const subscribers = new SubscriberDiscovery(plexus, topic, shell.interruption);

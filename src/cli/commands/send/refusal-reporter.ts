@@ -5,12 +5,14 @@
  * JSON Schema. And some receivers announce nothing. So every message is sent, and one that violates a
  * schema counts as refused only when the counters of that subscriber confirm it.
  */
+import { CodecError, stringCodec } from "plexo";
 import type { TypeListener } from "plexo/network";
+import { payloadFormatOf } from "plexo/schemas";
+import type { Format } from "../../../server/catalog/format.ts";
 import type { Misfit } from "../../../tools/json-check.ts";
 import { disputedIn } from "../../../tools/schemas/leaves.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import type { Message } from "../../input/messages.ts";
-import type { SchemaReader } from "../../payload/schema-reader.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { SubscriberDiscovery } from "./subscriber-discovery.ts";
 import { SubscriberModel, type Verdict } from "./subscriber-model.ts";
@@ -22,12 +24,12 @@ interface Target {
    * A string is the reason why the subscriber's schema cannot be read; undefined if it announces
    * none.
    */
-  readonly reader: SchemaReader | string | undefined;
+  readonly reader: Format | string | undefined;
 }
 
 /** One message at one subscriber. */
-interface Delivery extends Omit<Target, "reader"> {
-  readonly misfits: readonly Misfit[];
+interface Delivery extends Target {
+  misfits: readonly Misfit[];
   /** Undefined while the verdict is pending. */
   verdict: Verdict | undefined;
 }
@@ -39,6 +41,12 @@ const namedMax = 3;
 /** Truncates a violation, because a key or a rule can be as long as the message or the schema. */
 const misfitLengthMax = 200;
 const pollMs = 100;
+
+/** Whether the messages of a topic can be checked against a schema. */
+export function isCheckable(topic: string): boolean {
+  const { isDecodable, codecName } = payloadFormatOf(topic);
+  return isDecodable && codecName !== stringCodec.name;
+}
 
 export class RefusalReporter {
   /** True once every subscriber has refused one message. */
@@ -81,6 +89,7 @@ export class RefusalReporter {
     for (const { listener, subscriber, verdict = "unknown" } of deliveries) {
       subscriber.count(listener, verdict);
     }
+    for (const each of deliveries) if (each.verdict !== "accepted") await recheck(each, payload);
     if (deliveries.some(({ verdict }) => verdict !== "accepted"))
       await this.#report(place, deliveries);
   }
@@ -91,10 +100,10 @@ export class RefusalReporter {
     if (new Set(this.#targets.map(({ listener }) => listener.schema?.text)).size < 2) return;
     const readings = this.#targets.flatMap((target) => {
       const { listener, subscriber, reader } = target;
-      if (typeof reader !== "object" || reader.leavesOf === undefined) return [];
+      if (typeof reader !== "object" || reader.units === undefined) return [];
       const isRefused = this.#misfitsAt(target, payload).some(({ isDoubt }) => !isDoubt);
       if (isRefused || !subscriber.isChecked) return [];
-      return { node: listener.node, leaves: reader.leavesOf(payload) };
+      return { node: listener.node, leaves: reader.leavesOf(reader.decode(payload)) };
     });
     const [name] = disputedIn(readings.map(({ leaves }) => leaves));
     if (name === undefined) return;
@@ -130,9 +139,9 @@ export class RefusalReporter {
 
   #predict(payload: Uint8Array): readonly Delivery[] {
     return this.#targets.map((target) => {
-      const { listener, subscriber } = target;
+      const { subscriber } = target;
       const misfits = subscriber.relevant(this.#misfitsAt(target, payload));
-      return { listener, subscriber, misfits, verdict: subscriber.expected(misfits) };
+      return { ...target, misfits, verdict: subscriber.expected(misfits) };
     });
   }
 
@@ -140,8 +149,9 @@ export class RefusalReporter {
     if (reader === undefined || !subscriber.isChecked) return [];
     let reason = typeof reader === "string" ? reader : "";
     try {
-      if (typeof reader !== "string") return reader.misfitsOf(payload);
+      if (typeof reader !== "string") return reader.suspectsOf(reader.decode(payload));
     } catch (cause) {
+      if (cause instanceof CodecError) return [undecodable(cause)];
       reason = reasonOf(cause);
     }
     subscriber.isChecked = false;
@@ -198,6 +208,26 @@ export class RefusalReporter {
       report(this.#shell, `warning: ${fact}: ${reasons}`);
     }
   }
+}
+
+/** Drops the suspicions that a server would not share, unless only they explain a confirmed refusal. */
+async function recheck(delivery: Delivery, payload: Uint8Array): Promise<void> {
+  const { reader, subscriber } = delivery;
+  if (typeof reader !== "object") return;
+  try {
+    const misfits = subscriber.relevant((await reader.verdictOf(reader.decode(payload))).misfits);
+    if (misfits.length > 0) delivery.misfits = misfits;
+    else if (delivery.verdict === "unknown") delivery.verdict = "accepted";
+  } catch {
+    // The suspected violations are reported.
+  }
+}
+
+function undecodable({ details: { pointer, reason }, message }: CodecError): Misfit {
+  return {
+    pointer: typeof pointer === "string" ? pointer : "",
+    reason: `cannot be decoded: ${typeof reason === "string" ? reason : message}`,
+  };
 }
 
 function isPending({ verdict }: Delivery): boolean {

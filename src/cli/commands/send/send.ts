@@ -1,17 +1,16 @@
 /** `plexo send`: transmits its arguments, or each line of standard input, as messages of one topic. */
 import { ClosedError, type Ganglion, Plexus, TransportError, UsageError } from "plexo";
+import { payloadFormatOf } from "plexo/schemas";
 import { traitsOf } from "../../../ganglion/openable.ts";
 import { MeshFinder } from "../../connect/mesh-finder.ts";
 import { checkCanSend, chooseVia, joinAll } from "../../connect/via.ts";
 import { whyHint } from "../../connect/why-hint.ts";
 import { inputOfArguments, inputOfLines, type Message } from "../../input/messages.ts";
 import { reportIncidents } from "../../output/incidents.ts";
-import { needsSchema, schemaCodecNames } from "../../payload/binary-codecs.ts";
-import { codecNameOf, payloadReaderOf } from "../../payload/payload-text.ts";
-import { isCheckable } from "../../payload/schema-reader.ts";
+import { type PayloadReader, payloadReaderOf } from "../../payload/payload-text.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { describeLoss } from "./lost-messages.ts";
-import { RefusalReporter } from "./refusal-reporter.ts";
+import { isCheckable, RefusalReporter } from "./refusal-reporter.ts";
 import { type Encoded, SubscriberDiscovery } from "./subscriber-discovery.ts";
 
 export interface SendOptions {
@@ -46,7 +45,7 @@ const timeoutMsMin = 10_000;
  */
 export async function send(topic: string, options: SendOptions, shell: Shell): Promise<number> {
   checkNoPattern(topic);
-  const readPayload = await payloadReaderOf(topic, schemaCodecNames);
+  const readPayload = await lineReaderOf(topic);
   const hasArguments = options.messages.length > 0;
   const given = inputOfArguments(options.messages, readPayload);
   const via = chooseVia(options.via, shell.env);
@@ -91,6 +90,20 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
   return loss === undefined && !sender.wasRefused ? exitCodes.done : exitCodes.failed;
 }
 
+/** If the codec needs a schema, a line stays JSON until the subscribers are known. */
+async function lineReaderOf(topic: string): Promise<PayloadReader> {
+  const { compression, needsSchema } = payloadFormatOf(topic);
+  const innerTopic = compression ? topic.slice(0, -`_${compression}`.length) : topic;
+  const read = await payloadReaderOf(innerTopic, ["avro", "capnp", "protobuf"]);
+  if (compression === undefined || needsSchema) return read;
+  const { loadPacking } = await import("../../../server/catalog/format.ts");
+  const packing = await loadPacking(topic);
+  return (line) => {
+    const payload = read(line);
+    return payload && packing?.encode(payload);
+  };
+}
+
 function checkNoPattern(topic: string): void {
   if (!/[*>]/.test(topic)) return;
   throw new UsageError(`${topic} is a pattern; a message is sent to one topic`, {
@@ -121,9 +134,8 @@ class Sender {
     this.#options = options;
     this.#interruption = shell.interruption;
     this.#subscribers = new SubscriberDiscovery(plexus, topic, shell.interruption);
-    const codecName = codecNameOf(topic);
-    this.#isBySchema = needsSchema(codecName);
-    const isChecked = options.check && isCheckable(codecName);
+    this.#isBySchema = payloadFormatOf(topic).needsSchema;
+    const isChecked = options.check && isCheckable(topic);
     this.#refusals = isChecked ? new RefusalReporter(this.#subscribers, shell, options) : undefined;
   }
 

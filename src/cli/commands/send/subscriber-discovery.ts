@@ -4,19 +4,13 @@
  */
 
 import { setImmediate as nextTick } from "node:timers/promises";
-import { CodecError, type Plexus, UsageError } from "plexo";
+import { CodecError, type Plexus, stringCodec, UsageError } from "plexo";
 import type { Network, NetworkType, SchemaText, TypeListener } from "plexo/network";
-import { idOfSchema } from "plexo/schemas";
+import { idOfSchema, payloadFormatOf } from "plexo/schemas";
+import type { Format } from "../../../server/catalog/format.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { onAbort } from "../../../util/waiting/abort.ts";
 import type { Message } from "../../input/messages.ts";
-import { codecNameOf } from "../../payload/payload-text.ts";
-import { readSchema, type SchemaReader } from "../../payload/schema-reader.ts";
-
-interface Encoder {
-  readonly schema: SchemaText;
-  readonly encode: NonNullable<SchemaReader["encode"]>;
-}
 
 /** A payload, and the schema that has encoded it. */
 export interface Encoded {
@@ -37,11 +31,11 @@ export class SubscriberDiscovery {
   readonly #topic: string;
   readonly #signal: AbortSignal;
   /** Keyed by `idOfSchema`. A string is the reason why the schema cannot be read. */
-  readonly #readers = new Map<string, Promise<SchemaReader | string>>();
+  readonly #readers = new Map<string, Promise<Format | string>>();
   #network: Network | undefined;
   #type: NetworkType | undefined;
   /** Cached; derived from `#type`. */
-  #encoders: Promise<readonly Encoder[]> | undefined;
+  #encoders: Promise<readonly Format[]> | undefined;
   #discoveryDeadlineMs = 0;
   /** How many programs have not replied; undefined while replies are still expected. */
   #missingCount: number | undefined;
@@ -142,12 +136,12 @@ export class SubscriberDiscovery {
   }
 
   /** @returns The reader, or why the schema cannot be read. */
-  readerOf(schema: SchemaText): Promise<SchemaReader | string> {
+  readerOf(schema: SchemaText): Promise<Format | string> {
     const key = idOfSchema(schema);
     let reader = this.#readers.get(key);
     if (reader === undefined) {
       if (this.#readers.size >= readersMax) this.#readers.clear();
-      reader = readSchema(codecNameOf(this.#topic), schema).catch(reasonOf);
+      reader = loadReader(this.#topic, schema);
       this.#readers.set(key, reader);
     }
     return reader;
@@ -221,7 +215,7 @@ export class SubscriberDiscovery {
     this.#wake();
   }
 
-  async #findEncoders(): Promise<readonly Encoder[]> {
+  async #findEncoders(): Promise<readonly Format[]> {
     const schemasOf = (ends: readonly { schema: SchemaText | undefined }[] = []): SchemaText[] =>
       ends.flatMap(({ schema }) => schema ?? []);
     const own = schemasOf(this.listeners);
@@ -229,10 +223,7 @@ export class SubscriberDiscovery {
     // The shortest schema is usually the oldest, and newer subscribers can read its messages.
     schemas.sort((one, other) => one.text.length - other.text.length);
     const readers = await Promise.all(schemas.map((each) => this.readerOf(each)));
-    const encoders = schemas.flatMap((schema, index) => {
-      const reader = readers[index];
-      return typeof reader === "object" && reader.encode ? { schema, encode: reader.encode } : [];
-    });
+    const encoders = readers.filter((each) => typeof each === "object");
     if (encoders.length > 0) return encoders;
     const reason = readers.find((each) => typeof each === "string");
     throw new UsageError(
@@ -245,12 +236,20 @@ export class SubscriberDiscovery {
   }
 }
 
+async function loadReader(topic: string, schema: SchemaText): Promise<Format | string> {
+  const { codecName, needsSchema } = payloadFormatOf(topic);
+  const expected = needsSchema ? codecName : "json-schema";
+  if (schema.notation !== expected) return `its notation is ${schema.notation}, not ${expected}`;
+  const { loadFormat } = await import("../../../server/catalog/format.ts");
+  return await loadFormat(topic, schema).catch(({ cause }: Error) => reasonOf(cause));
+}
+
 /** @throws {CodecError} with the reason of the last encoder. */
-function encodeByFirstFit({ place, payload }: Message, encoders: readonly Encoder[]): Encoded {
+function encodeByFirstFit({ place, payload }: Message, encoders: readonly Format[]): Encoded {
   let cause: unknown;
-  for (const { schema, encode } of encoders) {
+  for (const format of encoders) {
     try {
-      return { payload: encode(payload), schema };
+      return { payload: format.encode(stringCodec.decode(payload)), schema: format.schema };
     } catch (error) {
       cause = error;
     }

@@ -31,11 +31,11 @@ export const writers: ReadonlyMap<WriterName, Start> = new Map<WriterName, Start
   ["command", commandWriter],
 ]);
 
-/** Python has only JSON. `plexo send` does not compress, and the server's types do not affect it. */
+/** Python has only JSON. The server's types do not affect the command. */
 export function familiesFor(name: WriterName): readonly Family[] {
   if (name.startsWith("Python")) return families.filter(({ format }) => format === "json");
   if (name !== "command") return families;
-  return families.filter(({ source, format }) => source === "declared" && format !== "json_gzip");
+  return families.filter(({ source }) => source === "declared");
 }
 
 const timeoutMs = 60_000;
