@@ -1,6 +1,7 @@
 /** The gateway's view of the network: the kept values and the messages of the catalog's types. */
 
 import type { SchemaText } from "../../codec/schema.ts";
+import type { Neuron } from "../../core/neuron.ts";
 import type { Staleness, State, StateEntry } from "../../core/state.ts";
 import { Pacer } from "../../io/pacer.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
@@ -59,6 +60,8 @@ export class Values {
   readonly #onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void;
   /** The kept values that were read while their schema was not yet compared with the declared one. */
   readonly #unjudged = new WeakSet<Uint8Array>();
+  /** The kept values that the declared codec has read. */
+  readonly #accepted = new WeakSet<Uint8Array>();
   readonly #reviews = new Pacer(
     (topic) => this.#reviewSchemas(topic),
     (topic) => this.states.get(topic)?.source.keyCount ?? 0,
@@ -118,8 +121,32 @@ export class Values {
     return this.readLater(topic, entry)();
   }
 
-  /** Finds the schema of a current entry now, and returns a function that decodes the entry. */
+  /**
+   * Finds the schema of a current entry now, and returns a function that decodes the entry.
+   * As in a plexus, an unreadable value leaves that of another sender, which is then stale.
+   */
   readLater(topic: string, entry: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
+    const read = this.#readerOf(topic, entry);
+    const state = this.states.get(topic);
+    if (state === undefined || state.source.all(entry.key).length < 2) return read;
+    const newestFirst = state
+      .all(entry.key)
+      .map((each) => (each.sender === entry.sender ? read : this.#readerOf(topic, each)))
+      .reverse();
+    return async () => {
+      const current = await read();
+      let stale: Staleness | undefined;
+      for (const readNext of newestFirst) {
+        const next = readNext === read ? current : await readNext();
+        if (next.decoded === undefined) stale ??= stalenessOf("unreadable", next.entry);
+        else if (next === current || current.decoded === undefined)
+          return { ...next, entry: withStaleness(next.entry, next.entry.stale ?? stale) };
+      }
+      return current;
+    };
+  }
+
+  #readerOf(topic: string, entry: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
     const origin = this.#originOf(topic, entry);
     const before = entry.stale ?? this.#expired.get(entry.value);
     const found = this.#schemaOf(origin).then((schema) => {
@@ -128,9 +155,9 @@ export class Values {
     });
     return async () => {
       const decoded = await this.decode(entry.value, origin, await found);
-      const stale = (await this.#doubtOf(entry, origin)) ?? before;
-      if (stale === entry.stale) return { entry, decoded };
-      return { entry: { ...entry, ageMs: entry.ageMs, isStale: true, stale }, decoded };
+      const doubt = await this.#doubtOf(entry, origin);
+      if (doubt === "unreadable") return { entry, decoded: undefined };
+      return { entry: withStaleness(entry, doubt ? stalenessOf(doubt, entry) : before), decoded };
     };
   }
 
@@ -172,7 +199,8 @@ export class Values {
   }
 
   #originOf(topic: string, { key, sender }: StateEntry<Uint8Array>): Origin {
-    const schemaId = this.states.get(topic)?.source.current(key)?.details?.schemaId;
+    const all = this.states.get(topic)?.source.all(key);
+    const schemaId = all?.findLast((each) => each.sender === sender)?.details?.schemaId;
     return { topic, sender, schemaId };
   }
 
@@ -184,11 +212,11 @@ export class Values {
     return schemas.schemaOf(origin);
   }
 
-  /** Why the value is stale for a reader with the declared type. */
+  /** Why the value is stale or unreadable for a reader with the declared type. */
   async #doubtOf(
-    { value, ageMs = 0 }: StateEntry<Uint8Array>,
+    { value }: StateEntry<Uint8Array>,
     { topic, sender, schemaId }: Origin,
-  ): Promise<Staleness | undefined> {
+  ): Promise<Staleness["reason"] | undefined> {
     const declared = this.catalog.declarations.get(topic)?.neuron;
     const onSchema = this.#opened.get(topic)?.onSchema;
     if (declared === undefined || onSchema === undefined) return undefined;
@@ -198,10 +226,23 @@ export class Values {
       this.#unjudged.add(value);
       verdicts.listeners.add(onSchema);
     }
-    const { mismatch, incident } = verdicts.readKept(value, schemaId);
-    const since = new Date(Date.now() - ageMs);
-    if (mismatch || incident?.kind === "schema-mismatch") return { reason: "mismatch", since };
-    return verdicts.isLate(schemaId) ? { reason: "delayed", since } : undefined;
+    const { payload, mismatch, incident } = verdicts.readKept(value, schemaId);
+    if (mismatch || incident?.kind === "schema-mismatch") return "mismatch";
+    if (verdicts.isLate(schemaId)) return "delayed";
+    return payload !== undefined && this.#accepts(declared, payload) ? undefined : "unreadable";
+  }
+
+  /** Equal schemas prove nothing: they lack refinements, and a sender need not validate. */
+  #accepts({ codec }: Neuron, payload: Uint8Array): boolean {
+    if (this.#accepted.has(payload)) return true;
+    try {
+      // A codec may modify the bytes.
+      codec.decode(new Uint8Array(payload));
+    } catch {
+      return false;
+    }
+    this.#accepted.add(payload);
+    return true;
   }
 
   /** Reports the kept values that were read without the schema or the verdict that they have now. */
@@ -267,6 +308,20 @@ export class Values {
     const synapse = internals.synapses.find(topic);
     if (isPosted && synapse?.kept?.codec.isRaw) internals.cache().markStale(synapse, key);
   }
+}
+
+/** The reason has applied since `cause` was sent. */
+function stalenessOf(reason: Staleness["reason"], cause: StateEntry<Uint8Array>): Staleness {
+  return { reason, since: new Date(Date.now() - (cause.ageMs ?? 0)) };
+}
+
+function withStaleness(
+  entry: StateEntry<Uint8Array>,
+  stale: Staleness | undefined,
+): StateEntry<Uint8Array> {
+  return stale === undefined || stale === entry.stale
+    ? entry
+    : { ...entry, ageMs: entry.ageMs, isStale: true, stale };
 }
 
 export function entryJsonOf(entry: StateEntry<Uint8Array>, decoded: Decoded): string {

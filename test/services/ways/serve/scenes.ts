@@ -3,6 +3,7 @@ import { expect } from "vitest";
 import type { Disk } from "../disk.ts";
 import type { Scene } from "../table.ts";
 import type { Reading } from "../types.ts";
+import { expectShown } from "./readers.ts";
 import { type Family, failing, type Site } from "./site.ts";
 import type { Writer, WriterName } from "./writers.ts";
 
@@ -89,9 +90,9 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
           // A value that does not fit a binary layout has no payload to send.
           if (!family.hasRules) return await sendOnlyValid(stage);
           expect(await writer.send(family.Sample, { ...good, value: 120 }, family)).toMatch(
-            /warning: .*site.*\/value must be at most 30/,
+            /warning: .*site.*: \/value must be at most 30/,
           );
-          await writer.send(family.Sample, good, family);
+          expect(await writer.send(family.Sample, good, family)).toBe("");
           await expectHandled(stage, good);
         },
       },
@@ -157,12 +158,13 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
         instead: "stale",
         async run(stage) {
           const { site, writer, family, good } = stage;
-          const state = site.plexus.state(family.Setting);
           await storeGood(stage);
-          await expect.poll(() => state.get(good.tank), often).toMatchObject(good);
           const [[bad]] = misfitsOf(stage);
-          await writer.send(family.OutdatedSetting, bad, family);
-          await expect.poll(() => state.entry(good.tank), often).toMatchObject({ isStale: true });
+          // Here the field has another meaning, so a reader may show the new value, stale as `mismatch`.
+          const value = ["protobuf", "capnp"].includes(family.format) ? { tank: good.tank } : good;
+          await expectShown(site, family.Setting, { value, isStale: true }, () =>
+            writer.send(family.OutdatedSetting, bad, family),
+          );
           expect(await storedOn(site.disk, stage)).toEqual([good.value]);
         },
       },
@@ -173,7 +175,11 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
           const { site, writer, family, good } = stage;
           await storeGood(stage);
           const [[bad, field]] = misfitsOf(stage);
-          expect(await writer.send(family.Setting, bad, family).catch(String)).toMatch(field);
+          // The command sends no key, and a reader finds that of a refused value only in JSON.
+          const isStale = family.format === "json";
+          await expectShown(site, family.Setting, { value: good, isStale }, async () => {
+            expect(await writer.send(family.Setting, bad, family).catch(String)).toMatch(field);
+          });
           expect(await storedOn(site.disk, stage)).toEqual([good.value]);
         },
       },
