@@ -67,7 +67,6 @@ const forbidden = [
       "!server/console/",
       "!tools/json-check.ts",
       "!tools/record/catch-up/logger.ts",
-      "!tools/schemas/declared-units.ts",
       "!tools/schemas/leaves.ts",
       "!io/staging.ts",
       "!util/",

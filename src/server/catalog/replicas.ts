@@ -148,6 +148,8 @@ export class Replica {
   keep: Keep;
   /** The different `staleAfterMs` of its clients' open feeds, including undefined. */
   readonly timeouts: Shared<number | undefined> = new Shared();
+  /** Reads the key of a value that comes without one, in a format other than plain text. */
+  keyOfPayload: ((payload: Uint8Array) => string) | undefined;
   gatewayCount = 0;
   /** True once a client has used it. Its `keep` is then fixed. */
   hasClients = false;
@@ -224,6 +226,7 @@ export class Replica {
       if (keep === true) return "";
       const decoder = keep === computedKeys ? undefined : sharedDecoderOf(topic);
       if (decoder !== undefined) return keyInField(decoder.toValue(payload), keep, topic);
+      if (this.keyOfPayload !== undefined) return this.keyOfPayload(payload);
       throw new UsageError(`a value of ${topic} has no key; name its field, as in keep: "tank"`);
     };
     return { keep: !this.hasKeys || keyOf, usesSentKeys: true };

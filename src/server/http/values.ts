@@ -270,9 +270,13 @@ export class Values {
   }
 
   /** Opens a state of the type, and another whenever its replica or its subscribers' limit changes. */
-  #subscribe({ topic, staleAfterMs }: ServedType, keep: Keep): void {
+  #subscribe(type: ServedType, keep: Keep): void {
+    const { topic, staleAfterMs } = type;
     const last = this.#opened.get(topic);
     const replica = this.#replicas.forGateway(topic, keep, last?.replica);
+    if (last !== undefined) last.replica.keyOfPayload = undefined;
+    replica.keyOfPayload = (payload) => type.keyOfPayload(payload);
+    void type.loadKeyFormat();
     if (last?.replica === replica && last.staleAfterMs === staleAfterMs) return;
     const onSchema = last?.onSchema ?? (() => this.#reviewSchemas(topic));
     const opened = { replica, staleAfterMs, onSchema };

@@ -97,6 +97,11 @@ test("the values of the console survive a restart as stale, unless it has withdr
     ["A", 1, "restored"],
     ["B", 2, "restored"],
   ]);
+  await (await second.connect({ name: "cellar" })).publish(1, reading("A", 3));
+  await second.call("send", { topic, json: JSON.stringify({ tank: "B", value: 4 }) });
+  await expect.poll(async () => (await second.state()).map(([, value]) => value)).toEqual([3, 4]);
+  await second.call("withdraw", { topic, key: "B" });
+  await expect.poll(second.state).toHaveLength(1);
 });
 
 test("a sensor that sleeps is fresh and one line, and a visit takes at most 150 B of log", async () => {

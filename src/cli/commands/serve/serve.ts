@@ -72,8 +72,10 @@ export async function serve(
     observer = new Observer(plexus, log, shell, isOwnClient);
     catalog.observer = observer.monitor;
     paceDescriptions(plexus);
+    const consoleId = observer.monitor.id;
     observer.subscribe((event) => {
-      if (event.kind === "message" && isOwnClient(event.sender)) restored?.replace(event);
+      if (event.kind !== "message") return;
+      if (event.sender === consoleId || isOwnClient(event.sender)) restored?.replace(event);
     });
     const transports: Transport[] = [];
     page = await mountPage(observer, { urls, transports, tokens, log, catalog }, flags);

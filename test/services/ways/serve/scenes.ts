@@ -128,6 +128,12 @@ export const scenes: readonly (Scene<WriterName, Stage> & { needsDeclaredType?: 
         async run(stage) {
           const { site, writer, family, good } = stage;
           expect(await writer.send(family.Setting, good, family)).toMatch(/durable/);
+          const { origin, token } = site.server;
+          const url = `${origin}/state/${family.Setting.name}/${good.tank}`;
+          const headers = { authorization: `Bearer ${token}` };
+          await expect
+            .poll(async () => (await fetch(url, { headers })).json(), often)
+            .toMatchObject({ value: good });
           await expectHandled(stage, good);
           expect(await storedOn(site.disk, stage)).toEqual([]);
         },
