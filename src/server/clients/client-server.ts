@@ -99,6 +99,11 @@ export class ClientServer<User = unknown> implements AsyncDisposable {
     return this.#hub.senders.userOf(id) !== undefined;
   }
 
+  /** @internal Whether a client has published the topic with `historyMs`. */
+  hasHistory(topic: string): boolean {
+    return this.#hub.historyTopics.has(topic);
+  }
+
   /** @internal For a server that passes them to its successor. */
   get sessions(): Sessions {
     return this.#hub.sessions;

@@ -49,6 +49,8 @@ export class Hub {
   readonly senders: Senders<Identity> = new Senders();
   /** By the `caller` of a request. */
   readonly users: WeakMap<object, unknown> = new WeakMap();
+  /** The topics that a client has published with `historyMs`; at most `topicsMax`. */
+  readonly historyTopics: Set<string> = new Set();
   readonly table: SenderTable;
   readonly trustedKeys: TrustedKeys;
   readonly #replicas: Replicas;

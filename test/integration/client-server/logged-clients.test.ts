@@ -8,15 +8,15 @@ import { Celsius, reading, session, Wire } from "./wire.ts";
 
 const topic = Celsius.name;
 
-async function startLogging(file: (name: string) => string) {
+async function startLogging(file: (name: string) => string, ...options: string[]) {
   needs("POSIX signals");
   const log = ["--log", file("log.mcap"), "--max-size", "1GB"];
-  const serve = await startServe(["pair://127.0.0.1:0?bind", ...log]);
+  const serve = await startServe(["pair://127.0.0.1:0?bind", ...log, ...options]);
   return {
     ...serve,
-    async connect(hello: object) {
+    async connect(hello: object, type: object = {}) {
       const wire = await Wire.connect(serve.socketUrl, { token: serve.token, ...hello });
-      wire.declare(Celsius, { staleAfterMs: 3_600_000 });
+      wire.declare(Celsius, { staleAfterMs: 3_600_000, ...type });
       return wire;
     },
     state: async () => {
@@ -120,4 +120,22 @@ test("a sensor that sleeps is fresh and one line, and a visit takes at most 150 
   expect(await (await serve.request("/metrics")).text()).toMatch(/^plexo_value\{.*\} 100$/m);
   await serve.stop();
   expect(statSync(file("log.part-000001.mcap")).size / visitCount).toBeLessThanOrEqual(150);
+});
+
+test("the readings of a client with a history do not wait for --flush-every", async () => {
+  const file = makeFolder();
+  const serve = await startLogging(file, "--flush-every", "1h");
+  const sensor = await serve.connect({ name: "cellar" }, { historyMs: 60_000 });
+  const lastOnDisk = async () => {
+    await using recording = await openRecording(file("log.mcap"));
+    let last = "{}";
+    for await (const event of recording.events())
+      if (event.kind === "message") last = new TextDecoder().decode(event.payload);
+    return JSON.parse(last).value;
+  };
+  // A log writes its first chunk early in any case.
+  for (const value of [1, 2, 3]) {
+    await sensor.publish(1, reading("A", value));
+    await expect.poll(lastOnDisk).toBe(value);
+  }
 });

@@ -2,11 +2,15 @@
 import { basename } from "node:path";
 import type { Plexus } from "plexo";
 import { createRecorder, type EventRecorder, openRecording } from "plexo/record";
+import { type ClockTimer, systemClock } from "../../../io/clock.ts";
 import type { OwnLogOptions } from "../../../server/console/own-log.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { ServeFlags } from "./flags.ts";
 import { openEnd, RestoredValues } from "./last-values.ts";
+
+/** Leaves the disk the other half of a second. */
+const soonMs = 500;
 
 export class Log implements OwnLogOptions {
   readonly names: readonly string[];
@@ -14,6 +18,8 @@ export class Log implements OwnLogOptions {
   readonly recorder: EventRecorder;
   readonly #ended: Promise<void>;
   #failure: string | undefined;
+  #flushTimer: ClockTimer | undefined;
+  #flushed = Promise.resolve();
 
   /** @throws {UsageError | StoreError} (rejects) if the name is taken, or its folder cannot be used. */
   static async open(path: string, { maxSize, flushEvery }: ServeFlags, shell: Shell): Promise<Log> {
@@ -56,7 +62,19 @@ export class Log implements OwnLogOptions {
     return values;
   }
 
+  /** Puts the events so far on the disk within a second, whatever `--flush-every` says. */
+  flushSoon(): void {
+    this.#flushTimer ??= systemClock.startTimer(soonMs, () => {
+      // On a slow disk, at most one flush waits. `problem` reports a failure.
+      this.#flushed = this.#flushed.then(() => {
+        this.#flushTimer = undefined;
+        return this.recorder.flush().catch(() => {});
+      });
+    });
+  }
+
   async close(): Promise<void> {
+    this.#flushTimer?.cancel();
     this.recorder.close().catch(() => {});
     await this.#ended;
   }

@@ -76,6 +76,8 @@ export async function serve(
     observer.subscribe((event) => {
       if (event.kind !== "message") return;
       if (event.sender === consoleId || isOwnClient(event.sender)) restored?.replace(event);
+      // A client forgets a reading at its acknowledgement, so the log cannot fetch it after a crash.
+      if (clients?.hasHistory(event.topic) && isOwnClient(event.sender)) log?.flushSoon();
     });
     const transports: Transport[] = [];
     page = await mountPage(observer, { urls, transports, tokens, log, catalog }, flags);
