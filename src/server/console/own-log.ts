@@ -84,8 +84,10 @@ export class OwnLog {
 
   /** Call it with each event that the log has got. */
   observe(event: MonitorEvent): void {
-    if (event.kind !== "message") return;
-    if (!event.isFetched && event.timeMs - readingTimeOf(event) < lateMsMin) return;
+    // Once the log has a step, its earlier readings may have other times.
+    if (event.clockStepMs !== undefined) this.#refilledMs = Number.NEGATIVE_INFINITY;
+    else if (event.kind !== "message") return;
+    else if (!event.isFetched && event.timeMs - readingTimeOf(event) < lateMsMin) return;
     const nowMs = performance.now();
     this.#late ??= { firstMs: nowMs, lastMs: nowMs };
     this.#late.lastMs = nowMs;

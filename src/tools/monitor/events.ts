@@ -17,6 +17,16 @@ interface Timed {
    * the step, negative if the clock was set back. A machine that wakes from sleep steps ahead too.
    */
   readonly clockStepMs?: number | undefined;
+  /** @internal In a file: present if this is the first step of a run, and has set the clock ahead. */
+  readonly bootRun?: BootRun | undefined;
+}
+
+/** What a recorder has written before its clock was first set. */
+export interface BootRun {
+  /** The time of its first event. */
+  readonly startMs: number;
+  /** How many parts precede the one with the step. */
+  readonly partCount: number;
 }
 
 /** A message, still encoded. */

@@ -262,7 +262,7 @@ export class Moment {
 
 export function withoutStep(event: MonitorEvent): MonitorEvent {
   if (event.clockStepMs === undefined) return event;
-  const { clockStepMs: _clockStepMs, ...rest } = event;
+  const { clockStepMs: _clockStepMs, bootRun: _bootRun, ...rest } = event;
   return rest;
 }
 

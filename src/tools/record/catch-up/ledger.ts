@@ -264,7 +264,10 @@ export class Ledger {
 
   #logAgeMs(): number {
     const runMs = this.#owner.nowMs() - this.#startedMs;
-    return Math.max(runMs, this.#owner.timeMs() - this.#earlierSinceMs);
+    const timeMs = this.#owner.timeMs();
+    // A boot clock can precede the log's start. Any message may then be newer than the log.
+    const isBehind = Number.isFinite(this.#earlierSinceMs) && timeMs < this.#earlierSinceMs;
+    return Math.max(runMs, isBehind ? timeMs : timeMs - this.#earlierSinceMs);
   }
 
   #isOnline({ sender, describedMs }: Source): boolean {

@@ -8,8 +8,6 @@ import type { RecordingInfo } from "./types.ts";
 
 /** A recorder that has just started gets this long to find the programs and fetch their snapshots. */
 export const discoveryMs = 5_000;
-/** A clock that steps this soon after the start of a recorder was wrong at the start. */
-const correctionMsMax = 3_600_000;
 
 /**
  * The events that lead from the state at the end of `before` to that at the start of `part`. During
@@ -108,14 +106,6 @@ export function asClosed(program: ProgramEvent): ProgramEvent {
   return { ...program, status: "closed" };
 }
 
-/** A machine without a clock battery boots in the past, and gets the time a little later. */
-export function correctedStartOf({ all }: Part): number {
-  const [first, second] = all.periods;
-  if (first === undefined || second === undefined) return all.startMs;
-  const runMs = first.lastMs - first.firstMs;
-  return runMs > correctionMsMax ? all.startMs : second.firstMs - runMs;
-}
-
 export function breaksOf(
   parts: readonly Part[],
   late: readonly Stretch[],
@@ -126,7 +116,7 @@ export function breaksOf(
     if (before === undefined) return [];
     // Once a cut part has been completed, nothing else tells of its missing end.
     if (part.repeatsState && !(before.wasCut && before.file.isComplete)) return [];
-    const [fromMs, toMs] = [before.all.endMs, correctedStartOf(part)];
+    const [fromMs, toMs] = [before.all.endMs, part.all.startMs];
     // These are steps of the clock.
     if (toMs <= fromMs || toMs - fromMs > pauseMsMax) return [];
     // A rotation repeats nothing either if there is nothing to repeat.

@@ -4,7 +4,7 @@ import type { MonitorEvent } from "../../monitor/events.ts";
 import { Fields, getTime, getUint64, jsonOfBytes, timeMsMax, viewOf } from "./bytes.ts";
 import { decompress, type Zstd } from "./compression.ts";
 import type { Definitions, SchemaReference } from "./definitions.ts";
-import { eventOfJson, number, object, text } from "./event-json.ts";
+import { bootRunOfJson, eventOfJson, number, object, optional, text } from "./event-json.ts";
 import {
   detailFlags,
   eventsChannelId,
@@ -70,7 +70,7 @@ class MessageDecoder {
   readonly #definitions: Definitions;
   #lastMs = 0;
   /** For the next event. */
-  #clockStepMs: number | undefined;
+  #step: Pick<MonitorEvent, "clockStepMs" | "bootRun"> | undefined;
   /** Messages whose channel was defined in a damaged part of the file. */
   #orphanCount = 0;
 
@@ -143,7 +143,10 @@ class MessageDecoder {
     let event: MonitorEvent | undefined;
     if (channelId === eventsChannelId) {
       const json = object(jsonOfBytes(payload));
-      if (json["kind"] === "clock") this.#clockStepMs = number(json["stepMs"]);
+      if (json["kind"] === "clock") {
+        const bootRun = optional(bootRunOfJson, json["bootRun"]);
+        this.#step = { clockStepMs: number(json["stepMs"]), ...(bootRun && { bootRun }) };
+      }
       event = eventOfJson(json, timeMs);
     } else if (topic === undefined) this.#orphanCount += 1;
     else {
@@ -155,8 +158,8 @@ class MessageDecoder {
       if (late & lateFlags.fetched) Object.assign(event, { isFetched: true });
     }
     if (event === undefined) return;
-    if (this.#clockStepMs !== undefined) event = { ...event, clockStepMs: this.#clockStepMs };
-    this.#clockStepMs = undefined;
+    if (this.#step !== undefined) event = { ...event, ...this.#step };
+    this.#step = undefined;
     // Last, as `InferredOrder` adds it, because a rewritten file is compared by its JSON.
     if (olderThan !== undefined && event.kind === "message") event = { ...event, olderThan };
     this.#events.push(event);

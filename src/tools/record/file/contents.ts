@@ -1,8 +1,17 @@
 /** Counts what a recording contains. A complete file stores the result, so that opening it is quick. */
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MonitorEvent, ProgramEvent } from "../../monitor/events.ts";
+import { type BootStep, correctedTime } from "./boot-clock.ts";
 import { timeMsMax } from "./bytes.ts";
-import { descriptionOfJson, eventOfJson, list, number, object, text } from "./event-json.ts";
+import {
+  bootRunOfJson,
+  descriptionOfJson,
+  eventOfJson,
+  list,
+  number,
+  object,
+  text,
+} from "./event-json.ts";
 import { LateIndex } from "./late-index.ts";
 import { pauseMsMax, stepOf } from "./periods.ts";
 import type { RecordedPeriod, RecordedTopic, RecordingInfo } from "./types.ts";
@@ -23,6 +32,8 @@ export type ContentsInfo = Omit<
 export class Contents {
   /** Of one file, so `merge` leaves it out. */
   late: LateIndex = new LateIndex();
+  /** Of one file too. */
+  bootStep: BootStep | undefined;
   readonly #periods: { firstMs: number; lastMs: number }[] = [];
   /** The step that the first event reports, which separates it from the previous part. */
   #firstStepMs: number | undefined;
@@ -58,6 +69,11 @@ export class Contents {
     }
     if (json["firstStepMs"] !== undefined) contents.#firstStepMs = number(json["firstStepMs"]);
     if (json["late"] !== undefined) contents.late = LateIndex.fromJson(json["late"]);
+    if (json["bootStep"] !== undefined) {
+      const step = object(json["bootStep"]);
+      const [timeMs, stepMs] = [time(step["timeMs"]), time(step["stepMs"])];
+      contents.bootStep = { ...bootRunOfJson(step), timeMs, stepMs };
+    }
     contents.#messageCount = number(json["messageCount"]);
     for (const each of list(json["topics"]).map(object)) {
       contents.#addTopic({
@@ -139,12 +155,14 @@ export class Contents {
     const late = this.late.isEmpty ? undefined : this.late;
     return this.isEmpty
       ? { isEmpty: true }
-      : { ...this.info, firstStepMs: this.#firstStepMs, late };
+      : { ...this.info, firstStepMs: this.#firstStepMs, bootStep: this.bootStep, late };
   }
 
   add(event: MonitorEvent): void {
     this.#addEventTime(event);
     this.late.add(event);
+    if (event.bootRun !== undefined)
+      this.bootStep ??= { ...event.bootRun, timeMs: event.timeMs, stepMs: event.clockStepMs ?? 0 };
     if (event.kind === "message") {
       this.#messageCount += 1;
       const topic = this.#obtain(event.topic);
@@ -158,6 +176,20 @@ export class Contents {
       this.#addLoss(event.reason, event.count);
       if (event.topic !== undefined) this.#obtain(event.topic).lostCount += event.count;
     }
+  }
+
+  /** Moves the period before the step, and joins it with the next. */
+  correct(step: BootStep): void {
+    this.#firstStepMs = undefined;
+    for (const [id, program] of this.#programs) {
+      if (program.timeMs < step.timeMs)
+        this.#programs.set(id, { ...program, timeMs: correctedTime(program.timeMs, step) });
+    }
+    const [first, second] = this.#periods;
+    if (first === undefined || first.firstMs >= step.timeMs) return;
+    const firstMs = correctedTime(first.firstMs, step);
+    const lastMs = second?.lastMs ?? correctedTime(first.lastMs, step);
+    this.#periods.splice(0, 2, { firstMs, lastMs });
   }
 
   /** Adds the contents of a later part. */
@@ -218,7 +250,7 @@ export class Contents {
   }
 
   #addProgram(event: ProgramEvent): void {
-    const { clockStepMs: _clockStepMs, ...program } = event;
+    const { clockStepMs: _clockStepMs, bootRun: _bootRun, ...program } = event;
     this.#programs.set(event.id, program);
     evictOldest(this.#programs, programsMax);
   }

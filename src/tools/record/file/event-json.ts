@@ -2,7 +2,7 @@
 import { idOfSchema } from "../../../core/schema-identity.ts";
 import { asBuffer } from "../../../io/node-buffer.ts";
 import { bytesOfBase64 } from "../../../util/text/base64.ts";
-import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
+import type { BootRun, MonitorEvent, TypeEvent } from "../../monitor/events.ts";
 import type { Definitions } from "./definitions.ts";
 
 export type Json = Readonly<Record<string, unknown>>;
@@ -95,6 +95,11 @@ export function descriptionOfJson(json: Json): Pick<TypeEvent, "schema" | "kept"
   // "as": checked above.
   const checked = { schema, kept } as Pick<TypeEvent, "schema" | "kept">;
   return { ...checked, answerTopic: optional(text, json["answerTopic"]) };
+}
+
+export function bootRunOfJson(value: unknown): BootRun {
+  const json = object(value);
+  return { startMs: number(json["startMs"]), partCount: number(json["partCount"]) };
 }
 
 export function text(value: unknown): string {

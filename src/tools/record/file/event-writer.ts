@@ -170,7 +170,7 @@ export class EventWriter implements RecordingFile {
   }
 
   #add(event: MonitorEvent, isRepeated: boolean): void {
-    if (event.clockStepMs !== undefined) this.#addStep(event.timeMs, event.clockStepMs);
+    if (event.clockStepMs !== undefined) this.#addStep(event);
     if (event.kind !== "message") {
       if (event.kind === "type") this.#channels.describe(event);
       const channel = this.#channels.events;
@@ -237,10 +237,15 @@ export class EventWriter implements RecordingFile {
   }
 
   /** A step begins a chunk, so that the times within each chunk only grow. */
-  #addStep(timeMs: number, stepMs: number): void {
+  #addStep({ timeMs, clockStepMs: stepMs, bootRun }: MonitorEvent): void {
     if (this.#chunk.byteCount > 0) this.#closeChunk();
     const channel = this.#channels.events;
-    this.#chunk.addEvent(channel.id, timeMs, bytesOfJson({ kind: "clock", timeMs, stepMs }), false);
+    this.#chunk.addEvent(
+      channel.id,
+      timeMs,
+      bytesOfJson({ kind: "clock", timeMs, stepMs, bootRun }),
+      false,
+    );
     channel.messageCount += 1;
   }
 
@@ -262,7 +267,9 @@ export class EventWriter implements RecordingFile {
       const span = new Contents();
       span.merge(this.#repeated);
       span.merge(this.#contents);
-      await this.#container.finish(this.#channels, span, this.#contents.late.hasLate);
+      const { late, bootStep } = this.#contents;
+      // Both concern the times of other parts, so no reader may skip this one.
+      await this.#container.finish(this.#channels, span, late.hasLate || bootStep !== undefined);
     } catch (error) {
       this.#queue.fail(error);
     }

@@ -22,6 +22,8 @@ export interface ChunkPlace {
   readonly firstMs: number;
   readonly lastMs: number;
   readonly eventCount: number;
+  /** True if its events still need the correction of a boot clock. */
+  readonly isBehind?: boolean;
   /** If a scan has kept it. */
   readonly decoded?: DecodedChunk | undefined;
 }

@@ -52,7 +52,16 @@ export class LateIndex {
     return this.stretches.length === 0;
   }
 
+  /** Replaces the stretches that were recorded before a time. */
+  replaceBefore(timeMs: number, other: LateIndex): void {
+    const at = this.stretches.findIndex(({ lastMs }) => lastMs >= timeMs);
+    this.stretches = [...other.stretches, ...(at < 0 ? [] : this.stretches.slice(at))];
+    this.hasLate ||= other.hasLate;
+  }
+
   add(event: MonitorEvent): void {
+    // A step of the clock ends a stretch.
+    if (event.clockStepMs !== undefined) this.#count = this.#countMax;
     const sentMs = earlierTimeOf(event);
     if (sentMs === undefined) return;
     const { timeMs } = event;

@@ -5,6 +5,7 @@ import { fileExists, LargeFile, peekAt, type ReadableFile } from "../../../io/la
 import { StoreError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
 import { eventsOfRollup } from "../rollup/format.ts";
+import { type BootStep, correctedChunk, correctedIndex } from "./boot-clock.ts";
 import { type DecodedChunk, damageLoss, decodeChunk } from "./chunk-decoder.ts";
 import { unpack, type Zstd } from "./compression.ts";
 import { Contents } from "./contents.ts";
@@ -19,12 +20,13 @@ import {
   readTimes,
 } from "./file-index.ts";
 import { InferredOrder } from "./inferred-order.ts";
+import { LateIndex } from "./late-index.ts";
 import { names, opcodes, rollupWidthsMs } from "./layout.ts";
 import { parsePartPath, partPath } from "./part-names.ts";
 import { overlaps, pauseMsMax, rangeOf } from "./periods.ts";
 import { parseAttachment, RecordReader, unlessDamaged } from "./record-reader.ts";
 import { Scan } from "./scan.ts";
-import type { OpenRecordingOptions, RecordedFile, RecordedPeriod, RollupChoice } from "./types.ts";
+import type { OpenRecordingOptions, RecordedFile, RollupChoice } from "./types.ts";
 
 /** The index has times rounded to nanoseconds. */
 const roundingMs = 0.001;
@@ -54,7 +56,10 @@ export class Part {
   /** Kept only if it took a scan. A summary is read again, so that memory holds one at a time. */
   readonly #scanned: FileIndex | undefined;
   readonly #identity: string;
-  readonly #rollups: FileIndex["rollups"] | undefined;
+  /** As in the file, without a correction. */
+  readonly #startMs: number;
+  #rollups: FileIndex["rollups"] | undefined;
+  #bootStep: BootStep | undefined;
 
   private constructor(file: ReadableFile, zstd: Zstd, index: FileIndex, how: Opening) {
     const { isComplete, damageCount } = index;
@@ -66,6 +71,7 @@ export class Part {
     this.own = index.own;
     this.all.merge(index.repeated);
     this.all.merge(index.own);
+    this.#startMs = this.all.startMs;
     this.wasCut = !isComplete || index.wasCut === true;
     this.mayHideLate = how === "outlined-cut";
     this.isOutline = how === "outlined" || this.mayHideLate;
@@ -127,6 +133,23 @@ export class Part {
     return index === undefined || mayJump ? undefined : new Part(file, zstd, index, "indexed");
   }
 
+  /** From now on, its events before the step have the times that the right clock would have given them. */
+  async correct(step: BootStep): Promise<void> {
+    if (this.#bootStep !== undefined) return;
+    this.#bootStep = step;
+    // Their buckets are aligned to the wrong clock.
+    this.#rollups = undefined;
+    this.own.correct(step);
+    this.all.correct(step);
+    if (this.own.late.isEmpty && this.repeatsState) return;
+    // The index cannot just move, because a stream's times may have been right.
+    const late = new LateIndex();
+    for await (const { events, repeated } of this.chunksWhere((each) => each.isBehind === true)) {
+      for (const event of events) if (!repeated.has(event)) late.add(event);
+    }
+    this.own.late.replaceBefore(step.timeMs, late);
+  }
+
   /**
    * The chunks that the span needs. With `fromMs` they start at the last checkpoint before it, whose
    * events come first. A part that has been deleted gives one `loss`.
@@ -145,7 +168,7 @@ export class Part {
     try {
       const reader = new RecordReader(file);
       const index = await this.#indexOf(file, reader);
-      const { chunks, checkpoints } = index;
+      const { chunks, checkpoints } = this.#corrected(index);
       const order = (await checkStart(reader)).hasOrder ? undefined : new InferredOrder();
       const span = { fromMs: (fromMs ?? 0) - roundingMs, toMs: toMs + roundingMs };
       const [first, last] = rangeOf(chunks, span);
@@ -164,8 +187,7 @@ export class Part {
       // A part that has been completed since it was opened can have more events.
       const hasGrown = index !== this.#scanned && !this.file.isComplete;
       for (const place of chunks.slice(start, toEnd ? undefined : last + 1)) {
-        const chunk =
-          place.decoded ?? (await readChunk(reader, this.#zstd, index, place)) ?? lostChunk(place);
+        const chunk = await this.#read(reader, index, place);
         if (order) for (const event of chunk.events) order.complete(event);
         const end = hasGrown ? this.#endIn(chunk.events) : -1;
         yield end < 0 ? chunk : { ...chunk, events: chunk.events.slice(0, end) };
@@ -198,21 +220,30 @@ export class Part {
   }
 
   /** Single chunks, without the state before them. A part that has been deleted gives none. */
-  async *chunksWhere(isWanted: (times: RecordedPeriod) => boolean): AsyncGenerator<DecodedChunk> {
+  async *chunksWhere(isWanted: (place: ChunkPlace) => boolean): AsyncGenerator<DecodedChunk> {
     const file = await this.#openUnlessDeleted();
     if (file === undefined) return;
     try {
       const reader = new RecordReader(file);
       const index = await this.#indexOf(file, reader);
-      for (const place of index.chunks) {
+      for (const place of this.#corrected(index).chunks) {
         if (!isWanted(place)) continue;
-        yield place.decoded ??
-          (await readChunk(reader, this.#zstd, index, place)) ??
-          lostChunk(place);
+        yield await this.#read(reader, index, place);
       }
     } finally {
       await file.close();
     }
+  }
+
+  #corrected(index: FileIndex): FileIndex {
+    return this.#bootStep === undefined ? index : correctedIndex(index, this.#bootStep);
+  }
+
+  async #read(reader: RecordReader, index: FileIndex, place: ChunkPlace): Promise<DecodedChunk> {
+    const chunk = place.decoded ?? (await readChunk(reader, this.#zstd, index, place));
+    if (chunk === undefined) return lostChunk(place);
+    if (this.#bootStep === undefined) return chunk;
+    return correctedChunk(chunk, place.isBehind ? this.#bootStep : undefined);
   }
 
   #openUnlessDeleted(): Promise<LargeFile | undefined> {
@@ -232,7 +263,7 @@ export class Part {
     if (index !== undefined) {
       const { startMs } = index.repeated.isEmpty ? index.own : index.repeated;
       const hasAll = index.own.messageCount >= this.own.messageCount;
-      if (hasAll && (startMs === this.all.startMs || this.all.isEmpty)) return index;
+      if (hasAll && (startMs === this.#startMs || this.all.isEmpty)) return index;
     }
     // Opening has not checked a long summary.
     if (isSame && file.byteCount === byteCount && index === undefined) {

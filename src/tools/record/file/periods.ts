@@ -6,7 +6,7 @@ import type { RecordedPeriod } from "./types.ts";
 /** A longer pause counts as a step, also if no monitor has reported one. */
 export const pauseMsMax: number = 366 * 86_400_000;
 /** A machine without a clock starts in 1970 or 2000. */
-const setClockMs = Date.UTC(2001, 0);
+export const setClockMs: number = Date.UTC(2001, 0);
 const listedMax = 3;
 
 export interface Span {

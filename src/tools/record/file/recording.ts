@@ -10,6 +10,7 @@ import { isGone } from "../moment.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
 import { lateStretchesOf } from "../send-order/late-reader.ts";
 import { type Batches, SendOrder } from "../send-order/send-order.ts";
+import { wasBehind } from "./boot-clock.ts";
 import { asClosed, breaksOf, eventsBetween, warningOfBreaks } from "./break.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import { loadZstd } from "./compression.ts";
@@ -81,6 +82,7 @@ export async function openRecording(
       parts.push(...(outline ? [outline] : await open(path, isNewest)));
     }
   }
+  await correctBootClocks(parts);
   putInOrder(parts);
   // Opening a part can change the times, and with them the span.
   while (options.span !== undefined && parts.some(({ isOutline }) => isOutline)) {
@@ -95,6 +97,7 @@ export async function openRecording(
       if (at % 64 === 63) await nextImmediate();
       parts.push(...(part.isOutline && wanted.has(at) ? await open(part.file.path) : [part]));
     }
+    await correctBootClocks(parts);
   }
   // One bad part must not cost the whole log.
   if (parts.length === 0 && unreadable[0] !== undefined) throw unreadable[0];
@@ -112,6 +115,19 @@ async function partPathsOf(path: string): Promise<string[]> {
 /** By how much the number of `part` exceeds that of `other`; undefined unless they are siblings. */
 function distance(other: Part | undefined, { name }: Part): number | undefined {
   return name && other?.name?.stem === name.stem ? name.number - other.name.number : undefined;
+}
+
+async function correctBootClocks(parts: readonly Part[]): Promise<void> {
+  for (const last of parts) {
+    const step = last.own.bootStep;
+    if (step === undefined) continue;
+    const previous = parts.find((part) => distance(part, last) === step.partCount + 1);
+    if (!wasBehind(step, previous?.all.endMs)) continue;
+    for (const part of parts) {
+      const count = part === last ? 0 : (distance(part, last) ?? -1);
+      if (count >= 0 && count <= step.partCount) await part.correct(step);
+    }
+  }
 }
 
 function putInOrder(parts: Part[]): void {

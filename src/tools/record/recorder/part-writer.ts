@@ -1,12 +1,13 @@
 /** Writes events into one file after another, each of which can be read alone. */
 
+import { clockSetMs } from "../../../io/boot-time.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { fileExists } from "../../../io/large-file.ts";
 import { freeBytesBeside, sizeOf } from "../../../io/part-files.ts";
 import { StoreError } from "../../../util/errors.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
 import { stepMsMin } from "../../monitor/event-queue.ts";
-import type { MonitorEvent, StatusEvent } from "../../monitor/events.ts";
+import type { BootRun, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
 import { addToCounts, type Counts } from "../file/counts.ts";
 import type { EventWriter } from "../file/event-writer.ts";
 import { createWriter } from "../file/writer.ts";
@@ -55,6 +56,9 @@ export class PartWriter {
   /** Messages that a full disk has cost, and that no part counts yet. */
   #unrecordedCount = 0;
   #lastMs = 0;
+  /** The time of the first event. */
+  #startMs: number | undefined;
+  #hasStepped = false;
   #checkedMs = 0;
   #finishedBytes = 0;
   /** True if events were left out since the last part, so that the moment may contain news. */
@@ -111,6 +115,7 @@ export class PartWriter {
 
   /** Writes only what the event leaves behind, at the start of the next part. */
   skip(event: MonitorEvent): void {
+    this.#bootRunAt(event);
     if (!this.#hasSkipped && this.partCount > 0) {
       this.#withdrawals = withdrawalsOf(this.#moment.events(event.timeMs));
     }
@@ -238,11 +243,25 @@ export class PartWriter {
     addToCounts(part.counts, event);
     if (this.#settings.hasParts) part.lastMs = Math.max(part.lastMs, event.timeMs);
     part.leftCount -= 1;
+    const bootRun = this.#bootRunAt(event);
     try {
-      return part.file.write(event)?.catch((cause: unknown) => this.#pause(cause));
+      const wait = part.file.write(bootRun === undefined ? event : { ...event, bootRun });
+      // The times of the whole run depend on this event.
+      return (bootRun === undefined ? wait : part.file.flush())?.catch((cause: unknown) =>
+        this.#pause(cause),
+      );
     } catch (cause) {
       return this.#pause(cause);
     }
+  }
+
+  /** Call it with each event. Defined at the run's first step, if that has set the clock ahead. */
+  #bootRunAt({ timeMs, clockStepMs }: MonitorEvent): BootRun | undefined {
+    const startMs = (this.#startMs ??= timeMs);
+    if (clockStepMs === undefined || this.#hasStepped) return undefined;
+    this.#hasStepped = true;
+    const isSetAhead = clockStepMs > 0 && Math.abs(clockSetMs() - clockStepMs) < stepMsMin;
+    return isSetAhead ? { startMs, partCount: this.partCount - 1 } : undefined;
   }
 
   /** A logger waits for room. The next event ends its part. @throws Any other failure. */

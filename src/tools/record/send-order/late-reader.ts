@@ -1,6 +1,5 @@
 /** Reads the late events of a recording in the order of their send times, in windows of a bounded size. */
 import type { LossEvent, MessageEvent, MonitorEvent } from "../../monitor/events.ts";
-import { correctedStartOf } from "../file/break.ts";
 import { earlierTimeOf, type Stretch } from "../file/late-index.ts";
 import type { Part } from "../file/part.ts";
 import { overlaps } from "../file/periods.ts";
@@ -31,11 +30,9 @@ export function bytesOf({ event }: LateEvent): number {
   return eventBytes + (event.kind === "message" ? event.payload.length : 0);
 }
 
-/** The stretches of all parts that have late events, with the times at which those are presented. */
+/** The stretches of all parts that have late events. */
 export function lateStretchesOf(parts: readonly Part[]): Stretch[] {
-  return parts.flatMap((part, at) => {
-    return part.own.late.hasLate ? new LatePart(part, parts[at - 1]).stretches : [];
-  });
+  return parts.flatMap(({ own }) => (own.late.hasLate ? own.late.stretches : []));
 }
 
 /** Each window is sorted, and later than the one before. */
@@ -43,85 +40,38 @@ export async function* lateWindowsOf(
   parts: readonly Part[],
   wanted: Wanted,
 ): AsyncGenerator<LateEvent[], undefined> {
-  const sources = parts.flatMap((part, at) =>
-    part.own.late.isEmpty ? [] : new LatePart(part, parts[at - 1]),
-  );
+  const sources = parts.filter(({ own }) => !own.late.isEmpty);
   const endMs = wanted.toMs + aheadMs;
   for (let afterMs = -Infinity; afterMs < endMs; ) {
     const window = new Window(afterMs, endMs);
-    for (const source of sources) await source.readInto(window, wanted);
+    for (const source of sources) await readInto(window, source, wanted);
     yield window.sorted();
     afterMs = window.toMs;
   }
 }
 
-class LatePart {
-  readonly stretches: Stretch[];
-  readonly #part: Part;
-  /** By how much the clock was behind at most when the recorder started, and until when. */
-  readonly #behindMsMax: number;
-  readonly #bootEndMs: number;
-  #behindMs: number | undefined;
-
-  constructor(part: Part, before: Part | undefined) {
-    const { stretches } = part.own.late;
-    this.#part = part;
-    this.#bootEndMs = part.all.periods[0]?.lastMs ?? 0;
-    // A machine without a clock battery boots in the past, so the readings that it has missed seem to
-    // precede its shutdown.
-    const overlapsBefore = (stretches[0]?.fromMs ?? 0) < (before?.all.endMs ?? 0);
-    const stepMs = Math.max(0, correctedStartOf(part) - part.all.startMs);
-    this.#behindMsMax = overlapsBefore && !part.repeatsState ? stepMs : 0;
-    this.stretches = stretches.map((each) => {
-      return each.firstMs > this.#bootEndMs
-        ? each
-        : { ...each, toMs: each.toMs + this.#behindMsMax };
-    });
-  }
-
-  async readInto(window: Window, { startMs, toMs, isWanted }: Wanted): Promise<void> {
-    const stretches = this.stretches.filter((each) => each.lastMs >= startMs && window.needs(each));
-    if (stretches.length === 0) return;
-    const behindMs = (this.#behindMs ??= await this.#readBehindMs());
-    // The index of the chunks has rounded times.
-    const isNeeded = ({ firstMs, lastMs }: RecordedPeriod): boolean =>
-      stretches.some(
-        (each) => window.needs(each) && overlaps(each, { fromMs: firstMs - 1, toMs: lastMs + 1 }),
-      );
-    // The part may have grown since it was opened.
-    const { lastMs } = this.#part.all;
-    for await (const { events } of this.#part.chunksWhere(isNeeded)) {
-      for (const event of events) {
-        if (event.kind !== "message" && event.kind !== "loss") continue;
-        if (event.timeMs < startMs || event.timeMs > lastMs || !isWanted(event)) continue;
-        // Damage after the span can have cost readings within it.
-        const isDamage = event.kind === "loss" && event.reason === "damaged" && event.timeMs > toMs;
-        const sentMs = isDamage ? toMs : this.#sentTimeOf(event, behindMs);
-        if (sentMs !== undefined) window.add(event, sentMs);
-      }
+async function readInto(window: Window, part: Part, wanted: Wanted): Promise<void> {
+  const { startMs, toMs, isWanted } = wanted;
+  const stretches = part.own.late.stretches.filter(
+    (each) => each.lastMs >= startMs && window.needs(each),
+  );
+  if (stretches.length === 0) return;
+  // The index of the chunks has rounded times.
+  const isNeeded = ({ firstMs, lastMs }: RecordedPeriod): boolean =>
+    stretches.some(
+      (each) => window.needs(each) && overlaps(each, { fromMs: firstMs - 1, toMs: lastMs + 1 }),
+    );
+  // The part may have grown since it was opened.
+  const { lastMs } = part.all;
+  for await (const { events } of part.chunksWhere(isNeeded)) {
+    for (const event of events) {
+      if (event.kind !== "message" && event.kind !== "loss") continue;
+      if (event.timeMs < startMs || event.timeMs > lastMs || !isWanted(event)) continue;
+      // Damage after the span can have cost readings within it.
+      const isDamage = event.kind === "loss" && event.reason === "damaged" && event.timeMs > toMs;
+      const sentMs = isDamage ? toMs : earlierTimeOf(event);
+      if (sentMs !== undefined) window.add(event, sentMs);
     }
-  }
-
-  /** The pause between two periods includes the time without events. The next event has the step itself. */
-  async #readBehindMs(): Promise<number> {
-    const corrected = this.#part.all.periods[1];
-    if (corrected === undefined || this.#behindMsMax === 0) return 0;
-    const span = { fromMs: corrected.firstMs - 1, toMs: corrected.firstMs + 1 };
-    for await (const { events } of this.#part.chunksWhere((times) => overlaps(times, span))) {
-      for (const { timeMs, clockStepMs } of events) {
-        if (clockStepMs !== undefined && timeMs >= span.fromMs)
-          return Math.max(0, Math.min(clockStepMs, this.#behindMsMax));
-      }
-    }
-    return this.#behindMsMax;
-  }
-
-  #sentTimeOf(event: MessageEvent | LossEvent, behindMs: number): number | undefined {
-    const sentMs = earlierTimeOf(event);
-    if (sentMs === undefined || event.kind === "loss" || event.storedAtMs !== undefined)
-      return sentMs;
-    const isBeforeBoot = event.timeMs <= this.#bootEndMs && sentMs < this.#part.all.startMs;
-    return isBeforeBoot ? sentMs + behindMs : sentMs;
   }
 }
 

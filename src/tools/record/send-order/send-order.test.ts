@@ -180,20 +180,6 @@ test("a stream's backlog begins the recording and its replay", async () => {
   expect(played.flatMap(briefOf)).toEqual([1, 2, 3]);
 });
 
-test("readings that were fetched before the clock was set get their true times", async () => {
-  const behind = (event) => ({ ...event, timeMs: event.timeMs - 45_000 });
-  const boot = [live(60), ...range(10, 60).map((n) => fetched(n, 61))].map(behind);
-  const path = await logOf(lives(0, 10), [...boot, live(61, { clockStepMs: 45_000 })]);
-  expect(await shown(path)).toEqual([...range(0, 60), "60 at 15", 61]);
-});
-
-test("a quiet minute before the clock is corrected does not move the missed readings", async () => {
-  const behind = (event) => ({ ...event, timeMs: event.timeMs - 45_000 });
-  const boot = [live(60), ...range(10, 60).map((n) => fetched(n, 61))].map(behind);
-  const path = await logOf(lives(0, 10), [...boot, live(121, { clockStepMs: 45_000 })]);
-  expect(await shown(path)).toEqual([...range(0, 60), "60 at 15", 121]);
-});
-
 test("a day of readings is in order, even if its second half was fetched first", async () => {
   const late = [...range(40_000, 86_400), ...range(1, 40_000)].map((n, index) =>
     fetched(n, 86_400 + Math.floor(index / 1_000)),

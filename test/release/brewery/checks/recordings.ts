@@ -88,10 +88,20 @@ export const recordingChecks: Checks = {
         if (!value || row.isSnapshot || row.type === "Reading") continue;
         const path = [value.run.place, ...pathOf(run, value.run)];
         const steps = history.all("clockSet").filter((each) => each.run === run);
-        const isOnTime = [{ atMs: -Infinity, errorMs: 0 }, ...steps].some((step, index) => {
+        // A first step ahead counts as the correction of a boot clock, once the log has it.
+        const first = steps.find(({ errorMs }) => errorMs !== 0);
+        const clocks = [{ atMs: -Infinity, errorMs: 0 }, ...steps].map(
+          ({ atMs, errorMs }, index) => ({
+            atMs,
+            errorMs,
+            untilMs: steps[index]?.atMs ?? Infinity,
+          }),
+        );
+        if (first && first.errorMs > 0)
+          clocks.push({ atMs: -Infinity, errorMs: first.errorMs, untilMs: first.atMs });
+        const isOnTime = clocks.some(({ untilMs, ...step }) => {
           const atMs = row.timeMs - row.originMs - step.errorMs;
           const slackMs = troublesOf([run.place], atMs, atMs).length > 0 ? Infinity : stepMs;
-          const untilMs = steps[index]?.atMs ?? Infinity;
           if (atMs < step.atMs - stepMs || atMs > untilMs + slackMs) return false;
           return atMs > value.atMs - stepMs && calmMs(path, value.atMs, atMs) <= delayMs;
         });

@@ -1,0 +1,74 @@
+/**
+ * A machine without a clock battery boots in the past, and gets the time later. The recorder marks that
+ * step, and a recording moves the earlier events of the run when it reads them. No file is changed.
+ */
+import { stepMsMin } from "../../monitor/event-queue.ts";
+import type { BootRun, MonitorEvent } from "../../monitor/events.ts";
+import { withoutStep } from "../moment.ts";
+import type { DecodedChunk } from "./chunk-decoder.ts";
+import type { FileIndex } from "./file-index.ts";
+import { setClockMs } from "./periods.ts";
+
+export interface BootStep extends BootRun {
+  /** Of the first event after the step. */
+  readonly timeMs: number;
+  readonly stepMs: number;
+}
+
+/** A later step may as well end the pause of a virtual machine, whose clock was right before. */
+const bootMsMax = 3_600_000;
+
+/** @param previousEndMs When the previous run has ended. */
+export function wasBehind({ startMs, timeMs, stepMs }: BootStep, previousEndMs = 0): boolean {
+  return timeMs - stepMs - startMs <= bootMsMax || startMs < Math.max(setClockMs, previousEndMs);
+}
+
+/** For a time before the step. The limit keeps the order, although the step is rounded. */
+export function correctedTime(timeMs: number, step: BootStep): number {
+  return Math.min(timeMs + step.stepMs, step.timeMs);
+}
+
+export function correctedIndex(index: FileIndex, step: BootStep): FileIndex {
+  // A step begins a chunk. The index has rounded times.
+  const after = index.chunks.findIndex(({ firstMs }) => firstMs > step.timeMs - 1);
+  const endOffset = index.chunks[after]?.offset ?? Infinity;
+  const chunks = index.chunks.map((place, at) => {
+    if (after >= 0 && at >= after) return place;
+    const [firstMs, lastMs] = [
+      correctedTime(place.firstMs, step),
+      correctedTime(place.lastMs, step),
+    ];
+    return { ...place, firstMs, lastMs, isBehind: true };
+  });
+  const checkpoints = index.checkpoints.filter(({ offset }) => offset > endOffset);
+  return { ...index, chunks, checkpoints };
+}
+
+/** @param step Undefined for a chunk after the step, which only loses the report of that step. */
+export function correctedChunk(chunk: DecodedChunk, step: BootStep | undefined): DecodedChunk {
+  const repeated = new Set<MonitorEvent>();
+  const events = chunk.events.map((given) => {
+    if (given.bootRun !== undefined) return withoutStep(given);
+    const event = step === undefined ? given : correctedEvent(given, step);
+    if (chunk.repeated.has(given)) repeated.add(event);
+    return event;
+  });
+  return { events, repeated };
+}
+
+function correctedEvent(event: MonitorEvent, step: BootStep): MonitorEvent {
+  const timeMs = correctedTime(event.timeMs, step);
+  // The time of a restored value is from an earlier run.
+  if (event.kind === "status" && event.sinceMs !== undefined && event.status !== "restored")
+    return { ...event, timeMs, sinceMs: correctedTime(event.sinceMs, step) };
+  if (event.kind === "loss" && event.periodMs !== undefined) {
+    const [fromMs, toMs] = event.periodMs;
+    return { ...event, timeMs, periodMs: [correctedTime(fromMs, step), correctedTime(toMs, step)] };
+  }
+  if (event.kind === "message" && event.storedAtMs !== undefined) {
+    // A stream whose clock agrees with the wrong one runs on the same machine.
+    if (Math.abs(event.storedAtMs - event.timeMs) < stepMsMin)
+      return { ...event, timeMs, storedAtMs: event.storedAtMs + step.stepMs };
+  }
+  return { ...event, timeMs };
+}

@@ -1,0 +1,103 @@
+import { copyFile } from "node:fs/promises";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { clockSetMs } from "../../../src/io/boot-time.ts";
+import { partPath } from "../../../src/tools/record/file/part-names.ts";
+import { openRecording } from "../../../src/tools/record/file/recording.ts";
+import { findParts } from "../../../src/tools/record/recorder/destination.ts";
+import { createRecorder } from "../../../src/tools/record/recorder/recorder.ts";
+import {
+  eventsOf,
+  message,
+  startMs,
+  temporaryPath,
+  writeChunks,
+} from "../../support/recording-files.ts";
+
+const dayMs = 86_400_000;
+const at = (second) => startMs + 1_000 * second;
+const range = (from, to) => Array.from({ length: to - from }, (_, index) => from + index);
+/** Reading `n` is sent at second `n`. */
+const live = (n, more = {}) => message(1_000 * n, { sender: "a", key: "A", sequence: n, ...more });
+const lives = (from, to) => range(from, to).map((n) => live(n));
+const fetched = (n) => live(n, { timeMs: at(60), ageMs: at(60) - at(n), isFetched: true });
+const stored = (n) => live(n, { timeMs: at(60), storedAtMs: at(n) });
+
+/** The events of a run that starts at second 60, and gets the time at second 90. */
+function bootRun(stepMs, late = fetched) {
+  const early = [...range(10, 60).map(late), ...lives(60, 90)];
+  const behind = early.map((event) => ({ ...event, timeMs: event.timeMs - stepMs }));
+  return [...behind, live(90, { clockStepMs: stepMs }), ...lives(91, 100)];
+}
+
+async function startRecorder(options, events, setMs) {
+  const recorder = await createRecorder(options);
+  const [now, offsetMs] = [Date.now, setMs - Math.round(clockSetMs())];
+  const spy = vi.spyOn(Date, "now").mockImplementation(() => now() + offsetMs);
+  onTestFinished(() => spy.mockRestore());
+  for (const event of events) await recorder.write(event);
+  await recorder.flush();
+  return recorder;
+}
+
+/** A reading at its true time is its number. */
+async function shown(path, span = {}) {
+  const recording = await openRecording(path, { span: () => span });
+  const readings = [];
+  for await (const { role, sequence, timeMs } of recording.events({ ...span, bySendTime: true })) {
+    if (role === "message")
+      readings.push(timeMs === at(sequence) ? sequence : { sequence, timeMs });
+  }
+  return readings;
+}
+
+test.each([
+  [5_000, dayMs, fetched],
+  [120_000, dayMs, stored],
+  [120_000, 10_000, fetched],
+  [2 * dayMs, 10_000, fetched],
+])(
+  "a run that is %i ms behind, in parts of %i ms, gets its true times",
+  async (stepMs, partMs, late) => {
+    const [path, killed] = [await temporaryPath(), await temporaryPath()];
+    await writeChunks(partPath(path, 1), lives(0, 10));
+    const recorder = await startRecorder({ path, partMs }, bootRun(stepMs, late), stepMs);
+    for (const part of await findParts(path))
+      await copyFile(part.path, partPath(killed, part.number));
+    await recorder.close();
+    for (const log of [path, killed]) {
+      await writeChunks(partPath(log, recorder.status.partCount + 2), [live(100)]);
+      expect(await shown(log)).toEqual(range(0, 101));
+      for (const from of [5, 30, 72, 85, 92])
+        expect(await shown(log, { fromMs: at(from), toMs: at(from + 7) })).toEqual(
+          range(from, from + 8),
+        );
+      const { periods } = (await openRecording(log)).info;
+      expect(periods).toEqual([{ firstMs: at(0), lastMs: at(100) }]);
+      expect((await eventsOf(log)).filter(({ clockStepMs }) => clockStepMs)).toEqual([]);
+    }
+  },
+);
+
+test("a single file gets its true times", async () => {
+  const path = await temporaryPath();
+  await (await startRecorder({ path }, bootRun(dayMs), dayMs)).close();
+  expect(await shown(path)).toEqual(range(10, 100));
+});
+
+test.each([
+  ["a wake from sleep", 100, 0],
+  ["a step after two hours", 7_300, 60_000],
+])("%s moves nothing", async (_, second, setMs) => {
+  const path = await temporaryPath();
+  const events = [live(0), live(second, { clockStepMs: 60_000 })];
+  await (await startRecorder({ path }, events, setMs)).close();
+  expect(await shown(path)).toEqual([0, second]);
+});
+
+test("a run that starts before the previous one has ended is corrected after hours too", async () => {
+  const path = await temporaryPath();
+  await writeChunks(partPath(path, 1), [live(50)]);
+  const events = [live(60, { timeMs: at(0) }), live(7_300, { clockStepMs: 60_000 })];
+  await (await startRecorder({ path, partMs: dayMs }, events, 60_000)).close();
+  expect(await shown(path)).toEqual([50, 60, 7_300]);
+});
