@@ -17,12 +17,14 @@ interface Timed {
    * the step, negative if the clock was set back. A machine that wakes from sleep steps ahead too.
    */
   readonly clockStepMs?: number | undefined;
-  /** @internal In a file: present if this is the first step of a run, and has set the clock ahead. */
+  /** @internal In a file: present if this is the first step of a run, and goes ahead. */
   readonly bootRun?: BootRun | undefined;
 }
 
-/** What a recorder has written before its clock was first set. */
+/** What a recorder has written before its clock first stepped. */
 export interface BootRun {
+  /** False if the clock was not set, as at a wake from sleep. */
+  readonly isSet: boolean;
   /** The time of its first event. */
   readonly startMs: number;
   /** How many parts precede the one with the step. */

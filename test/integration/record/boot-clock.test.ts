@@ -94,6 +94,15 @@ test.each([
   expect(await shown(path)).toEqual([0, second]);
 });
 
+test("a wake from sleep moves no backlog from before the previous run's end", async () => {
+  const path = await temporaryPath();
+  await writeChunks(partPath(path, 1), [live(0), live(20)]);
+  const events = [fetched(10), live(61), live(200, { clockStepMs: 60_000 })];
+  await (await startRecorder({ path, partMs: dayMs }, events, 0)).close();
+  expect(await shown(path)).toEqual([0, 10, 20, 61, 200]);
+  expect((await eventsOf(path)).at(-1)).toEqual(events.at(-1));
+});
+
 test("a run that starts before the previous one has ended is corrected after hours too", async () => {
   const path = await temporaryPath();
   await writeChunks(partPath(path, 1), [live(50)]);

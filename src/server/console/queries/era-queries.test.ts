@@ -284,7 +284,7 @@ test.each([
     ...[described(events[0].timeMs), ...events].map((each) => ({ ...each, sender: id })),
   ];
   const [first, ...later] = readings(cutMs + 10 * hourMs, 1, (hours * hourMs) / everyMs, everyMs);
-  const bootRun = { startMs: cutMs - hourMs / 3, partCount: 0 };
+  const bootRun = { isSet: true, startMs: cutMs - hourMs / 3, partCount: 0 };
   const clockStepMs = first.timeMs - bootRun.startMs;
   const booted = [reading(bootRun.startMs, 0), { ...first, clockStepMs, bootRun }];
   await write(join(folder, "log.part-000001.mcap"), run("a", readings(startMs, 0, 181, 60_000)));

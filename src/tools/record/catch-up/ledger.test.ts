@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { SimulatedLog } from "../../../../test/simulation/log/simulated-log.ts";
 import { tries } from "../../../../test/support/tries.ts";
+import { Ledger } from "./ledger.ts";
 
 const numbers = (first: number, below: number) =>
   Array.from({ length: below - first }, (_, index) => first + index);
@@ -157,4 +158,14 @@ test("the snapshot after an outage is the only entry of its message", () => {
   const log = new SimulatedLog({});
   play(log, ["send", "disconnect", "send", "send", "connect", "tick", "snapshot"]);
   expect(log.events.map(({ sequence }) => sequence)).toEqual([0, 2, 1]);
+});
+
+test("a boot clock from before the log's start does not cost a new sender's backlog", () => {
+  const sinceMs = 1_800_000_000_000;
+  const timeMs = () => sinceMs - 120_000;
+  const ledger = new Ledger({ nowMs: () => 0, timeMs, uptimeOf() {}, lost() {} });
+  ledger.restore({ sinceMs, sources: [] });
+  const source = ledger.sources.obtain("a.B.json", "new");
+  const messages = [{ sequence: 0, heldMs: 30_000 }];
+  expect(ledger.select({ source }, { from: 0, to: 0, messages })).toEqual(messages);
 });

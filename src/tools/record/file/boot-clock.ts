@@ -7,6 +7,7 @@ import type { BootRun, MonitorEvent } from "../../monitor/events.ts";
 import { withoutStep } from "../moment.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import type { FileIndex } from "./file-index.ts";
+import type { Part } from "./part.ts";
 import { setClockMs } from "./periods.ts";
 
 export interface BootStep extends BootRun {
@@ -19,8 +20,25 @@ export interface BootStep extends BootRun {
 const bootMsMax = 3_600_000;
 
 /** @param previousEndMs When the previous run has ended. */
-export function wasBehind({ startMs, timeMs, stepMs }: BootStep, previousEndMs = 0): boolean {
+export function wasBehind(step: BootStep, previousEndMs = 0): boolean {
+  const { isSet, startMs, timeMs, stepMs } = step;
+  if (!isSet) return false;
   return timeMs - stepMs - startMs <= bootMsMax || startMs < Math.max(setClockMs, previousEndMs);
+}
+
+/** Release 0.6 has marked no step. Its clock was behind if the missed readings precede the shutdown. */
+export async function unmarkedStepOf(part: Part, previousEndMs = 0): Promise<BootStep | undefined> {
+  const { late, periods, startMs } = part.own;
+  const timeMs = periods[1]?.firstMs;
+  if (timeMs === undefined || part.repeatsState || !late.hasLate) return undefined;
+  if ((late.stretches[0]?.fromMs ?? 0) >= previousEndMs) return undefined;
+  for await (const { events } of part.chunksWhere(
+    ({ firstMs }) => Math.abs(firstMs - timeMs) < 1,
+  )) {
+    const stepMs = events[0]?.clockStepMs ?? 0;
+    if (stepMs > 0) return { isSet: true, startMs, partCount: 0, timeMs, stepMs };
+  }
+  return undefined;
 }
 
 /** For a time before the step. The limit keeps the order, although the step is rounded. */
@@ -44,12 +62,16 @@ export function correctedIndex(index: FileIndex, step: BootStep): FileIndex {
   return { ...index, chunks, checkpoints };
 }
 
-/** @param step Undefined for a chunk after the step, which only loses the report of that step. */
-export function correctedChunk(chunk: DecodedChunk, step: BootStep | undefined): DecodedChunk {
+/** A chunk after the step only loses the report of that step. */
+export function correctedChunk(
+  chunk: DecodedChunk,
+  step: BootStep,
+  isBehind = false,
+): DecodedChunk {
   const repeated = new Set<MonitorEvent>();
   const events = chunk.events.map((given) => {
-    if (given.bootRun !== undefined) return withoutStep(given);
-    const event = step === undefined ? given : correctedEvent(given, step);
+    if (given.clockStepMs !== undefined && given.timeMs === step.timeMs) return withoutStep(given);
+    const event = isBehind ? correctedEvent(given, step) : given;
     if (chunk.repeated.has(given)) repeated.add(event);
     return event;
   });

@@ -99,7 +99,11 @@ export function descriptionOfJson(json: Json): Pick<TypeEvent, "schema" | "kept"
 
 export function bootRunOfJson(value: unknown): BootRun {
   const json = object(value);
-  return { startMs: number(json["startMs"]), partCount: number(json["partCount"]) };
+  return {
+    isSet: json["isSet"] === true,
+    startMs: number(json["startMs"]),
+    partCount: number(json["partCount"]),
+  };
 }
 
 export function text(value: unknown): string {

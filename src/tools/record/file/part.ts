@@ -243,7 +243,7 @@ export class Part {
     const chunk = place.decoded ?? (await readChunk(reader, this.#zstd, index, place));
     if (chunk === undefined) return lostChunk(place);
     if (this.#bootStep === undefined) return chunk;
-    return correctedChunk(chunk, place.isBehind ? this.#bootStep : undefined);
+    return correctedChunk(chunk, this.#bootStep, place.isBehind);
   }
 
   #openUnlessDeleted(): Promise<LargeFile | undefined> {

@@ -10,7 +10,7 @@ import { isGone } from "../moment.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
 import { lateStretchesOf } from "../send-order/late-reader.ts";
 import { type Batches, SendOrder } from "../send-order/send-order.ts";
-import { wasBehind } from "./boot-clock.ts";
+import { unmarkedStepOf, wasBehind } from "./boot-clock.ts";
 import { asClosed, breaksOf, eventsBetween, warningOfBreaks } from "./break.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import { loadZstd } from "./compression.ts";
@@ -118,8 +118,9 @@ function distance(other: Part | undefined, { name }: Part): number | undefined {
 }
 
 async function correctBootClocks(parts: readonly Part[]): Promise<void> {
-  for (const last of parts) {
-    const step = last.own.bootStep;
+  for (const [at, last] of parts.entries()) {
+    const before = distance(parts[at - 1], last) === 1 ? parts[at - 1] : undefined;
+    const step = last.own.bootStep ?? (await unmarkedStepOf(last, before?.all.endMs));
     if (step === undefined) continue;
     const previous = parts.find((part) => distance(part, last) === step.partCount + 1);
     if (!wasBehind(step, previous?.all.endMs)) continue;

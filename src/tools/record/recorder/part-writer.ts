@@ -255,13 +255,13 @@ export class PartWriter {
     }
   }
 
-  /** Call it with each event. Defined at the run's first step, if that has set the clock ahead. */
+  /** Call it with each event. Defined at the run's first step, if that goes ahead. */
   #bootRunAt({ timeMs, clockStepMs }: MonitorEvent): BootRun | undefined {
     const startMs = (this.#startMs ??= timeMs);
     if (clockStepMs === undefined || this.#hasStepped) return undefined;
     this.#hasStepped = true;
-    const isSetAhead = clockStepMs > 0 && Math.abs(clockSetMs() - clockStepMs) < stepMsMin;
-    return isSetAhead ? { startMs, partCount: this.partCount - 1 } : undefined;
+    const isSet = Math.abs(clockSetMs() - clockStepMs) < stepMsMin;
+    return clockStepMs > 0 ? { isSet, startMs, partCount: this.partCount - 1 } : undefined;
   }
 
   /** A logger waits for room. The next event ends its part. @throws Any other failure. */

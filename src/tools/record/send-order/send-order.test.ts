@@ -180,6 +180,13 @@ test("a stream's backlog begins the recording and its replay", async () => {
   expect(played.flatMap(briefOf)).toEqual([1, 2, 3]);
 });
 
+test.each([61, 121])("release 0.6's boot clock, set at second %i, is corrected", async (second) => {
+  const behind = (event) => ({ ...event, timeMs: event.timeMs - 45_000 });
+  const boot = [live(60), ...range(10, 60).map((n) => fetched(n, 61))].map(behind);
+  const path = await logOf(lives(0, 10), [...boot, live(second, { clockStepMs: 45_000 })]);
+  expect(await shown(path)).toEqual([...range(0, 61), second]);
+});
+
 test("a day of readings is in order, even if its second half was fetched first", async () => {
   const late = [...range(40_000, 86_400), ...range(1, 40_000)].map((n, index) =>
     fetched(n, 86_400 + Math.floor(index / 1_000)),
