@@ -3,7 +3,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { logTopic, makeLog, sensorCount } from "../history/make-log.ts";
+import { logTopic, makeLog, readingsPerHour, sensorCount } from "../history/make-log.ts";
 import type { Text } from "../results-file.ts";
 import { RunningConsole, type Settings, until } from "./running-console.ts";
 import { measureServe } from "./serve.ts";
@@ -35,7 +35,7 @@ async function measureLog(path: string): Promise<readonly Row[]> {
   try {
     await until(async () => {
       const { pointCount } = await server.call("plot", { ...query, spanMs: dayMs });
-      return pointCount >= sensorCount * (dayMs / 10_000 - 1);
+      return pointCount >= 24 * readingsPerHour - sensorCount;
     }, 600_000);
     const dayCpuMs = server.cpuMs;
     while ((await server.call("status", {})).loadedShare !== undefined) {
@@ -51,14 +51,13 @@ async function measureLog(path: string): Promise<readonly Row[]> {
       spanMs: hourMs,
       bucketCount: 2_000,
     });
-    const hourCount = sensorCount * (hourMs / 10_000);
     return [
       timeRow("CPU time from the command to the last day", [dayCpuMs]),
       timeRow("CPU time from the command to the whole log", [allCpuMs]),
       ["peak resident memory", `${whole(bytes / 1e6)} MB`],
       timeRow("CPU time for a plot of the whole log", [plotCpuMs - allCpuMs]),
       timeRow("CPU time for zooming into an hour of the first day", [server.cpuMs - plotCpuMs]),
-      ["readings in that hour", `${whole(hour.pointCount)} of ${whole(hourCount)}`],
+      ["readings in that hour", `${whole(hour.pointCount)} of ${whole(readingsPerHour)}`],
     ];
   } finally {
     server[Symbol.dispose]();

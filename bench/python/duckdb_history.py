@@ -8,7 +8,8 @@ import duckdb
 parquet, job, csv, *rest = sys.argv[1:]
 if job == "convert":
     rows = duckdb.read_csv(csv).project('"time (UTC)" AS time, key, sender, "celsius (°C)" AS celsius')
-    rows.write_parquet(parquet, compression="zstd")
+    # A row without a value reports a status.
+    rows.filter("celsius IS NOT NULL").write_parquet(parquet, compression="zstd")
 elif job == "means":
     columns = "date_trunc('hour', time) AS hour, key, sender, count(*), avg(celsius)"
     duckdb.read_parquet(parquet).aggregate(columns).order("hour, key").write_csv(csv)

@@ -53,7 +53,7 @@ const smallCount = 10_000;
 const tickMs = 0.0005;
 /** A page may plot many types, so more than `countMin` excerpts stay while they fit a share of the memory. */
 const excerpts = { countMin: 3, countMax: 32, share: 0.15 };
-/** A log is loaded from rollups if its plot then still has this many buckets. */
+/** A log of a day or more is loaded from its finest rollups, or from wider ones that leave this many buckets. */
 const bucketsMin = 500;
 /** The buckets of a recording's finest rollup. */
 export const rollupMsMin = 900_000;
@@ -115,7 +115,8 @@ export class RecordingLoader {
       isLate ? latestMs : endMs,
     );
     this.span = { fromMs: Math.min(toMs, span.fromMs ?? (toMs < firstMs ? 0 : firstMs)), toMs };
-    const rollupMs = (toMs - this.span.fromMs) / bucketsMin;
+    const lengthMs = toMs - this.span.fromMs;
+    const rollupMs = Math.max(lengthMs >= dayMs ? rollupMsMin : 0, lengthMs / bucketsMin);
     const isRolledUp =
       rollupMs >= rollupMsMin &&
       messageCount > quickCount &&

@@ -72,6 +72,8 @@ export interface MessageEvent extends Timed {
   readonly isContinued?: true | undefined;
   /** @internal From a recording's rollup: the messages of its sender and key that are left out before it. */
   readonly skipped?: Skipped | undefined;
+  /** @internal From a rollup: the sequence number of the next message that remains of its run. */
+  readonly skipsTo?: number | undefined;
   /** @internal True if a stream waits until the log has it. No queue drops such a message. */
   readonly isUnacknowledged?: true | undefined;
   /** Of a snapshot value that is already stale. A `status` event with the same reason follows. */
@@ -88,8 +90,9 @@ export interface MessageEvent extends Timed {
 export interface Skipped {
   readonly count: number;
   readonly byteCount: number;
-  /** The time of the message before them. */
+  /** The time of the message before them, and of the one after them. For late messages, when they were sent. */
   readonly sinceMs: number;
+  readonly untilMs: number;
   /** Of the rollup's buckets. */
   readonly widthMs: number;
   /** Present at the last message of a run. */
@@ -103,6 +106,8 @@ export interface RunTotals {
   readonly totals: readonly (readonly number[])[];
   /** Whether the schema was known, and with it the units. */
   readonly hasSchema: boolean;
+  /** The pause before the last message; undefined in a rollup of version 1. */
+  readonly pauseMs: number | undefined;
 }
 
 /** One sender's kept value has become stale or fresh again, or was withdrawn. A new value is fresh. */

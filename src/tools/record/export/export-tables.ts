@@ -3,6 +3,7 @@
 import { checkDestinations, type StagedFile, Staging } from "../../../io/staging.ts";
 import { hasFunctions, wrongArgument } from "../../../util/checks/arguments.ts";
 import { UsageError } from "../../../util/errors.ts";
+import type { Span } from "../file/periods.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
 import { Catalog } from "./catalog.ts";
 import { csvPathsOf } from "./names.ts";
@@ -41,13 +42,27 @@ export async function exportTables(
   if (settings.format === "xlsx") await checkDestinations([settings.path], settings.overwrite);
   const staging = await Staging.beside(settings.path);
   try {
-    const rollups = rollupChoiceOf(source, settings);
+    return await exportWithRollups(staging, source, settings);
+  } finally {
+    await staging.close();
+  }
+}
+
+/** If runs are split, it starts again without the rollups of their parts, and then without any. */
+async function exportWithRollups(
+  staging: Staging,
+  source: ExportSource,
+  settings: Settings,
+  excluded: readonly Span[] = [],
+): Promise<ExportResult> {
+  try {
+    const rollups = rollupChoiceOf(source, settings, excluded);
     return await exportThrough(staging, source, { ...settings, rollups });
   } catch (error) {
     if (!(error instanceof SplitRunError)) throw error;
-    return await exportThrough(staging, source, settings);
-  } finally {
-    await staging.close();
+    return error.spans !== undefined && excluded.length === 0
+      ? await exportWithRollups(staging, source, settings, error.spans)
+      : await exportThrough(staging, source, settings);
   }
 }
 

@@ -5,7 +5,7 @@ import { UsageError } from "../../../util/errors.ts";
 import type { MessageEvent, StatusEvent } from "../../monitor/events.ts";
 import { type Cells, IntervalRow } from "./interval.ts";
 import type { Settings } from "./options.ts";
-import { columnsOfRun, SplitRunError } from "./rollups.ts";
+import { columnsOfRun, SplitRuns } from "./rollups.ts";
 import type { Source, Table } from "./table.ts";
 
 const hourMs = 3_600_000;
@@ -22,12 +22,17 @@ class Series {
   counted: number | undefined;
   /** That of its last message. */
   sequence = -1;
+  /** The time of its last message; undefined if a status has followed that. */
+  lastMs: number | undefined;
+  /** Where the run ends that its last message has begun. */
+  skipsTo: number | undefined;
   /** The kept value, if later intervals need it. */
   kept: Cells | undefined;
   isFresh = false;
 }
 
 export class Intervals {
+  readonly #splitRuns = new SplitRuns();
   readonly #settings: Settings;
   readonly #everyMs: number;
   readonly #weighs: boolean;
@@ -71,8 +76,9 @@ export class Intervals {
     return this.#nowMs;
   }
 
-  /** Ends the last interval. */
+  /** Ends the last interval. @throws {SplitRunError} */
   end(): void {
+    this.#splitRuns.check();
     this.#flush(this.#nowMs, Number.NaN);
   }
 
@@ -86,11 +92,16 @@ export class Intervals {
     if (event.skipped !== undefined) {
       const { counted = -Infinity } = series;
       const hasCounted = series.sequence < counted && counted < sequence;
-      const isCut = event.skipped.sinceMs < this.#startMs || sender !== series.id;
-      if (hasCounted || isCut) throw new SplitRunError();
+      const { sinceMs, untilMs } = event.skipped;
+      const isCut =
+        sinceMs < this.#startMs || sender !== series.id || series.skipsTo !== event.sequence;
+      const isMoved = sinceMs !== series.lastMs || untilMs !== timeMs;
+      if (hasCounted || isCut || isMoved) this.#splitRuns.add(event.skipped);
       row.addSkipped(event.skipped, columnsOfRun(event, cells, table.fields, by), timeMs);
     }
     series.sequence = sequence;
+    series.lastMs = timeMs;
+    series.skipsTo = event.skipsTo;
     // Programs with one name share a series, which stays with the newer value.
     if (event.olderThan !== undefined && event.olderThan === series.id) {
       if (role !== "snapshot") row.add(cells);
@@ -121,6 +132,7 @@ export class Intervals {
     // After a restart, the old program's value becomes stale while the series has the new one's.
     if (series.id !== undefined && series.id !== event.sender) return;
     const row = this.#rowOf(series, series.group);
+    series.lastMs = undefined;
     row.status = note;
     series.isFresh = status === "fresh";
     if (status === "withdrawn" || status === "closed") series.kept = undefined;

@@ -1,23 +1,54 @@
 /** Decides whether a recording's rollups give an export the same rows as its readings. */
-import type { MessageEvent } from "../../monitor/events.ts";
+import type { MessageEvent, Skipped } from "../../monitor/events.ts";
+import { overlaps, type Span } from "../file/periods.ts";
 import type { RollupChoice } from "../file/types.ts";
 import type { Fields } from "./fields.ts";
 import type { Cells } from "./interval.ts";
 import type { ExportSource, Settings } from "./options.ts";
 
-/** The messages of a run may belong to several rows or columns. The export starts again without rollups. */
-export class SplitRunError extends Error {}
+/** With more split runs, an export uses no rollups. */
+const splitRunsMax = 10_000;
 
-/** Accepts the buckets that no interval cuts. */
+/** The messages of a run may belong to several rows or columns. The export starts again. */
+export class SplitRunError extends Error {
+  /** The times at which it must do without rollups; undefined for all. */
+  readonly spans: readonly Span[] | undefined;
+
+  constructor(spans?: readonly Span[]) {
+    super();
+    this.spans = spans;
+  }
+}
+
+/** Collects the runs that another event has interrupted or moved, such as a late one from a later part. */
+export class SplitRuns {
+  readonly #spans: Span[] = [];
+
+  /** @throws {SplitRunError} */
+  add({ sinceMs, untilMs }: Skipped): void {
+    this.#spans.push({ fromMs: sinceMs, toMs: untilMs });
+    if (this.#spans.length > splitRunsMax) throw new SplitRunError();
+  }
+
+  /** @throws {SplitRunError} unless there are none. */
+  check(): void {
+    if (this.#spans.length > 0) throw new SplitRunError(this.#spans);
+  }
+}
+
+/** Accepts the buckets that no interval cuts, in the parts outside `excluded`. */
 export function rollupChoiceOf(
   { info }: ExportSource,
   { everyMs, everyOffsetMs = 0, zone }: Settings,
+  excluded: readonly Span[],
 ): RollupChoice | undefined {
   if (everyMs === undefined) return undefined;
   const times = info?.periods.flatMap(({ firstMs, lastMs }) => [firstMs, lastMs]) ?? [];
   const lengths = [everyMs, ...new Set(times.map((each) => zone.offsetMsAt(each) - everyOffsetMs))];
   return {
-    accepts: (widthMs) => lengths.every((each) => each % widthMs === 0),
+    accepts: (widthMs, part) =>
+      lengths.every((each) => each % widthMs === 0) &&
+      !excluded.some((span) => overlaps(part, span)),
     hasExtremes: false,
   };
 }

@@ -204,9 +204,11 @@ export class Part {
 
   /** The events of its widest usable rollup, which lack the repeated ones. Undefined if it has none. */
   async rollup({ accepts, hasExtremes }: RollupChoice): Promise<MonitorEvent[] | undefined> {
+    const sentTimes = this.own.late.stretches.map(({ fromMs }) => fromMs);
+    const times = { firstMs: Math.min(this.all.firstMs, ...sentTimes), lastMs: this.all.lastMs };
     for (const widthMs of rollupWidthsMs) {
       const offset = this.#rollups?.get(names.rollup + widthMs);
-      if (offset === undefined || !accepts(widthMs)) continue;
+      if (offset === undefined || !accepts(widthMs, times)) continue;
       // If the file is gone or unreadable, `chunks` reports that.
       const events = await peekAt(this.file.path, async (file) => {
         const record = await new RecordReader(file, undefined, 8_192).record(offset);

@@ -291,7 +291,13 @@ class PartsRecording implements Recording {
     const span = { fromMs: fromMs ?? 0, toMs };
     const order =
       options.bySendTime && this.#parts.some(({ own }) => own.late.hasLate)
-        ? new SendOrder(this.#parts, this.info, span, (event) => selection.isWanted(event))
+        ? new SendOrder(
+            this.#parts,
+            this.info,
+            span,
+            (event) => selection.isWanted(event),
+            options.rollups,
+          )
         : undefined;
     async function* selected(batches: Batches): AsyncGenerator<MonitorEvent[]> {
       for await (const events of schemas.complete(batches)) {
@@ -314,15 +320,17 @@ class PartsRecording implements Recording {
         const mayRollUp =
           (skipsRepeated || !part.repeatsState) &&
           part.all.firstMs >= Math.max(span.fromMs, before?.all.endMs ?? 0) &&
-          part.all.lastMs <= toMs &&
-          !order?.affects(part);
+          part.all.lastMs <= toMs;
         before = part;
         const isLast = index === wanted.length - 1;
         if (isLast && index > 0 && !part.all.periods.some((each) => overlaps(each, span))) break;
         // The selection needs the state at the end of a part that it leaves early.
         const chunks = part.chunks(index === 0 ? fromMs : undefined, toMs, !isLast);
         const rollup = mayRollUp && options.rollups && (await part.rollup(options.rollups));
-        const recorded = rollup ? [rollup] : eventsOf(chunks, skipsRepeated);
+        const recorded =
+          rollup && order?.canMerge(rollup, part) !== false
+            ? [rollup]
+            : eventsOf(chunks, skipsRepeated);
         yield* selected(order?.merge(recorded, part) ?? recorded);
       }
       if (order !== undefined) yield* selected(order.finish());

@@ -67,8 +67,8 @@ export interface RecordingEventsOptions {
 
 /** Which rollups a reader can use. */
 export interface RollupChoice {
-  /** Whether buckets of this width, counted from 1970 in UTC, are fine enough. */
-  readonly accepts: (widthMs: number) => boolean;
+  /** Whether buckets of this width, counted from 1970 in UTC, are fine enough for a part whose events belong at these times. */
+  readonly accepts: (widthMs: number, times: RecordedPeriod) => boolean;
   /** Whether a run includes the messages with its extremes, besides its first and its last. */
   readonly hasExtremes: boolean;
 }

@@ -3,6 +3,7 @@ import type { SchemaText } from "../../../codec/schema.ts";
 import { idOfSchema } from "../../../core/schema-identity.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { MessageEvent, MonitorEvent } from "../../monitor/events.ts";
+import { isLate, readingTimeOf } from "../../monitor/reading-time.ts";
 import { SenderSchemas } from "../../monitor/sender-schemas.ts";
 import { type Decoder, loadDecoder } from "../../schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../schemas/payload-format.ts";
@@ -13,7 +14,8 @@ import type { Part } from "../file/part.ts";
 import { unlessDamaged } from "../file/record-reader.ts";
 import type { RecordedTopic } from "../file/types.ts";
 import { jsonOfRollup } from "./format.ts";
-import { type Placed, type Reading, Run } from "./run.ts";
+import { Lane } from "./lane.ts";
+import type { Placed, Reading } from "./run.ts";
 
 /** A rollup that needs more memory is given up. */
 const bytesMax = 32 * 2 ** 20;
@@ -33,12 +35,14 @@ export class RollupBuilder {
   readonly #schemas = new SenderSchemas();
   /** By schema and topic. */
   readonly #readers = new Map<string, Reader>();
+  readonly #hasLate: boolean;
   #rollups: Rollup[];
   #position = 0;
 
   constructor({ own, all }: Pick<Part, "own" | "all">) {
     this.#kept = new Map(all.info.topics.map(({ topic, kept }) => [topic, kept]));
-    const isInOrder = !own.late.hasLate && all.periods.length === 1;
+    this.#hasLate = own.late.hasLate;
+    const isInOrder = all.periods.length === 1;
     // With more than half of the events, a rollup would save too little time.
     const countMax = own.messageCount / 2;
     this.#rollups = isInOrder ? rollupWidthsMs.map((widthMs) => new Rollup(widthMs, countMax)) : [];
@@ -75,11 +79,17 @@ export class RollupBuilder {
     const { topic, key, payload, role, olderThan, schemaId } = event;
     const kept = this.#kept.get(topic);
     if (role !== "message" || olderThan !== undefined) return undefined;
+    const arrival = event.isFetched ? "fetched" : isLate(event) ? "queued" : "live";
+    const timeMs = this.#hasLate ? readingTimeOf(event) : event.timeMs;
+    // Beside late readings, readers also move each message of a stream by its latency.
+    if (arrival === "live" && timeMs !== event.timeMs) return undefined;
     // Readers derive a missing key, so the message may belong to any run.
     if (payload.length > payloadBytesMax || (kept?.hasKeys && !key)) return undefined;
     // Readers apply a sender's first schema to its earlier messages, so no other may stand in for it.
     const isDescribed = !schemaId && this.#schemas.isFinal(event);
     const schema = event.schema ?? (isDescribed ? this.#schemas.schemaOf(event) : undefined);
+    // The sender may have had another schema at the time of a late reading.
+    if (arrival !== "live" && schema !== event.schema) return undefined;
     const id = `${schema && idOfSchema(schema)} ${topic}`;
     if (!this.#readers.has(id) && this.#readers.size < readersMax) {
       this.#readers.set(id, { decoder: await decoderOf(topic, schema), fields: new Fields() });
@@ -88,7 +98,8 @@ export class RollupBuilder {
     if (decoder === undefined || fields === undefined || fields.hasOverflowed) return undefined;
     const cells = unlessDamaged(() => fields.flatten(decoder.toExactValue(payload), schema));
     const [hasSchema, isKept] = [schema !== undefined, key !== undefined || kept !== undefined];
-    return cells && { position, event, cells, columns: fields.columns, hasSchema, isKept };
+    const { columns } = fields;
+    return cells && { position, event, timeMs, arrival, cells, columns, hasSchema, isKept };
   }
 }
 
@@ -103,9 +114,8 @@ class Rollup {
   readonly widthMs: number;
   readonly #countMax: number;
   readonly #events: Placed[] = [];
-  /** By topic, and by sender and key. */
-  readonly #runs = new Map<string, Map<string, Run>>();
-  #bucket = 0;
+  /** By topic, sender and arrival. */
+  readonly #lanes = new Map<string, Map<string | undefined, Map<string, Lane>>>();
   #byteCount = 0;
 
   constructor(widthMs: number, countMax: number) {
@@ -118,16 +128,11 @@ class Rollup {
   }
 
   addReading(reading: Reading): void {
-    const { topic, sender, key, timeMs, payload } = reading.event;
-    const bucket = Math.floor(timeMs / this.widthMs);
-    if (bucket !== this.#bucket) this.#endRuns(this.#runs.keys());
-    this.#bucket = bucket;
-    const runs = obtain(this.#runs, topic, () => new Map<string, Run>());
-    const id = JSON.stringify([sender, key]);
-    const run = runs.get(id);
-    if (run?.add(reading)) return;
-    if (run !== undefined) this.#keep(run.finish(this.widthMs));
-    runs.set(id, new Run(reading));
+    const { topic, sender, payload } = reading.event;
+    const senders = obtain(this.#lanes, topic, () => new Map<typeof sender, Map<string, Lane>>());
+    const lanes = obtain(senders, sender, () => new Map<string, Lane>());
+    const newLane = (): Lane => new Lane(this.widthMs, (all) => this.#keep(all));
+    if (!obtain(lanes, reading.arrival, newLane).add(reading)) return;
     // An open run can hold two messages for each field.
     this.#byteCount += (eventBytes + payload.length) * (1 + reading.cells.length);
   }
@@ -135,13 +140,19 @@ class Rollup {
   /** Ends the runs that the event may concern, so that a reader has their last values before it. */
   addOther(placed: Placed): void {
     const { event } = placed;
-    if (event.kind === "program") this.#endRuns(this.#runs.keys(), event.id);
-    else if (event.kind !== "loss") this.#endRuns([event.topic]);
+    if (event.kind === "program") this.#endRuns(this.#lanes.keys(), event.id);
+    else if (event.kind !== "loss") this.#endRuns([event.topic], event.sender);
+    // The values of one key have an order among their senders.
+    const isValue = event.kind === "message" || event.kind === "status";
+    if (isValue && (event.key ?? event.olderThan) !== undefined) {
+      for (const lanes of this.#lanes.get(event.topic)?.values() ?? [])
+        for (const lane of lanes.values()) lane.endRun(event.key);
+    }
     this.#keep([placed]);
   }
 
   finish(): MonitorEvent[] {
-    this.#endRuns(this.#runs.keys());
+    this.#endRuns(this.#lanes.keys());
     this.#events.sort((one, other) => one.position - other.position);
     return this.#events.map(({ event }) => event);
   }
@@ -149,11 +160,11 @@ class Rollup {
   /** @param sender Default: all. */
   #endRuns(topics: Iterable<string>, sender?: string): void {
     for (const topic of topics) {
-      const runs = this.#runs.get(topic);
-      for (const [id, run] of runs ?? []) {
-        if (sender !== undefined && run.sender !== sender) continue;
-        this.#keep(run.finish(this.widthMs));
-        runs?.delete(id);
+      const senders = this.#lanes.get(topic);
+      if (senders === undefined) continue;
+      for (const each of sender === undefined ? senders.keys() : [sender]) {
+        for (const lane of senders.get(each)?.values() ?? []) lane.end();
+        senders.delete(each);
       }
     }
   }

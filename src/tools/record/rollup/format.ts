@@ -2,7 +2,8 @@
 import type { SchemaText } from "../../../codec/schema.ts";
 import { asBuffer } from "../../../io/node-buffer.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
-import type { MessageEvent, MonitorEvent, RunTotals, Skipped } from "../../monitor/events.ts";
+import type { MessageEvent, MonitorEvent, RunTotals } from "../../monitor/events.ts";
+import { isLate, readingTimeOf } from "../../monitor/reading-time.ts";
 import {
   descriptionOfJson,
   eventOfJson,
@@ -15,8 +16,10 @@ import {
 import { roles } from "../file/layout.ts";
 import { Totals } from "./totals.ts";
 
-/** Raise it when the rules for runs change, or the cells that a payload gives. Readers ignore other versions. */
-const version = 1;
+/** Raise it when the rules for runs change, or the cells that a payload gives. Readers ignore unknown versions. */
+const version = 2;
+/** Version 1 has no late messages, and its runs lack `pauseMs`. */
+const readableVersions = new Set<unknown>([1, version]);
 
 export function jsonOfRollup(events: readonly MonitorEvent[]): unknown {
   const schemas = new Map<SchemaText, number>();
@@ -27,14 +30,17 @@ export function jsonOfRollup(events: readonly MonitorEvent[]): unknown {
     if (event.kind !== "message") return event;
     const { topic, sender, key, role, olderThan, schemaId, payload, skipped } = event;
     const schema = event.schema && indexIn(schemas, event.schema);
-    const source = JSON.stringify({ topic, sender, key, role, olderThan, schemaId, schema });
+    const { isFetched, ageMs, storedAtMs } = event;
+    const shared = { topic, sender, key, role, olderThan, schemaId, schema, isFetched };
+    const source = JSON.stringify({ ...shared, isLate: isLate(event) || undefined });
     payloads += asBuffer(payload).toString("latin1");
     const { timeMs, sequence, sentAtMs } = event;
-    const row: unknown[] = [indexIn(sources, source), timeMs, sequence, sentAtMs, payload.length];
+    const time = (ageMs ?? storedAtMs) === undefined ? timeMs : [timeMs, ageMs, storedAtMs];
+    const row: unknown[] = [indexIn(sources, source), time, sequence, sentAtMs, payload.length];
     if (skipped) row.push(skipped.count, skipped.byteCount);
     if (skipped?.run) {
-      const { fields, hasSchema, totals } = skipped.run;
-      row.push(indexIn(shapes, JSON.stringify({ fields, hasSchema })), totals);
+      const { fields, hasSchema, totals, pauseMs } = skipped.run;
+      row.push(indexIn(shapes, JSON.stringify({ fields, hasSchema })), totals, pauseMs);
     }
     return row;
   });
@@ -61,7 +67,8 @@ interface Expected {
 /** @throws {Error} if the rollup is malformed, has another version, or does not match its part. */
 export function eventsOfRollup(value: unknown, expected: Expected): MonitorEvent[] {
   const json = object(value);
-  if (json["version"] !== version) throw new RangeError("the rollup has another version");
+  if (!readableVersions.has(json["version"]))
+    throw new RangeError("the rollup has another version");
   const schemas = list(json["schemas"]).map((schema) => descriptionOfJson({ schema }).schema);
   const sources = list(json["sources"]).map((each) => sourceOf(each, schemas));
   const shapes = list(json["shapes"]).map(shapeOf);
@@ -80,22 +87,19 @@ export function eventsOfRollup(value: unknown, expected: Expected): MonitorEvent
     const source = itemOf(sources, row[0]);
     const length = number(row[4]);
     end += length;
-    let skipped: Skipped | undefined;
-    if (row.length > 5) {
-      const count = source.skippedCount + number(row[5]);
-      const byteCount = source.skippedBytes + number(row[6]);
-      const run = row.length > 7 ? runOf(itemOf(shapes, row[7]), row[8]) : undefined;
-      const isWanted = run !== undefined || expected.hasExtremes;
-      source.skippedCount = isWanted ? 0 : count + 1;
-      source.skippedBytes = isWanted ? 0 : byteCount + length;
-      if (!isWanted) continue;
-      skipped = { count, byteCount, sinceMs: source.lastMs, widthMs: expected.widthMs, run };
+    const isExtreme = row.length === 7;
+    if (isExtreme && !expected.hasExtremes) {
+      source.skippedCount += number(row[5]) + 1;
+      source.skippedBytes += number(row[6]) + length;
+      continue;
     }
-    messageCount += 1 + (skipped?.count ?? 0);
-    source.lastMs = number(row[1]);
-    events.push({
+    const times = typeof row[1] === "number" ? undefined : list(row[1]);
+    const message: Message = {
       kind: "message",
-      timeMs: source.lastMs,
+      timeMs: number(times?.[0] ?? row[1]),
+      ageMs: optional(number, times?.[1]),
+      storedAtMs: optional(number, times?.[2]),
+      isFetched: source.isFetched,
       topic: source.topic,
       payload: new Uint8Array(buffer, end - length, length),
       sender: source.sender,
@@ -106,17 +110,38 @@ export function eventsOfRollup(value: unknown, expected: Expected): MonitorEvent
       olderThan: source.olderThan,
       schemaId: source.schemaId,
       schema: source.schema,
-      skipped,
-    });
+      skipped: undefined,
+      skipsTo: undefined,
+    };
+    const timeMs = source.isLate ? readingTimeOf(message) : message.timeMs;
+    if (row.length > 5 && source.last !== undefined) {
+      source.last.skipsTo = message.sequence;
+      message.skipped = {
+        count: source.skippedCount + number(row[5]),
+        byteCount: source.skippedBytes + number(row[6]),
+        sinceMs: source.lastMs,
+        untilMs: timeMs,
+        widthMs: expected.widthMs,
+        run: isExtreme ? undefined : runOf(itemOf(shapes, row[7]), row[8], row[9]),
+      };
+    }
+    source.skippedCount = source.skippedBytes = 0;
+    source.last = message;
+    source.lastMs = timeMs;
+    messageCount += 1 + (message.skipped?.count ?? 0);
+    events.push(message);
   }
   if (messageCount !== expected.messageCount) throw new RangeError("the rollup lacks messages");
   return events;
 }
 
+type Message = { -readonly [Key in keyof MessageEvent]: MessageEvent[Key] };
 type Shared = "topic" | "sender" | "key" | "role" | "olderThan" | "schemaId" | "schema";
 
-interface Source extends Pick<MessageEvent, Shared> {
-  /** The time of its last returned message, and what has been left out since. */
+interface Source extends Pick<MessageEvent, Shared | "isFetched"> {
+  readonly isLate: boolean;
+  /** Its last returned message, the time of that, and what has been left out since. */
+  last: Message | undefined;
   lastMs: number;
   skippedCount: number;
   skippedBytes: number;
@@ -132,23 +157,26 @@ function sourceOf(value: unknown, schemas: readonly (SchemaText | undefined)[]):
     olderThan: optional(text, json["olderThan"]),
     schemaId: optional(text, json["schemaId"]),
     schema: json["schema"] === undefined ? undefined : itemOf(schemas, json["schema"]),
+    isFetched: json["isFetched"] === true || undefined,
+    isLate: json["isLate"] === true,
+    last: undefined,
     lastMs: 0,
     skippedCount: 0,
     skippedBytes: 0,
   };
 }
 
-type Shape = Omit<RunTotals, "totals">;
+type Shape = Omit<RunTotals, "totals" | "pauseMs">;
 
 function shapeOf(value: unknown): Shape {
   const json = object(value);
   return { fields: list(json["fields"]).map(text), hasSchema: json["hasSchema"] === true };
 }
 
-function runOf({ fields, hasSchema }: Shape, value: unknown): RunTotals {
+function runOf({ fields, hasSchema }: Shape, value: unknown, pauseMs: unknown): RunTotals {
   const totals = list(value);
   if (totals.length === fields.length && totals.every(isStoredTotals)) {
-    return { fields, hasSchema, totals };
+    return { fields, hasSchema, totals, pauseMs: optional(number, pauseMs) };
   }
   throw new TypeError("the totals of a run are malformed");
 }

@@ -138,6 +138,99 @@ test.each([0, 1, 2])("rollups give the same export as the readings, log %i", asy
   }
 });
 
+/**
+ * Six hours of senders with single late readings, and with outages of which one spans a whole part.
+ * @param isRough Adds wrong ages, lost and doubled readings, and statuses within the outages.
+ */
+function lateHoursOf(random: () => number, isRough: boolean) {
+  const events: { timeMs: number }[] = [];
+  const schema = schemaIn("°C");
+  const happens = (share) => isRough && random() < share;
+  const senders = [["A"], ["B"], ["C", "D"], [undefined], ["sleeper"]];
+  for (const [at, keys] of senders.entries()) {
+    const [sender, topic] = [`s${at}`, keys[0] ? keptTopic : plainTopic];
+    const sleeps = keys[0] === "sleeper";
+    const way = ["fetched", "queued", "stored"][Math.floor(3 * random())];
+    const fromMs = startMs + (0.5 + 2 * random()) * hourMs;
+    const toMs = fromMs + (at === 0 ? 2.1 : random()) * hourMs;
+    const missed: { timeMs: number }[] = [];
+    const stepMs = sleeps ? 600_000 : 15_000;
+    for (let sequence = 0; sequence < (6 * hourMs) / stepMs; sequence += 1) {
+      const timeMs = startMs + stepMs * sequence + 1_000 * (at + random());
+      const key = keys[sequence % keys.length];
+      const add = (event) => events.push({ topic, sender, key, ...event, timeMs });
+      const report = (status) => {
+        add({ kind: "program", id: sender, name: sender, host: "cellar", status });
+        if (status === "running") add({ kind: "type", schema, kept: key && kept });
+        else if (key) for (const each of keys) add({ kind: "status", key: each, status });
+      };
+      const payload = Buffer.from(JSON.stringify({ tank: key, heat: random() }));
+      const message = { kind: "message", role: "message", timeMs, key, sequence, payload, schema };
+      if (key && happens(0.001)) add({ kind: "status", status: "marked" });
+      if (timeMs >= fromMs && timeMs < toMs) {
+        if (missed.length === 0) report("silent");
+        missed.push(message);
+        continue;
+      }
+      if (sequence === 0 || sleeps || missed.length > 0) report("running");
+      for (const each of missed.splice(0)) {
+        const sentMs = each.timeMs - (happens(0.005) ? 60_000 * random() : 0);
+        const age = way === "stored" ? { storedAtMs: sentMs } : { ageMs: timeMs - sentMs };
+        if (!happens(0.01)) add({ ...each, ...age, isFetched: way === "fetched" || undefined });
+      }
+      add({ ...message, ageMs: sleeps || random() < 0.005 ? 150 : undefined });
+      if (happens(0.0002)) add({ ...message, sequence: sequence >> 1, ageMs: hourMs * random() });
+      if (sleeps) report("closed");
+    }
+  }
+  events.sort((one, other) => one.timeMs - other.timeMs);
+  return Array.from({ length: 6 }, (_, hour) =>
+    events.filter(({ timeMs }) => Math.floor((timeMs - startMs) / hourMs) === hour),
+  );
+}
+
+test.each([0, 1, 2, 3])("late readings change no row and cost no rollup, log %i", async (index) => {
+  const random = randomOf(4 * Number(process.env["TEST_SEED"] ?? 1) + index);
+  const isRough = index > 1;
+  const path = await writeLog(lateHoursOf(random, isRough));
+  const stats = ["weighted", "min", "max"];
+  const [fromMs, toMs] = [0, 3].map((hour) => startMs + (hour + 2 * random()) * hourMs);
+  for (const options of [{ stats }, { stats, everyMs: hourMs / 4 }, { stats, fromMs, toMs }]) {
+    const { result, skippedCount } = await exported(path, options);
+    expect(result).toEqual((await exported(path, options, false)).result);
+    if (!isRough && !options.toMs) expect(skippedCount).toBeGreaterThan(0.9 * result.messageCount);
+  }
+});
+
+test("a late reading within a run costs only the rollups of the parts that it concerns", async () => {
+  const hours = lateHoursOf(randomOf(1), false);
+  const [first = []] = hours;
+  first.splice(300, 0, Object.assign({}, first[299], { sequence: 0, ageMs: 100_000 }));
+  const path = await writeLog(hours);
+  const { result, skippedCount } = await exported(path, { stats: ["weighted"] });
+  expect(result).toEqual((await exported(path, { stats: ["weighted"] }, false)).result);
+  expect(skippedCount / result.messageCount).toBeGreaterThan(0.4);
+  expect(skippedCount / result.messageCount).toBeLessThan(0.9);
+});
+
+test("a rollup of version 1 is read", () => {
+  const totals = [[1, 3, 2, 0, 30, 0]];
+  const json = {
+    version: 1,
+    schemas: [],
+    sources: [{ topic: plainTopic, role: "message" }],
+    shapes: [{ fields: ["value"], hasSchema: false }],
+    payloads: "13",
+    rows: [
+      [0, 10, 0, null, 1],
+      [0, 30, 2, null, 1, 1, 1, 0, totals],
+    ],
+  };
+  const events = eventsOfRollup(json, { widthMs: hourMs, messageCount: 3, hasExtremes: false });
+  const skipped = { count: 1, sinceMs: 10, untilMs: 30, run: { totals } };
+  expect(events).toMatchObject([{ timeMs: 10 }, { timeMs: 30, skipped }]);
+});
+
 test("a damaged rollup changes no result", async () => {
   const path = partPath(await writeLog(hoursOf(randomOf(1), 1)), 1);
   const { result, skippedCount } = await exported(path, {});
@@ -155,7 +248,7 @@ test("a rollup of another version, or of other messages, is refused", () => {
   const json = jsonOfRollup([]) as object;
   const expected = { widthMs: hourMs, messageCount: 0, hasExtremes: true };
   expect(eventsOfRollup(json, expected)).toEqual([]);
-  expect(() => eventsOfRollup({ ...json, version: 2 }, expected)).toThrow("version");
+  expect(() => eventsOfRollup({ ...json, version: 3 }, expected)).toThrow("version");
   expect(() => eventsOfRollup(json, { ...expected, messageCount: 1 })).toThrow("lacks");
 });
 

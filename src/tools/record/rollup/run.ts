@@ -12,6 +12,9 @@ export interface Placed {
 
 export interface Reading extends Placed {
   readonly event: MessageEvent;
+  /** The time at which it belongs. */
+  readonly timeMs: number;
+  readonly arrival: "live" | "queued" | "fetched";
   readonly cells: readonly (Cell | undefined)[];
   /** The same array for all readings of one topic and schema. */
   readonly columns: readonly Column[];
@@ -24,6 +27,8 @@ interface Member {
   /** Of the run's earlier messages. */
   readonly count: number;
   readonly byteCount: number;
+  /** Since the previous message. */
+  readonly pauseMs: number;
 }
 
 interface Field {
@@ -44,7 +49,7 @@ export class Run {
   #longestMs = 0;
 
   constructor(reading: Reading) {
-    const first = { reading, count: 0, byteCount: 0 };
+    const first = { reading, count: 0, byteCount: 0, pauseMs: 0 };
     this.#first = this.#last = first;
     this.#fields = reading.cells.flatMap((cell, column) =>
       typeof cell === "number"
@@ -53,21 +58,17 @@ export class Run {
     );
   }
 
-  get sender(): string | undefined {
-    return this.#first.reading.event.sender;
-  }
-
   /** @returns False if the reading does not continue the run. */
   add(reading: Reading): boolean {
     const last = this.#last;
-    const { timeMs, payload } = last.reading.event;
-    const pauseMs = reading.event.timeMs - timeMs;
+    const pauseMs = reading.timeMs - last.reading.timeMs;
     this.#shortestMs = Math.min(this.#shortestMs, pauseMs);
     this.#longestMs = Math.max(this.#longestMs, pauseMs);
     const pauseMsMax = Math.max(pause.harmlessMs, pause.ratioMax * this.#shortestMs);
     if (!reading.isKept && this.#longestMs > pauseMsMax) return false;
     if (!follows(last.reading, reading)) return false;
-    const next = { reading, count: last.count + 1, byteCount: last.byteCount + payload.length };
+    const byteCount = last.byteCount + last.reading.event.payload.length;
+    const next = { reading, count: last.count + 1, byteCount, pauseMs };
     for (const field of this.#fields) {
       const { column, totals } = field;
       if (last !== this.#first) totals.add(valueOf(last, column));
@@ -92,15 +93,16 @@ export class Run {
       totals: this.#fields.map(({ totals }) => totals.stored),
     };
     members.sort((one, other) => one.count - other.count);
-    return members.map(({ reading, count, byteCount }, at) => {
+    return members.map(({ reading, count, byteCount, pauseMs }, at) => {
       const before = members[at - 1];
       if (before === undefined) return reading;
       const skipped = {
         count: count - before.count - 1,
         byteCount: byteCount - before.byteCount - before.reading.event.payload.length,
-        sinceMs: before.reading.event.timeMs,
+        sinceMs: before.reading.timeMs,
+        untilMs: reading.timeMs,
         widthMs,
-        run: reading === last.reading ? run : undefined,
+        run: reading === last.reading ? { ...run, pauseMs } : undefined,
       };
       return { position: reading.position, event: { ...reading.event, skipped } };
     });

@@ -3,7 +3,7 @@ import type { LossEvent, MessageEvent, MonitorEvent } from "../../monitor/events
 import { earlierTimeOf, type Stretch } from "../file/late-index.ts";
 import type { Part } from "../file/part.ts";
 import { overlaps } from "../file/periods.ts";
-import type { RecordedPeriod } from "../file/types.ts";
+import type { RecordedPeriod, RollupChoice } from "../file/types.ts";
 
 export interface LateEvent {
   /** As it was recorded. */
@@ -18,6 +18,7 @@ export interface Wanted {
   readonly startMs: number;
   readonly toMs: number;
   readonly isWanted: (event: MonitorEvent) => boolean;
+  readonly rollups: RollupChoice | undefined;
 }
 
 /** The least size of a window, unless it is the last. It can be twice as large. */
@@ -51,7 +52,7 @@ export async function* lateWindowsOf(
 }
 
 async function readInto(window: Window, part: Part, wanted: Wanted): Promise<void> {
-  const { startMs, toMs, isWanted } = wanted;
+  const { startMs, toMs, isWanted, rollups } = wanted;
   const stretches = part.own.late.stretches.filter(
     (each) => each.lastMs >= startMs && window.needs(each),
   );
@@ -63,7 +64,8 @@ async function readInto(window: Window, part: Part, wanted: Wanted): Promise<voi
     );
   // The part may have grown since it was opened.
   const { lastMs } = part.all;
-  for await (const { events } of part.chunksWhere(isNeeded)) {
+  const rollup = rollups && part.own.late.hasLate && (await part.rollup(rollups));
+  for await (const { events } of rollup ? [{ events: rollup }] : part.chunksWhere(isNeeded)) {
     for (const event of events) {
       if (event.kind !== "message" && event.kind !== "loss") continue;
       if (event.timeMs < startMs || event.timeMs > lastMs || !isWanted(event)) continue;

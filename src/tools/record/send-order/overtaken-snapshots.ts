@@ -26,6 +26,8 @@ export class OvertakenSnapshots {
 
   /** True for another sender's snapshot that is older than a reading on its way, and for its statuses. */
   hides(event: MessageEvent | StatusEvent): boolean {
+    if (this.#hidden.size === 0 && (event.kind === "status" || event.role !== "snapshot"))
+      return false;
     const id = `${event.sender} ${event.topic} ${event.key}`;
     if (event.kind === "message") {
       if (this.#isOvertaken(event)) evictOldest(this.#hidden.add(id), keysMax);

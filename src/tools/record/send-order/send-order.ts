@@ -4,8 +4,9 @@ import type { LossEvent, MessageEvent, MonitorEvent, ProgramEvent } from "../../
 import { earlierTimeOf, type Stretch } from "../file/late-index.ts";
 import type { Part } from "../file/part.ts";
 import type { Span } from "../file/periods.ts";
-import type { RecordedTopic, RecordingInfo } from "../file/types.ts";
+import type { RecordedTopic, RecordingInfo, RollupChoice } from "../file/types.ts";
 import { withoutStep } from "../moment.ts";
+import { choiceWithin, isOfVersion1 } from "../rollup/choice.ts";
 import {
   bytesOf,
   type LateEvent,
@@ -29,6 +30,7 @@ export class SendOrder {
   readonly #stretches: readonly Stretch[];
   readonly #span: Span;
   readonly #isWanted: Wanted["isWanted"];
+  readonly #rollups: RollupChoice | undefined;
   readonly #endMs: number;
   readonly #topics: ReadonlyMap<string | undefined, RecordedTopic>;
   /** The programs that have had no event yet. */
@@ -55,24 +57,33 @@ export class SendOrder {
     info: RecordingInfo,
     span: Span,
     isWanted: Wanted["isWanted"],
+    rollups?: RollupChoice,
   ) {
     this.#parts = parts;
     this.#stretches = lateStretchesOf(parts);
     this.#span = span;
     this.#isWanted = isWanted;
+    this.#rollups = rollups && choiceWithin(rollups, span);
     this.#endMs = info.lastMs;
     this.#topics = new Map(info.topics.map((each) => [each.topic, each]));
     this.#unnamed = new Map(info.programs.map((each) => [each.id, each]));
   }
 
-  /** Whether late events move out of a part, into it, or across it. */
-  affects(part: Part): boolean {
+  /** Whether a part's rollup can stand in for its events. */
+  canMerge(rollup: Batch, part: Part): boolean {
+    const { isEmpty, hasLate } = part.own.late;
+    // Without late events, a rollup ignores the latency of a stream.
+    return hasLate || (isEmpty && !(isOfVersion1(rollup) && this.#affects(part)));
+  }
+
+  /** Whether late events move into a part, or across it. */
+  #affects(part: Part): boolean {
     const [startMs, endMs] = [part.all.firstMs - errorMsMax, part.all.lastMs + errorMsMax];
     const isNear = ({ fromMs, toMs, lastMs }: Stretch): boolean =>
       fromMs <= endMs && Math.max(toMs, lastMs) >= startMs;
     // The stretches leave out a stream's usual latency, which reaches only into the previous part.
     const next = this.#parts[this.#parts.indexOf(part) + 1]?.own.late.stretches ?? [];
-    return !part.own.late.isEmpty || next.some(isNear) || this.#stretches.some(isNear);
+    return next.some(isNear) || this.#stretches.some(isNear);
   }
 
   /**
@@ -135,7 +146,12 @@ export class SendOrder {
     if (this.#needsWindow) {
       const { fromMs, toMs } = this.#span;
       const startMs = Math.min(timeMs, fromMs);
-      this.#windows ??= lateWindowsOf(this.#parts, { startMs, toMs, isWanted: this.#isWanted });
+      this.#windows ??= lateWindowsOf(this.#parts, {
+        startMs,
+        toMs,
+        isWanted: this.#isWanted,
+        rollups: this.#rollups,
+      });
       const { value } = await this.#windows.next();
       if (value === undefined) this.#hasMore = false;
       else this.#enqueue(value);
@@ -169,6 +185,8 @@ export class SendOrder {
       this.#emit(event);
     } else if (event.kind === "status") {
       if (source.addStatus(event, isOfBreak)) this.#emit(source.afterReadings(event));
+      // A withheld status must not be shown before its own time.
+      this.#nowMs = event.timeMs;
     } else {
       const isEarlier = (late: LateEvent): boolean =>
         Number(sequenceOf(late)) <= Number(event.sequence);

@@ -35,6 +35,11 @@ export function sequenceOf({ event }: LateEvent): number | undefined {
   return event.kind === "loss" ? event.sequences?.[0] : event.sequence;
 }
 
+/** With the messages that a rollup has left out before it. */
+function countOf({ skipped }: MessageEvent): number {
+  return 1 + (skipped?.count ?? 0);
+}
+
 export class Source {
   /** Its late events that are loaded and not yet shown. The lowest sequence number is last. */
   readonly pending: LateEvent[] = [];
@@ -87,13 +92,15 @@ export class Source {
       return;
     }
     // A queue may have dropped what followed, so the next reading must come at about the usual time.
-    const overdueMs = timeMs + Math.max(discoveryMs, 2 * (timeMs - this.#lastMs));
+    const pauseMs = Math.min(timeMs - this.#lastMs, event.skipped?.run?.pauseMs ?? Infinity);
+    const overdueMs = timeMs + Math.max(discoveryMs, 2 * pauseMs);
     const knownMs = event.timeMs + discoveryMs;
     this.#completeUntilMs = event.isFetched ? knownMs : Math.min(knownMs, overdueMs);
+    this.#sequence = Math.max(this.#sequence, event.skipsTo ?? -Infinity);
     const value = this.#show(event, timeMs);
     if (value === undefined) return;
     value.isMoved = true;
-    if (!event.isFetched) value.inFlightCount += 1;
+    if (!event.isFetched) value.inFlightCount += countOf(event);
     // A message that the recorder will receive outdates a withdrawal or a mark.
     if (!event.isFetched && value.recorded && !outageReasons.has(value.recorded.status)) {
       value.recorded = undefined;
@@ -109,7 +116,8 @@ export class Source {
       this.#completeUntilMs = Math.max(this.#completeUntilMs, event.timeMs + heartbeatMsMax);
     }
     const value = event.isFetched ? undefined : this.#record(event);
-    if (value !== undefined && value.inFlightCount > 0) value.inFlightCount -= 1;
+    if (value !== undefined)
+      value.inFlightCount = Math.max(0, value.inFlightCount - countOf(event));
   }
 
   /** Takes a message that stays in place. @returns False if it only repeats a late one. */
@@ -178,7 +186,7 @@ export class Source {
     value.isShownFresh = true;
     value.shownSequence = sequence;
     if (event.role !== "snapshot") {
-      value.pauseMs = timeMs - value.readingMs;
+      value.pauseMs = event.skipped?.run?.pauseMs ?? timeMs - value.readingMs;
       value.readingMs = timeMs;
     }
     return value;
