@@ -350,3 +350,23 @@ test.each(plantedBugs)("the planted bug $name fits the built package, and names 
   expect(() => plantedFile(bug, "dist")).not.toThrow();
   expect(Object.keys(checks)).toContain(bug.check);
 });
+
+test.for([
+  ["with the right times", 30, [31, 32, 50], 0],
+  ["that has not moved the earlier rows", 30, [1, 2, 50], 2],
+  ["that has moved an earlier row twice", 30, [61, 32, 50], 1],
+  ["that has not moved a later row", 30, [31, 32, 20], 1],
+  ["that has moved a later row twice", 30, [31, 32, 80], 1],
+  ["that the log may lack", 30, [1, 2], 0],
+  ["that has moved only some earlier rows", 30, [31, 2], 1],
+  ["back", -30, [1, 2, -10], 0],
+  ["back that has moved the earlier rows", -30, [-29, -28, -10], 2],
+])("the brewery test judges a clock step %s", ([, step, seconds, count]) => {
+  const { history, byReader, send, exportRow } = scene();
+  send(2, 2);
+  byReader("clockSet", 10, { errorMs: 1_000 * step });
+  send(20, 3);
+  for (const [index, second] of seconds.entries()) exportRow(second, index + 1);
+  const check = checks["an exported row has its sender, and the time of the logger's clock"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});

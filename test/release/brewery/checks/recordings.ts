@@ -1,6 +1,13 @@
 /** Recordings and their exports have what was sent. */
-import { type Item, intervalMs, type Row, type Trouble } from "../history.ts";
-import { groupBy, type Sent } from "../truth.ts";
+import {
+  type Item,
+  intervalMs,
+  type Report,
+  type Row,
+  type Run,
+  type Trouble,
+} from "../history.ts";
+import { groupBy, type Sent, type Truth } from "../truth.ts";
 import { type Checks, clientKind, delayMs, describe, type Where } from "./check.ts";
 
 /** A logger notices a step of its clock within this time. */
@@ -81,30 +88,20 @@ export const recordingChecks: Checks = {
   "an exported row has its sender, and the time of the logger's clock": {
     casesMin: { all: 200, client: 50 },
     judge(truth, expect) {
-      const { history, sent, calmMs, troublesOf, pathOf } = truth;
-      for (const row of history.all("exported")) {
-        const [{ run, sender }, value] = [row, sent.get(row.serial)];
+      const { history, sent } = truth;
+      const rows = history.all("exported").flatMap((row) => {
+        const value = sent.get(row.serial);
         // At rest, a device repeats its last value.
-        if (!value || row.isSnapshot || row.type === "Reading") continue;
-        const path = [value.run.place, ...pathOf(run, value.run)];
-        const steps = history.all("clockSet").filter((each) => each.run === run);
-        // A first step ahead counts as the correction of a boot clock, once the log has it.
-        const first = steps.find(({ errorMs }) => errorMs !== 0);
-        const clocks = [{ atMs: -Infinity, errorMs: 0 }, ...steps].map(
-          ({ atMs, errorMs }, index) => ({
-            atMs,
-            errorMs,
-            untilMs: steps[index]?.atMs ?? Infinity,
-          }),
-        );
-        if (first && first.errorMs > 0)
-          clocks.push({ atMs: -Infinity, errorMs: first.errorMs, untilMs: first.atMs });
-        const isOnTime = clocks.some(({ untilMs, ...step }) => {
-          const atMs = row.timeMs - row.originMs - step.errorMs;
-          const slackMs = troublesOf([run.place], atMs, atMs).length > 0 ? Infinity : stepMs;
-          if (atMs < step.atMs - stepMs || atMs > untilMs + slackMs) return false;
-          return atMs > value.atMs - stepMs && calmMs(path, value.atMs, atMs) <= delayMs;
-        });
+        return !value || row.isSnapshot || row.type === "Reading" ? [] : { row, value };
+      });
+      const corrections = new Map<Run, number>();
+      for (const { row, value } of rows) {
+        if (!corrections.get(row.run))
+          corrections.set(row.run, correctionShownBy(truth, row, value));
+      }
+      for (const { row, value } of rows) {
+        const { run, sender } = row;
+        const isOnTime = fitsClock(truth, row, value, corrections.get(run) ?? 0);
         const isNamed = sender === value.run.name || !history.runs.some((at) => at.name === sender);
         const lateMs = Math.round(row.timeMs - row.originMs - value.atMs);
         const text = `exports ${describe(value)} from ${sender}, ${lateMs} ms after it was sent`;
@@ -152,3 +149,43 @@ export const recordingChecks: Checks = {
     },
   },
 };
+
+/** The changes of a run's clock, from the first that makes it wrong. */
+function stepsOf({ history }: Truth, run: Run): Report<"clockSet">[] {
+  const steps = history.all("clockSet").filter((each) => each.run === run);
+  const first = steps.findIndex(({ errorMs }) => errorMs !== 0);
+  return first < 0 ? [] : steps.slice(first);
+}
+
+/** A first step ahead moves all earlier rows, once the log has it. @returns 0 unless the row shows that it has. */
+function correctionShownBy(truth: Truth, row: Report<"exported">, value: Sent): number {
+  const [first, next] = stepsOf(truth, row.run);
+  if (first === undefined || first.errorMs < 0) return 0;
+  const followsStep =
+    value.atMs > first.atMs + stepMs &&
+    value.atMs < (next?.atMs ?? Infinity) - stepMs &&
+    truth.troublesOf([row.run.place, value.run.place], first.atMs, value.atMs + stepMs).length ===
+      0 &&
+    row.timeMs - row.originMs > first.atMs + first.errorMs;
+  const isMoved = fitsClock(truth, row, value, first.errorMs) && !fitsClock(truth, row, value, 0);
+  return followsStep || isMoved ? first.errorMs : 0;
+}
+
+/** @param correctionMs By how much the rows before the first step have moved. */
+function fitsClock(
+  truth: Truth,
+  row: Report<"exported">,
+  value: Sent,
+  correctionMs: number,
+): boolean {
+  const { calmMs, troublesOf, pathOf } = truth;
+  const path = [value.run.place, ...pathOf(row.run, value.run)];
+  const steps = stepsOf(truth, row.run);
+  return [{ atMs: -Infinity, errorMs: correctionMs }, ...steps].some((step, index) => {
+    const atMs = row.timeMs - row.originMs - step.errorMs;
+    const slackMs = troublesOf([row.run.place], atMs, atMs).length > 0 ? Infinity : stepMs;
+    const untilMs = steps[index]?.atMs ?? Infinity;
+    if (atMs < step.atMs - stepMs || atMs > untilMs + slackMs) return false;
+    return atMs > value.atMs - stepMs && calmMs(path, value.atMs, atMs) <= delayMs;
+  });
+}
