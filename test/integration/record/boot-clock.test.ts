@@ -1,6 +1,9 @@
-import { copyFile } from "node:fs/promises";
+import { copyFile, rm } from "node:fs/promises";
+import { Plexus } from "plexo";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { openEnd, RestoredValues } from "../../../src/cli/commands/serve/last-values.ts";
 import { clockSetMs } from "../../../src/io/boot-time.ts";
+import { decodeFields } from "../../../src/protocol/compact/fields.ts";
 import { partPath } from "../../../src/tools/record/file/part-names.ts";
 import { openRecording } from "../../../src/tools/record/file/recording.ts";
 import { findParts } from "../../../src/tools/record/recorder/destination.ts";
@@ -8,6 +11,7 @@ import { createRecorder } from "../../../src/tools/record/recorder/recorder.ts";
 import {
   eventsOf,
   message,
+  reading,
   startMs,
   temporaryPath,
   writeChunks,
@@ -109,4 +113,71 @@ test("a run that starts before the previous one has ended is corrected after hou
   const events = [live(60, { timeMs: at(0) }), live(7_300, { clockStepMs: 60_000 })];
   await (await startRecorder({ path, partMs: dayMs }, events, 60_000)).close();
   expect(await shown(path)).toEqual([50, 60, 7_300]);
+});
+
+test("a wake from sleep moves nothing in a log of release 0.6", async () => {
+  const path = await temporaryPath();
+  await writeChunks(partPath(path, 1), [live(0), live(20)]);
+  const events = [fetched(19), live(61), live(3_700, { clockStepMs: 3_600_000 })];
+  await writeChunks(partPath(path, 2), events);
+  expect(await shown(path)).toEqual([0, 19, 20, 61, 3_700]);
+});
+
+test("two boot clocks in a row are corrected, also without the oldest parts", async () => {
+  const path = await temporaryPath();
+  for (const [from, stepMs] of [
+    [0, dayMs],
+    [40, 2 * dayMs],
+  ]) {
+    const behind = lives(from, from + 30).map((each) => ({
+      ...each,
+      timeMs: each.timeMs - stepMs,
+    }));
+    const events = [
+      ...behind,
+      live(from + 30, { clockStepMs: stepMs }),
+      ...lives(from + 31, from + 40),
+    ];
+    await (await startRecorder({ path, partMs: 10_000 }, events, stepMs)).close();
+    vi.restoreAllMocks();
+  }
+  for (const [index, part] of (await findParts(path)).entries()) {
+    expect(await shown(path)).toEqual(range(10 * index, 80));
+    await rm(part.path);
+  }
+});
+
+test.each([
+  ["a boot clock", -dayMs, [dayMs], dayMs],
+  ["a wake from sleep", 0, [dayMs], 0],
+  ["two wakes", 0, [dayMs, dayMs], 0],
+  ["a clock that was ahead", dayMs, [-dayMs], -dayMs],
+  ["a clock that was set back for a while", 0, [-dayMs, dayMs], -dayMs],
+])("a restored value has its true time after %s", async (_, errorMs, steps, setMs) => {
+  const path = await temporaryPath();
+  let timeMs = at(0) + errorMs;
+  const kept = { hasKeys: true, isDurable: false };
+  const events = [
+    {
+      kind: "program",
+      timeMs,
+      id: "a",
+      name: "a",
+      host: "pi",
+      status: "running",
+      isOwnClient: true,
+    },
+    { kind: "type", timeMs, topic: reading, sender: "a", kept },
+    live(0, { timeMs }),
+  ];
+  for (const [index, clockStepMs] of steps.entries()) {
+    timeMs += 1_000 + clockStepMs;
+    events.push(live(index + 1, { key: "B", timeMs, clockStepMs }));
+  }
+  await (await startRecorder({ path }, events, setMs)).close();
+  await using plexus = new Plexus();
+  await using recording = await openEnd(path);
+  await new RestoredValues(plexus).restore(recording);
+  const { fields } = plexus.internals.cache().topics.get(reading).byKey.get("A");
+  expect(decodeFields(fields).sentAtMs).toBe(at(0));
 });

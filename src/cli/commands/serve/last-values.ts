@@ -124,10 +124,7 @@ class LastValues {
   }
 
   add(event: MonitorEvent): void {
-    const { clockStepMs } = event;
-    if (clockStepMs !== undefined) {
-      for (const each of this.#found.values()) if (each.isOfRun) each.sentAtMs += clockStepMs;
-    }
+    if (event.clockStepMs !== undefined) this.#addStep(event.clockStepMs);
     if (event.kind === "message" && !event.isFetched) this.#addMessage(event);
     else if (event.kind === "program" && this.#isOwn(event)) {
       this.#ids.add(event.id);
@@ -148,6 +145,14 @@ class LastValues {
     for (const { message, sentAtMs } of this.#found.values()) {
       if (sentAtMs >= fromMs && this.#ids.has(message.sender))
         yield { ...message, sentAtMs: Math.round(sentAtMs) };
+    }
+  }
+
+  /** The recording has corrected a boot clock. Another step ahead may be a wake, so it only undoes a step back. */
+  #addStep(stepMs: number): void {
+    for (const each of this.#found.values()) {
+      if (each.isOfRun)
+        each.sentAtMs = Math.min(each.sentAtMs + stepMs, readingTimeOf(each.message));
     }
   }
 

@@ -31,12 +31,16 @@ export async function unmarkedStepOf(part: Part, previousEndMs = 0): Promise<Boo
   const { late, periods, startMs } = part.own;
   const timeMs = periods[1]?.firstMs;
   if (timeMs === undefined || part.repeatsState || !late.hasLate) return undefined;
-  if ((late.stretches[0]?.fromMs ?? 0) >= previousEndMs) return undefined;
+  const overlapMs = previousEndMs - (late.stretches[0]?.fromMs ?? 0);
+  if (overlapMs <= 0) return undefined;
   for await (const { events } of part.chunksWhere(
     ({ firstMs }) => Math.abs(firstMs - timeMs) < 1,
   )) {
     const stepMs = events[0]?.clockStepMs ?? 0;
-    if (stepMs > 0) return { isSet: true, startMs, partCount: 0, timeMs, stepMs };
+    // With a right clock, a backlog can begin just before the shutdown too. The step is then a wake.
+    const explainsOverlap = startMs < previousEndMs || overlapMs > stepMs / 2;
+    if (stepMs > 0 && explainsOverlap)
+      return { isSet: true, startMs, partCount: 0, timeMs, stepMs };
   }
   return undefined;
 }
