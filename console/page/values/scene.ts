@@ -107,7 +107,7 @@ export function makeScene(
         tint: tintOf(position),
         scale: `y ${states?.join() ?? unit ?? `of ${name} ${path}`}`,
         isCompared,
-        shortLabel: isNamed ? shortenInside(label, 21) : "",
+        shortLabel: isNamed ? shortenInside(label, nameLengthMax(size, 21)) : "",
       });
     }
   }
@@ -144,7 +144,7 @@ export function makeSharedScene(
             tint: tintOf(index),
             scale: `y ${states ? index : (unit ?? `of ${path}`)}`,
             isCompared: false,
-            shortLabel: shortenInside(label, 27),
+            shortLabel: shortenInside(label, nameLengthMax(size, 27)),
           },
         ];
       }) ?? [],
@@ -278,6 +278,11 @@ export function spread(wanted: readonly number[], { top, bottom }: Scene): numbe
   edge = bottom + labelPixels;
   for (const label of sorted.toReversed()) edge = label.y = Math.min(label.y, edge - labelPixels);
   return sorted.sort((left, right) => left.index - right.index).map(({ y }) => y);
+}
+
+/** In a wide plot, a name may take a quarter of the width. */
+function nameLengthMax({ width }: Pick<Scene, "width">, lengthMin: number): number {
+  return Math.max(lengthMin, Math.floor(width / 4 / characterPixels));
 }
 
 /** Names such as `fermenter-12` differ at their end. */
