@@ -195,7 +195,7 @@ export const releaseStages = [
     jest: "the manual's settings let Jest test a CommonJS project that uses plexo",
     alarms: "the example alerts of Prometheus fire at a webhook, and resolve",
     "raspberry-pi": "the guide's brewery works on two hosts, through failures and a power cut",
-    outages: "the log has each reading once and on time after link drops, restarts and kills",
+    outages: "the log has each reading once and on time after link drops, kills and old clocks",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
   }).map(([name, proves]) => ({

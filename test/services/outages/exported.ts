@@ -6,20 +6,20 @@ import { run } from "../../support/set-up/process.ts";
 import type { Counts } from "./installation.ts";
 
 /** The cells by heading. */
-type Row = Record<string, string>;
+export type Row = Record<string, string>;
 /** The rows by type. */
 export type Tables = Record<string, Row[]>;
 
 const types = ["Kept", "Plain"];
 const celsius = "celsius (°C)";
+const format = ["--time-zone", "UTC", "--separator", "\t"];
 const minuteMs = 60_000;
 const sensorIntervalMs = 200;
-const timeErrorMsMax = 1_000;
+export const timeErrorMsMax = 1_000;
 
 export async function exportLog(folder: string, ...options: string[]): Promise<Tables> {
   const output = mkdtempSync(join(folder, "export-"));
   const files = [join(folder, "log.mcap"), "-o", join(output, "out.csv")];
-  const format = ["--time-zone", "UTC", "--separator", "\t"];
   await run(process.execPath, ["dist/cli/main.js", "export", ...files, ...format, ...options]);
   const tables = types.map((type): [string, Row[]] => [
     type,
@@ -27,6 +27,13 @@ export async function exportLog(folder: string, ...options: string[]): Promise<T
   ]);
   rmSync(output, { recursive: true });
   return Object.fromEntries(tables);
+}
+
+export async function exportTopic(folder: string, topic: string): Promise<Row[]> {
+  const output = join(mkdtempSync(join(folder, "export-")), "out.csv");
+  const args = [join(folder, "log.mcap"), topic, "-o", output];
+  await run(process.execPath, ["dist/cli/main.js", "export", ...args, ...format]);
+  return readRows(output);
 }
 
 function readRows(path: string): Row[] {
@@ -37,7 +44,7 @@ function readRows(path: string): Row[] {
   );
 }
 
-function timeOf(row: Row): number {
+export function timeOf(row: Row): number {
   return Date.parse(`${row["time (UTC)"].replace(" ", "T")}Z`);
 }
 

@@ -34,6 +34,8 @@ const plexo = [process.execPath, currentMain];
 
 export class Installation {
   readonly folder: string = mkdtempSync(join(tmpdir(), "plexo-outages-"));
+  /** Added to the environment of each later `serve`. */
+  serveEnv: Record<string, string> = {};
   readonly #context: TestContext;
   readonly #site: Site;
   readonly #sensors = new Map<string, Program>();
@@ -74,7 +76,7 @@ export class Installation {
   async startServeOf(main: string, ...options: string[]): Promise<Program> {
     const command = [process.execPath, main, "serve", this.#urls.serve, "--host", "0.0.0.0"];
     const files = ["--log", "log.mcap", "--max-size", "1GB", "--token-file", "token"];
-    const serve = this.start("pi", [...command, ...files, ...options]);
+    const serve = this.start("pi", [...command, ...files, ...options], this.serveEnv);
     await this.#prints(serve, "http://");
     return serve;
   }
