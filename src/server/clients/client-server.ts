@@ -99,6 +99,11 @@ export class ClientServer<User = unknown> implements AsyncDisposable {
     return this.#hub.senders.userOf(id) !== undefined;
   }
 
+  /** @internal Whether a sender is one of its clients that sleep. */
+  hasSleeper(id: string): boolean {
+    return this.#hub.senders.userOf(id)?.sleeps === true;
+  }
+
   /** @internal Whether a client has published the topic with `historyMs`. */
   hasHistory(topic: string): boolean {
     return this.#hub.historyTopics.has(topic);

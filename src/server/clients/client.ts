@@ -90,10 +90,10 @@ export class Client {
     await this.hub.table.open();
     this.checkOpen();
     if (this.sender !== undefined) return this.sender;
-    const { name, isTrusted } = this.identity;
+    const { name, isTrusted, sleeps } = this.identity;
     const sender = this.hub.table.obtain(this.identity);
     this.sender = sender;
-    this.hub.senders.add(sender.id, { user: this.grant.user, isTrusted, name });
+    this.hub.senders.add(sender.id, { user: this.grant.user, isTrusted, name, sleeps });
     await sender.join();
     return sender;
   }

@@ -26,6 +26,7 @@ interface Identity {
   readonly user: unknown;
   readonly name: string | undefined;
   readonly isTrusted: boolean;
+  readonly sleeps: boolean;
 }
 
 const topicsMax = 10_000;

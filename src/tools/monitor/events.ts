@@ -170,6 +170,8 @@ export interface ProgramEvent extends Timed {
   readonly isBackdated?: true | undefined;
   /** @internal In the log of `plexo serve`: true for a client of that server. */
   readonly isOwnClient?: true | undefined;
+  /** @internal True if that client sleeps. After an outage, its runs deliver their readings in any order. */
+  readonly sleeps?: true | undefined;
 }
 
 /** Messages did not reach the monitor, or its consumer. */

@@ -23,7 +23,7 @@ export class Observer implements SharedMonitor {
     parent: Plexus,
     log: Log | undefined,
     shell: Shell,
-    isOwnClient: (id: string) => boolean,
+    clients: Record<"isOwnClient" | "sleeps", (id: string) => boolean>,
   ) {
     const { plexus } = this;
     parent.infuse(plexus);
@@ -34,7 +34,7 @@ export class Observer implements SharedMonitor {
     const onWarning = (text: string): void => report(shell, text);
     this.#log = log;
     this.#logger =
-      log && new Logger(plexus, { parent, waitsForDisk: false, isOwnClient, onEvent, onWarning });
+      log && new Logger(plexus, { parent, waitsForDisk: false, ...clients, onEvent, onWarning });
     const options = { skipsCounters: true, measuresAges: true, startsAfter: this.#started.opened };
     this.monitor = this.#logger?.monitor ?? new Monitor(plexus, { ...options, parent, onEvent });
   }

@@ -68,8 +68,9 @@ export async function serve(
     const catalog = Catalog.share(plexus, { types, ignored });
     const store = attachStore(catalog, urls, flags, shell);
     const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
+    const sleeps = (id: string): boolean => clients?.hasSleeper(id) === true;
     // A stream delivers its backlog at once, so the log and the console listen first.
-    observer = new Observer(plexus, log, shell, isOwnClient);
+    observer = new Observer(plexus, log, shell, { isOwnClient, sleeps });
     catalog.observer = observer.monitor;
     paceDescriptions(plexus);
     const consoleId = observer.monitor.id;

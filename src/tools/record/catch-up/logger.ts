@@ -26,6 +26,8 @@ export interface LoggerOptions extends Pick<MonitorOptions, "topics" | "parent">
   readonly accepts?: (event: MonitorEvent) => boolean;
   /** Whether a program is a client of the server that writes the log. */
   readonly isOwnClient?: (id: string) => boolean;
+  /** Whether such a client sleeps. */
+  readonly sleeps?: (id: string) => boolean;
   /** Gets the events of the log, fetched messages included. */
   readonly onEvent: (event: MonitorEvent) => void;
   readonly onWarning: (text: string) => void;
@@ -186,8 +188,9 @@ export class Logger {
       this.#ledger.programChanged(event);
       if (isGone(event)) this.#fetcher.abort(event.id);
       else void this.#ledgerRestored?.then(() => this.#fetcher.poll());
+      const sleeps = this.#options.sleeps?.(event.id) || undefined;
       if (this.#options.isOwnClient?.(event.id))
-        return this.#write({ ...event, isOwnClient: true }, true);
+        return this.#write({ ...event, isOwnClient: true, sleeps }, true);
     } else if (event.kind === "type" && event.sender !== undefined) {
       this.#ledger.sources.obtain(event.topic, event.sender).isKept = event.kept !== undefined;
       void this.#ledgerRestored?.then(() => this.#fetcher.poll());

@@ -61,7 +61,8 @@ export function eventOfJson(
     case "program": {
       const [id, name, host] = [text(json["id"]), text(json["name"]), text(json["host"])];
       const event = { kind, timeMs, id, name, host, status: text(json["status"]) as "running" };
-      return json["isOwnClient"] === true ? { ...event, isOwnClient: true } : event;
+      if (json["isOwnClient"] !== true) return event;
+      return { ...event, isOwnClient: true, ...(json["sleeps"] === true && { sleeps: true }) };
     }
     case "type": {
       const event = { kind, timeMs, topic: text(topic), sender, ...descriptionOfJson(json) };

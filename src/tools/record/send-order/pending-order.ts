@@ -1,13 +1,17 @@
 /** Decides which of a source's pending late events are shown together. The lowest sequence number is last. */
 import type { LateEvent } from "./late-reader.ts";
-import { sequenceOf } from "./source.ts";
+import { type Source, sequenceOf } from "./source.ts";
 
 /** The error of an age. If a key's times and sequence numbers disagree by more, a clock was wrong. */
 export const errorMsMax = 5_000;
 
+/** A sleeper's reading that is this much older than the one before belongs to another run. */
+const runsApartMsMin = 500;
+
 /** Sorts the events, and links those of each key. Events without numbers are only reversed. */
-export function sortPending(pending: LateEvent[]): void {
+export function sortPending({ pending, sleeps }: Source): void {
   pending.sort((one, other) => Number(sequenceOf(one)) - Number(sequenceOf(other)) || 0);
+  if (sleeps) sortRuns(pending);
   const lastByKey = new Map<string | undefined, LateEvent>();
   for (const late of pending) {
     const key = late.event.kind === "message" ? late.event.key : undefined;
@@ -15,6 +19,17 @@ export function sortPending(pending: LateEvent[]): void {
     lastByKey.set(key, late);
   }
   pending.reverse();
+}
+
+/** A server numbers the runs of a sleeper as they arrive, so times decide, apart from small errors. */
+function sortRuns(pending: LateEvent[]): void {
+  let orderMs = -Infinity;
+  const places = pending.map((late) => {
+    if (late.sentMs > orderMs || late.sentMs < orderMs - runsApartMsMin) orderMs = late.sentMs;
+    return { late, orderMs };
+  });
+  places.sort((one, other) => one.orderMs - other.orderMs);
+  for (const [index, { late }] of places.entries()) pending[index] = late;
 }
 
 /**

@@ -234,6 +234,24 @@ test("two backlogs that a server has relayed one after the other keep their time
   ]);
 });
 
+test("the runs of a sleeper keep their times, in whichever order they arrive", async () => {
+  const restored = (sequence, second) =>
+    live(30, { role: "snapshot", timeMs: at(second), sequence });
+  const path = await logOf([
+    { ...running(0), isOwnClient: true, sleeps: true },
+    live(0),
+    status(15, "expired"),
+    queued(30, 31, { sequence: 1 }),
+    queued(20, 32, { sequence: 2 }),
+    restored(3, 32),
+    queued(10, 33, { sequence: 4 }),
+    status(33, "expired"),
+    restored(5, 33),
+    status(45, "expired"),
+  ]);
+  expect(await shown(path)).toEqual([0, "4 at 10", "2 at 20", "1 at 30", "expired at 45"]);
+});
+
 test("interleaved backlogs fill an outage", async () => {
   const path = await logOf([
     live(0),

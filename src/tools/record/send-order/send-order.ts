@@ -35,6 +35,7 @@ export class SendOrder {
   readonly #topics: ReadonlyMap<string | undefined, RecordedTopic>;
   /** The programs that have had no event yet. */
   readonly #unnamed: Map<string | undefined, ProgramEvent>;
+  readonly #sleepers: ReadonlySet<string | undefined>;
   readonly #sources = new Map<string, Source>();
   readonly #overtaken = new OvertakenSnapshots();
   /** The sources that withhold a status for a limited time. None is due before `#dueMs`. */
@@ -66,6 +67,7 @@ export class SendOrder {
     this.#rollups = rollups && choiceWithin(rollups, span);
     this.#endMs = info.lastMs;
     this.#topics = new Map(info.topics.map((each) => [each.topic, each]));
+    this.#sleepers = new Set(info.programs.filter(({ sleeps }) => sleeps).map(({ id }) => id));
     this.#unnamed = new Map(info.programs.map((each) => [each.id, each]));
   }
 
@@ -168,7 +170,7 @@ export class SendOrder {
       source.pending.push(late);
       this.#queuedBytes += bytesOf(late);
     }
-    for (const { pending } of sources) sortPending(pending);
+    for (const source of sources) sortPending(source);
     this.#queue = window.toReversed().concat(this.#queue);
   }
 
@@ -266,6 +268,7 @@ export class SendOrder {
     return obtain(this.#sources, `${topic} ${sender}`, () => {
       if (this.#sources.size >= sourcesMax) this.#forgetIdle();
       const source = new Source();
+      source.sleeps = this.#sleepers.has(sender);
       source.isKept = this.#topics.get(topic)?.kept !== undefined;
       return source;
     });

@@ -24,6 +24,8 @@ interface Value {
   isMoved: boolean;
   /** The messages that were shown, and that the recorder has yet to receive. Fetched ones do not count. */
   inFlightCount: number;
+  /** When the recorder got a sleeper's reading that is older than the shown one. The server then restores the newer. */
+  outdatedMs: number;
 }
 
 /** A sender stays silent until its next heartbeat, which can follow its backlog by this long. */
@@ -40,11 +42,16 @@ function countOf({ skipped }: MessageEvent): number {
   return 1 + (skipped?.count ?? 0);
 }
 
+function awaitsRestore({ outdatedMs }: Value, { timeMs }: MonitorEvent): boolean {
+  return timeMs < outdatedMs + heartbeatMsMax;
+}
+
 export class Source {
   /** Its late events that are loaded and not yet shown. The lowest sequence number is last. */
   readonly pending: LateEvent[] = [];
   isKept = false;
   isDescribed = false;
+  sleeps = false;
   readonly #values = new Map<string | undefined, Value>();
   /** The values that are shown as fresh, although the recorder had them as stale, or not at all. */
   readonly #withheld = new Set<Value>();
@@ -118,14 +125,19 @@ export class Source {
     const value = event.isFetched ? undefined : this.#record(event);
     if (value !== undefined)
       value.inFlightCount = Math.max(0, value.inFlightCount - countOf(event));
+    if (value !== undefined && this.sleeps)
+      value.outdatedMs = readingTimeOf(event) < value.readingMs ? event.timeMs : -Infinity;
   }
 
   /** Takes a message that stays in place. @returns False if it only repeats a late one. */
   addMessage(event: MessageEvent): boolean {
     const { role, sequence = Infinity, olderThan } = event;
     const value = this.#record(event);
-    if (role === "snapshot" && olderThan === undefined && value?.isMoved && value.isShownFresh) {
-      if (sequence <= value.shownSequence) return false;
+    const isRestoring = value !== undefined && awaitsRestore(value, event);
+    if (value !== undefined) value.outdatedMs = -Infinity;
+    if (role === "snapshot" && olderThan === undefined && value?.isShownFresh) {
+      if (isRestoring || (value.isMoved && sequence <= value.shownSequence)) return false;
+      if (this.sleeps && value.inFlightCount > 0) return false;
     }
     this.#show(event, event.timeMs);
     this.#completeUntilMs = Math.min(this.#completeUntilMs, event.timeMs + discoveryMs);
@@ -138,6 +150,7 @@ export class Source {
     const { status, key, olderThan } = event;
     const value = this.#values.get(key);
     if (value === undefined || olderThan !== undefined) return true;
+    if (status === "expired" && awaitsRestore(value, event)) return false;
     const wasWithheld = this.#withheld.delete(value);
     value.recorded = status === "fresh" ? undefined : event;
     if (status === "fresh" && wasWithheld) return false;
@@ -206,6 +219,7 @@ export class Source {
       pauseMs: Infinity,
       isMoved: false,
       inFlightCount: 0,
+      outdatedMs: -Infinity,
     };
     evictOldest(this.#values.set(event.key, value), keysMax);
     evictOldest(this.#withheld, keysMax);
