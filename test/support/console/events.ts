@@ -31,8 +31,8 @@ export function openHistory(options: HistoryOptions = {}) {
     describe: (ms: number, fields = {}) => add("type", ms, { topic, sender: "a", ...fields }),
     status: (ms: number, status: string, fields = {}) =>
       add("status", ms, { topic, sender: "a", status, ...fields }),
-    program: (ms: number, id: string, name: string, status: string) =>
-      add("program", ms, { id, name, host: "host", status }),
+    program: (ms: number, id: string, name: string, status: string, fields = {}) =>
+      add("program", ms, { id, name, host: "host", status, ...fields }),
     lose: (ms: number, count: number) => add("loss", ms, { topic, count, reason: "gap" }),
   };
 }

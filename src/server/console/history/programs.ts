@@ -74,6 +74,12 @@ export class Programs {
     return this.hadGone(id, changes[1]?.timeMs ?? Infinity);
   }
 
+  /** Whether a client of the recording server has sent messages before the server saw it. */
+  isClientWithBacklog(id: string | undefined): boolean {
+    const first = id === undefined ? undefined : this.#changes.get(id)?.[0];
+    return first?.isOwnClient === true && first.isBackdated === true;
+  }
+
   /** When it was first seen. */
   firstMsOf(id: string | undefined): number | undefined {
     return id === undefined ? undefined : this.#changes.get(id)?.[0]?.timeMs;

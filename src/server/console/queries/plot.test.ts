@@ -210,3 +210,19 @@ test("a sender that the history has forgotten continues its own value", () => {
   expect(cardsOf(queries)).toEqual(["21 °C"]);
   expect(linesOf(queries)).toHaveLength(1);
 });
+
+test.each([
+  ["its queue has the next reading", 30_000, true, [1, 2, 3]],
+  ["a reading is missing", 40_000, true, [1, 2, null, 3]],
+  ["it had no queue", 30_000, undefined, [1, 2, null, 3]],
+])("a client's line across a restart of its server, if %s", (_, nextMs, isBackdated, values) => {
+  const { queries, send, describe, program, status } = openHistory();
+  program(0, "a", "probe", "running");
+  describe(0, { kept: keptByTank });
+  for (const degrees of [1, 2]) send(10_000 * degrees, { tank: "A", degrees }, { key: "A" });
+  program(21_000, "a", "probe", "closed");
+  status(21_000, "closed", { key: "A" });
+  program(nextMs, "b", "probe", "running", { isOwnClient: true, isBackdated });
+  send(nextMs, { tank: "A", degrees: 3 }, { key: "A", sender: "b" });
+  expect(linesOf(queries)).toEqual([["A", undefined, values]]);
+});

@@ -1,4 +1,5 @@
 /** The lines of one field over a span of time. */
+import { isUsualPause } from "plexo/monitor";
 import type { Plot, PlotLine, PlotQuery } from "../api.ts";
 import type { Source } from "../history/source.ts";
 import type { Span } from "../recording-loader.ts";
@@ -11,6 +12,8 @@ import { labelOf, stalenessOf } from "./lines.ts";
 import { chainsOf, type Piece, piecesOf, seamMs, splitFieldsOf } from "./pieces.ts";
 
 const linesMax = 24;
+/** What a power cut of the server can cost a client with a history. */
+const unflushedMsMax = 1_000;
 
 export interface PlotSpan {
   readonly fromMs: number;
@@ -117,13 +120,16 @@ export function pointsOf(
   return points;
 }
 
-function push({ times, values }: Points, timeMs: number, value: number | null): void {
+function pop({ times, values }: Points): void {
+  times.pop();
+  values.pop();
+}
+
+function push(points: Points, timeMs: number, value: number | null): void {
+  const { times, values } = points;
   if (value === null && values.at(-1) === null) return;
   // The gap of a killed sender may begin after the first value of its successor.
-  if (values.at(-1) === null && (times.at(-1) ?? 0) > timeMs) {
-    times.pop();
-    values.pop();
-  }
+  if (values.at(-1) === null && (times.at(-1) ?? 0) > timeMs) pop(points);
   times.push(Math.max(timeMs, times.at(-1) ?? timeMs));
   values.push(value);
 }
@@ -160,6 +166,10 @@ function addEnd(piece: Piece, next: Piece | undefined, toMs: number, points: Poi
     if (next && track.isOverdue(nextMs - series.lastMs)) push(points, series.lastMs + 1, null);
     return;
   }
+  if (next && isContinuedByQueue(piece, next)) {
+    if (points.values.at(-1) === null && (points.times.at(-1) ?? 0) >= track.readingMs) pop(points);
+    return;
+  }
   const { history } = context;
   // An open history before another one is still loading, and knows nothing of the time between.
   const isLoading = history.endMs === Infinity && next && next.context.history !== history;
@@ -167,6 +177,15 @@ function addEnd(piece: Piece, next: Piece | undefined, toMs: number, points: Poi
   const sequence = next?.senderId === piece.senderId ? next?.track.snapshot?.sequence : undefined;
   const isUnchanged = sequence !== undefined && sequence === track.lastSequence;
   if (nextMs > endMs + (next ? seamMs : 0) && !isUnchanged) push(points, endMs, null);
+}
+
+/** A client is a new sender after a restart of its server, and its queue fills the time between. */
+function isContinuedByQueue({ track, series }: Piece, next: Piece): boolean {
+  const { origin, snapshot } = next.track;
+  if (series.isAbsent || snapshot !== undefined || origin.sender.id === track.origin.sender.id)
+    return false;
+  if (!next.context.history.programs.isClientWithBacklog(next.senderId)) return false;
+  return isUsualPause(next.series.firstMs - track.readingMs - unflushedMsMax, track.readingPauseMs);
 }
 
 function sourceOf({ type, whole }: Piece): Source | undefined {
