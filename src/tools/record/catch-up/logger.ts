@@ -211,7 +211,9 @@ export class Logger {
       this.#options.onEvent(event);
       return undefined;
     }
-    const admitted = this.#ledger.admit(event);
+    // With an age, a snapshot may replace a missed message. The log misses none of its server's clients.
+    const isRepeat = event.role === "snapshot" && this.#options.isOwnClient?.(event.sender ?? "");
+    const admitted = this.#ledger.admit(isRepeat ? { ...event, ageMs: undefined } : event);
     if (admitted === undefined) return this.#omit(event);
     const { isFetched, sequence = -1 } = event;
     const wasShown = isFetched && this.#ledger.sources.of(event)?.postponed.has(sequence);
