@@ -79,7 +79,7 @@ const forbidden = [
     because: "A device adapter reaches its plexus through LocalSender.",
   },
   {
-    from: ["plexus/"],
+    from: ["plexus/", "!plexus/open.ts"],
     to: ["ganglion/", "!ganglion/base.ts", "!ganglion/options.ts"],
     because: "A plexus is a ganglion, but knows no transport.",
   },

@@ -97,7 +97,7 @@ const synapsesMax = 16;
  * messages if their neurons have the same name.
  *
  * ```ts
- * const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), jsonCodec(schema));
+ * const Temperature = new Neuron("Temperature", "dev.brewery", jsonCodec(schema));
  * ```
  */
 export class Neuron<T = unknown> {
@@ -139,24 +139,24 @@ export class Neuron<T = unknown> {
   /**
    * @param type The type's name, or a class. A class is named by its `typeName`, or by its `name`
    *   if it has none.
+   * @param namespace The topic's prefix, such as `"dev.brewery"`.
    * @param options Whether the last value is kept for late subscribers.
    * @throws {UsageError} if an argument is wrong, a part of the topic is empty or contains an
    *   invalid character, or the topic is longer than 245 bytes.
    */
   constructor(
     type: string | ValueClass<T>,
-    namespace: Namespace,
+    namespace: Namespace | string,
     codec: Codec<T>,
     options: NeuronOptions<NoInfer<T>> = {},
   ) {
     this.type = typeof type === "string" ? undefined : type;
     this.typeName = typeof type === "string" ? type : nameOfClass(type);
     checkTopicPart(this.typeName, "type name");
-    checkNamespace(namespace);
+    this.namespace = namespaceOf(namespace);
     checkCodec(codec);
-    this.namespace = namespace;
     this.codec = codec;
-    this.name = `${namespace.path}.${this.typeName}.${codec.name}`;
+    this.name = `${this.namespace.path}.${this.typeName}.${codec.name}`;
     checkTopic(this.name);
     checkNeuronOptions(options);
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
@@ -272,11 +272,12 @@ export function keyInField(value: unknown, field: string, topic: string): string
   throw wrongArgument(`the key field ${field} of a value of ${topic}`, key, "a string or a number");
 }
 
-function checkNamespace(namespace: Namespace): void {
-  if (namespace instanceof Namespace) return;
+function namespaceOf(namespace: Namespace | string): Namespace {
+  if (typeof namespace === "string") return new Namespace(namespace);
+  if (namespace instanceof Namespace) return namespace;
   const what = "the namespace given to Neuron";
   checkNotFromOtherCopy(what, namespace, ["parts", "path"]);
-  throw wrongArgument(what, namespace, 'a Namespace, as new Namespace("dev.brewery")');
+  throw wrongArgument(what, namespace, 'a string such as "dev.brewery", or a Namespace');
 }
 
 /** @throws {UsageError} */

@@ -45,6 +45,7 @@ import { Forwarder } from "./forwarder.ts";
 import { addHistory } from "./history/topic-history.ts";
 import { encloses, type PlexusHost } from "./host.ts";
 import type { Control, PlexusInternals } from "./internals.ts";
+import { introspected } from "./introspected.ts";
 import { completeKeptOptions } from "./kept/options.ts";
 import { KeptFacade } from "./kept-facade.ts";
 import { localSenderOf } from "./local-sender.ts";
@@ -52,8 +53,9 @@ import { ArrivalSample } from "./loops/arrival-sample.ts";
 import type { LoopCheck } from "./loops/loop-check.ts";
 import { mayLoop } from "./loops/loop-guard.ts";
 import type { Segment } from "./loops/segment.ts";
-import { type IntrospectedPlexus, Introspection } from "./network/introspection.ts";
+import { Introspection } from "./network/introspection.ts";
 import { importControl } from "./on-demand/node.ts";
+import { openPlexus } from "./open.ts";
 import { checkPlexusOptions, type PlexusOptions, visibilities, watchModes } from "./options.ts";
 import { PlexusSynapse } from "./plexus-synapse.ts";
 import { programName } from "./program-name.ts";
@@ -69,7 +71,7 @@ export type { PlexusOptions };
  * reactants (subscriber callbacks) of this process.
  *
  * ```ts
- * const plexus = new Plexus({ ganglia: [await openGanglion("multicast://")] });
+ * const plexus = await Plexus.open("mesh://");
  * plexus.react(Temperature, ({ celsius }) => console.log(celsius));
  * await plexus.transmit(Temperature, { tank: "A", celsius: 11.4 });
  * await plexus.close();
@@ -116,7 +118,15 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
     const visibility = checkChoice("visibility", options.visibility ?? "full", visibilities);
     this.#watches = options.watches && checkChoice("watches", options.watches, watchModes);
     this.#host = this.#createHost(options, visibility);
-    this.#introspection = new Introspection(this.#host, visibility, this.#introspected());
+    const facts = introspected(this, this.#ganglia, {
+      receivers: (topic) => {
+        const count = this.receivers(topic);
+        return count && count - this.watchers(topic);
+      },
+      answerTopic: (topic) => this.answerTopicOf(topic),
+      hasPatterns: () => this.hasPatterns,
+    });
+    this.#introspection = new Introspection(this.#host, visibility, facts);
     const { sources, troubles } = this.#introspection;
     this.#control = new ControlLoader(
       this.#host,
@@ -145,6 +155,15 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       this.#kept.cache?.store?.close().catch(() => {});
       throw cause;
     }
+  }
+
+  /**
+   * Opens a transport for each URL, as `openGanglion` does, and returns a plexus that joins them.
+   * If it fails, it closes the transports that it has opened.
+   * @throws {UsageError | TransportError | StoreError} (rejects)
+   */
+  static open(url: string | readonly string[], options: PlexusOptions = {}): Promise<Plexus> {
+    return openPlexus(Plexus, url, options);
   }
 
   // A plexus is the `Junction` of its ganglia. The methods of that interface are internal, so that
@@ -718,24 +737,6 @@ export class Plexus extends GanglionBase<PlexusSynapse> {
       keep: (synapse, impulse, replay) => void this.keepImpulse(synapse, impulse, replay),
       transmit: (synapse, impulse) => this.conduct(synapse, impulse, patience),
       report: (incident) => this.report(incident),
-    };
-  }
-
-  #introspected(): IntrospectedPlexus {
-    return {
-      synapses: () => this.synapses.values(),
-      receivers: (topic) => {
-        const count = this.receivers(topic);
-        return count && count - this.watchers(topic);
-      },
-      keptCount: (topic) => this.#control.services?.kept.keptCount(topic) ?? 0,
-      answerTopic: (topic) => this.answerTopicOf(topic),
-      question: (topic) => this.#requests.questionOf(topic),
-      hasPatterns: () => this.hasPatterns,
-      patterns: () => this.#ganglia.wantedPatterns(),
-      requests: () => this.#requests.service?.stats(),
-      isSecret: (topic) => this.synapses.find(topic)?.neuron?.codec.isSecret === true,
-      countsOf: (topic) => this.statsOf(topic),
     };
   }
 

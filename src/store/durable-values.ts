@@ -13,6 +13,7 @@ import type { KeptValue } from "../protocol/kept/control-messages.ts";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import type { Wait } from "../util/waiting/wait.ts";
+import { afterSetUp } from "./after-set-up.ts";
 import { planMigration, type SeenMetadata } from "./migration.ts";
 import { SchemaRecords } from "./schema-records.ts";
 import { ownPrefix, ServerSync } from "./server-sync.ts";
@@ -95,8 +96,8 @@ export class DurableValues implements OpenStore {
     this.#neuronWait.unref();
   }
 
-  /** Before the next value is served, but after the program has added its listener for incidents. */
-  readonly #scheduleCheck = (): void => queueMicrotask(() => this.#checkByCreated());
+  /** The check runs before the next value is served. */
+  readonly #scheduleCheck = (): void => afterSetUp(() => this.#checkByCreated());
 
   /** A program may use a neuron only much later, as in a request handler. */
   #checkByCreated(): void {

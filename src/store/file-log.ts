@@ -7,6 +7,7 @@ import { areTimersFake, nextTask } from "../io/fake-timers.ts";
 import { nextImmediate } from "../io/immediate.ts";
 import { explainSystemError } from "../io/system-error.ts";
 import { StoreError } from "../util/errors.ts";
+import { afterSetUp } from "./after-set-up.ts";
 import {
   type Change,
   commitMarkBytes,
@@ -40,7 +41,7 @@ export function openFileLog(directory: string, report: Report): ValueLog {
     lock = lockDirectory(file.directory);
     const restored = restore(file);
     const { notice } = restored;
-    if (notice !== undefined) queueMicrotask(() => report(notice));
+    if (notice !== undefined) afterSetUp(() => report(notice));
     return new FileLog(file, lock, restored, report);
   } catch (cause) {
     lock?.release();

@@ -226,7 +226,7 @@ describe("an invalid payload:", () => {
 
 describe("a neuron with invalid arguments:", () => {
   const aCodec = "give an object with a name, and the functions encode and decode";
-  const aNamespace = 'give a Namespace, as new Namespace("dev.brewery")';
+  const aNamespace = 'give a string such as "dev.brewery", or a Namespace';
   testWrongCalls([
     [
       "no codec",
@@ -259,9 +259,9 @@ describe("a neuron with invalid arguments:", () => {
       "the codec given to Neuron is a schema; wrap it, as in jsonCodec(schema)",
     ],
     [
-      "a namespace as text",
-      () => new Neuron("Note", js("dev"), stringCodec),
-      `the namespace given to Neuron is "dev"; ${aNamespace}`,
+      "a number as namespace",
+      () => new Neuron("Note", js(5), jsonCodec()),
+      `the namespace given to Neuron is 5; ${aNamespace}`,
     ],
     [
       "no namespace",

@@ -71,8 +71,8 @@ describe("a neuron", () => {
   test("takes a class only with a codec for it", () => {
     // @ts-expect-error -- the codec is one of text
     expectTypeOf(compiled(() => new Neuron(Beer, namespace, stringCodec))).toBeFunction();
-    // @ts-expect-error -- a namespace is not a text
-    expectTypeOf(compiled(() => new Neuron("Note", "dev.brewery", stringCodec))).toBeFunction();
+    // @ts-expect-error -- a namespace is not a list
+    expectTypeOf(compiled(() => new Neuron("Note", ["dev"], stringCodec))).toBeFunction();
     // @ts-expect-error -- a namespace has a part at least
     expectTypeOf(compiled(() => new Namespace())).toBeFunction();
   });
