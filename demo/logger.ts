@@ -15,7 +15,7 @@ const utf8 = new TextDecoder();
 
 // Reacts to a pattern instead of types. A call begins after the last one has settled, so lines are in
 // order.
-plexus.reactRaw(`${demo.path}.*.json`, async (bytes, { topic }) => {
+plexus.reactRaw(`${demo}.*.json`, async (bytes, { topic }) => {
   const message = Stamped.parse(JSON.parse(utf8.decode(bytes)));
   await file.appendFile(`${JSON.stringify({ topic, value: message })}\n`);
   inbox.took(topic, message);

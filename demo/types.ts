@@ -3,11 +3,11 @@
  * address, so a program that imports `LoadReading` can send such messages, or react to them, without
  * knowing anything else.
  */
-import { Namespace, Neuron } from "plexo";
+import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-export const demo = new Namespace("dev.plexo.demo");
+export const demo = "dev.plexo.demo";
 
 /** The fields of every message, by which a receiver notices if one is missing. */
 const stamp = {
@@ -129,7 +129,7 @@ export type Tally = ValueOf<typeof Tally>;
  */
 export const SetPoint = new Neuron(
   "SetPoint",
-  new Namespace(`${demo.path}.control`),
+  `${demo}.control`,
   jsonCodec(z.object({ celsius: z.number() })),
   { keep: true, durable: true },
 );

@@ -1,5 +1,5 @@
 /** One program for one process, one machine, a LAN and many networks: what changes is a URL. */
-import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 
 interface Reading {
@@ -7,11 +7,11 @@ interface Reading {
   readonly celsius: number;
 }
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const Temperature = new Neuron("Temperature", brewery, jsonCodec<Reading>());
 
 const [url, tank = "A"] = process.argv.slice(2);
-const plexus = new Plexus({ ganglia: url === undefined ? [] : [await openGanglion(url)] });
+const plexus = url === undefined ? new Plexus() : await Plexus.open(url);
 plexus.react(Temperature, (reading) => console.log(`tank ${reading.tank}: ${reading.celsius} °C`));
 
 const measure = (): void => void plexus.transmit(Temperature, { tank, celsius: 11.4 });

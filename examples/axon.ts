@@ -1,7 +1,7 @@
 /** An axon holds a neuron and a ganglion together: shorter calls, and a loop over what arrives. */
-import { Namespace, Neuron, Plexus, stringCodec } from "plexo";
+import { Neuron, Plexus, stringCodec } from "plexo";
 
-const Order = new Neuron("Order", new Namespace("dev.plexo.examples"), stringCodec);
+const Order = new Neuron("Order", "dev.plexo.examples", stringCodec);
 
 await using plexus = new Plexus();
 const orders = plexus.axon(Order);

@@ -1,20 +1,20 @@
 /** A publisher (the cellar) and a subscriber (the office) in one process. */
-import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
 // Both sides share only the neuron: its namespace, type name and codec make up the topic.
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = z.object({ tank: z.string(), celsius: z.number() });
 const Temperature = new Neuron("Temperature", brewery, jsonCodec(reading));
 
 // Reaches every program on this machine; "multicast://" reaches the whole local network.
 const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
 
-await using office = new Plexus({ ganglia: [await openGanglion(url)] });
+await using office = await Plexus.open(url);
 office.react(Temperature, ({ tank, celsius }) => console.log(`tank ${tank} has ${celsius} °C`));
 
-await using cellar = new Plexus({ ganglia: [await openGanglion(url)] });
+await using cellar = await Plexus.open(url);
 await cellar.ready(Temperature); // Waits for a subscriber: an earlier message would be lost.
 await cellar.transmit(Temperature, { tank: "A", celsius: 11.4 });
 await cellar.transmit(Temperature, { tank: "B", celsius: 19.8 });

@@ -3,7 +3,7 @@
  * it.
  */
 import { randomUUID } from "node:crypto";
-import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { dataClass, listOf, structuredCloneCodec } from "plexo/structured-clone";
 
 class Cask {
@@ -33,12 +33,12 @@ class Delivery {
 // The fields that are sent. Both sides check them, and the compiler compares them with the class.
 const cask = dataClass(Cask, { beer: "string", litres: "number" });
 const delivery = dataClass(Delivery, { id: "uuid", at: "date", casks: listOf(cask) });
-const namespace = new Namespace("dev.plexo.examples");
+const namespace = "dev.plexo.examples";
 const Deliveries = new Neuron(Delivery, namespace, structuredCloneCodec(delivery));
 
 const port = process.argv[2] ?? "5580";
-await using pub = new Plexus({ ganglia: [await openGanglion(`pair://127.0.0.1:${port}?bind`)] });
-await using brewery = new Plexus({ ganglia: [await openGanglion(`pair://127.0.0.1:${port}`)] });
+await using pub = await Plexus.open(`pair://127.0.0.1:${port}?bind`);
+await using brewery = await Plexus.open(`pair://127.0.0.1:${port}`);
 
 pub.react(Deliveries, (arrived) => {
   console.log(`${arrived.litres} litres in ${arrived.casks.length} casks`);

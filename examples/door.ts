@@ -1,5 +1,5 @@
 /** What hall and panel share: the type of their messages, of which the last one for each door is kept. */
-import { Namespace, Neuron } from "plexo";
+import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 
 interface Door {
@@ -7,5 +7,5 @@ interface Door {
   readonly isOpen: boolean;
 }
 
-const home = new Namespace("dev.plexo.home");
+const home = "dev.plexo.home";
 export const Door = new Neuron("Door", home, jsonCodec<Door>(), { keep: ({ name }) => name });

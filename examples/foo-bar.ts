@@ -3,7 +3,7 @@
  * use the same.
  */
 import type { UUID } from "node:crypto";
-import { Namespace, Neuron, Question } from "plexo";
+import { Neuron, Question } from "plexo";
 import { dataClass, pickleCodec } from "plexo/pickle";
 
 export class Foo {
@@ -41,7 +41,7 @@ const bar = dataClass(
   { foo_message_id: "uuid", node_id: "string" },
   { python: "__main__:Bar" },
 );
-const test = new Namespace("dev.plexo.test");
+const test = "dev.plexo.test";
 export const Foos = new Neuron(Foo, test, pickleCodec(foo));
 export const Bars = new Neuron(Bar, test, pickleCodec(bar));
 

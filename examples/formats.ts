@@ -1,11 +1,11 @@
 /** One value in several formats: the codec is the last part of its address. */
-import { type Codec, Namespace, Neuron, Plexus } from "plexo";
+import { type Codec, Neuron, Plexus } from "plexo";
 import { cborCodec } from "plexo/cbor";
 import { jsonCodec } from "plexo/json";
 import { msgpackCodec } from "plexo/msgpack";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = z.object({ tank: z.string(), celsius: z.number(), flags: z.array(z.string()) });
 type Reading = z.infer<typeof reading>;
 

@@ -1,10 +1,10 @@
 /** Tells which doors are open. Each is told only when that changes: a panel may be started later. */
 import { setTimeout } from "node:timers/promises";
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Door } from "./door.ts";
 
 const url = process.argv[2] ?? "pubsub://127.0.0.1:5570";
-await using plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+await using plexus = await Plexus.open(url);
 const ending = new AbortController();
 process.once("SIGINT", () => ending.abort());
 

@@ -2,7 +2,7 @@
  * Sends an instance of a class inside one process. Its class determines the neuron, and it arrives as
  * it is.
  */
-import { Namespace, Neuron, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
@@ -27,7 +27,7 @@ const pourJson = z
   .object({ tank: z.string(), litres: z.number().positive() })
   .transform(({ tank, litres }) => new Pour(tank, litres));
 const codec = jsonCodec(pourJson, { toWire: ({ tank, litres }) => ({ tank, litres }) });
-const Pours = new Neuron(Pour, new Namespace("dev.plexo.examples"), codec);
+const Pours = new Neuron(Pour, "dev.plexo.examples", codec);
 
 await using plexus = new Plexus();
 

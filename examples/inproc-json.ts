@@ -1,5 +1,5 @@
 /** Sends an object inside one process: it is passed on as it is, and encoded only for raw reactants. */
-import { Namespace, Neuron, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 
 interface Reading {
@@ -7,7 +7,7 @@ interface Reading {
   readonly celsius: number;
 }
 
-const examples = new Namespace("dev.plexo.examples");
+const examples = "dev.plexo.examples";
 // Without a schema nothing is checked; see brewery.ts for one that is.
 const Temperature = new Neuron("Temperature", examples, jsonCodec<Reading>());
 

@@ -1,7 +1,7 @@
 /** Sends text inside one process: every reactant to the type gets it. */
-import { Namespace, Neuron, Plexus, stringCodec } from "plexo";
+import { Neuron, Plexus, stringCodec } from "plexo";
 
-const Greeting = new Neuron("Greeting", new Namespace("dev.plexo.examples"), stringCodec);
+const Greeting = new Neuron("Greeting", "dev.plexo.examples", stringCodec);
 
 await using plexus = new Plexus();
 

@@ -1,9 +1,9 @@
 /** Two ends of a pair that know each other by their keys: `node build/examples/keys.js [PORT]`. */
-import { Namespace, Neuron, stringCodec } from "plexo";
+import { Neuron, stringCodec } from "plexo";
 import { curve, generateCurveKeys } from "plexo/curve";
 import { PairGanglion } from "plexo/pair";
 
-const Note = new Neuron("Note", new Namespace("dev.plexo.examples"), stringCodec);
+const Note = new Neuron("Note", "dev.plexo.examples", stringCodec);
 const address = { host: "127.0.0.1", port: Number(process.argv[2] ?? 5580) };
 
 // In real use each end generates its own keys, and tells the other only the public one.

@@ -1,12 +1,12 @@
 /** Cooks what the waiter orders, in a span that continues the waiter's. */
-import { Namespace, Neuron, openGanglion, Plexus, stringCodec } from "plexo";
+import { Neuron, Plexus, stringCodec } from "plexo";
 import { tracer } from "./spans.ts";
 import { aroundHandler } from "./tracing.ts";
 
-const Order = new Neuron("Order", new Namespace("dev.plexo.examples"), stringCodec);
+const Order = new Neuron("Order", "dev.plexo.examples", stringCodec);
 
 const url = process.argv[2] ?? "pair://127.0.0.1:5580?bind";
-await using plexus = new Plexus({ ganglia: [await openGanglion(url)], aroundHandler });
+await using plexus = await Plexus.open(url, { aroundHandler });
 await new Promise<void>((resolve) => {
   plexus.react(Order, (dish) => {
     tracer.startActiveSpan("cook", (span) => {

@@ -1,5 +1,5 @@
 /** One sensor, and loggers that join while it runs: each gets what is published from then on. */
-import { Namespace, Neuron } from "plexo";
+import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { PubSubGanglion } from "plexo/pubsub";
 
@@ -7,7 +7,7 @@ interface Reading {
   readonly celsius: number;
 }
 
-const examples = new Namespace("dev.plexo.examples");
+const examples = "dev.plexo.examples";
 const Temperature = new Neuron("Temperature", examples, jsonCodec<Reading>());
 
 // Here all of them run in one process, but sockets connect them as if they were separate processes.

@@ -1,10 +1,10 @@
 /** Offers the counters of a plexus to Prometheus: `node build/examples/metrics.js [PORT]`. */
 import { createServer } from "node:http";
-import { Namespace, Neuron, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { openMetrics, openMetricsContentType } from "plexo/metrics";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const Temperature = new Neuron("Temperature", brewery, jsonCodec<{ celsius: number }>());
 
 const plexus = new Plexus();

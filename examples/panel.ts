@@ -1,10 +1,10 @@
 /** Shows the doors of hall: at once how they are now, then each change. What may be outdated is grey. */
 import { styleText } from "node:util";
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Door } from "./door.ts";
 
 const url = process.argv[2] ?? "pubsub://?peers=127.0.0.1:5570";
-await using plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+await using plexus = await Plexus.open(url);
 const doors = plexus.state(Door);
 await doors.ready;
 console.log(`${doors.size} doors`);

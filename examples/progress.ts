@@ -1,9 +1,9 @@
 /** A streamed reply, which the requester cancels when it has enough. */
 import { setTimeout } from "node:timers/promises";
-import { Namespace, Neuron, Plexus, Question } from "plexo";
+import { Neuron, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const Press = new Neuron("Press", brewery, jsonCodec<{ litres: number }>());
 const Pressed = new Neuron("Pressed", brewery, jsonCodec<{ litres: number }>());
 const Pressing = new Question(Press, Pressed);

@@ -1,9 +1,9 @@
 /** The request and the reply of the storehouse. */
-import { Namespace, Neuron, Question } from "plexo";
+import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const Stock = new Neuron("Stock", brewery, jsonCodec(z.object({ tank: z.string() })));
 const Level = new Neuron("Level", brewery, jsonCodec(z.object({ bottles: z.number() })));
 

@@ -1,5 +1,5 @@
 /** Answers how many bottles a tank fills. Start as many as you like: they share the requests. */
-import { AnswerError, openGanglion, Plexus } from "plexo";
+import { AnswerError, Plexus } from "plexo";
 import { Count } from "./stock.ts";
 
 const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
@@ -7,7 +7,7 @@ const bottles = new Map([
   ["A", 120],
   ["B", 80],
 ]);
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 await plexus.answer(Count, ({ tank }) => {
   const count = bottles.get(tank);
   if (count !== undefined) return { bottles: count };

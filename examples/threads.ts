@@ -4,11 +4,11 @@
  *     node build/examples/threads.js
  */
 import { BroadcastChannel, isMainThread, Worker, workerData } from "node:worker_threads";
-import { Namespace, Neuron, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { CustomGanglion } from "plexo/custom";
 import { jsonCodec } from "plexo/json";
 
-const Total = new Neuron("Total", new Namespace("dev.brewery"), jsonCodec<{ litres: number }>());
+const Total = new Neuron("Total", "dev.brewery", jsonCodec<{ litres: number }>());
 
 function joinThreads(): CustomGanglion {
   const channel = new BroadcastChannel("brewery");

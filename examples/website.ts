@@ -1,10 +1,10 @@
 /** An HTTP server that asks the storehouse: `node build/examples/website.js [PORT] [URL]`. */
 import Fastify from "fastify";
-import { NoAnswerError, openGanglion, Plexus } from "plexo";
+import { NoAnswerError, Plexus } from "plexo";
 import { Count } from "./stock.ts";
 
 const [port = "8080", url = "multicast://?interface=127.0.0.1"] = process.argv.slice(2);
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 const server = Fastify();
 
 server.get<{ Params: { tank: string } }>("/tanks/:tank", async ({ params }, reply) => {

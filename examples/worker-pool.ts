@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Fill } from "./orders.ts";
 
 const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
@@ -37,7 +37,7 @@ async function startWorker(): Promise<() => Promise<void>> {
 }
 
 const workers = await Promise.all([startWorker(), startWorker(), startWorker()]);
-await using plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+await using plexus = await Plexus.open(url);
 
 // The requester needs no retry logic.
 const orders: Promise<unknown>[] = [];

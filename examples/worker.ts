@@ -1,10 +1,10 @@
 /** A worker that can be restarted at any time. Start as many as you like. */
 import { setTimeout } from "node:timers/promises";
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Fill } from "./orders.ts";
 
 const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 
 // `close` finishes the running orders, and hands the waiting ones back to their requesters.
 // Windows has no SIGTERM, so there the parent process sends a message.

@@ -7,15 +7,13 @@ import { Icon } from "./icon.tsx";
 import { status } from "./network.ts";
 import { setToken, token } from "./token.ts";
 
-const programFor = (
-  url: string,
-): string => `import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+const programFor = (url: string): string => `import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 const codec = jsonCodec(z.object({ celsius: z.number().meta({ unit: "°C" }) }));
-const Temperature = new Neuron("Temperature", new Namespace("dev.hello"), codec);
+const Temperature = new Neuron("Temperature", "dev.hello", codec);
 const url = process.argv[2] ?? ${JSON.stringify(url)};
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 setInterval(() => plexus.transmit(Temperature, { celsius: 20 + Math.random() }), 200);
 `;
 

@@ -1,5 +1,5 @@
 /** One sentence for each staged fault. The console shows them above its pages. */
-import { Namespace, Neuron, type Plexus } from "plexo";
+import { Neuron, type Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 import { Temperature, tanks } from "./types.ts";
@@ -7,7 +7,7 @@ import { Temperature, tanks } from "./types.ts";
 const caption = jsonCodec(
   z.object({ overview: z.string(), types: z.string(), plot: z.array(z.array(z.string())) }),
 );
-const Caption = new Neuron("Caption", new Namespace("plexo.demo"), caption, { keep: true });
+const Caption = new Neuron("Caption", "plexo.demo", caption, { keep: true });
 
 const outage =
   "Tank B’s thermometer drops out once a minute, and its history then fills the gap in the plot.";

@@ -1,13 +1,13 @@
 /** The message types of the brewery. Units and descriptions travel with the schemas to the console. */
 import { randomBytes } from "node:crypto";
-import { Namespace, Neuron, Question } from "plexo";
+import { Neuron, Question } from "plexo";
 import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-export const cellar = new Namespace("dev.brewery.cellar");
-const brewhouse = new Namespace("dev.brewery.brewhouse");
-const office = new Namespace("dev.brewery.office");
+export const cellar = "dev.brewery.cellar";
+const brewhouse = "dev.brewery.brewhouse";
+const office = "dev.brewery.office";
 
 export const tanks = ["A", "B", "C", "D"] as const;
 const tank = z.enum(tanks);

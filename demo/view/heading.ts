@@ -32,6 +32,6 @@ function endOf({ sensors }: Cast, meeting: Meeting, forever: boolean): string[] 
   if (!forever) return ["  ends by itself in some ten seconds"];
   const invitations = sensors
     .slice(0, 1)
-    .map(({ name }) => `  npx plexo echo "${demo.path}.>" --via "${meeting.urlToHear(name)}"`);
+    .map(({ name }) => `  npx plexo echo "${demo}.>" --via "${meeting.urlToHear(name)}"`);
   return ["  Ctrl-C ends it; to listen too, in another terminal:", ...invitations];
 }

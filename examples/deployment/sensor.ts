@@ -1,15 +1,15 @@
 /** A sensor loop that shuts down gracefully on SIGTERM or Ctrl-C. PLEXO_VIA selects the transport. */
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Namespace, Neuron, openGanglion, Plexus } from "plexo";
+import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
 const reading = z.object({ sequence: z.number(), celsius: z.number() });
-const Reading = new Neuron("Reading", new Namespace("dev.brewery"), jsonCodec(reading));
+const Reading = new Neuron("Reading", "dev.brewery", jsonCodec(reading));
 
 const url = process.env["PLEXO_VIA"] ?? "multicast://?interface=127.0.0.1";
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 
 const stop = new AbortController();
 const { signal } = stop;

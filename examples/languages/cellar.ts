@@ -1,9 +1,9 @@
 /** The program that the clients in this folder reach through a gateway. Argument: URL. */
 import process from "node:process";
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Count, SetPoint, Temperature } from "./types.ts";
 
-const plexus = new Plexus({ ganglia: [await openGanglion(process.argv[2] ?? "multicast://")] });
+const plexus = await Plexus.open(process.argv[2] ?? "multicast://");
 plexus.react(Temperature, ({ tank, celsius }) => console.log(`tank ${tank} has ${celsius} °C`));
 plexus.answer(Count, ({ tank }) => {
   if (tank !== "A") throw Count.error("no such tank", { status: 404 });

@@ -1,9 +1,9 @@
 /** The types that the cellar and the gateway share. */
-import { Namespace, Neuron, Question } from "plexo";
+import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = z.object({ tank: z.string(), celsius: z.number().meta({ unit: "°C" }) });
 export const Temperature = new Neuron("Temperature", brewery, jsonCodec(reading), {
   keep: "tank",

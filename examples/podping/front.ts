@@ -20,7 +20,7 @@ const changes: readonly PodpingWrite[] = [
   { medium: Medium.PODCAST, reason: Reason.UPDATE, iri: "https://exämple.com/フィード.xml" },
 ];
 
-await using plexus = new Plexus({ ganglia: [await openGanglion(`pair://127.0.0.1:${port}`)] });
+await using plexus = await Plexus.open(`pair://127.0.0.1:${port}`);
 if (secondPort !== undefined) {
   const second = await openGanglion(`pair://127.0.0.1:${secondPort}`, {
     relevant: [PodpingWrite], // only this type passes, so no answers come from there or go there

@@ -2,11 +2,11 @@
  * The three types of messages between a front and a writer of podpings. The types are also the
  * addresses.
  */
-import { Namespace, Neuron } from "plexo";
+import { Neuron } from "plexo";
 import { type CapnpValue, capnpCodec } from "plexo/capnp";
 import * as schema from "./podping.capnp.ts";
 
-const hiveWriter = new Namespace("org.podcastindex.podping.hivewriter");
+const hiveWriter = "org.podcastindex.podping.hivewriter";
 
 /** To a writer: announce that the content at this IRI has changed. */
 export const PodpingWrite = new Neuron("PodpingWrite", hiveWriter, capnpCodec(schema.PodpingWrite));

@@ -1,10 +1,10 @@
 /** The TypeScript peer of the Python scripts in this folder. Argument: URL. */
 import process from "node:process";
-import { Namespace, Neuron, openGanglion, Plexus, Question } from "plexo";
+import { Neuron, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = z.object({ tank: z.string(), celsius: z.number() });
 const stock = z.object({ id: z.string(), tank: z.string() });
 const level = z.union([
@@ -17,7 +17,7 @@ const Stock = new Neuron("Stock", brewery, jsonCodec(stock));
 const Level = new Neuron("Level", brewery, jsonCodec(level));
 
 const url = process.argv[2] ?? "pubsub://127.0.0.1:5570?peers=127.0.0.1:5571";
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 
 plexus.react(Temperature, async ({ tank, celsius }) => {
   console.log(`tank ${tank} has ${celsius} °C`);

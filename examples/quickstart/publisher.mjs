@@ -1,8 +1,8 @@
 // publisher.mjs
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Temperature, url } from "./shared.mjs";
 
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 await plexus.ready(Temperature); // Waits for a subscriber.
 await plexus.transmit(Temperature, { tank: "A", celsius: 11.4 });
 await plexus.close();

@@ -1,8 +1,8 @@
 // shared.mjs
-import { Namespace, Neuron } from "plexo";
+import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
 const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
-export const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), reading);
-export const url = process.argv[2] ?? "multicast://?interface=127.0.0.1";
+export const Temperature = new Neuron("Temperature", "dev.brewery", reading);
+export const url = process.argv[2] ?? "mesh://?interface=127.0.0.1";

@@ -1,6 +1,6 @@
 // subscriber.mjs
-import { openGanglion, Plexus } from "plexo";
+import { Plexus } from "plexo";
 import { Temperature, url } from "./shared.mjs";
 
-const plexus = new Plexus({ ganglia: [await openGanglion(url)] });
+const plexus = await Plexus.open(url);
 plexus.react(Temperature, ({ tank, celsius }) => console.log(`tank ${tank} has ${celsius} °C`));

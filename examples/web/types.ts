@@ -1,9 +1,9 @@
 /** The types that the server and the pages share. */
-import { Namespace, Neuron, Question } from "plexo";
+import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = z.object({ tank: z.string(), celsius: z.number(), setPoint: z.number() });
 const setPoint = z.object({ tank: z.string(), celsius: z.number() });
 

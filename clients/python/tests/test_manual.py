@@ -40,7 +40,7 @@ def test_a_snippet_prints_what_it_says(server, program):
 async def test_the_readme_reaches_the_quickstart_subscriber(server):
     readme = (ROOT / "README.md").read_text(encoding="utf-8")
     [program] = re.findall(r"```python\n(.*?)```", readme, re.DOTALL)
-    url = f"multicast://239.255.0.0/16:{server.port}?interface=127.0.0.1"
+    url = f"mesh://test-{server.port}?interface=127.0.0.1"
     quickstart = ROOT / "examples/quickstart"
     start = asyncio.create_subprocess_exec
     subscriber = await start("node", quickstart / "subscriber.mjs", url, stdout=subprocess.PIPE)
@@ -48,7 +48,7 @@ async def test_the_readme_reaches_the_quickstart_subscriber(server):
         # This publisher waits until the subscriber is running.
         await (await start("node", quickstart / "publisher.mjs", url)).wait()
         await subscriber.stdout.readline()
-        program = program.replace("multicast://?interface=127.0.0.1", url)
+        program = program.replace("mesh://?interface=127.0.0.1", url)
         assert await (await start(sys.executable, "-c", program)).wait() == 0
         line = await asyncio.wait_for(subscriber.stdout.readline(), 30)
         assert line.decode() == "tank B has 9.5 °C\n"

@@ -1,8 +1,8 @@
-import { Namespace, Neuron, Question } from "plexo";
+import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
 
 export const Temperature = new Neuron("Temperature", brewery, reading, { keep: "tank" });

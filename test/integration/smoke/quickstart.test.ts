@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePort } from "../../support/free-port.ts";
 
 test("the subscriber prints what the publisher sends, and the publisher exits", async () => {
-  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
+  const url = `mesh://test-${await freePort()}?interface=127.0.0.1`;
   const publisher = promisify(execFile)(process.execPath, [
     "examples/quickstart/publisher.mjs",
     url,

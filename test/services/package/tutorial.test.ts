@@ -201,10 +201,10 @@ afterAll(() => project?.[Symbol.asyncDispose]());
 
 // It starts the compiler and a dozen programs, one after the other, while other tests run.
 test("the tutorial works on one machine", { timeout: 600_000 }, async () => {
-  // Other tests use the same topics on this machine, so this one gets a port of its own.
-  const url = `multicast://239.255.0.0/16:${await freePort()}?interface=127.0.0.1`;
+  // Other tests use the same topics on this machine, so this one gets a mesh of its own.
+  const url = `mesh://test-${await freePort()}?interface=127.0.0.1`;
   const reader = new Reader(project);
-  await reader.follow(stepsOf(oneMachine.replaceAll("multicast://?interface=127.0.0.1", url)));
+  await reader.follow(stepsOf(oneMachine.replaceAll("mesh://?interface=127.0.0.1", url)));
   expect(reader.checkedOutputs).toBeGreaterThanOrEqual(13);
 });
 

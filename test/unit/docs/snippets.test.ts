@@ -15,13 +15,12 @@ import { expect, test } from "vitest";
 /** The declarations that snippets assume: from the README and the guide, and the reader's own. */
 const assumed: Readonly<Record<string, string>> = {
   "test/docs/assumed.d.ts": `
-    declare const Namespace: typeof import("plexo").Namespace;
     declare const Neuron: typeof import("plexo").Neuron;
     declare const openGanglion: typeof import("plexo").openGanglion;
     declare const Plexus: typeof import("plexo").Plexus;
     interface Reading { tank: string; celsius: number }
     declare const reading: import("zod").ZodType<Reading, Reading>;
-    declare const brewery: import("plexo").Namespace;
+    declare const brewery: string;
     declare const Temperature: import("plexo").Neuron<Reading>;
     declare const Order: import("plexo").Neuron<{ beer: string }>;
     declare const Refund: import("plexo").Neuron<{ cents: number }>;

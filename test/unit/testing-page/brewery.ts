@@ -1,8 +1,8 @@
-import { Namespace, Neuron, type Plexus, Question } from "plexo";
+import { Neuron, type Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
-const brewery = new Namespace("dev.brewery");
+const brewery = "dev.brewery";
 const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number().min(-10) }));
 const cooling = jsonCodec(z.object({ tank: z.string(), isOn: z.boolean() }));
 

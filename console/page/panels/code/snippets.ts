@@ -30,14 +30,14 @@ export function snippetsOf(
   const question = [...questions].find(([, , request]) => request === neuron)?.[1];
   if (answerTopic !== undefined && question === undefined) return [];
 
-  const ganglia = urls.map((url) => `await openGanglion(${JSON.stringify(url)})`).join(", ");
+  const quoted = urls.map((url) => JSON.stringify(url)).join(", ");
   const program = (title: string, names: string, ...lines: string[]): Snippet => ({
     title,
     text: [
-      'import { openGanglion, Plexus } from "plexo";',
+      'import { Plexus } from "plexo";',
       `import { ${names} } from "./types.js";`,
       "",
-      `const plexus = new Plexus({ ganglia: [${ganglia}] });`,
+      `const plexus = await Plexus.open(${urls.length === 1 ? quoted : `[${quoted}]`});`,
       ...lines,
     ].join("\n"),
   });
