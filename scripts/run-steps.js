@@ -12,12 +12,12 @@ import process from "node:process";
 import { runInGroup } from "./process-group.js";
 import { casesOf, readReport } from "./reports.js";
 import { readCpuSeconds, readSlowestFiles } from "./step-times.js";
-import { ciStages, releaseStages } from "./steps.js";
+import { defaultNamesOf, stagesOf } from "./steps.js";
 
 /** @typedef {import("./steps.js").Step} Step */
 
 const [suite, ...args] = process.argv.slice(2);
-const stages = suite === "release" ? releaseStages : ciStages;
+const stages = stagesOf(suite);
 const steps = stages.flat();
 const firstOther = args.findIndex((each) => !steps.some(({ name }) => name === each));
 const names = firstOther === -1 ? args : args.slice(0, firstOther);
@@ -26,7 +26,9 @@ if (options.length > 0 && names.length !== 1) {
   console.log(
     "Name any of these steps, or none to run all. After one name, further arguments go to its command.\n",
   );
-  for (const { name, proves } of steps) console.log(`${name.padEnd(18)}${proves}`);
+  for (const { name, proves, runsOnlyIfNamed = false } of steps) {
+    console.log(`${name.padEnd(18)}${proves}${runsOnlyIfNamed ? " (runs only if named)" : ""}`);
+  }
   process.exit(options.includes("--help") ? 0 : 2);
 }
 
@@ -40,9 +42,10 @@ if (names.length > 0 && !names.includes("cit"))
   execSync("npm run --silent prepare", { stdio: "inherit" });
 
 const startedMs = performance.now();
+const selectedNames = names.length > 0 ? names : defaultNamesOf(suite);
 const results = [];
 for (const stage of stages) {
-  const selected = stage.filter(({ name }) => names.length === 0 || names.includes(name));
+  const selected = stage.filter(({ name }) => selectedNames.includes(name));
   results.push(...(await Promise.all(selected.map((step) => run(step, selected.length === 1)))));
   // npm writes this file when all packages are installed. Without them no other step can run.
   if (selected.length > 0 && !existsSync("node_modules/.package-lock.json")) break;

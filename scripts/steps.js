@@ -12,6 +12,7 @@ import { randomInt } from "node:crypto";
  * @property {string} command For a POSIX shell.
  * @property {number} minutesMax Ends a step that hangs. Far more than it takes on two cores.
  * @property {boolean} [hasReport] False if the command writes no cases to the file that CASE_REPORT names.
+ * @property {boolean} [runsOnlyIfNamed] True if it judges a test, a model or a benchmark, and not the product.
  */
 
 /** `npm run …` in several steps at once would each check the build. */
@@ -32,7 +33,7 @@ const interop = "node build/test/services/interop/main.js";
  * Seeds, counts and the versions of libraries are fixed, so that the result does not depend on the day.
  * @type {readonly (readonly Step[])[]}
  */
-export const ciStages = [
+const ciStages = [
   [
     {
       name: "cit",
@@ -115,7 +116,7 @@ export const ciStages = [
 const seed = randomInt(2 ** 31);
 
 /** @type {readonly (readonly Step[])[]} */
-export const releaseStages = [
+const releaseStages = [
   {
     name: "seeds",
     proves: "all unit tests pass with a new seed, and with all tries of their properties",
@@ -143,12 +144,14 @@ export const releaseStages = [
     proves: `the simulation "${name}" fails if a rule of its protocol is broken`,
     command: `${simulate} ${name} --mutations${options}`,
     minutesMax: 40,
+    runsOnlyIfNamed: true,
   })),
   {
     name: "model",
     proves: "the agreement on addresses is right in every state of a small network, by Spin",
     command: "node build/test/release/model/main.js",
     minutesMax: 40,
+    runsOnlyIfNamed: true,
   },
   {
     name: "nodes",
@@ -241,6 +244,7 @@ export const releaseStages = [
     proves: "the brewery test finds each of the bugs that are planted in a copy of the package",
     command: `node build/test/release/brewery/planted.js --seed ${seed}`,
     minutesMax: 90,
+    runsOnlyIfNamed: true,
   },
   {
     name: "soak",
@@ -254,6 +258,23 @@ export const releaseStages = [
     proves: "the benchmarks run; their figures are not judged",
     command: "npm run bench -- --quick && npm run bench -- network --quick",
     minutesMax: 20,
+    runsOnlyIfNamed: true,
     hasReport: false,
   },
 ].map((step) => [step]);
+
+/** @param {string | undefined} suite "ci" or "release". */
+export function stagesOf(suite) {
+  return suite === "release" ? releaseStages : ciStages;
+}
+
+/**
+ * The steps that run if none is named.
+ * @param {string | undefined} suite
+ */
+export function defaultNamesOf(suite) {
+  return stagesOf(suite)
+    .flat()
+    .filter(({ runsOnlyIfNamed }) => runsOnlyIfNamed !== true)
+    .map(({ name }) => name);
+}

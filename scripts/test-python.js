@@ -9,6 +9,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { finishWith } from "./reports.js";
 
+const basePython = process.env["PYTHON"] ?? "python3";
 const environment = resolve(".cache/python-client");
 const python = join(environment, "bin/python");
 const inPackage = /** @type {const} */ ({ cwd: "clients/python", stdio: "inherit" });
@@ -18,7 +19,8 @@ const releases = { "0.6.0": "6398ae39" };
 const acrossVersions = "pytest -q --ignore=tests/test_types.py --ignore=tests/test_manual.py";
 
 execFileSync(process.execPath, ["scripts/build.js", "--if-stale"], { stdio: "inherit" });
-execFileSync(process.env["PYTHON"] ?? "python3", ["-m", "venv", "--clear", environment], inPackage);
+await installVenvIfMissing();
+execFileSync(basePython, ["-m", "venv", "--clear", environment], inPackage);
 execFileSync(
   python,
   ["-m", "pip", "install", "-q", "-r", "tests/requirements.txt", "."],
@@ -32,6 +34,18 @@ finishWith([
     check(`current client, server of ${version}`, acrossVersions, withReleasedServer(commit)),
   ]),
 ]);
+
+/** Debian's Python needs a separate package to create environments. */
+async function installVenvIfMissing() {
+  if (spawnSync(basePython, ["-c", "import ensurepip"]).status === 0) return;
+  // Not a static import, because the file exists only after a build.
+  /** @type {unknown} */
+  const built = await import(
+    new URL("../build/test/support/set-up/debian.js", import.meta.url).href
+  );
+  const debian = /** @type {typeof import("../test/support/set-up/debian.ts")} */ (built);
+  if (await debian.mayInstallFromDebian()) await debian.installFromDebian(["python3-venv"]);
+}
 
 /**
  * @param {string} name
