@@ -16,7 +16,7 @@ const roundTrips = 5_000;
 const roundTripsToWarmUp = 20_000;
 
 const oneWayHow =
-  "Two processes over loopback; nats.js has a nats-server between them. The time is the receiver's, from the end of the warm-up to the last message. zeromq, pyzmq and plexo for Python await every send, as they have to; plexo awaits every 64th, bare node:net only those that find no room; nats.js is flushed every 4,000 messages. plexo sends topics and ids, and has a plexus at both ends; typed JSON is built, encoded and decoded for each message. plexo for Python sends raw bytes without a plexus, which would make it slower.";
+  "Two processes over loopback; nats.js has a nats-server between them. The time is the receiver's, from the end of the warm-up to the last message. zeromq, pyzmq and pyplexo await every send, as they have to; plexo awaits every 64th, bare node:net only those that find no room; nats.js is flushed every 4,000 messages. plexo sends topics and ids, and has a plexus at both ends; typed JSON is built, encoded and decoded for each message. pyplexo sends raw bytes without a plexus, which would make it slower.";
 const roundTripHow =
   "Two processes over loopback; nats.js has a nats-server between them. Each message is sent after the answer to the last one; 20,000 round trips warm up. Rows with JSON build, encode and decode a value at both ends; the others send bytes.";
 
@@ -48,7 +48,7 @@ export async function pairSections(
         { ours: "plexo raw", rival: "zeromq PAIR", ratio: 8 },
         { ours: "plexo raw", rival: "nats.js", ratio: 4 },
         { ours: "plexo raw", rival: "pyzmq PAIR", ratio: 1.5 },
-        { ours: "plexo raw", rival: "plexo for Python", ratio: 100 },
+        { ours: "plexo raw", rival: "pyplexo", ratio: 100 },
         { ours: "plexo raw", rival: "bare node:net", ratio: 0.4 },
         { ours: "plexo typed JSON", rival: "zeromq PAIR", ratio: 2.5 },
         { ours: "plexo typed JSON", rival: "bare node:net, JSON" },

@@ -39,7 +39,7 @@ export async function setUpPeers(): Promise<Peers> {
 
   const nats = await unlessMissing("nats.js", setUpNatsServer);
   const pyzmq = await unlessMissing("pyzmq", setUpPyzmq);
-  const original = await unlessMissing("plexo for Python", setUpOriginal);
+  const original = await unlessMissing("pyplexo", setUpOriginal);
   if (nats !== undefined) {
     const client = npmVersion("@nats-io/transport-node");
     descriptions.push(`nats.js ${client} with nats-server ${nats.version}`);

@@ -19,13 +19,13 @@ interface Setting {
 
 const payloadBytes = 64;
 const how =
-  "A publisher, and one process with all subscribers, each with its own connection, over loopback; nats.js has a nats-server between them. The time runs from when all subscribers have received the warm-up until all have received everything; messages/s are those published. Nothing is lost: plexo blocks while a subscriber's queue is full, and every 64th send is awaited; zeromq, pyzmq and plexo for Python have unlimited queues; nats.js is flushed every 4,000 messages; bare node:net waits for the slowest subscriber. plexo for Python sends raw bytes without a plexus, which would make it slower; it subscribes to everything and looks up the topics. Bare node:net sends topics, but everything to everyone.";
+  "A publisher, and one process with all subscribers, each with its own connection, over loopback; nats.js has a nats-server between them. The time runs from when all subscribers have received the warm-up until all have received everything; messages/s are those published. Nothing is lost: plexo blocks while a subscriber's queue is full, and every 64th send is awaited; zeromq, pyzmq and pyplexo have unlimited queues; nats.js is flushed every 4,000 messages; bare node:net waits for the slowest subscriber. pyplexo sends raw bytes without a plexus, which would make it slower; it subscribes to everything and looks up the topics. Bare node:net sends topics, but everything to everyone.";
 
 const targets: readonly Target[] = [
   { ours: "plexo raw", rival: "zeromq PUB/SUB", ratio: 8 },
   { ours: "plexo raw", rival: "nats.js", ratio: 4 },
   { ours: "plexo raw", rival: "pyzmq PUB/SUB", ratio: 1.5 },
-  { ours: "plexo raw", rival: "plexo for Python", ratio: 100 },
+  { ours: "plexo raw", rival: "pyplexo", ratio: 100 },
 ];
 
 export async function pubSubSections(

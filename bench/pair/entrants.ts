@@ -11,7 +11,7 @@ export function pairEntrants({ natsServer, pyzmq, original }: Peers): readonly E
     inNode("zeromq PAIR", 150_000),
     ...(natsServer ? [inNode("nats.js", 300_000, natsServer.port)] : []),
     ...(pyzmq ? [pythonEntrant(pyzmq, "pyzmq_pair.py", "pyzmq PAIR", 600_000)] : []),
-    ...(original ? [pythonEntrant(original, "original_pair.py", "plexo for Python", 8_000)] : []),
+    ...(original ? [pythonEntrant(original, "original_pair.py", "pyplexo", 8_000)] : []),
     inNode("bare node:net", 3_000_000),
     inNode("bare node:net, JSON", 500_000),
   ];

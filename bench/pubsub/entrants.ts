@@ -9,7 +9,7 @@ export function pubSubEntrants({ natsServer, pyzmq, original }: Peers): readonly
     inNode("zeromq PUB/SUB", 100_000),
     ...(natsServer ? [inNode("nats.js", 300_000, natsServer.port)] : []),
     ...(pyzmq ? [pythonEntrant(pyzmq, "pyzmq_pubsub.py", "pyzmq PUB/SUB", 200_000)] : []),
-    ...(original ? [pythonEntrant(original, "original_pubsub.py", "plexo for Python", 8_000)] : []),
+    ...(original ? [pythonEntrant(original, "original_pubsub.py", "pyplexo", 8_000)] : []),
     inNode("bare node:net", 2_000_000),
   ];
 }

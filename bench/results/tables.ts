@@ -26,7 +26,7 @@ const headline: readonly Comparison[] = [
   ["in one process, ns per message", "In-process, 1 reactant", "plexo Plexus", "EventEmitter"],
   ["TCP, 64 B, messages/s", oneWay, "plexo raw", "zeromq PAIR"],
   ["", oneWay, "plexo raw", "nats.js"],
-  ["", oneWay, "plexo raw", "plexo for Python"],
+  ["", oneWay, "plexo raw", "pyplexo"],
   ["", oneWay, "plexo raw", "bare node:net"],
   ["TCP, typed JSON, messages/s", oneWay, "plexo typed JSON", "bare node:net, JSON"],
   ["16 subscribers, messages/s", pubSub, "plexo raw", "zeromq PUB/SUB"],

@@ -11,7 +11,7 @@ export function setUpOriginal(): Promise<PythonEnvironment> {
 import importlib.metadata, platform, zmq
 import plexo.codec.json_codec, plexo.ganglion.tcp_pair, plexo.ganglion.tcp_pubsub
 import podping_schemas.org.podcastindex.podping.hivewriter.podping_hive_transaction
-print("plexo", importlib.metadata.version("plexo"), "for Python, on", platform.python_version(),
+print("pyplexo", importlib.metadata.version("plexo"), "on Python", platform.python_version(),
       "with pyzmq", zmq.pyzmq_version(), "and libzmq", zmq.zmq_version())
 `,
   );
@@ -34,7 +34,7 @@ export async function setUpOriginalWithEpgm(python: string): Promise<PythonEnvir
 import importlib.metadata, platform, zmq
 import plexo.ganglion.plexo_multicast
 assert zmq.has("pgm")
-print("plexo", importlib.metadata.version("plexo"), "for Python, on", platform.python_version(),
+print("pyplexo", importlib.metadata.version("plexo"), "on Python", platform.python_version(),
       "with pyzmq", zmq.pyzmq_version(), "and libzmq", zmq.zmq_version(), "with EPGM")
 `,
     { packagesOf: "original", system: { python, packages: ["pyzmq"] } },
