@@ -65,6 +65,10 @@ export default {
   plugin: [nameModules, namePages],
   projectDocuments: [...sectionsByPath.keys()],
   searchInDocuments: true,
+  // Otherwise any symbol whose name contains the word ranks above the pages that explain it.
+  searchGroupBoosts: { Documents: 20 },
+  // The README has its own title.
+  headings: { readme: false },
   /** @param {{ core: { ruler: { push(name: string, rule: typeof flattenHeadings): void } } }} parser */
   markdownItLoader: (parser) => parser.core.ruler.push("flatten-headings", flattenHeadings),
   customCss: "scripts/docs-site.css",
