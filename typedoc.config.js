@@ -102,6 +102,7 @@ export default {
     "src/util/waiting/wait.ts:Wait",
     "src/protocol/message-id.ts:Label",
     "src/core/native-requests.ts:Requests",
+    "src/core/neuron.ts:FieldCodec",
     "src/core/ganglion.ts:AnyFunction",
     "src/core/ganglion.ts:TakerOf",
     "src/ganglion/websocket/server-options.ts:AuthorizeResult",

@@ -16,24 +16,24 @@ export function payloadOf(bytes: Uint8Array, codecName = "json"): Payload {
 }
 
 /** @throws {CodecError} */
-export function encode({ codec, name }: Neuron, value: unknown): Payload {
+export function encode(neuron: Neuron, value: unknown): Payload {
   try {
-    return payloadOf(codec.encode(value), codec.name);
+    return payloadOf(neuron.encode(value), neuron.codec.name);
   } catch (cause) {
-    throw codecErrorOf(cause, "encoded", name);
+    throw codecErrorOf(cause, "encoded", neuron.name);
   }
 }
 
 /** @throws {CodecError} */
 export function decode<T>(
-  { codec, name }: Neuron<T>,
+  neuron: Neuron<T>,
   text: string | undefined,
   isBase64: boolean | undefined,
 ): T {
   try {
-    return codec.decode(payloadBytes(text ?? "", isBase64));
+    return neuron.decode(payloadBytes(text ?? "", isBase64));
   } catch (cause) {
-    throw codecErrorOf(cause, "decoded", name);
+    throw codecErrorOf(cause, "decoded", neuron.name);
   }
 }
 

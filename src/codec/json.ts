@@ -4,7 +4,8 @@
  * It writes compact JSON in UTF-8. Values that JSON cannot represent are refused, rather than
  * changed: NaN, infinities, bigints, symbols, functions, cycles, `undefined` at the root or as an
  * element, objects with a `toJSON` (such as Date), built-in types (Map, typed arrays), and class
- * instances with getters. As in `JSON.stringify`, properties that are `undefined` are omitted, -0
+ * instances with getters, unless their neuron is made from their class.
+ * As in `JSON.stringify`, properties that are `undefined` are omitted, -0
  * becomes 0, and a class instance is written as its own fields. Symbol keys, non-enumerable fields
  * and extra properties of arrays are ignored.
  *

@@ -29,7 +29,8 @@ const optionTable: OptionTable<StructuredCloneOptions> = { depthMax: "a number" 
 
 /**
  * Creates a codec without a shape. It trusts your type argument and validates nothing. Class
- * instances arrive as plain objects, as from `structuredClone`.
+ * instances arrive as plain objects, as from `structuredClone`, unless the neuron is made from
+ * their class.
  * @throws {UsageError} in Bun, which has another format.
  */
 export function structuredCloneCodec<T = unknown>(): Codec<T>;

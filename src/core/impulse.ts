@@ -2,7 +2,6 @@
  * Impulse: one message in flight. It is encoded at most once, and decoded at most once per codec.
  */
 
-import type { Codec } from "../codec/codec.ts";
 import type { Obstacle } from "../codec/schema.ts";
 import { IdOnlyFields } from "../protocol/schema-id.ts";
 import { wrongArgument } from "../util/checks/arguments.ts";
@@ -328,7 +327,7 @@ export class Impulse<T = unknown> {
       // An impulse without bytes comes from `ofValue`, so it has a neuron and a value.
       const neuron = this.address as Neuron<T>;
       encoding.isConverted = false;
-      const bytes = neuron.codec.encode(this.value as T);
+      const bytes = neuron.encode(this.value as T);
       if (encoding.isConverted) this.state |= states.converted;
       // Check now, because a transport may read the bytes where no caller can catch the error.
       if (!isBytes(bytes)) throw wrongArgument("the result of encode", bytes, "a Uint8Array");
@@ -402,16 +401,16 @@ export class Impulse<T = unknown> {
   }
 
   /**
-   * @internal Returns the original value, or decodes the payload, once per codec.
+   * @internal Returns the original value, or decodes the payload, once per `Neuron.decoder`.
    * @throws {CodecError} if the codec cannot decode the bytes.
    */
   valueBy<V>(neuron: Neuron<V>): V {
     const state = this.state;
-    const isOwnCodec = (state & states.decoded) !== 0 && this.codec === neuron.codec;
+    const isOwnCodec = (state & states.decoded) !== 0 && this.neuron?.decoder === neuron.decoder;
     // The message has the neuron's topic, so its value is a V by contract.
     if (isOwnCodec) return this.value as unknown as V;
     if ((state & states.sentValue) !== 0) {
-      const isRaw = this.codec?.isRaw ?? neuron.codec.isRaw;
+      const isRaw = this.neuron?.codec.isRaw ?? neuron.codec.isRaw;
       return isRaw ? this.decodeBy(neuron) : (this.value as unknown as V);
     }
     if ((state & (states.decoded | states.severalCodecs)) !== 0) return this.valueByAnother(neuron);
@@ -423,13 +422,9 @@ export class Impulse<T = unknown> {
     return value;
   }
 
-  private get codec(): Codec<unknown> | undefined {
-    return this.neuron?.codec;
-  }
-
   private decodeBy<V>(neuron: Neuron<V>): V {
     try {
-      return neuron.codec.decode(this.bytes);
+      return neuron.decode(this.bytes);
     } catch (cause) {
       throw codecErrorOf(cause, "decoded", this.topic);
     }
@@ -439,14 +434,14 @@ export class Impulse<T = unknown> {
   // Map.
   private valueByAnother<V>(neuron: Neuron<V>): V {
     if ((this.state & states.severalCodecs) === 0) {
-      this.value = new Map([[this.codec, this.value]]) as T;
+      this.value = new Map([[this.neuron?.decoder, this.value]]) as T;
       this.state = (this.state & ~states.decoded) | states.severalCodecs;
     }
     const values = this.value as Map<unknown, unknown>;
     // "as": the Map holds what each codec decoded.
-    if (values.has(neuron.codec)) return values.get(neuron.codec) as V;
+    if (values.has(neuron.decoder)) return values.get(neuron.decoder) as V;
     const value = this.decodeBy(neuron);
-    values.set(neuron.codec, value);
+    values.set(neuron.decoder, value);
     return value;
   }
 }

@@ -148,6 +148,7 @@ export interface OtherIncident extends IncidentBase {
     | "loopback-only"
     | "mqtt-wildcard"
     | "name-shortened"
+    | "class-not-restored"
     | "undeclared-member"
     | "schema-mismatch"
     | "schema-unchecked"

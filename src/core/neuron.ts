@@ -7,6 +7,7 @@ import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { checkRange } from "../util/checks/ranges.ts";
 import { UsageError } from "../util/errors.ts";
 import { shareClass, shareState } from "../util/package-copies.ts";
+import { ClassValues } from "./class-values.ts";
 import { reportUnhandled } from "./incident.ts";
 import { Namespace } from "./namespace.ts";
 import type { SchemaIdentity } from "./schema-identity.ts";
@@ -20,6 +21,23 @@ export interface ValueClass<T> {
   readonly typeName?: string;
   readonly prototype: T;
 }
+
+/** A codec that encodes instances, but may decode only their fields. */
+interface FieldCodec<T> extends Omit<Codec<T>, "decode"> {
+  decode(bytes: Uint8Array): FieldsOf<T>;
+}
+
+/** The data of an instance. Read-only members are optional, because a getter looks like one. */
+type FieldsOf<T> = object & Partial<T> & { [Name in keyof T as IfField<T, Name>]: T[Name] };
+
+/** `Name`, unless it names a method or a read-only member. */
+type IfField<T, Name extends keyof T> = T[Name] extends (...args: never[]) => unknown
+  ? never
+  : (<U>(value: U) => U extends Pick<T, Name> ? 1 : 0) extends <U>(
+        value: U,
+      ) => U extends Readonly<Pick<T, Name>> ? 1 : 0
+    ? never
+    : Name;
 
 /** The names of the fields of `T` that can be a key. */
 export type KeyField<T> = unknown extends T
@@ -131,11 +149,24 @@ export class Neuron<T = unknown> {
   identity: SchemaIdentity | undefined;
   /** The field that holds the key, if `keep` names one. */
   readonly keyField: string | undefined;
+  /** @internal Neurons with the same `decoder` can share a decoded value. */
+  readonly decoder: object;
+  readonly #classValues: ClassValues | undefined;
   // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
   readonly #keyOf: ((value: never) => unknown) | undefined;
   /** The neuron's synapses as a linked list, newest first. */
   #synapse: Synapse | undefined;
 
+  /**
+   * Creates a neuron that delivers instances of a class, from a codec for their fields. It does not
+   * call the constructor of the class.
+   */
+  constructor(
+    type: ValueClass<T>,
+    namespace: Namespace | string,
+    codec: FieldCodec<NoInfer<T>>,
+    options?: NeuronOptions<NoInfer<T>>,
+  );
   /**
    * @param type The type's name, or a class. A class is named by its `typeName`, or by its `name`
    *   if it has none.
@@ -144,6 +175,12 @@ export class Neuron<T = unknown> {
    * @throws {UsageError} if an argument is wrong, a part of the topic is empty or contains an
    *   invalid character, or the topic is longer than 245 bytes.
    */
+  constructor(
+    type: string | ValueClass<T>,
+    namespace: Namespace | string,
+    codec: Codec<T>,
+    options?: NeuronOptions<NoInfer<T>>,
+  );
   constructor(
     type: string | ValueClass<T>,
     namespace: Namespace | string,
@@ -158,6 +195,9 @@ export class Neuron<T = unknown> {
     this.codec = codec;
     this.name = `${this.namespace.path}.${this.typeName}.${codec.name}`;
     checkTopic(this.name);
+    const prototype = this.type?.prototype;
+    if (prototype) this.#classValues = new ClassValues(prototype, this.name);
+    this.decoder = this.#classValues ?? codec;
     checkNeuronOptions(options);
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
     this.isDurable = durable;
@@ -173,6 +213,22 @@ export class Neuron<T = unknown> {
       durableNeurons.set(this.name, durableNeurons.has(this.name) ? undefined : this);
       for (const listener of durableNeuronListeners) listener();
     }
+  }
+
+  /** @internal @throws what the codec throws. */
+  encode(value: T): Uint8Array {
+    if (this.#classValues === undefined) return this.codec.encode(value);
+    return this.#classValues.encode(this.codec, value);
+  }
+
+  /** @internal Returns the value as handlers get it. @throws what the codec throws. */
+  decode(bytes: Uint8Array): T {
+    return this.restore(this.codec.decode(bytes));
+  }
+
+  /** @internal Gives a newly decoded value the neuron's class, if it has one. */
+  restore(value: T): T {
+    return this.#classValues === undefined ? value : this.#classValues.restore(value);
   }
 
   /** @internal True if `keep` is a field or a function, so that there may be several values. */

@@ -147,7 +147,7 @@ export class SchemaCheck {
     const decode = this.#verdict?.decode;
     if (decode === undefined || impulse.holdsSentValue) return impulse.valueBy(neuron);
     // "as": the verdict is that of the neuron's codec.
-    return decode(impulse.bytes) as T;
+    return neuron.restore(decode(impulse.bytes) as T);
   }
 
   /** Set if it is certain that the value of this message is wrong here. */

@@ -41,7 +41,7 @@ export class RelayedImpulse extends Impulse {
   }
 
   override valueBy<V>(neuron: Neuron<V>): V {
-    return neuron === this.#sender ? neuron.codec.decode(this.bytes) : super.valueBy(neuron);
+    return neuron === this.#sender ? neuron.decode(this.bytes) : super.valueBy(neuron);
   }
 }
 

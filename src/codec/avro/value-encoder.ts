@@ -1,5 +1,7 @@
 /** Builds the function that validates and encodes the values of an Avro type. */
+
 import { CodecError } from "../../util/errors.ts";
+import { isPlainInstance } from "../../util/plain-instances.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import { fieldOf } from "../data/field-of.ts";
 import { fitsFloat32 } from "../data/float32.ts";
@@ -261,7 +263,7 @@ function plain(value: unknown, typeName: string): Fields {
     throw typeError(value, typeName);
   }
   const prototype = Reflect.getPrototypeOf(value);
-  if (prototype !== Object.prototype && prototype !== null) {
+  if (prototype !== Object.prototype && prototype !== null && !isPlainInstance(value)) {
     // The contents of a Map, a Date or a Float64Array are not its properties.
     if (Object.prototype.toString.call(value) !== "[object Object]") {
       throw new CodecError(`${describe(value)} is not plain data`);

@@ -2,6 +2,7 @@
  * Finds the parts of a value that a format cannot represent, before a library silently changes
  * them.
  */
+import { isPlainInstance } from "../../util/plain-instances.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { inheritedDataOf } from "./inherited-data.ts";
 import { pointerOf, validationError } from "./validation-error.ts";
@@ -33,6 +34,7 @@ interface Fault {
 }
 
 const toJsonReason = "toJSON would make it something else; give a schema and toWire";
+const dateAdvice = 'use z.iso.datetime() or a z.codec; see "Dates" in docs/codecs.md';
 
 /** One per codec. */
 export class PlainDataCheck {
@@ -40,6 +42,8 @@ export class PlainDataCheck {
   readonly #depthMax: number;
   /** Prototypes whose instances were found to be plain fields. */
   readonly #plainPrototypes = new WeakSet<object>();
+  /** Caches `inheritedDataOf` for the classes of neurons. */
+  readonly #inheritedData = new WeakMap<object, string>();
   #leavesOut = false;
 
   constructor(format: DataFormat, depthMax: number) {
@@ -133,18 +137,26 @@ export class PlainDataCheck {
 
   /**
    * Formats write an object's own fields. An instance of a class is accepted if it has no other data:
-   * it must not be of a built-in kind (Map, typed arrays …) or have getters. Methods do not count as
-   * data, and private fields cannot be seen from here.
+   * it must not be of a built-in kind (Map, typed arrays …) or have getters, unless `isPlainInstance`.
+   * Methods do not count as data, and private fields cannot be seen from here.
    */
   #faultInInstance(object: object, prototype: object): Fault | undefined {
     if (this.#plainPrototypes.has(prototype)) return undefined;
     const kind = Object.prototype.toString.call(object).slice("[object ".length, -1);
     if (kind !== "Object") {
-      return leafFault(`${this.#format.name} has no ${kind}; give a schema and toWire`);
+      const advice = kind === "Date" ? dateAdvice : "give a schema and toWire";
+      return leafFault(`${this.#format.name} has no ${kind}; ${advice}`);
     }
-    const name = inheritedDataOf(prototype);
-    if (name !== undefined) return leafFault(`property ${name} is inherited, so would be left out`);
-    this.#plainPrototypes.add(prototype);
+    const name = this.#inheritedData.get(prototype) ?? inheritedDataOf(prototype);
+    if (name === undefined) {
+      this.#plainPrototypes.add(prototype);
+      return undefined;
+    }
+    if (!isPlainInstance(object))
+      return leafFault(`property ${name} is inherited, so would be left out`);
+    this.#inheritedData.set(prototype, name);
+    // The schema may have read a getter, so it must also check the fields alone.
+    this.#leavesOut = true;
     return undefined;
   }
 }

@@ -50,7 +50,7 @@ test.each<[what: string, value: unknown, pointer: string, reason: RegExp]>([
   ["a function", { on: () => 1 }, "/on", /JSON has no function/],
   ["a symbol", { s: Symbol("s") }, "/s", /JSON has no symbol/],
   ["a bigint", { id: 1n }, "/id", /JSON has no bigint/],
-  ["a Date", { at: new Date(0) }, "/at", /JSON has no Date/],
+  ["a Date", { at: new Date(0) }, "/at", /JSON has no Date; use z.iso.datetime.*"Dates"/],
   ["a Map", { m: new Map() }, "/m", /JSON has no Map/],
   ["a typed array", { b: new Uint8Array(2) }, "/b", /JSON has no Uint8Array/],
   ["a boxed number", { n: Object(5) }, "/n", /JSON has no Number/],

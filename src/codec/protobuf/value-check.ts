@@ -1,6 +1,8 @@
 /** Rejects parts of a message that the library would silently change or omit. */
+
 import type { DescEnum, DescField, DescMessage, ScalarType } from "@bufbuild/protobuf";
 import { CodecError } from "../../util/errors.ts";
+import { isPlainInstance } from "../../util/plain-instances.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import type { ValuePath } from "../data/value-path.ts";
 import { isWellFormed } from "../data/well-formed.ts";
@@ -120,8 +122,9 @@ export class ValueCheck {
 
 function fieldsOf(value: unknown): Fields {
   const prototype = typeof value === "object" && value !== null && Reflect.getPrototypeOf(value);
-  if (prototype !== null && prototype !== Object.prototype) throw wrong(value, "a plain object");
-  return value as Fields;
+  if (prototype === null || prototype === Object.prototype) return value as Fields;
+  if (prototype && isPlainInstance(value)) return value as Fields;
+  throw wrong(value, "a plain object");
 }
 
 function isKey(type: ScalarType, key: string): boolean {

@@ -1,4 +1,5 @@
 /** Reads the fields of a class instance for sending, and sets them on a received instance. */
+import { isObjectPrototype, isPlainInstance } from "../../util/plain-instances.ts";
 import type { Shape } from "../shape.ts";
 import type { ShapePath } from "./shape-path.ts";
 import { type ClassShape, shapeOf } from "./structure.ts";
@@ -57,13 +58,7 @@ export function fillFields(
 export function isPlainObject(value: unknown): value is Record<string, unknown> {
   if (typeof value !== "object" || value === null) return false;
   const prototype = Reflect.getPrototypeOf(value);
-  return prototype === null || isObjectPrototype(prototype);
-}
-
-/** Whether this is the `Object.prototype` of any realm. */
-export function isObjectPrototype(prototype: object): boolean {
-  if (prototype === Object.prototype) return true;
-  return Reflect.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, "isPrototypeOf");
+  return prototype === null || isObjectPrototype(prototype) || isPlainInstance(value);
 }
 
 /** Sets a property even if its key is `__proto__`, which an assignment would use as the prototype. */

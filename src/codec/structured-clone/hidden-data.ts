@@ -2,10 +2,11 @@
  * Finds objects that V8 would serialize as `{}`, because their data is not in own properties: a
  * URL, Headers, an Event, and class instances with only private fields.
  */
+
 import { types } from "node:util";
+import { isObjectPrototype, isPlainInstance } from "../../util/plain-instances.ts";
 import { describe } from "../../util/text/describe-value.ts";
 import { inheritedDataOf } from "../data/inherited-data.ts";
-import { isObjectPrototype } from "../shape/fields.ts";
 import type { ShapePath } from "../shape/shape-path.ts";
 
 /** The receiver rejects arrays with more holes, so the search can stop there. */
@@ -79,7 +80,7 @@ function isWritten(object: object): boolean {
 
 function hidesData(object: object): boolean {
   const prototype = Reflect.getPrototypeOf(object);
-  if (prototype === null || isObjectPrototype(prototype)) return false;
+  if (prototype === null || isObjectPrototype(prototype) || isPlainInstance(object)) return false;
   // Web API classes have a Symbol.toStringTag; some of them have only methods.
   return Symbol.toStringTag in object || inheritedDataOf(prototype) !== undefined;
 }

@@ -113,6 +113,6 @@ function copyOf(current: unknown, names: readonly string[]): object {
 
 /** Uses the codec here, because `transmit` validates only the messages that leave the process. */
 function transmitterOf(neuron: Neuron, message: object): (plexus: Plexus) => unknown {
-  const valid = neuron.codec.decode(neuron.codec.encode(message));
+  const valid = neuron.decode(neuron.codec.encode(message));
   return (plexus) => plexus.transmit(neuron, valid);
 }

@@ -160,11 +160,11 @@ export class RouteReader {
       encoding.isInput = route.givesRawData;
       let bytes: Uint8Array;
       try {
-        bytes = neuron.codec.encode(given);
+        bytes = neuron.encode(given);
       } finally {
         encoding.isInput = false;
       }
-      const value = neuron.codec.decode(bytes);
+      const value = neuron.decode(bytes);
       isValid = true;
       const staleAfterMs = route.staleAfterMsOf(value);
       reason = "unsendable";

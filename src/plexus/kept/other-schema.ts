@@ -3,7 +3,7 @@ import { ignoredOptionIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { PlexusHost } from "../host.ts";
 
-/** Reports that `later` gets the values that `first` decodes, if their schemas differ or only `later` is strict. */
+/** Reports that `later` gets the values that `first` decodes, if their schemas or classes differ, or only `later` is strict. */
 export function reportOtherSchema(host: PlexusHost, first: Neuron, later: Neuron): void {
   const report = (option: string, difference: string): void => {
     const why =
@@ -14,6 +14,8 @@ export function reportOtherSchema(host: PlexusHost, first: Neuron, later: Neuron
   };
   if (later.mismatch === "strict" && first.mismatch !== "strict")
     report("mismatch", "is not strict");
+  if (later.type !== undefined && later.type !== first.type)
+    report("class of this neuron", "does not have this class");
   // A tool has no schema of its own.
   if (later.codec === first.codec || later.usesSentKeys) return;
   if (later.codec.schema?.text === first.codec.schema?.text) return;

@@ -14,7 +14,7 @@ export function keyOfRequest(
 ): string | undefined {
   if (question.keyField === undefined) return undefined;
   return question.keyOf(
-    request.isConverted ? question.asked.codec.decode(new Uint8Array(request.bytes)) : value,
+    request.isConverted ? question.asked.decode(new Uint8Array(request.bytes)) : value,
   );
 }
 

@@ -202,7 +202,7 @@ export class ServedType {
       // A codec may modify the bytes.
       const copy = new Uint8Array(payload);
       const value = verdict?.decode ? verdict.decode(copy) : codec.decode(copy);
-      return neuron.hasKeys ? neuron.keyOf(value) : undefined;
+      return neuron.hasKeys ? neuron.keyOf(neuron.restore(value)) : undefined;
     } catch (cause) {
       throw invalid(this.topic, [misfitOf(cause)]);
     }
@@ -284,7 +284,7 @@ export class ServedType {
 
   #keyOf(accepted: Acceptance): string | undefined {
     const neuron = this.declaration?.neuron;
-    if (neuron?.hasKeys) return neuron.keyOf(accepted.value);
+    if (neuron?.hasKeys) return neuron.keyOf(neuron.restore(accepted.value));
     const field = this.kept?.hasKeys ? this.kept.keyField : undefined;
     if (field === undefined) return undefined;
     return keyOfMember(memberOrDefault(accepted, field), field, this.topic);

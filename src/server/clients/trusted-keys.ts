@@ -124,7 +124,7 @@ async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReade
   const decode = (payload: Uint8Array): unknown => {
     try {
       // A schema may normalise the key, and a codec may modify the bytes.
-      if (neuron !== undefined) return neuron.codec.decode(new Uint8Array(payload));
+      if (neuron !== undefined) return neuron.decode(new Uint8Array(payload));
     } catch (cause) {
       // Another version of the type still has the field.
       if (field === undefined || decoder === undefined) throw cause;

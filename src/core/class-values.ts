@@ -1,0 +1,86 @@
+/** Converts between the instances of a neuron's class and the plain objects of its codec. */
+
+import type { Codec } from "../codec/codec.ts";
+import { instances, isObjectPrototype } from "../util/plain-instances.ts";
+import { reportUnhandled } from "./incident.ts";
+
+/**
+ * Matches the source of a class with state that only its constructor can create: a built-in class,
+ * or one with private fields, also after a compiler has turned them into a `WeakMap`. Reflection
+ * does not show private fields.
+ */
+const hiddenState = /\[native code]|this\.#|__privateAdd|_classPrivate|\.set\(this,/;
+
+/** One per neuron that is made from a class. It never calls the constructor or a setter. */
+export class ClassValues {
+  readonly #prototype: object;
+  readonly #topic: string;
+  /** What the class has that prevents restoring its instances. */
+  readonly #obstacle: string | undefined;
+  #hasReported = false;
+
+  constructor(prototype: object, topic: string) {
+    this.#prototype = prototype;
+    this.#topic = topic;
+    this.#obstacle = obstacleOf(prototype);
+  }
+
+  /** Makes a newly decoded plain object an instance. Returns any other value unchanged. */
+  restore<T>(value: T): T {
+    if (typeof value !== "object" || value === null) return value;
+    const prototype = Reflect.getPrototypeOf(value);
+    if (prototype !== null && !isObjectPrototype(prototype)) return value;
+    if (this.#obstacle !== undefined) {
+      this.#reportOnce();
+      return value;
+    }
+    // In place if possible, because the parts of a value may refer to the value.
+    const instance = Reflect.setPrototypeOf(value, this.#prototype) ? value : this.#copy(value);
+    instances.restored.add(instance);
+    return instance as T;
+  }
+
+  /** Lets the codec omit the getters of an instance, because receivers get them from the class. */
+  encode<T>(codec: Codec<T>, value: T): Uint8Array {
+    if (!value || this.#obstacle || Object.getPrototypeOf(value) !== this.#prototype)
+      return codec.encode(value);
+    instances.sent = value;
+    try {
+      return codec.encode(value);
+    } catch (cause) {
+      if (!instances.restored.has(value)) throw cause;
+      // Some schemas, such as `z.record`, take back only the plain object that they have produced.
+      return codec.encode({ ...value });
+    } finally {
+      instances.sent = undefined;
+    }
+  }
+
+  /** The copy of a frozen or sealed object is frozen or sealed too. */
+  #copy(value: object): object {
+    const fields = Object.getOwnPropertyDescriptors(value);
+    return Object.preventExtensions(Object.create(this.#prototype, fields) as object);
+  }
+
+  #reportOnce(): void {
+    if (this.#hasReported) return;
+    this.#hasReported = true;
+    reportUnhandled({
+      kind: "class-not-restored",
+      topic: this.#topic,
+      message: `values arrive as plain objects, because the class has ${this.#obstacle}; let the codec create the instance`,
+    });
+  }
+}
+
+function obstacleOf(prototype: object): string | undefined {
+  let link: object | null = prototype;
+  while (link !== null && !isObjectPrototype(link)) {
+    const type: unknown = link.constructor;
+    if (typeof type === "function" && hiddenState.test(Function.prototype.toString.call(type)))
+      return "private fields";
+    link = Reflect.getPrototypeOf(link);
+  }
+  // Encoders and promises would no longer treat the value as the data that has arrived.
+  return ["toJSON", "then", Symbol.toStringTag].find((key) => key in prototype)?.toString();
+}

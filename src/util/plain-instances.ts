@@ -1,0 +1,19 @@
+/** Class instances that codecs treat as plain objects, because their own fields are all their data. */
+import { shareState } from "./package-copies.ts";
+
+export const instances: {
+  /** Made from decoded plain objects. A program may send them on, in any message. */
+  readonly restored: WeakSet<object>;
+  /** The instance that the neuron of its class is encoding. */
+  sent: unknown;
+} = shareState("instances", { restored: new WeakSet(), sent: undefined });
+
+export function isPlainInstance(value: object): boolean {
+  return value === instances.sent || instances.restored.has(value);
+}
+
+/** Whether this is the `Object.prototype` of any realm. */
+export function isObjectPrototype(prototype: object): boolean {
+  if (prototype === Object.prototype) return true;
+  return Reflect.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, "isPrototypeOf");
+}

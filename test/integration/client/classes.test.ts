@@ -1,0 +1,56 @@
+import { Neuron, Question } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { fileStore } from "plexo/store";
+import { expect, test } from "vitest";
+import * as z from "zod";
+import { makeFolder } from "../../support/console/running-serve.ts";
+import { namespace } from "../../support/neurons.ts";
+import { quietPlexus } from "../../support/wired.ts";
+import { collect, serve, visit } from "./site.ts";
+
+class Box {
+  width = 2;
+  get label(): string {
+    return `size ${this.width}`;
+  }
+}
+class Crate extends Box {}
+
+const codec = jsonCodec(z.object({ width: z.number() }));
+
+test("messages and kept values are instances, in a plexus and in a client", async () => {
+  const Boxes = new Neuron(Box, namespace, codec, { keep: (box) => box.label });
+  const site = await serve();
+  const [sender, reader] = [await visit(site), await visit(site)];
+  const received = [await collect(site.plexus, Boxes), await collect(reader.client, Boxes)];
+  await sender.client.transmit(Boxes, new Box());
+  await expect.poll(() => received).toStrictEqual([[new Box()], [new Box()]]);
+  for (const state of [site.plexus.state(Boxes), reader.client.state(Boxes)])
+    await expect.poll(() => state.get("size 2")).toStrictEqual(new Box());
+});
+
+test("requests and replies are instances", async () => {
+  const Pack = new Question(new Neuron(Box, namespace, codec), new Neuron(Crate, namespace, codec));
+  const site = await serve();
+  const { client } = await visit(site);
+  const requests: Box[] = [];
+  await client.answer(Pack, (box) => {
+    requests.push(box);
+    return new Crate();
+  }).ready;
+  expect(await site.plexus.ask(Pack, new Box())).toStrictEqual(new Crate());
+  expect(await client.ask(Pack, new Box())).toStrictEqual(new Crate());
+  expect(requests).toStrictEqual([new Box(), new Box()]);
+});
+
+test("a value from a store is an instance", async () => {
+  const Boxes = new Neuron(Box, namespace, codec, { keep: (box) => box.label, durable: true });
+  const path = makeFolder()("store");
+  const first = quietPlexus({ store: fileStore(path) });
+  await first.transmit(Boxes, new Box());
+  await first.close();
+  const second = quietPlexus({ store: fileStore(path) });
+  const state = second.state(Boxes);
+  await expect.poll(() => state.get("size 2")).toStrictEqual(new Box());
+  await second.close();
+});
