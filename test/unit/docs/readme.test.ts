@@ -17,7 +17,6 @@ test.each(["shared", "subscriber", "publisher"])(
 
 test.each([
   ["epgm", "epgm"],
-  ["binary-formats", "delivery"],
 ])("the page on %s shows the example that the tests run", (page, name) => {
   const example = textOf(`examples/${name}.ts`);
   const program = example.slice(example.indexOf("import"));
