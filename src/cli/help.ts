@@ -73,9 +73,8 @@ senderName, but no value, and event is "stale", "fresh" or "withdrawn", or
 "superseded" if a stale value has ended while a newer one was fresh.
 A line with olderThan reports that a value has turned out to be the older one.
 
-Programs do not wait for echo, because "ready" does not count watchers. With
-plexo 0.1 it does, and echo with a pattern counts as a receiver of every type:
-start it after the real receiver. plexo send does count echo as a receiver.
+Programs do not wait for echo, because "ready" does not count watchers.
+plexo send does count echo as a receiver.
 
 If its output is read slowly, senders over a pair slow down, and a publisher
 drops what does not fit its queue. With several --via, echo listens on all of
@@ -114,8 +113,8 @@ Examples:
   npx plexo hz dev.brewery.Temperature.json --once | jq .messagesPerSecond`;
 
 const visibleHelp = `
-Programs with plexo 0.1, pyplexo and other clients do not describe themselves,
-so they are not listed: npx plexo echo ">" shows their messages.`;
+pyplexo and other clients do not describe themselves, so they are not listed:
+npx plexo echo ">" shows their messages.`;
 
 export const lsHelp: string = `
 On a terminal it prints a table, with fewer columns if that is narrow. In a

@@ -20,7 +20,8 @@ export function start(): void {
   tolerateClosedTerminal();
 
   const { stdin, stdout, stderr, env } = process;
-  const shell: Shell = { stdin, stdout, stderr, env, interruption: interruption.signal };
+  const args = process.argv.slice(2);
+  const shell: Shell = { args, stdin, stdout, stderr, env, interruption: interruption.signal };
   if (isPrivateChild(shell)) stdin.once("close", () => interrupt("SIGHUP")).resume();
 
   // A reader that closes the pipe early, as in `plexo help | head`, is not a failure.
@@ -32,7 +33,7 @@ export function start(): void {
 
   // Applies if the process exits before the command has finished.
   process.exitCode = exitCodes.failed;
-  void run(process.argv.slice(2), shell).then((exitCode) => {
+  void run(args, shell).then((exitCode) => {
     // A module loaded by `schema` may keep the process alive, so exit explicitly once all output is
     // written.
     stderr.write("", () => process.exit(exitCode));

@@ -1,6 +1,7 @@
 /** Parses the command line of `plexo` and runs the command. */
 import { Argument, Command, CommanderError, Option } from "commander";
 import { version } from "../util/version.ts";
+import { groupCommands } from "./command-groups.ts";
 import { addAnswer } from "./commands/answer/command.ts";
 import { addAsk } from "./commands/ask/command.ts";
 import { addBridge } from "./commands/bridge/command.ts";
@@ -229,6 +230,7 @@ function makeProgram(shell: Shell, { print, finish }: Callbacks): Command {
   // Only for completion. With `choices`, `plexo help NAME` would reject an unknown name with a
   // different error than `plexo NAME`.
   helpArgument.argChoices = program.commands.map((each) => each.name());
+  groupCommands(program);
   return program;
 }
 

@@ -3,6 +3,8 @@ import type { Readable, Writable } from "node:stream";
 import { onOneLine } from "../util/text/one-line.ts";
 
 export interface Shell {
+  /** The arguments of `plexo`, for hints that repeat the command. */
+  readonly args?: readonly string[];
   readonly stdin: Readable & { readonly isTTY?: boolean };
   readonly stdout: Writable & {
     readonly isTTY?: boolean;

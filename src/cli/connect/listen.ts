@@ -74,6 +74,8 @@ interface Listening {
   /** The transports, as `describeTransports` returns them. */
   readonly places: string;
   readonly isSilent: () => boolean;
+  /** Looks for a reason of the silence. */
+  readonly explain?: (() => Promise<string | undefined>) | undefined;
 }
 
 /**
@@ -81,7 +83,7 @@ interface Listening {
  * clear the timer.
  */
 export function reportSilence(
-  { topics, places, isSilent }: Listening,
+  { topics, places, isSilent, explain }: Listening,
   { quiet, via }: { readonly quiet: boolean; readonly via: readonly string[] },
   shell: Shell,
 ): NodeJS.Timeout {
@@ -90,6 +92,9 @@ export function reportSilence(
     const [topic = "", ...others] = topics;
     const hint = others.length === 0 ? whyHint(topic, via) : "";
     report(shell, `no message yet; listening to ${topics.join(", ")} at ${places}${hint}`);
+    void explain?.().then((reason) => {
+      if (reason !== undefined) report(shell, reason);
+    });
   }, silenceMs);
 }
 

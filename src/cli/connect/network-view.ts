@@ -7,8 +7,8 @@ import { reportIncidents } from "../output/incidents.ts";
 import { report, type Shell } from "../shell.ts";
 import { awaitLateReplies } from "./late-replies.ts";
 import { closeListener, describeTransports } from "./listen.ts";
-import { hintsWhenAlone } from "./mesh-probe.ts";
 import { joinAsObserver } from "./observe.ts";
+import { hintsWhenAlone } from "./program-search.ts";
 import { asPassive, chooseVia } from "./via.ts";
 
 export interface ViewOptions {
@@ -44,7 +44,7 @@ export async function withNetworkView<T>(
       );
     }
     if (network.nodes.length === 0 && !quiet) {
-      for (const hint of await hintsWhenAlone(ganglia, urls)) report(shell, hint);
+      for (const hint of await hintsWhenAlone(ganglia, urls, shell)) report(shell, hint);
     }
     return await action(network, places);
   } finally {
@@ -56,6 +56,6 @@ export async function withNetworkView<T>(
 /** Reports that nothing was found, and a possible reason. */
 export function reportNothingFound(what: string, places: string, shell: Shell): void {
   const reasons = new Set(places.split(", ").flatMap((url) => traitsOf(url).whyNothingSeen ?? []));
-  const parts = [`${what} at ${places}`, "programs with plexo 0.1 cannot be seen", ...reasons];
+  const parts = [`${what} at ${places}`, ...reasons];
   report(shell, parts.join("; "));
 }

@@ -71,8 +71,7 @@ export class EventPrinter {
       this.#reportUndecoded(
         topic,
         this.#options.isLive
-          ? "its sender does not provide the schema; programs with plexo 0.2 or later do, unless " +
-              "they set visibility"
+          ? "its sender does not provide the schema; check the option visibility there"
           : "the recording does not have the schema of its sender",
       );
     } catch (cause) {

@@ -32,9 +32,11 @@ function entryOf({ state, text, evidence, remedy }: Entry, format: TerminalForma
   const shown = format.hasColor ? `\u001B[${colors[state]}m${label}\u001B[39m` : label;
   // On a terminal, findings that are ok need no evidence.
   const details = state === "ok" ? [] : [evidence, remedy && `→ ${remedy}`];
-  const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) =>
-    wrapped(each, format.columns - indent),
-  );
+  const lines = [text, ...details.filter((each) => each !== undefined)].flatMap((each) => {
+    // A final command stays on one line, so that it can be copied.
+    const [prose = "", ...command] = onOneLine(each).split(/(?<=use:) (?=npx plexo )/);
+    return [...wrapped(prose, format.columns - indent), ...command];
+  });
   return lines.map((line, index) => (index === 0 ? shown : " ".repeat(indent)) + line).join("\n");
 }
 

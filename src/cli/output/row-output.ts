@@ -38,9 +38,8 @@ export class RowOutput<Row extends object> {
     this.#output = new LineOutput(shell.stdout);
     if (options.key !== undefined) this.#changes = new RowChanges(options.key);
     if (shell.stdout.isTTY === true && !options.json) this.#screen = new Screen(shell);
-    const { stdin, stdout, env, interruption } = shell;
     const stderr = this.#screen?.stderr ?? shell.stderr;
-    this.shell = { stdin, stdout, stderr, env, interruption };
+    this.shell = { ...shell, stderr };
   }
 
   /** Whether the reader lags behind. Skip updates meanwhile: it needs only the latest rows. */

@@ -15,9 +15,17 @@ export { beaconPort } from "../../protocol/mesh/beacon.ts";
 const pausesMs = [100, 350];
 const meshesMax = 64;
 
-/** @returns For the name of each mesh, whether it has a key. */
-export async function probeMeshes(via: string | undefined): Promise<ReadonlyMap<string, boolean>> {
-  const meshes = new Map<string, boolean>();
+export interface ProbedMesh {
+  readonly hasKey: boolean;
+  /** True if it has replied only on loopback. */
+  readonly isLocal: boolean;
+}
+
+/** @returns The meshes that reply on this interface or on loopback, by name. */
+export async function probeMeshes(
+  via: string | undefined,
+): Promise<ReadonlyMap<string, ProbedMesh>> {
+  const meshes = new Map<string, ProbedMesh>();
   const socket = new BeaconSocket("probe");
   try {
     // As with a key: a mesh that has one may use public addresses.
@@ -25,8 +33,9 @@ export async function probeMeshes(via: string | undefined): Promise<ReadonlyMap<
     await socket.open(interfaces.isLocal, (bytes, { host }) => {
       try {
         const { kind, name, mismatch } = decodeBeacon(bytes, undefined);
-        if (kind === "reply" && interfaces.covers(host) && meshes.size < meshesMax)
-          meshes.set(name, mismatch !== undefined);
+        if (kind !== "reply" || !interfaces.covers(host) || meshes.size >= meshesMax) return;
+        const isLocal = isLoopback(host) && meshes.get(name)?.isLocal !== false;
+        meshes.set(name, { hasKey: mismatch !== undefined, isLocal });
       } catch (error) {
         if (!(error instanceof PeerError)) throw error;
       }

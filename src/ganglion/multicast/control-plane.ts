@@ -206,7 +206,7 @@ export class ControlPlane {
   get unsupportedPeers(): string[] {
     return [...this.#agreement.nodes].flatMap(({ legacy, compact }) => {
       if (compact) return [];
-      return legacy ? "plexo for Python" : "plexo 0.1";
+      return legacy ? "pyplexo" : "plexo 0.1";
     });
   }
 

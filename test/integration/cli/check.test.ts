@@ -283,7 +283,7 @@ test("passes a new Avro field with a default, and says what earlier releases nee
   await record([avro()]);
   expect(await check([avro({ name: "room", type: "string", default: "" })])).toMatchObject({
     exitCode: 0,
-    stdout: expect.stringMatching(/plexo 0.4 or earlier .* option writers/),
+    stdout: expect.stringMatching(/cannot get the sender's schema .* option writers/),
   });
 });
 

@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Ganglion, Neuron, openGanglion, Plexus, Question } from "plexo";
+import { Neuron, openGanglion, Plexus, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { meshHint } from "../../../src/cli/connect/mesh-probe.ts";
+import { meshHints } from "../../../src/cli/connect/program-search.ts";
 import { linesOf, TestShell } from "../../support/cli/shell.ts";
 import { namespace } from "../../support/neurons.ts";
 
@@ -37,7 +37,6 @@ test("the commands work over a mesh, and the probe finds it", async () => {
     return stdout;
   };
   const file = join(folder, "a.mcap");
-  const multicast = { name: "multicast://239.255.0.0/16:5560?interface=127.0.0.1" } as Ganglion;
 
   expect(await run("echo", Tick.name, "--count", "1")).toContain('"value":7');
   await run("send", Order.name, "3");
@@ -47,8 +46,35 @@ test("the commands work over a mesh, and the probe finds it", async () => {
   expect(linesOf(await run("nodes"))).toMatchObject([{ transports: [`mesh://${name}`] }]);
   await run("record", Tick.name, "--count", "2", "-o", file);
   expect((await new TestShell().run("play", file)).stdout).toContain('"value":7');
-  await expect.poll(() => meshHint([multicast])).toContain(`--via mesh://${name}`);
+  await expect
+    .poll(() => meshHints({ args: ["ls"] }))
+    .toContain(
+      `a mesh runs on this machine; use: npx plexo ls --via "mesh://${name}?interface=127.0.0.1"`,
+    );
 });
+
+test.each([true, "tank"] as const)(
+  "echo and why name --kept for a type with keep: %s",
+  async (keep) => {
+    const url = `mesh://${randomUUID().slice(0, 8)}?interface=127.0.0.1&port=0`;
+    const Level = new Neuron("Level", namespace, jsonCodec<{ tank: string }>(), { keep });
+    const cellar = new Plexus({ ganglia: [await openGanglion(url)] });
+    onTestFinished(() => cellar.close());
+    cellar.on("incident", () => {});
+    await cellar.transmit(Level, { tank: "A" });
+    expect((await new TestShell().run("why", Level.name, "--via", url)).stdout).toContain("--kept");
+
+    const shell = new TestShell();
+    const ended = shell.run("echo", Level.name, "--count", "1", "--via", url);
+    await new Promise<void>((resolve) => {
+      shell.stderr.on("data", (text) => {
+        if (String(text).includes(`${Level.name} has kept values; add --kept`)) resolve();
+      });
+    });
+    await cellar.transmit(Level, { tank: "B" });
+    expect(linesOf((await ended).stdout)).toMatchObject([{ value: { tank: "B" } }]);
+  },
+);
 
 test("ls and why name a seed that does not answer, also beside a running program", async () => {
   const url = `mesh://${randomUUID().slice(0, 8)}?interface=127.0.0.1&port=0`;
@@ -88,7 +114,7 @@ test("the probe stays on its interface, and leaves the beacon port to members", 
   const send = vi.spyOn(Socket.prototype, "send");
   const setInterface = vi.spyOn(Socket.prototype, "setMulticastInterface");
   onTestFinished(() => void vi.restoreAllMocks());
-  await meshHint([{ name: "multicast://239.255.0.0/16:5560?interface=127.0.0.1" } as Ganglion]);
+  await meshHints({});
   expect(bind.mock.calls).toEqual([[{ address: "127.0.0.1", exclusive: true }]]);
   expect(setInterface.mock.calls).toEqual([["127.0.0.1"]]);
   expect(send.mock.calls.map(([, , host]) => host)).toEqual(["239.254.55.99", "239.254.55.99"]);

@@ -39,7 +39,7 @@ test("each command that is alone on the default transport names the mesh", async
   const folder = dirname(site.makeKey());
   const run = (args: string) =>
     start(context, site.lan.host("b"), `cd "${folder}"; exec ${plexo} ${args}`);
-  const hint = "use --via mesh://cellar";
+  const hint = "--via mesh://cellar";
   const early = run(`echo ${topic}`);
   await early.prints("no message yet");
   start(context, site.lan.host("a"), `PLEXO_VIA=mesh://cellar exec ${example("sensor")}`);
@@ -58,7 +58,9 @@ test("each command that is alone on the default transport names the mesh", async
     "serve multicast://",
   ]) {
     const command = run(args);
-    await command.prints(args.includes("multicast:") ? "use mesh://cellar" : hint);
+    await command.prints(
+      args.includes("multicast:") ? `npx plexo ${args.split(" ")[0]} mesh://cellar` : hint,
+    );
     await command.stop();
   }
   expect(await run(`echo ${topic} --for 100ms --quiet`).ended).not.toContain("mesh");
@@ -69,6 +71,26 @@ test("each command that is alone on the default transport names the mesh", async
   ).prints("sent 1");
   expect(await run(`echo ${topic} --count 10`).ended).not.toContain("mesh");
 });
+
+test.for(["mesh", "multicast"])(
+  "commands print how to reach %s on loopback",
+  async (scheme, context) => {
+    const site = await Site.open(context, { near: ["a"] });
+    await site.sh("a", "ip route add default dev eth0");
+    const host = site.lan.host("a");
+    const run = (args: string) => start(context, host, `exec ${plexo} ${args}`).ended;
+    const url = `${scheme}://?interface=127.0.0.1`;
+    await start(context, host, `PLEXO_VIA="${url}" exec ${example("sensor")}`).prints("sent 1");
+    const [, suggested] = /use: npx plexo (.*)/.exec(await run("ls")) ?? [];
+    expect(suggested).toBe(`ls --via "${url}"`);
+    expect(await run(`${suggested}`)).toContain(topic);
+    expect(await run("doctor")).toContain(suggested);
+    expect(await run(`echo ${topic} --for 100ms`)).toContain(`--for 100ms --via "${url}"`);
+    const findings = await run(`why ${topic}`);
+    expect(findings).toContain(url);
+    expect(findings).not.toContain("VLAN");
+  },
+);
 
 test("why names a public address only if the mesh has no key", async (context) => {
   const site = await Site.open(context, { near: ["a"] });

@@ -181,7 +181,7 @@ test("a bridge of plexo 0.3 sends the commands, and the thermostat reports that 
   const controller = startController();
   await adjust();
   await expectRelay("ON");
-  expect(controller.output).toMatch(/status: 'not-armed'.*plexo 0\.3/s);
+  expect(controller.output).toMatch(/status: 'not-armed'.*does not support fallbacks/s);
   expect(controller.output).not.toMatch(/status: 'armed'/);
 }, 120_000);
 

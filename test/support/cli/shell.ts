@@ -21,12 +21,21 @@ export function linesOf(stdout: string): Record<string, unknown>[] {
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 }
 
+/** The commands that `plexo help` lists, in its order. */
+export function commandNamesIn(help: string): string[] {
+  return help.match(/(?<=^ {2})[a-z]+(?= [[<])/gm) ?? [];
+}
+
 /** Removes the hints of a command that has waited for seconds. They depend on how busy the machine is. */
 export function withoutWaitingHints(stderr: string): string {
-  return stderr.replace(/^plexo: (?:no message yet|nobody reacts to \S+ so far); .*\n/gm, "");
+  return stderr.replace(
+    /^plexo: (?:no message yet|nobody reacts to \S+ so far|.* kept values(?=; add --kept)); .*\n/gm,
+    "",
+  );
 }
 
 export class TestShell implements Shell {
+  args: readonly string[] = [];
   readonly stdin: PassThrough & { isTTY?: boolean } = new PassThrough();
   readonly stdout: PassThrough & { isTTY?: boolean; columns?: number; rows?: number } =
     new PassThrough();
@@ -37,6 +46,7 @@ export class TestShell implements Shell {
 
   /** Runs a command until it ends. */
   async run(...args: readonly string[]): Promise<Outcome> {
+    this.args = args;
     const printed = Promise.all([text(this.stdout), text(this.stderr)]);
     const exitCode = await run(args, this);
     this.stdout.end();

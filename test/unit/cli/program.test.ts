@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { TestShell } from "../../support/cli/shell.ts";
+import { commandNamesIn, TestShell } from "../../support/cli/shell.ts";
 
 describe("plexo, called wrongly,", () => {
   test.each([
@@ -85,6 +85,13 @@ describe("plexo, asked about itself,", () => {
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: "" });
   });
 
+  test("help puts every command into a group, and the everyday ones first", async () => {
+    const { stdout } = await new TestShell().run("help");
+    expect(stdout).toMatch(/^Library: .*^Server: .*^Integrations: /ms);
+    expect(stdout).not.toContain("Commands:");
+    expect(commandNamesIn(stdout).slice(0, 4)).toEqual(["ls", "echo", "send", "why"]);
+  });
+
   test("help lists a URL of every scheme", async () => {
     const { stderr } = await new TestShell().run("echo", "a.B.json", "--via", "other://place");
     const schemes = stderr.match(/[a-z+]+:\/\/(?=,|$)/gm) ?? [];
@@ -95,11 +102,10 @@ describe("plexo, asked about itself,", () => {
 
   test("its help and that of each command fit a terminal of 80 columns", async () => {
     const { stdout: help } = await new TestShell().run("help");
-    const [, commands = ""] = /^Commands:\n([^]*?)\n\n/m.exec(help) ?? [];
-    const names = Array.from(commands.matchAll(/^ {2}([a-z]+)/gm), ([, name]) => name);
+    const names = commandNamesIn(help);
     expect(names).toEqual(expect.arrayContaining(["echo", "completion", "help"]));
     for (const name of names) {
-      const { stdout } = await new TestShell().run("help", name ?? "help");
+      const { stdout } = await new TestShell().run("help", name);
       const lines = `${help}\n${stdout}`.split("\n");
       expect(lines.filter((line) => line.length > 80)).toEqual([]);
     }

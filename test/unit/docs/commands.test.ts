@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { TestShell } from "../../support/cli/shell.ts";
+import { commandNamesIn, TestShell } from "../../support/cli/shell.ts";
 
 /** What may not stand outside double quotes. */
 const bareRules: readonly (readonly [RegExp, string])[] = [
@@ -76,7 +76,7 @@ test("the commands in the docs work in every shell", () => {
 test("the examples in the help work in every shell", async () => {
   const helpOf = async (...names: string[]) => (await new TestShell().run("help", ...names)).stdout;
   const help = await helpOf();
-  const names = /^Commands:\n(.*?)\n\n/ms.exec(help)?.[1]?.match(/(?<=^ {2})\w+/gm) ?? [];
+  const names = commandNamesIn(help);
   const texts = [help, ...(await Promise.all(names.map((name) => helpOf(name))))];
   const examples = texts
     .flatMap((text) => /^Examples?:\n((?: {2}.*\n)+)/m.exec(text)?.[1]?.trim().split("\n") ?? [])

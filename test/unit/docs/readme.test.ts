@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { openable } from "../../../src/ganglion/openable.ts";
-import { TestShell } from "../../support/cli/shell.ts";
+import { commandNamesIn, TestShell } from "../../support/cli/shell.ts";
 
 function textOf(path: string): string {
   return readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
@@ -39,7 +39,7 @@ test("the reference has a row for every scheme of a URL", () => {
 
 test("the reference has a row for every command", async () => {
   const { stdout } = await new TestShell().run("help");
-  const names = /^Commands:\n(.*?)\n\n/ms.exec(stdout)?.[1]?.match(/(?<=^ {2})\w+/gm) ?? [];
+  const names = commandNamesIn(stdout);
   expect(names).toContain("echo");
   const page = textOf("docs/cli.md");
   expect(names.filter((name) => !page.includes(`\n| \`${name} `))).toEqual([]);

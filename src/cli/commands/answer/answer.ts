@@ -2,7 +2,7 @@
 import { AnswerError, Plexus } from "plexo";
 import { rawQuestion } from "../../../server/catalog/raw-question.ts";
 import { describeTransports } from "../../connect/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { chooseVia, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { codecNameOf, payloadReaderOf } from "../../payload/payload-text.ts";
@@ -37,7 +37,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   const decoder = await loadSchemalessDecoder(topic);
   const readPayload = await payloadReaderOf(answerTopic);
   const plexus = new Plexus({ name: `plexo answer ${command[0] ?? ""}` });
-  const meshFinder = new MeshFinder(shell, options);
+  const programFinder = new ProgramFinder(shell, options);
   const stopReports = reportIncidents(plexus, shell, options);
   const readReply = (text: string): Uint8Array | undefined => {
     try {
@@ -60,7 +60,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
   try {
     const via = chooseVia(options.via, shell.env);
     const ganglia = await joinAll(plexus, via, {}, shell.interruption);
-    meshFinder.watch(ganglia);
+    programFinder.watch(ganglia);
     await plexus.answer(question, handler, { concurrency: options.jobs }).ready;
     if (!quiet) {
       report(
@@ -70,7 +70,7 @@ export async function answer(topic: string, options: AnswerOptions, shell: Shell
     }
     await interrupted(shell.interruption);
   } finally {
-    meshFinder.stop();
+    programFinder.stop();
     stopReports();
     await plexus.close();
   }

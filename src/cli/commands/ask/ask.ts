@@ -9,7 +9,7 @@ import { rawQuestion } from "../../../server/catalog/raw-question.ts";
 import { Rejection } from "../../../server/catalog/rejection.ts";
 import { ServedType } from "../../../server/catalog/served-type.ts";
 import { closeListener } from "../../connect/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { chooseVia, joinAll } from "../../connect/via.ts";
 import { whyHint } from "../../connect/why-hint.ts";
 import { asJsonIfSingleQuoted, inputOfArguments } from "../../input/messages.ts";
@@ -64,7 +64,7 @@ export async function ask(
   const deadlineMs = Date.now() + options.timeoutMs;
   const leftMs = (): number => Math.max(1, deadlineMs - Date.now());
   const plexus = new Plexus({ visibility: "hidden" });
-  const meshFinder = new MeshFinder(shell, options);
+  const programFinder = new ProgramFinder(shell, options);
   const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const catalog = new Catalog(plexus);
@@ -78,7 +78,7 @@ export async function ask(
   let network: Network | undefined;
   let isAnswered: boolean | undefined;
   try {
-    meshFinder.watch(await joinAll(plexus, via, {}, shell.interruption));
+    programFinder.watch(await joinAll(plexus, via, {}, shell.interruption));
     if (!payloadFormatOf(topic).needsSchema) {
       if (givenTopic !== undefined) isAnswered = await send(givenTopic);
       else if (hasNats) isAnswered = await sendBlindly(defaultReplyTopic(topic), send);
@@ -90,7 +90,7 @@ export async function ask(
     }
   } finally {
     network?.close();
-    await meshFinder.finish();
+    await programFinder.finish();
     stopReports();
     await closeListener(plexus);
   }

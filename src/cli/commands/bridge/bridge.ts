@@ -5,7 +5,7 @@ import { type Ganglion, Plexus, UsageError } from "plexo";
 import type { HttpGatewayServer } from "plexo/http";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import { describeTransports } from "../../connect/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { checkDistinct, joinAll } from "../../connect/via.ts";
 import { typesIn } from "../../input/types-module.ts";
 import { reportIncidents } from "../../output/incidents.ts";
@@ -53,7 +53,7 @@ export async function bridge(
   const screen = shell.stdout.isTTY === true && !quiet ? new Screen(shell) : undefined;
   const shown = screen?.canReplace ? { ...shell, stderr: screen.stderr } : shell;
   const plexus = new Plexus({ name, kept: keptByBridge });
-  const meshFinder = new MeshFinder(shown, { quiet, hasUrlArguments: true });
+  const programFinder = new ProgramFinder(shown, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shown, { quiet, isBridge: true });
   let timer: NodeJS.Timeout | undefined;
   let status: BridgeStatus | undefined;
@@ -74,7 +74,7 @@ export async function bridge(
         )),
       );
     }
-    meshFinder.watch(ganglia);
+    programFinder.watch(ganglia);
     for (const each of plexus.internals.host.ganglia()) {
       // With a third place, an outage of one must not stop the other two.
       each.isAwaitedOffline = urls.length <= 2;
@@ -97,7 +97,7 @@ export async function bridge(
   } catch (cause) {
     if (!(cause instanceof Interruption)) throw cause;
   } finally {
-    meshFinder.stop();
+    programFinder.stop();
     clearInterval(timer);
     screen?.replace([]);
     await Promise.all(gateways.map((each) => each.close()));

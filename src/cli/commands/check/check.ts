@@ -102,7 +102,7 @@ export async function check(
       return { topic, version: Math.max(0, ...versions) + 1, ...rest };
     });
   for (const { topic, version, schema } of added) {
-    const text = `${topic}: subscribers with plexo 0.4 or earlier read another Avro version only if their option writers lists it`;
+    const text = `${topic}: a subscriber that cannot get the sender's schema reads another Avro version only if its option writers lists it`;
     if (version > 1 && schema?.notation === "avro") entries.push({ state: "note", text });
   }
   const retired = active.filter(

@@ -7,8 +7,8 @@ import type { NetworkOptions } from "../../../server/console/backend.ts";
 import type { LogOptions } from "../../../server/console/recording-loader.ts";
 import { startConsole } from "../../../server/console/server.ts";
 import { closeListener, describeTransports } from "../../connect/listen.ts";
-import { hintsWhenAlone } from "../../connect/mesh-probe.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
+import { hintsWhenAlone } from "../../connect/program-search.ts";
 import { asPassive, chooseVia, withLoginHidden } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { exitCodes, interrupted, report, type Shell } from "../../shell.ts";
@@ -39,7 +39,7 @@ export async function runConsole(
     troubles.watch(ganglia);
     const seen = new Network(plexus, { skipsCounters: true });
     let hints: readonly string[] = [];
-    void hintsAt(seen, ganglia, urls).then((found) => {
+    void hintsAt(seen, ganglia, urls, shell).then((found) => {
       hints = found;
       if (!quiet) for (const hint of hints) report(shell, hint);
     });
@@ -67,11 +67,12 @@ export async function runConsole(
   }
 }
 
-/** Names the meshes that reply, if discovery finds no program. */
+/** Looks on loopback and for meshes, if discovery finds no program. */
 async function hintsAt(
   network: Network,
   ganglia: readonly Ganglion[],
   urls: readonly string[],
+  shell: Shell,
 ): Promise<readonly string[]> {
   try {
     await network.discovered();
@@ -79,7 +80,7 @@ async function hintsAt(
     if (error instanceof ClosedError) return [];
     throw error;
   }
-  return network.nodes.length === 0 ? await hintsWhenAlone(ganglia, urls) : [];
+  return network.nodes.length === 0 ? await hintsWhenAlone(ganglia, urls, shell) : [];
 }
 
 async function checkFolder(path: string): Promise<void> {

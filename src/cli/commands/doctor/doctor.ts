@@ -1,9 +1,11 @@
 /** `plexo doctor`: checks this machine for problems that would keep plexo from working. */
 import process from "node:process";
 import { onOneLine } from "../../../util/text/one-line.ts";
+import { loopbackHints, meshHints } from "../../connect/program-search.ts";
+import { viaDefault } from "../../connect/via.ts";
 import { LineOutput } from "../../output/line-output.ts";
 import { Screen } from "../../output/screen.ts";
-import { exitCodes, type Shell } from "../../shell.ts";
+import { exitCodes, report, type Shell } from "../../shell.ts";
 import type { DoctorOptions } from "./command.ts";
 import type { Finding } from "./finding.ts";
 import { examineFirewall } from "./firewall/check.ts";
@@ -45,6 +47,7 @@ export async function doctor(options: DoctorOptions, shell: Shell): Promise<numb
     void output.write(reportOf(findings, new Screen(shell)));
   }
   await output.finish();
+  for (const hint of await localProgramHints(options, findings)) report(shell, hint);
   return findings.some(({ state }) => state === "wrong") ? exitCodes.failed : exitCodes.done;
 }
 
@@ -81,6 +84,18 @@ async function examine(options: DoctorOptions): Promise<readonly Finding[]> {
   // One after the other, to stay within `checkFilesMax`.
   const mesh = networkInterface && [await examineMeshPorts(), ...(await examineMeshFirewall())];
   return [...known, ...found.flat(), ...(mesh ?? []), await examineKey()];
+}
+
+/** Points to the programs on this machine that the default transport misses. Sends only on loopback. */
+async function localProgramHints(
+  { interface: given, multicastPort }: DoctorOptions,
+  findings: readonly Finding[],
+): Promise<readonly string[]> {
+  const isDefault = given === undefined && viaDefault.endsWith(`:${multicastPort}`);
+  const hasCheckedNetwork = findings.some(({ check }) => check === "multicast");
+  if (!isDefault || !hasCheckedNetwork) return [];
+  const invocation = { args: ["ls"] };
+  return (await Promise.all([meshHints(invocation), loopbackHints(invocation)])).flat();
 }
 
 function skippedFinding(why: string): Finding {

@@ -89,7 +89,7 @@ export async function examineKey(): Promise<Finding> {
   return {
     check: "key",
     state: "note",
-    text: "PLEXO_KEY protects mesh:// and multicast://, but programs of plexo 0.3 ignore it",
-    remedy: "give those programs multicast://?key=FILE",
+    text: "PLEXO_KEY protects mesh:// and multicast://",
+    remedy: "give every program the same key",
   };
 }

@@ -12,7 +12,7 @@ import {
   printTopicHints,
   reportSilence,
 } from "../../connect/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { EventPrinter } from "../../output/event-printer.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { LineOutput } from "../../output/line-output.ts";
@@ -20,6 +20,7 @@ import { isCompleteTopic, isPattern } from "../../payload/topic-kinds.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
 import { type StopReason, waitForStop } from "../../stop-reason.ts";
 import { KeptFilter } from "./kept-filter.ts";
+import { keptHint } from "./kept-hint.ts";
 
 export interface EchoOptions {
   /** Transport URLs; if empty, `PLEXO_VIA` or the default applies. */
@@ -50,7 +51,7 @@ export async function echo(
 ): Promise<number> {
   const via = chooseListenUrls(options.via, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const meshFinder = new MeshFinder(shell, options);
+  const programFinder = new ProgramFinder(shell, options);
   const stopReports = reportIncidents(plexus, shell, options);
   const output = new LineOutput(shell.stdout);
   const notify = (line: string): void => {
@@ -101,7 +102,7 @@ export async function echo(
       printTopicHints([topic], shell, kept && !isPattern(topic));
     }
     const ganglia = await joinAsListener(plexus, via, shell.interruption);
-    meshFinder.watch(ganglia);
+    programFinder.watch(ganglia);
     const places = describeTransports(ganglia, via);
     if (kept) void reportMissingSnapshots(monitor, topics, notify);
     if (kept && topics.some(isPattern) && via.some((url) => /[?&]stream=/.test(url))) {
@@ -109,7 +110,12 @@ export async function echo(
         "a pattern finds the types of running programs; name a topic for what only the server has",
       );
     }
-    silence = reportSilence({ topics, places, isSilent: () => received === 0 }, options, shell);
+    const explain = kept ? undefined : () => keptHint(plexus, topics);
+    silence = reportSilence(
+      { topics, places, isSilent: () => received === 0, explain },
+      options,
+      shell,
+    );
     stopReason = await waitForStop(output.readerGone, shell.interruption, {
       forMs: options.forMs,
       full: full.opened,
@@ -124,7 +130,7 @@ export async function echo(
     clearTimeout(silence);
     stopMs = Number.NEGATIVE_INFINITY;
     stopReports();
-    await meshFinder.finish();
+    await programFinder.finish();
     await closeListener(plexus, via);
   }
   await output.finish();

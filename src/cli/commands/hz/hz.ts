@@ -8,7 +8,7 @@ import {
   printTopicHints,
   reportSilence,
 } from "../../connect/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { bytesText, countText, durationText } from "../../output/quantity.ts";
 import { RowOutput } from "../../output/row-output.ts";
@@ -71,7 +71,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
   const isFaint = ({ messages }: Row): boolean => messages === 0;
   const output = new RowOutput(columns, { json: options.json, isFaint }, shell);
   const plexus = new Plexus({ watches: "messages", visibility: "hidden" });
-  const meshFinder = new MeshFinder(output.shell, options);
+  const programFinder = new ProgramFinder(output.shell, options);
   const stopReports = reportIncidents(plexus, output.shell, options);
   const meters = new Meters(windowMs, () => {
     report(output.shell, `more than ${topicsMax} topics; later ones are not measured`);
@@ -81,7 +81,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
     plexus.reactRaw(topic, (bytes, impulse) => meters.record(impulse.topic, bytes.length));
     if (!options.quiet) printTopicHints([topic], output.shell);
     const ganglia = await joinAsListener(plexus, via, shell.interruption);
-    meshFinder.watch(ganglia);
+    programFinder.watch(ganglia);
     const places = describeTransports(ganglia, via);
     const isSilent = (): boolean => meters.isEmpty;
     timers.push(reportSilence({ topics: [topic], places, isSilent }, options, output.shell));
@@ -97,7 +97,7 @@ export async function hz(topic: string, options: HzOptions, shell: Shell): Promi
   } finally {
     for (const timer of timers) clearTimeout(timer);
     stopReports();
-    await meshFinder.finish();
+    await programFinder.finish();
     await closeListener(plexus, via);
   }
   return exitCodes.done;

@@ -9,7 +9,7 @@ import {
   type Recording,
 } from "plexo/record";
 import { payloadFormatOf } from "plexo/schemas";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { checkCanSend, chooseVia, joinAll } from "../../connect/via.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { interrupted, type Shell } from "../../shell.ts";
@@ -39,13 +39,13 @@ export async function playLive(
   const signal = shell.interruption;
   const timeouts = { sendTimeoutMs: timeoutMs, lingerMs: timeoutMs };
   const plexus = new Plexus({ name: "plexo play", ...timeouts });
-  const meshFinder = new MeshFinder(shell, { quiet });
+  const programFinder = new ProgramFinder(shell, { quiet });
   // A recording usually has types that nobody wants now.
   const stopReports = reportIncidents(plexus, shell, { quiet, ignoresUnwanted: true });
   let result: PlayResult;
   try {
     // Otherwise a publisher would drop messages for a slow subscriber.
-    meshFinder.watch(
+    programFinder.watch(
       await joinAll(plexus, via, { ...timeouts, queue: { policy: "block" } }, signal),
     );
     const sent = topics.filter(({ answerTopic }) => options.requests || answerTopic === undefined);
@@ -61,7 +61,7 @@ export async function playLive(
     const flushed = plexus.flush({ signal: AbortSignal.timeout(timeoutMs) }).catch(() => {});
     await Promise.race([flushed.then(() => sleep(isServed ? serveMs : 0)), interrupted(signal)]);
   } finally {
-    await meshFinder.finish();
+    await programFinder.finish();
     await plexus.close({ lingerMs: signal.aborted ? interruptedLingerMs : serveMs });
     stopReports();
   }

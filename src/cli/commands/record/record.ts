@@ -20,7 +20,7 @@ import {
   printTopicHints,
   reportSilence,
 } from "../../connect/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import type { Period } from "../../duration.ts";
 import { reportIncidents } from "../../output/incidents.ts";
 import { exitCodes, report, type Shell } from "../../shell.ts";
@@ -90,7 +90,7 @@ class Session {
 
   async run(topics: readonly string[]): Promise<StopReason> {
     const { quiet = false, last } = this.#flags;
-    const meshFinder = new MeshFinder(this.#shell, this.#flags);
+    const programFinder = new ProgramFinder(this.#shell, this.#flags);
     // Messages still arrive while the file is completed, when the monitor no longer wants them.
     const stopReports = reportIncidents(this.#plexus, this.#shell, {
       quiet,
@@ -111,12 +111,12 @@ class Session {
       // But a wrong transport must not cost the file that --force replaces.
       const joinsFirst = await replacesFile(this.#flags);
       if (joinsFirst) await loadWriter();
-      const joined = joinsFirst ? await this.#join(meshFinder) : undefined;
+      const joined = joinsFirst ? await this.#join(programFinder) : undefined;
       const recorder = await openOutput(this.#flags, this.#shell);
       this.#recorder = recorder;
       await logger.start(recorder);
       if (!quiet) printTopicHints(topics, this.#shell);
-      const places = joined ?? (await this.#join(meshFinder));
+      const places = joined ?? (await this.#join(programFinder));
       const stopReason = await this.#waitForStop(recorder, topics, places);
       if (stopReason === "full") {
         await Promise.race([logger.monitor.ready, sleep(schemaWaitMs, undefined, { ref: false })]);
@@ -131,7 +131,7 @@ class Session {
       await logger?.close();
       process.off("SIGUSR2", save);
       stopReports();
-      await meshFinder.finish();
+      await programFinder.finish();
       await closeListener(this.#plexus, this.#urls);
       // If this fails, an error is already being thrown.
       await this.#recorder?.close().catch(() => {});
@@ -149,10 +149,10 @@ class Session {
   }
 
   /** @returns The transports, for display. */
-  async #join(meshFinder: MeshFinder): Promise<string> {
+  async #join(programFinder: ProgramFinder): Promise<string> {
     try {
       const ganglia = await joinAsListener(this.#plexus, this.#urls, this.#shell.interruption);
-      meshFinder.watch(ganglia);
+      programFinder.watch(ganglia);
       return describeTransports(ganglia, this.#urls);
     } catch (cause) {
       // An empty file would be in the way of the next attempt.

@@ -2,7 +2,7 @@
 import { ClosedError, type Ganglion, Plexus, TransportError, UsageError } from "plexo";
 import { payloadFormatOf } from "plexo/schemas";
 import { traitsOf } from "../../../ganglion/openable.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { checkCanSend, chooseVia, joinAll } from "../../connect/via.ts";
 import { whyHint } from "../../connect/why-hint.ts";
 import { inputOfArguments, inputOfLines, type Message } from "../../input/messages.ts";
@@ -55,7 +55,7 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
   // Otherwise a publisher would drop messages for a slow subscriber.
   const transport = { ...timeouts, queue: { policy: "block" } } as const;
   const plexus = new Plexus({ name: "plexo send", ...timeouts });
-  const meshFinder = new MeshFinder(shell, options);
+  const programFinder = new ProgramFinder(shell, options);
   const stopReports = reportIncidents(plexus, shell, options);
   const sender = new Sender(plexus, topic, options, shell);
   let loss: string | undefined;
@@ -63,7 +63,7 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
     // Check the topic before the transports open, so that a malformed topic opens none.
     await plexus.adapt(topic);
     const ganglia = await joinAll(plexus, via, transport, shell.interruption);
-    meshFinder.watch(ganglia);
+    programFinder.watch(ganglia);
     for (const ganglion of ganglia) sender.watchReceivers(ganglion);
     if (!hasArguments && shell.stdin.isTTY === true && !options.quiet) {
       const keys = process.platform === "win32" ? "Ctrl-Z and Enter end" : "Ctrl-D ends";
@@ -81,7 +81,7 @@ export async function send(topic: string, options: SendOptions, shell: Shell): P
       report(shell, `warning: ${topic} is durable, but send stores nothing; ${advice}`);
     }
     sender.endChecks();
-    await Promise.all([meshFinder.finish(), sender.closeUnusedTransports()]);
+    await Promise.all([programFinder.finish(), sender.closeUnusedTransports()]);
     await plexus.close();
     stopReports();
     loss = sender.loss;

@@ -11,7 +11,7 @@ import { paceDescriptions } from "../../../server/catalog/description-pacing.ts"
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
-import { MeshFinder } from "../../connect/mesh-finder.ts";
+import { ProgramFinder } from "../../connect/program-finder.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
 import { withLoginHidden } from "../../connect/via.ts";
 import { typesIn } from "../../input/types-module.ts";
@@ -53,7 +53,7 @@ export async function serve(
     else void started.then((route) => route(request, response));
   });
   const plexus = new Plexus({ name, kept: keptByBridge });
-  const meshFinder = new MeshFinder(shell, { quiet, hasUrlArguments: true });
+  const programFinder = new ProgramFinder(shell, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
   const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
   let log: Log | undefined;
@@ -85,7 +85,7 @@ export async function serve(
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     store.publisher?.internals.cache().serversChanged();
-    meshFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
+    programFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
     // A page of another site has no token, so the host name need not be checked.
     const access = {
       authorize: authorizerOf(tokens),
@@ -134,7 +134,7 @@ export async function serve(
     ]);
   } finally {
     removeBrowserFile?.();
-    meshFinder.stop();
+    programFinder.stop();
     server.close();
     server.closeAllConnections();
     // First, so that waiting for clients takes no time from the transports.

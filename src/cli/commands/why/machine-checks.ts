@@ -15,7 +15,7 @@ import { examineInterface, examineLoopback, findInterface } from "../doctor/mult
 /**
  * Checks the interfaces that the command uses.
  * @param urls The URLs of the ganglia, which may name an interface.
- * @param isAlone True if no program was found.
+ * @param isAlone True if no program was found, not even on loopback or in a mesh.
  */
 export async function examineMachine(
   ganglia: readonly Ganglion[],

@@ -7,8 +7,8 @@ import { diagnose, type Finding, Network } from "plexo/network";
 import { idOfSchema, loadSchema } from "plexo/schemas";
 import { onOneLine } from "../../../util/text/one-line.ts";
 import { awaitLateReplies } from "../../connect/late-replies.ts";
-import { hintsWhenAlone, meshBoundaryHints } from "../../connect/mesh-probe.ts";
 import { joinAsObserver, observerUrlOf } from "../../connect/observe.ts";
+import { hintsWhenAlone, meshBoundaryHints } from "../../connect/program-search.ts";
 import { asPassive, chooseVia } from "../../connect/via.ts";
 import { formatFindings } from "../../output/findings.ts";
 import { LineOutput } from "../../output/line-output.ts";
@@ -35,7 +35,7 @@ const replyMs = 1_500;
  */
 export async function why(topic: string, options: WhyOptions, shell: Shell): Promise<number> {
   const urls = asPassive(chooseVia(options.via, shell.env), shell);
-  const findings = await find(topic, urls, shell.interruption);
+  const findings = await find(topic, urls, shell);
   const isWrong = findings.some(({ state }) => state === "wrong");
   const output = new LineOutput(shell.stdout);
   if (options.json || shell.stdout.isTTY !== true) {
@@ -50,7 +50,7 @@ export async function why(topic: string, options: WhyOptions, shell: Shell): Pro
 async function find(
   topic: string,
   urls: readonly string[],
-  interruption: AbortSignal,
+  shell: Shell,
 ): Promise<readonly Finding[]> {
   const plexus = new Plexus({ visibility: "hidden", watches: "network" });
   const incidents: Incident[] = [];
@@ -58,7 +58,7 @@ async function find(
   try {
     // Check the topic first, so that a malformed topic opens no transport.
     plexus.statsOf(topic);
-    const joined = await join(plexus, urls, interruption);
+    const joined = await join(plexus, urls, shell.interruption);
     if ("cause" in joined) return [joined];
     const network = new Network(plexus);
     const discovers = urls.every((url) => /^\s*(?:multicast|mesh):/i.test(url));
@@ -83,12 +83,15 @@ async function find(
     const peers = await checkPeers(places, missingCount, network.nodes.length);
     // The command's own errors explain the rest: it sees only programs that it can reach.
     const isCutOff = known.some(({ cause, state }) => cause === "connection" && state !== "note");
+    const isAlone = network.nodes.length === 0;
+    const hints = isAlone ? await hintsWhenAlone(joined, urls, shell) : [];
     const machine =
-      isMissing || isCutOff ? await examineMachine(joined, urls, network.nodes.length === 0) : [];
+      isMissing || isCutOff
+        ? await examineMachine(joined, urls, isAlone && hints.length === 0)
+        : [];
     const localProblems = [...own, ...peers, ...machine];
-    if (network.nodes.length === 0) {
-      const mesh = (await hintsWhenAlone(joined, urls)).map(asElsewhere);
-      return [...mesh, ...(localProblems.length > 0 ? localProblems : known)];
+    if (isAlone) {
+      return [...(localProblems.length > 0 ? localProblems : known), ...hints.map(asElsewhere)];
     }
     // A program that seems to be missing may only be cut off by a local problem.
     const hasLocalProblem = localProblems.length > 0;

@@ -142,6 +142,10 @@ function absenceFinding(missing: Side, snapshot: TopicSnapshot, hasReason: boole
     return deliveredCount === 0 ? [] : `${snapshot.name(node)} has received ${count} before`;
   });
   const names = nodes.size === 0 ? [] : [`programs found: ${snapshot.names([...nodes.keys()])}`];
+  const keptRemedy =
+    missing === "receiver" && snapshot.senders.some(({ kept }) => kept && kept.keyCount > 0)
+      ? "; to read the kept values, use plexus.state or plexo echo --kept"
+      : "";
   const isUnsure =
     hasReason ||
     nodes.size === 0 ||
@@ -158,7 +162,7 @@ function absenceFinding(missing: Side, snapshot: TopicSnapshot, hasReason: boole
     evidence:
       [...presentSideText(missing, snapshot), ...behind, ...arrived, ...names].join("; ") ||
       undefined,
-    remedy: `start the ${missing}${arrived.length > 0 ? " again, or resume it if it is paused" : ""}`,
+    remedy: `start the ${missing}${arrived.length > 0 ? " again, or resume it if it is paused" : ""}${keptRemedy}`,
   };
 }
 
@@ -248,7 +252,7 @@ function unknownReceiverFindings(snapshot: TopicSnapshot): readonly Finding[] {
       text: `An unidentified program receives ${snapshot.topic} from ${snapshot.names(sources)}`,
       evidence: `${snapshot.name(first)} has ${countOf(receiverCount, "receiver", "receivers")}`,
       remedy:
-        "it may be stopped (Ctrl-Z, a debugger, an endless loop), be hidden, or have plexo 0.1",
+        "it may be stopped (Ctrl-Z, a debugger, an endless loop), be hidden, or not describe itself",
     },
   ];
 }

@@ -1,15 +1,16 @@
-/** Points to a running mesh while a command has had no peer on the default transport. */
+/** Points to programs on loopback or in a mesh while a command has had no peer on the default transport. */
 import type { Ganglion } from "plexo";
 import { report, type Shell } from "../shell.ts";
-import { defaultTransportOf, meshHint } from "./mesh-probe.ts";
+import type { Invocation } from "./command-line.ts";
+import { defaultTransportOf, hintsBeside, meshHints } from "./program-search.ts";
 
 const firstProbeMs = 1_000;
 /** The mesh may start after the command. */
 const laterProbeMs = 5_000;
 
-export class MeshFinder {
+export class ProgramFinder {
   readonly #shell: Shell;
-  readonly #prefix: string | undefined;
+  readonly #invocation: Invocation;
   #ganglia: readonly Ganglion[] = [];
   #isDone: boolean;
   #timer: NodeJS.Timeout | undefined;
@@ -22,7 +23,7 @@ export class MeshFinder {
   ) {
     this.#shell = shell;
     this.#isDone = options.quiet === true;
-    this.#prefix = options.hasUrlArguments ? "" : undefined;
+    this.#invocation = { args: shell.args, hasUrlArguments: options.hasUrlArguments };
   }
 
   /** @param ganglia All transports of the command. */
@@ -60,9 +61,14 @@ export class MeshFinder {
   }
 
   async #probe(): Promise<void> {
-    const hint = await meshHint(this.#ganglia, this.#prefix);
-    if (hint === undefined || this.#isDone) return;
-    report(this.#shell, hint);
+    const multicast = defaultTransportOf(this.#ganglia);
+    if (multicast === undefined) return;
+    // The search on loopback opens a whole transport, which is too costly to repeat.
+    const hints = await (this.#firstProbe === undefined
+      ? hintsBeside(multicast, this.#invocation)
+      : meshHints(this.#invocation, multicast.interface?.address));
+    if (hints.length === 0 || this.#isDone) return;
+    for (const hint of hints) report(this.#shell, hint);
     this.stop();
   }
 }
