@@ -23,6 +23,7 @@ const outputs: Readonly<Record<string, readonly string[]>> = {
   "simulated-network": ["apart: 5 9 5", "together: 9 9 9"],
   keys: ["the hub got, encrypted on its way: 11.4 °C"],
   "inproc-class": ["5 glasses from tank A"],
+  "pair-class": ["pickle: 5 glasses from tank A", "json: 5 glasses from tank A"],
   delivery: ["80 litres in 2 casks", "a Delivery: true, a Date: true"],
   progress: [
     "pressed: 20 litres",
@@ -89,6 +90,7 @@ test.each(Object.entries(outputs))(
     const places: Readonly<Record<string, () => Promise<number | string>>> = {
       brewery: multicastUrl,
       delivery: freePort,
+      "pair-class": freePort,
       keys: freePort,
       epgm: freePort,
     };
