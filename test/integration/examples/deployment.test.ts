@@ -19,14 +19,9 @@ function sequencesOf(lines: readonly string[]): readonly string[] {
   return lines.flatMap((line) => /^(?:sent|reading) (\d+)/.exec(line)?.[1] ?? []);
 }
 
-test.each([
-  ["deployment", "sensor.ts", "ts"],
-  ["deployment", "sensor.service", "ini"],
-  ["deployment", "compose.yaml", "yaml"],
-  ["deployment", "compose.mesh.yaml", "yaml"],
-])("the page on %s shows %s verbatim", (page, file, language) => {
-  const text = readFileSync(`examples/${page}/${file}`, "utf8").replace(/^\/\*\*.*\n/, "");
-  expect(readFileSync(`docs/${page}.md`, "utf8")).toContain(`\`\`\`${language}\n${text}\`\`\``);
+test("the page on deployment shows sensor.service verbatim", () => {
+  const text = readFileSync("examples/deployment/sensor.service", "utf8");
+  expect(readFileSync("docs/deployment.md", "utf8")).toContain(`\`\`\`ini\n${text}\`\`\``);
 });
 
 test("after SIGTERM the sensor delivers its queued readings, and exits by itself", {

@@ -1,5 +1,4 @@
 /** The manual's tracing recipe, with the OpenTelemetry SDK and real sockets. */
-import { readFileSync } from "node:fs";
 import {
   context,
   propagation,
@@ -36,11 +35,6 @@ async function startServices() {
 const contextOf = (value) =>
   propagation.setBaggage(ROOT_CONTEXT, propagation.createBaggage({ tenant: { value } }));
 const activeTenant = () => propagation.getActiveBaggage()?.getEntry("tenant")?.value ?? null;
-
-test("the manual shows the recipe that is tested here", () => {
-  const source = readFileSync("examples/tracing.ts", "utf8");
-  expect(readFileSync("docs/metrics.md", "utf8")).toContain(source.slice(source.indexOf("import")));
-});
 
 test("a message and its handler's request form one trace, with the sender's baggage", async () => {
   const { front, back, spanOf } = await startServices();

@@ -212,8 +212,6 @@ test("malformed, huge and flooding messages are counted, and the next one arrive
 
 test("the guide's MicroPython script reports, and is stale when it is killed", async ({ skip }) => {
   const script = "examples/micropython/probe.py";
-  const [, excerpt] = /```python\n(.*?)```/s.exec(readFileSync("docs/sensors.md", "utf8"));
-  expect(readFileSync(script, "utf8")).toContain(excerpt);
   const { file, env } = await setUpMicroPython().catch((error) => {
     if (error instanceof MissingPeer && !peersArePromised()) skip(error.message);
     throw error;

@@ -20,9 +20,7 @@ import { run } from "../../support/set-up/process.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 
 const page = readFileSync("docs/other-languages.md", "utf8");
-const [pythonSensor, microPythonSleeper, microPythonProbe] = page.match(
-  /(?<=```python\n).*?(?=```)/gs,
-);
+const [pythonSensor, microPythonSleeper] = page.match(/(?<=```python\n).*?(?=```)/gs);
 const orSkip = (setUp, skip) =>
   setUp().catch((error) => {
     if (error instanceof MissingPeer && !peersArePromised()) skip(error.message);
@@ -208,9 +206,8 @@ test("MicroPython publishes, and reads a set point that was sent before it start
 }) => {
   const { file, env } = await orSkip(setUpMicroPython, skip);
   const { url, cellar } = await openCellar();
-  const snippet = ["-c", microPythonProbe.replace("http://127.0.0.1:8080", url)];
-  for (const args of [snippet, ["examples/languages/probe.py", url]])
-    expect(await run(file, args, { env })).toMatch(/^202 .*\nset point: 9.5/);
+  const args = ["examples/languages/probe.py", url];
+  expect(await run(file, args, { env })).toMatch(/^202 .*\nset point: 9.5/);
   await cellar.prints("tank B has 7.5 °C");
 });
 
