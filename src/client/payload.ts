@@ -1,5 +1,6 @@
 /** Converts between values and the payloads of lines. */
 
+import { decodeValue, encodeValue } from "../core/class-values.ts";
 import { codecErrorOf } from "../core/impulse.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { payloadBytes, payloadText } from "../protocol/client/lines.ts";
@@ -18,7 +19,7 @@ export function payloadOf(bytes: Uint8Array, codecName = "json"): Payload {
 /** @throws {CodecError} */
 export function encode(neuron: Neuron, value: unknown): Payload {
   try {
-    return payloadOf(neuron.encode(value), neuron.codec.name);
+    return payloadOf(encodeValue(neuron, value), neuron.codec.name);
   } catch (cause) {
     throw codecErrorOf(cause, "encoded", neuron.name);
   }
@@ -31,7 +32,7 @@ export function decode<T>(
   isBase64: boolean | undefined,
 ): T {
   try {
-    return neuron.decode(payloadBytes(text ?? "", isBase64));
+    return decodeValue(neuron, payloadBytes(text ?? "", isBase64));
   } catch (cause) {
     throw codecErrorOf(cause, "decoded", neuron.name);
   }

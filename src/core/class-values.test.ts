@@ -9,6 +9,7 @@ import { msgpackCodec } from "../codec/msgpack.ts";
 import { pickleCodec } from "../codec/pickle.ts";
 import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
 import { structuredCloneCodec } from "../codec/structured-clone.ts";
+import { decodeValue, encodeValue } from "./class-values.ts";
 import { Impulse } from "./impulse.ts";
 import { Namespace } from "./namespace.ts";
 import { Neuron, type ValueClass } from "./neuron.ts";
@@ -28,7 +29,7 @@ const fields = z.object({ width: z.number() });
 const anyJson = jsonCodec(z.unknown());
 
 function receive(type: ValueClass<unknown>, value: unknown, codec = anyJson): unknown {
-  return new Neuron(type, shop, codec).decode(codec.encode(value));
+  return decodeValue(new Neuron(type, shop, codec), codec.encode(value));
 }
 
 describe.each<Codec<unknown>>([
@@ -43,7 +44,7 @@ describe.each<Codec<unknown>>([
   test("carries an instance, which can be sent on without its neuron", () => {
     const neuron = new Neuron(Box, shop, codec);
     const sent = Object.assign(new Box(), codec.name === "protobuf" ? { $typeName: "Box" } : {});
-    const box = neuron.decode(neuron.encode(sent));
+    const box = decodeValue(neuron, encodeValue(neuron, sent));
     expect((box as Box).volume()).toBe(8);
     expect(codec.decode(codec.encode(box))).toMatchObject({ width: 2 });
     expect(anyJson.decode(anyJson.encode([box]))).toMatchObject([{ width: 2 }]);
@@ -61,7 +62,7 @@ test("the neuron has the type of the class, if the codec has its fields", () => 
 
 test("a getter is refused if the receiver would miss it", () => {
   const neuron = new Neuron(Box, shop, jsonCodec(fields.extend({ area: z.number() })));
-  expect(() => neuron.encode(new Box())).toThrow(/area/);
+  expect(() => encodeValue(neuron, new Box())).toThrow(/area/);
   expect(() => neuron.codec.encode(new Box())).toThrow(/area is inherited/);
 });
 
@@ -97,7 +98,7 @@ test("a schema for plain objects takes back what it has decoded", () => {
   const codec: Codec<unknown> = jsonCodec(z.record(z.string(), z.number()));
   const neuron = new Neuron(Box, shop, codec);
   const bytes = codec.encode({ width: 2 });
-  expect(neuron.encode(neuron.decode(bytes))).toEqual(bytes);
+  expect(encodeValue(neuron, decodeValue(neuron, bytes))).toEqual(bytes);
 });
 
 test.each([[null], [1], [[1]]])("%j is not changed", (value) => {
@@ -136,7 +137,7 @@ test.each<[ValueClass<unknown>, string]>([
   onTestFinished(() => void unsubscribe("plexo:incident", listener));
   const neuron = new Neuron(type, shop, anyJson);
   for (const width of [1, 2])
-    expect(neuron.decode(anyJson.encode({ width }))).toStrictEqual({ width });
+    expect(decodeValue(neuron, anyJson.encode({ width }))).toStrictEqual({ width });
   expect(incidents).toEqual([
     { kind: "class-not-restored", topic: neuron.name, message: expect.stringContaining(reason) },
   ]);

@@ -11,6 +11,35 @@ import { reportUnhandled } from "./incident.ts";
  */
 const hiddenState = /\[native code]|this\.#|__privateAdd|_classPrivate|\.set\(this,/;
 
+/**
+ * The parts of a neuron that convert its values. The functions below are not its methods, because a
+ * server's module of types may create neurons with an earlier version of plexo.
+ */
+interface Coding<T> {
+  readonly codec: Codec<T>;
+  readonly classValues: ClassValues | undefined;
+}
+
+/** @throws what the codec throws. */
+export function encodeValue<T>({ codec, classValues }: Coding<T>, value: T): Uint8Array {
+  return classValues === undefined ? codec.encode(value) : classValues.encode(codec, value);
+}
+
+/** Returns the value as handlers get it. @throws what the codec throws. */
+export function decodeValue<T>(neuron: Coding<T>, bytes: Uint8Array): T {
+  return restoreValue(neuron, neuron.codec.decode(bytes));
+}
+
+/** Gives a newly decoded value the neuron's class, if it has one. */
+export function restoreValue<T>({ classValues }: Coding<T>, value: T): T {
+  return classValues === undefined ? value : classValues.restore(value);
+}
+
+/** Neurons with the same result can share a decoded value. */
+export function decoderOf(neuron: Coding<unknown> | undefined): object | undefined {
+  return neuron?.classValues ?? neuron?.codec;
+}
+
 /** One per neuron that is made from a class. It never calls the constructor or a setter. */
 export class ClassValues {
   readonly #prototype: object;

@@ -9,6 +9,7 @@ import { encoding } from "../util/encoding-context.ts";
 import { CodecError } from "../util/errors.ts";
 import { because } from "../util/text/failure-reason.ts";
 import { inspectAs } from "../util/text/inspect-as.ts";
+import { decoderOf, decodeValue, encodeValue } from "./class-values.ts";
 import type { Delivery, Receipt } from "./delivery.ts";
 import type { Ganglion } from "./ganglion.ts";
 import type { ImpulseId, Label } from "./impulse-id.ts";
@@ -327,7 +328,7 @@ export class Impulse<T = unknown> {
       // An impulse without bytes comes from `ofValue`, so it has a neuron and a value.
       const neuron = this.address as Neuron<T>;
       encoding.isConverted = false;
-      const bytes = neuron.encode(this.value as T);
+      const bytes = encodeValue(neuron, this.value as T);
       if (encoding.isConverted) this.state |= states.converted;
       // Check now, because a transport may read the bytes where no caller can catch the error.
       if (!isBytes(bytes)) throw wrongArgument("the result of encode", bytes, "a Uint8Array");
@@ -401,12 +402,13 @@ export class Impulse<T = unknown> {
   }
 
   /**
-   * @internal Returns the original value, or decodes the payload, once per `Neuron.decoder`.
+   * @internal Returns the original value, or decodes the payload, once per codec and class.
    * @throws {CodecError} if the codec cannot decode the bytes.
    */
   valueBy<V>(neuron: Neuron<V>): V {
     const state = this.state;
-    const isOwnCodec = (state & states.decoded) !== 0 && this.neuron?.decoder === neuron.decoder;
+    const isOwnCodec =
+      (state & states.decoded) !== 0 && decoderOf(this.neuron) === decoderOf(neuron);
     // The message has the neuron's topic, so its value is a V by contract.
     if (isOwnCodec) return this.value as unknown as V;
     if ((state & states.sentValue) !== 0) {
@@ -424,7 +426,7 @@ export class Impulse<T = unknown> {
 
   private decodeBy<V>(neuron: Neuron<V>): V {
     try {
-      return neuron.decode(this.bytes);
+      return decodeValue(neuron, this.bytes);
     } catch (cause) {
       throw codecErrorOf(cause, "decoded", this.topic);
     }
@@ -434,14 +436,14 @@ export class Impulse<T = unknown> {
   // Map.
   private valueByAnother<V>(neuron: Neuron<V>): V {
     if ((this.state & states.severalCodecs) === 0) {
-      this.value = new Map([[this.neuron?.decoder, this.value]]) as T;
+      this.value = new Map([[decoderOf(this.neuron), this.value]]) as T;
       this.state = (this.state & ~states.decoded) | states.severalCodecs;
     }
     const values = this.value as Map<unknown, unknown>;
     // "as": the Map holds what each codec decoded.
-    if (values.has(neuron.decoder)) return values.get(neuron.decoder) as V;
+    if (values.has(decoderOf(neuron))) return values.get(decoderOf(neuron)) as V;
     const value = this.decodeBy(neuron);
-    values.set(neuron.decoder, value);
+    values.set(decoderOf(neuron), value);
     return value;
   }
 }

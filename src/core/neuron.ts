@@ -149,9 +149,8 @@ export class Neuron<T = unknown> {
   identity: SchemaIdentity | undefined;
   /** The field that holds the key, if `keep` names one. */
   readonly keyField: string | undefined;
-  /** @internal Neurons with the same `decoder` can share a decoded value. */
-  readonly decoder: object;
-  readonly #classValues: ClassValues | undefined;
+  /** @internal Set if the neuron was created from a class. */
+  readonly classValues: ClassValues | undefined;
   // Not typed as a function of T, so that a `Neuron<Reading>` is assignable to `Neuron`.
   readonly #keyOf: ((value: never) => unknown) | undefined;
   /** The neuron's synapses as a linked list, newest first. */
@@ -196,8 +195,7 @@ export class Neuron<T = unknown> {
     this.name = `${this.namespace.path}.${this.typeName}.${codec.name}`;
     checkTopic(this.name);
     const prototype = this.type?.prototype;
-    if (prototype) this.#classValues = new ClassValues(prototype, this.name);
-    this.decoder = this.#classValues ?? codec;
+    if (prototype) this.classValues = new ClassValues(prototype, this.name);
     checkNeuronOptions(options);
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
     this.isDurable = durable;
@@ -213,22 +211,6 @@ export class Neuron<T = unknown> {
       durableNeurons.set(this.name, durableNeurons.has(this.name) ? undefined : this);
       for (const listener of durableNeuronListeners) listener();
     }
-  }
-
-  /** @internal @throws what the codec throws. */
-  encode(value: T): Uint8Array {
-    if (this.#classValues === undefined) return this.codec.encode(value);
-    return this.#classValues.encode(this.codec, value);
-  }
-
-  /** @internal Returns the value as handlers get it. @throws what the codec throws. */
-  decode(bytes: Uint8Array): T {
-    return this.restore(this.codec.decode(bytes));
-  }
-
-  /** @internal Gives a newly decoded value the neuron's class, if it has one. */
-  restore(value: T): T {
-    return this.#classValues === undefined ? value : this.#classValues.restore(value);
   }
 
   /** @internal True if `keep` is a field or a function, so that there may be several values. */

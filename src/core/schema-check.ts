@@ -9,6 +9,7 @@ import { ClosedError, CodecError } from "../util/errors.ts";
 import { onOneLine } from "../util/text/one-line.ts";
 import { makeLatch } from "../util/waiting/latch.ts";
 import type { Wait } from "../util/waiting/wait.ts";
+import { restoreValue } from "./class-values.ts";
 import type { Impulse } from "./impulse.ts";
 import type { Label } from "./impulse-id.ts";
 import type { OtherIncident } from "./incident.ts";
@@ -147,7 +148,7 @@ export class SchemaCheck {
     const decode = this.#verdict?.decode;
     if (decode === undefined || impulse.holdsSentValue) return impulse.valueBy(neuron);
     // "as": the verdict is that of the neuron's codec.
-    return neuron.restore(decode(impulse.bytes) as T);
+    return restoreValue(neuron, decode(impulse.bytes) as T);
   }
 
   /** Set if it is certain that the value of this message is wrong here. */

@@ -1,5 +1,6 @@
 /** A payload that this process publishes for a client. */
 import type { SchemaText } from "../codec/schema.ts";
+import { decodeValue } from "../core/class-values.ts";
 import { Impulse } from "../core/impulse.ts";
 import type { Neuron } from "../core/neuron.ts";
 import { systemClock } from "../io/clock.ts";
@@ -41,7 +42,7 @@ export class RelayedImpulse extends Impulse {
   }
 
   override valueBy<V>(neuron: Neuron<V>): V {
-    return neuron === this.#sender ? neuron.decode(this.bytes) : super.valueBy(neuron);
+    return neuron === this.#sender ? decodeValue(neuron, this.bytes) : super.valueBy(neuron);
   }
 }
 

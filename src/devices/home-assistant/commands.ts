@@ -1,5 +1,6 @@
 /** Turns the commands and buttons of an announced type into entities and their handlers. */
 
+import { decodeValue } from "../../core/class-values.ts";
 import { checkNeuron, type Neuron } from "../../core/neuron.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { CodecError, UsageError } from "../../util/errors.ts";
@@ -113,6 +114,6 @@ function copyOf(current: unknown, names: readonly string[]): object {
 
 /** Uses the codec here, because `transmit` validates only the messages that leave the process. */
 function transmitterOf(neuron: Neuron, message: object): (plexus: Plexus) => unknown {
-  const valid = neuron.decode(neuron.codec.encode(message));
+  const valid = decodeValue(neuron, neuron.codec.encode(message));
   return (plexus) => plexus.transmit(neuron, valid);
 }

@@ -1,5 +1,6 @@
 /** Runs one incoming route: turns the messages of its topics into values. */
 
+import { decodeValue, encodeValue } from "../../core/class-values.ts";
 import type { LocalSender } from "../../core/local-sender.ts";
 import type { BrokerMessage } from "../../ganglion/mqtt/devices.ts";
 import type { Replays } from "../../ganglion/mqtt/replays.ts";
@@ -160,11 +161,11 @@ export class RouteReader {
       encoding.isInput = route.givesRawData;
       let bytes: Uint8Array;
       try {
-        bytes = neuron.encode(given);
+        bytes = encodeValue(neuron, given);
       } finally {
         encoding.isInput = false;
       }
-      const value = neuron.decode(bytes);
+      const value = decodeValue(neuron, bytes);
       isValid = true;
       const staleAfterMs = route.staleAfterMsOf(value);
       reason = "unsendable";

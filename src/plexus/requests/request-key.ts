@@ -1,4 +1,6 @@
 /** Reads the key of a request. */
+
+import { decodeValue } from "../../core/class-values.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { keyInField } from "../../core/neuron.ts";
 import type { Question } from "../../core/question.ts";
@@ -14,7 +16,7 @@ export function keyOfRequest(
 ): string | undefined {
   if (question.keyField === undefined) return undefined;
   return question.keyOf(
-    request.isConverted ? question.asked.decode(new Uint8Array(request.bytes)) : value,
+    request.isConverted ? decodeValue(question.asked, new Uint8Array(request.bytes)) : value,
   );
 }
 

@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { memberOf } from "../../codec/json-schema/subschema.ts";
 import { judgeSchema } from "../../codec/schema-verdict.ts";
+import { restoreValue } from "../../core/class-values.ts";
 import { keyInField } from "../../core/neuron.ts";
 import { identityOf, idOfSchema } from "../../core/schema-identity.ts";
 import type { KeptDescription, SchemaText } from "../../plexus/network/description.ts";
@@ -202,7 +203,7 @@ export class ServedType {
       // A codec may modify the bytes.
       const copy = new Uint8Array(payload);
       const value = verdict?.decode ? verdict.decode(copy) : codec.decode(copy);
-      return neuron.hasKeys ? neuron.keyOf(neuron.restore(value)) : undefined;
+      return neuron.hasKeys ? neuron.keyOf(restoreValue(neuron, value)) : undefined;
     } catch (cause) {
       throw invalid(this.topic, [misfitOf(cause)]);
     }
@@ -284,7 +285,7 @@ export class ServedType {
 
   #keyOf(accepted: Acceptance): string | undefined {
     const neuron = this.declaration?.neuron;
-    if (neuron?.hasKeys) return neuron.keyOf(neuron.restore(accepted.value));
+    if (neuron?.hasKeys) return neuron.keyOf(restoreValue(neuron, accepted.value));
     const field = this.kept?.hasKeys ? this.kept.keyField : undefined;
     if (field === undefined) return undefined;
     return keyOfMember(memberOrDefault(accepted, field), field, this.topic);

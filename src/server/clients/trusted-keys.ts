@@ -1,5 +1,6 @@
 /** Reads the keys of payloads, by the fields that the server or trusted programs have declared. */
 import type { SchemaText } from "../../codec/schema.ts";
+import { decodeValue } from "../../core/class-values.ts";
 import { keyInField, type Neuron } from "../../core/neuron.ts";
 import { identityOf, idOfSchema } from "../../core/schema-identity.ts";
 import { codecNameOf } from "../../core/topic.ts";
@@ -124,7 +125,7 @@ async function loadKeyReader(topic: string, source: KeySource): Promise<KeyReade
   const decode = (payload: Uint8Array): unknown => {
     try {
       // A schema may normalise the key, and a codec may modify the bytes.
-      if (neuron !== undefined) return neuron.decode(new Uint8Array(payload));
+      if (neuron !== undefined) return decodeValue(neuron, new Uint8Array(payload));
     } catch (cause) {
       // Another version of the type still has the field.
       if (field === undefined || decoder === undefined) throw cause;

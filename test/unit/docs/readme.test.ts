@@ -15,13 +15,14 @@ test.each(["shared", "subscriber", "publisher"])(
   },
 );
 
-test.each([
-  ["epgm", "epgm"],
-])("the page on %s shows the example that the tests run", (page, name) => {
-  const example = textOf(`examples/${name}.ts`);
-  const program = example.slice(example.indexOf("import"));
-  expect(textOf(`docs/${page}.md`)).toContain(`\`\`\`ts\n${program}\`\`\``);
-});
+test.each([["epgm", "epgm"]])(
+  "the page on %s shows the example that the tests run",
+  (page, name) => {
+    const example = textOf(`examples/${name}.ts`);
+    const program = example.slice(example.indexOf("import"));
+    expect(textOf(`docs/${page}.md`)).toContain(`\`\`\`ts\n${program}\`\`\``);
+  },
+);
 
 test("the reference has a row for every entry point of the package", () => {
   const manifest = JSON.parse(textOf("package.json")) as { readonly exports: object };
