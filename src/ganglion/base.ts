@@ -323,7 +323,9 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
       if (receivers === undefined || countsWatchers) return this.isReady(topic, receivers);
       return this.isReady(topic, receivers + this.watchers(topic));
     };
-    const warning = systemClock.startTimer(readyWarningMs, () => this.tellNobodyListens(topic));
+    const warning = systemClock.startTimer(readyWarningMs, () => {
+      if (!this.isClosing) this.tellNobodyListens(topic);
+    });
     warning.unref();
     try {
       await this.untilReady(isReady, signal, topic);
@@ -681,12 +683,8 @@ export abstract class GanglionBase<S extends Synapse> implements Ganglion {
     return this.#subscriptions.targets;
   }
 
-  /**
-   * Reports that a topic that this program sends, or is about to send, has no subscriber. Wait a
-   * few seconds before calling this, because peers may still be starting.
-   */
+  /** Reports that a topic that this program sends, or is about to send, has no subscriber. */
   protected tellNobodyListens(topic: string): void {
-    if (this.isClosing) return;
     const incident = nobodyListensIncident(topic, this.wantedByPeers(), this.watchers(topic));
     this.report({ topic, ganglion: this.name, ...incident });
   }

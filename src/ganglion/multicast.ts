@@ -56,12 +56,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   readonly #sockets: NodeSockets;
   readonly #loopbackCheck: LoopbackCheck;
   readonly #noSubscriberCheck = new NoSubscriberCheck(
-    (topic) =>
-      // Legacy peers do not announce their subscriptions.
-      this.#controlPlane.hasLegacyPeers ||
-      (this.junction?.isHeard(topic) ?? this.receivers(topic) > 0) ||
-      // A sensor whose only subscriber is a logger is healthy, unless its type seems misspelt.
-      (this.watchers(topic) > 0 && lookAlikeOf(topic, this.wantedByPeers()) === undefined),
+    (topic) => this.#mayHaveSubscriber(topic),
     (topic) => this.tellNobodyListens(topic),
   );
   readonly #dataPlane: MulticastDataPlane;
@@ -83,6 +78,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
       route: (route) => this.#route(route),
       recorded: ({ typeName }) => this.#recorded(typeName),
       changed: (topics) => this.#changed(topics),
+      leftEarly: () => this.#noSubscriberCheck.cancelAll(),
       incident: (incident) => this.#reporter.disagreed(incident),
       malformed: (cause) => this.#reporter.malformed(cause),
       misplaced: (cause) => this.#reporter.misplaced(cause),
@@ -328,6 +324,17 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     return synapse.offer(impulse, patience);
   }
 
+  /** Goes by announcements, because `receivers` may count a node only after it has got a message. */
+  #mayHaveSubscriber(topic: string): boolean {
+    const control = this.#controlPlane;
+    // Legacy peers do not announce their subscriptions.
+    if (control.hasLegacyPeers || control.hasActiveSubscriber(topic)) return true;
+    if (this.junction?.isHeard(topic) ?? control.hasSubscriber(topic)) return true;
+    // A sensor whose only subscriber is a logger is healthy, unless its type seems misspelt.
+    if (control.isJoining || !control.hasSubscriber(topic)) return false;
+    return lookAlikeOf(topic, this.wantedByPeers()) === undefined;
+  }
+
   #willSend(synapse: MulticastSynapse): void {
     if (synapse.sends) return;
     synapse.sends = true;
@@ -418,7 +425,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   #changed(topics?: readonly string[]): void {
     this.#dataPlane.adaptToNodes(this.synapses.values());
     this.#controlCarrier.refresh();
-    if (topics === undefined) this.readinessChanged();
+    this.#noSubscriberCheck.update(topics);
+    if (topics === undefined || this.isClosing) this.readinessChanged();
     else for (const topic of topics) this.readinessChanged(topic);
     for (const watcher of this.#peerListeners) {
       callSafely(watcher, (cause) => this.#reporter.watcherFailed(cause));
@@ -436,10 +444,17 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   protected override async shut(endsMs: number): Promise<void> {
     this.#reporter.closing();
     await this.opening.settled();
-    const drained = this.untilReady(() => !this.#isOpen || this.isDrained);
+    // A message with a known address can leave before this node has learnt of its subscribers.
+    const knowsSubscribers = (): boolean =>
+      !this.#controlPlane.isJoining || !this.#noSubscriberCheck.isPending;
+    const drained = this.untilReady(() => !this.#isOpen || (this.isDrained && knowsSubscribers()));
     await closeWithin(endsMs, (lingerOver) => Promise.race([drained, lingerOver]));
     this.#isShuttingDown = true;
     this.#loopbackCheck.end();
+    for (const { topic, hasOutgoing } of this.synapses.values()) {
+      // The linger time was too short to find the subscribers.
+      if (!hasOutgoing || this.#controlPlane.isJoining) this.#noSubscriberCheck.cancel(topic);
+    }
     this.#noSubscriberCheck.end();
     const lingerMs = Math.max(0, endsMs - systemClock.nowMs());
     const why = new ClosedError(`${this.name} was closed while the message waited to be sent`);

@@ -60,6 +60,8 @@ export interface ControlPlaneOwner {
    * The change affects `topics`, or all topics if undefined.
    */
   changed(topics?: readonly string[]): void;
+  /** A node has left while this one was joining, perhaps without announcing its subscriptions. */
+  leftEarly(): void;
   incident(incident: IncidentOutput): void;
   malformed(cause: PeerError): void;
   /** A message has the frames or the topic of another channel. */
@@ -282,6 +284,12 @@ export class ControlPlane {
     return false;
   }
 
+  /** Whether a node that is not passive has announced a subscription to the topic. */
+  hasActiveSubscriber(topic: string): boolean {
+    for (const { watches } of this.#agreement.listenersTo(topic)) if (!watches) return true;
+    return false;
+  }
+
   receiverCount(topic: string): number {
     return this.#agreement.receiverCount(topic);
   }
@@ -375,6 +383,7 @@ export class ControlPlane {
       else this.#owner.malformed(error);
       return;
     }
+    if (message.kind === "heartbeat" && message.leaving && this.isJoining) this.#owner.leftEarly();
     this.#driver.receive(message);
     const host = this.#channels.get(channel)?.lastSender;
     if (message.kind === "heartbeat" && host !== undefined)

@@ -29,5 +29,6 @@ test("each type without a listener is told once, some at a time", () => {
 
   types.sent("dev.D.json");
   types.end();
+  expect(told.slice(51)).toEqual(["dev.D.json"]);
   expect(clock.timerCount).toBe(0);
 });

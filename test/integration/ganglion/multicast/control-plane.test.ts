@@ -24,6 +24,7 @@ async function open(
 ): Promise<ControlPlane> {
   const node = await EpgmNode.open({ port, interface: "127.0.0.1", graceMs: 0 });
   const plane = new ControlPlane(new AddressSpace("239.255.0.0/16"), heartbeatIntervalMs, {
+    leftEarly: () => {},
     route,
     recorded: () => {},
     changed: () => {},
