@@ -6,6 +6,7 @@ import {
   ganglionCasesAlone,
   ganglionCasesFor,
 } from "../../src/testing/ganglion-cases.ts";
+import { orderCases } from "./conformance/order-cases.ts";
 import { allNeed, type Feature } from "./platform.ts";
 
 export interface GanglionSubject {
@@ -16,6 +17,8 @@ export interface GanglionSubject {
    * notice. Then the suite is not repeated inside a plexus. Default: false.
    */
   readonly isVariant?: boolean;
+  /** True if a message can overtake one of another type from the same publisher. Default: false. */
+  readonly reordersTypes?: boolean;
   /** What the system must have; without it the suite is skipped. */
   readonly needs?: Feature;
   /** Matches the cases whose rule is different for this subject. Its test file proves what holds instead. */
@@ -30,8 +33,9 @@ export function testGanglia(subjects: readonly GanglionSubject[], options: TestO
   describe.each(subjects)("$name", options, (subject) => {
     const { capabilities, isVariant, needs, differsIn, only, makeWorld } = subject;
     if (needs !== undefined) allNeed(needs);
+    const isOrdered = capabilities.ordered && capabilities.carriesTalk && !subject.reordersTypes;
     const casesFor = isVariant === true ? ganglionCasesAlone : ganglionCasesFor;
-    const cases = casesFor(capabilities)
+    const cases = [...casesFor(capabilities), ...(isOrdered ? orderCases : [])]
       .filter(({ name }) => differsIn?.test(name) !== true && only?.test(name) !== false)
       .map((each) => [each.name, each.run] as const);
     test.each(cases)("%s", async (_, run) => {

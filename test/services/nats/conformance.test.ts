@@ -54,6 +54,7 @@ testGanglia([
   {
     name: "NatsGanglion with a stream",
     capabilities: throughStream,
+    reordersTypes: true,
     makeWorld: (capabilities) => new NatsWorld(server, capabilities, stream).opened(),
   },
 ]);

@@ -16,6 +16,7 @@ import {
   type Reading,
   Sample,
   Setting,
+  type Type,
   tooHot,
   UnlimitedHeat,
 } from "./types.ts";
@@ -36,6 +37,16 @@ function echo(runs: Reading[], gate?: Promise<unknown>): (request: Reading) => P
   };
 }
 
+/** Alternates between an ordinary and a kept type. */
+async function sendAlternating(
+  publisher: { transmit(type: Type, reading: Reading): Promise<void> },
+  readings: Reading[],
+): Promise<void> {
+  for (const [index, reading] of readings.entries()) {
+    await publisher.transmit(index % 2 === 0 ? Sample : Heat, reading);
+  }
+}
+
 const messages: Scene<WayName, Site>[] = [
   {
     promise: "Messages arrive once and in order",
@@ -50,6 +61,42 @@ const messages: Scene<WayName, Site>[] = [
       await probe(driver);
       expect(atSite).toEqual([...series, ...series]);
     },
+  },
+  {
+    promise: "One publisher's order holds across types",
+    async run({ expect, plexus, start, probe }) {
+      const driver = await start();
+      const atSite: Reading[] = [];
+      const atDriver: Reading[] = [];
+      for (const type of [Sample, Heat]) {
+        await plexus.react(type, (reading) => void atSite.push(reading)).ready;
+        await driver.react(type, (reading) => void atDriver.push(reading));
+      }
+      await probe(driver);
+      await sendAlternating(driver, series);
+      await expect.poll(() => [atSite, atDriver]).toEqual([series, series]);
+      await sendAlternating(plexus, series);
+      await expect.poll(() => atDriver).toEqual([...series, ...series]);
+    },
+    lacks: [
+      {
+        // Each handler of a blocking client has its own thread.
+        ways: ["Python, `ws://`", "Python, `mesh://`"],
+        instead: "as publisher",
+        async run({ expect, plexus, start }) {
+          const received: Reading[] = [];
+          for (const type of [Sample, Heat]) {
+            await plexus.react(type, (reading) => void received.push(reading)).ready;
+          }
+          const driver = await start();
+          // Python's schemas differ, so the first message of each type waits for a comparison.
+          await sendAlternating(driver, [a, b]);
+          await expect.poll(() => received).toHaveLength(2);
+          await sendAlternating(driver, series);
+          await expect.poll(() => received.slice(2)).toEqual(series);
+        },
+      },
+    ],
   },
   {
     promise: "Flush and close send what is queued",

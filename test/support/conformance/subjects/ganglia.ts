@@ -203,6 +203,7 @@ export const multicastGanglia: readonly GanglionSubject[] = [
   {
     name: "MulticastGanglion",
     capabilities: multicastCapabilities,
+    reordersTypes: true,
     makeWorld: async (capabilities) => new MulticastWorld(capabilities, await freePort()),
   },
 ];
