@@ -2,6 +2,7 @@
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { dataClass, pickleCodec } from "plexo/pickle";
+import * as z from "zod";
 
 class Pour {
   readonly tank: string;
@@ -19,7 +20,8 @@ class Pour {
 
 const fields = dataClass(Pour, { tank: "string", litres: "number" }, { python: "__main__:Pour" });
 const AsPickle = new Neuron(Pour, "dev.plexo.examples", pickleCodec(fields));
-const AsJson = new Neuron(Pour, "dev.plexo.examples", jsonCodec<Pour>());
+const schema = z.object({ tank: z.string(), litres: z.number() });
+const AsJson = new Neuron(Pour, "dev.plexo.examples", jsonCodec(schema));
 
 const port = process.argv[2] ?? "5580";
 await using office = await Plexus.open(`pair://127.0.0.1:${port}?bind`);
