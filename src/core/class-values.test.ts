@@ -1,5 +1,5 @@
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
-import { describe, expect, expectTypeOf, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { avroCodec } from "../codec/avro.ts";
 import { cborCodec } from "../codec/cbor.ts";
@@ -11,7 +11,6 @@ import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
 import { structuredCloneCodec } from "../codec/structured-clone.ts";
 import { decodeValue, encodeValue } from "./class-values.ts";
 import { Impulse } from "./impulse.ts";
-import { Namespace } from "./namespace.ts";
 import { Neuron, type ValueClass } from "./neuron.ts";
 
 class Box {
@@ -24,7 +23,7 @@ class Box {
   }
 }
 
-const shop = new Namespace("dev.shop");
+const shop = "dev.shop";
 const fields = z.object({ width: z.number() });
 const anyJson = jsonCodec(z.unknown());
 
@@ -49,15 +48,6 @@ describe.each<Codec<unknown>>([
     expect(codec.decode(codec.encode(box))).toMatchObject({ width: 2 });
     expect(anyJson.decode(anyJson.encode([box]))).toMatchObject([{ width: 2 }]);
   });
-});
-
-test("the neuron has the type of the class, if the codec has its fields", () => {
-  expectTypeOf(new Neuron(Box, shop, jsonCodec(fields))).toEqualTypeOf<Neuron<Box>>();
-  expectTypeOf(new Neuron(Box, shop, structuredCloneCodec())).toEqualTypeOf<Neuron<Box>>();
-  // @ts-expect-error -- the width is a number
-  expectTypeOf(new Neuron(Box, shop, jsonCodec(z.object({ width: z.string() })))).toBeObject();
-  // @ts-expect-error -- the width is missing
-  expectTypeOf(new Neuron(Box, shop, jsonCodec(z.object({ wide: z.number() })))).toBeObject();
 });
 
 test("a getter is refused if the receiver would miss it", () => {

@@ -159,10 +159,12 @@ export class Neuron<T = unknown> {
   /**
    * Creates a neuron that delivers instances of a class, from a codec for their fields. It does not
    * call the constructor of the class.
+   * @param namespace With a `Namespace`, the neuron has the type of its codec instead, so that programs
+   *   that transmit plain objects keep compiling.
    */
   constructor(
     type: ValueClass<T>,
-    namespace: Namespace | string,
+    namespace: string,
     codec: FieldCodec<NoInfer<T>>,
     options?: NeuronOptions<NoInfer<T>>,
   );

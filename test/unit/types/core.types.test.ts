@@ -428,3 +428,29 @@ describe("a plexus", () => {
     ).toBeFunction();
   });
 });
+
+describe("a neuron of a class, with a codec for its fields", () => {
+  class Box {
+    width = 2;
+    get area(): number {
+      return this.width ** 2;
+    }
+    volume(): number {
+      return this.width ** 3;
+    }
+  }
+  const codec = jsonCodec(z.object({ width: z.number() }));
+
+  test("has the type of the class", () => {
+    expectTypeOf(new Neuron(Box, "shop", codec)).toEqualTypeOf<Neuron<Box>>();
+    // @ts-expect-error -- the width is a number
+    expectTypeOf(new Neuron(Box, "shop", jsonCodec<{ width: string }>())).toBeObject();
+    // @ts-expect-error -- the width is missing
+    expectTypeOf(new Neuron(Box, "shop", jsonCodec<{ wide: number }>())).toBeObject();
+  });
+
+  test("has the type of the codec with a Namespace, as programs of 0.6 expect", () => {
+    const neuron = new Neuron(Box, new Namespace("shop"), codec);
+    expectTypeOf(neuron).toEqualTypeOf<Neuron<{ width: number }>>();
+  });
+});
