@@ -202,6 +202,65 @@ test.each([0, 1, 2, 3])("late readings change no row and cost no rollup, log %i"
   }
 });
 
+/** Four hours of a sleeper, whose runs connect in any order after an outage, beside a steady sender. */
+function sleeperHoursOf(random: () => number, key: string | undefined, readingsPerRun: number) {
+  const events: { timeMs: number }[] = [];
+  const [topic, sender, schema] = [key ? keptTopic : plainTopic, "sleeper", schemaIn("°C")];
+  const reading = () => {
+    const payload = Buffer.from(JSON.stringify({ tank: key, heat: random() }));
+    return { kind: "message", role: "message", payload, schema };
+  };
+  const [fromMs = 0, toMs = 0] = [0.3, 1.5].map((hour) => startMs + (hour + random()) * hourMs);
+  const runs = Array.from({ length: 230 }, (_, at) => {
+    const sentMs = startMs + 60_000 * at + 1_000 * random();
+    const isCutOff = sentMs > fromMs && sentMs < toMs;
+    // Neighbours connect at similar times, so that rollups find ascending runs with holes.
+    return { sentMs, timeMs: isCutOff ? toMs + 5_000 + 50 * at + 300 * random() : sentMs + 5_000 };
+  }).sort((one, other) => one.timeMs - other.timeMs);
+  let sequence = 0;
+  let newest = { sentMs: 0, message: reading() };
+  for (const { sentMs, timeMs } of runs) {
+    const add = (event) => events.push({ topic, sender, key, ...event, timeMs });
+    if (sequence === 0) {
+      const program = { kind: "program", id: sender, name: sender, host: "cellar" };
+      add({ ...program, status: "running", isOwnClient: true, sleeps: true });
+      add({ kind: "type", schema, kept: key && kept });
+    }
+    for (let at = 0; at < readingsPerRun; at += 1) {
+      const message = reading();
+      add({ ...message, sequence: sequence++, ageMs: timeMs - sentMs - 1_000 * at });
+      if (sentMs >= newest.sentMs) newest = { sentMs, message };
+    }
+    if (key && sentMs < newest.sentMs)
+      add({ ...newest.message, role: "snapshot", sequence: sequence++ });
+  }
+  for (let at = 0; at < 2_880; at += 1) {
+    const steady = { ...reading(), topic: "dev.Air.json", sender: "steady", sequence: at };
+    events.push({ ...steady, timeMs: startMs + 5_000 * at });
+  }
+  events.sort((one, other) => one.timeMs - other.timeMs);
+  return Array.from({ length: 4 }, (_, hour) =>
+    events.filter(({ timeMs }) => Math.floor((timeMs - startMs) / hourMs) === hour),
+  );
+}
+
+test.each([
+  ["A", 1],
+  ["A", 4],
+  [undefined, 1],
+  [undefined, 4],
+])("a sleeper's runs in any order change no row: key %s, %i per run", async (key, count) => {
+  const random = randomOf(4 * Number(process.env["TEST_SEED"] ?? 1) + count);
+  const path = await writeLog(sleeperHoursOf(random, key, count));
+  for (const everyMs of [hourMs, hourMs / 4]) {
+    const options = { stats: ["weighted", "min", "max"], everyMs };
+    const { result, skippedCount } = await exported(path, options);
+    expect(result).toEqual((await exported(path, options, false)).result);
+    // The last part follows the outage, and keeps its rollup.
+    expect(skippedCount).toBeGreaterThan(700);
+  }
+});
+
 test("a late reading within a run costs only the rollups of the parts that it concerns", async () => {
   const hours = lateHoursOf(randomOf(1), false);
   const [first = []] = hours;
