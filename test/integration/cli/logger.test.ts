@@ -32,13 +32,14 @@ async function setUp(options = {}) {
   const send = async (first: number, below: number) => {
     for (let n = first; n < below; n++) await sensor.transmit(Count, { n });
   };
-  const start = async () => {
+  const start = async (loggerOptions = {}) => {
     const [shown, warnings] = [[], []];
     const plexus = new Plexus({ visibility: "hidden", watches: "messages", lingerMs: 20 });
     const logger = new Logger(plexus, {
       waitsForDisk: false,
       onEvent: (event) => event.role === "message" && shown.push(event.sequence),
       onWarning: (text) => warnings.push(text),
+      ...loggerOptions,
     });
     const recorder = await createRecorder({ path, totalBytesMax: 1e8, onWarning() {} });
     const stop = () => logger.close().then(() => Promise.all([recorder.close(), plexus.close()]));
@@ -90,6 +91,24 @@ test.for(["transport", "monitor"])(
     await expect.poll(read).toMatchObject({ losses: [loss] });
   },
 );
+
+test("the snapshot of an undescribed sender counts as a reading, unless it is the server's client", async () => {
+  const { topic, send, start } = await setUp({ keep: true });
+  const events = [];
+  const { logger } = await start({
+    isOwnClient: (id) => id === "client",
+    onEvent: (event) => events.push(event),
+  });
+  const roleOf = (id) => events.find(({ role, sender }) => role && sender === id)?.role;
+  await send(0, 1);
+  await expect.poll(() => events.some(({ kind, sender }) => kind === "type" && sender)).toBe(true);
+  const { nowMs: timeMs, queue } = logger.monitor;
+  const snapshot = { kind: "message", role: "snapshot", topic, sequence: 1, ageMs: 0 } as const;
+  for (const sender of ["client", "program"])
+    queue.push({ ...snapshot, sender, timeMs, sentAtMs: timeMs, payload: Buffer.from('{"n":1}') });
+  await expect.poll(() => roleOf("program")).toBeDefined();
+  expect([roleOf("client"), roleOf("program")]).toEqual(["snapshot", "message"]);
+});
 
 test("expired messages are one loss", async () => {
   const { send, start, logFirst, read } = await setUp({ historyMs: 100 });
