@@ -11,13 +11,18 @@ import { type Reading, SetTarget, Temperature } from "./site.ts";
 type Work = (reading: Reading | undefined) => string;
 const numbers = countTo(10);
 
-async function startBacklog(op: string, listen: (client: Client, work: Work) => unknown) {
+async function connectToScript() {
   const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
   await once(server, "listening");
   const client = connect(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
   onTestFinished(() => client.close({ lingerMs: 0 }).then(() => server.close()));
   const [socket] = (await once(server, "connection")) as [WebSocket];
   await once(socket, "message");
+  return { client, socket };
+}
+
+async function startBacklog(op: string, listen: (client: Client, work: Work) => unknown) {
+  const { client, socket } = await connectToScript();
   const handled: unknown[] = [];
   /** For each `op`, how many handlers had run when the server first got it. */
   const countAt = new Map<unknown, number>();
@@ -91,4 +96,29 @@ test.each([
   await client.close({ lingerMs: Infinity });
   expect(countAt.get("result")).toBeLessThanOrEqual(2);
   expect(handled).toEqual(numbers.slice(0, -1));
+});
+
+test("late requests wait for their confirmations, and no request overtakes them", async () => {
+  const { client, socket } = await connectToScript();
+  const received: Record<string, unknown>[] = [];
+  socket.on("message", (frame: Buffer) => readLines(String(frame), (each) => received.push(each)));
+  const linesOf = (op: string) => received.filter((header) => header["op"] === op);
+  const handled: number[] = [];
+  client.answer(SetTarget, ({ celsius }) => `${handled.push(celsius)}`, { concurrency: 10 });
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  await expect.poll(() => linesOf("answer")).toHaveLength(1);
+  const id = linesOf("answer")[0]?.["id"];
+  const late = [1, 2, 3, 5];
+  for (const call of [1, 2, 3, 4, 5, 6]) {
+    const header = { op: "request", id, call, lateMs: late.includes(call) ? -1 : undefined };
+    socket.send(`${JSON.stringify(header)}\t{"tank":"A","celsius":${call}}`);
+  }
+  await expect.poll(() => linesOf("check").map(({ call }) => call)).toEqual(late);
+  expect(handled).toEqual([]);
+  socket.send('{"op":"start","call":3}\n{"op":"start","call":1}');
+  await expect.poll(() => handled).toEqual([1]);
+  socket.send('{"op":"cancel","call":2}');
+  await expect.poll(() => handled).toEqual([1, 3, 4]);
+  socket.send('{"op":"start","call":5}');
+  await expect.poll(() => handled).toEqual([1, 3, 4, 5, 6]);
 });
