@@ -56,6 +56,16 @@ test("a getter is refused if the receiver would miss it", () => {
   expect(() => neuron.codec.encode(new Box())).toThrow(/area is inherited/);
 });
 
+test("a getter is refused if the schema would replace it with a default", () => {
+  const neuron = new Neuron(Box, shop, jsonCodec(z.object({ area: z.number().default(0) })));
+  expect(() => encodeValue(neuron, new Box())).toThrow(/area is inherited/);
+});
+
+test.each([Symbol("width"), "hiddenWidth"])("a getter is refused beside the unsent %s", (key) => {
+  const box = Object.defineProperty(new Box(), key, { value: 3 });
+  expect(() => encodeValue(new Neuron(Box, shop, anyJson), box)).toThrow(/area is inherited/);
+});
+
 test("fields stay data, whatever the class has under their names", () => {
   class Guarded extends Box {
     get depth(): number {

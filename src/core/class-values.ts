@@ -47,6 +47,7 @@ export class ClassValues {
   /** What the class has that prevents restoring its instances. */
   readonly #obstacle: string | undefined;
   #hasReported = false;
+  #hasGetterInSchema: boolean | undefined;
 
   constructor(prototype: object, topic: string) {
     this.#prototype = prototype;
@@ -73,7 +74,9 @@ export class ClassValues {
   encode<T>(codec: Codec<T>, value: T): Uint8Array {
     if (!value || this.#obstacle || Object.getPrototypeOf(value) !== this.#prototype)
       return codec.encode(value);
-    instances.sent = value;
+    // The receiver's schema could fill in a default for the omitted getter.
+    this.#hasGetterInSchema ??= fieldNamesOf(codec).some((name) => name in this.#prototype);
+    if (!this.#hasGetterInSchema) instances.sent = value;
     try {
       return codec.encode(value);
     } catch (cause) {
@@ -99,6 +102,18 @@ export class ClassValues {
       topic: this.#topic,
       message: `values arrive as plain objects, because the class has ${this.#obstacle}; let the codec create the instance`,
     });
+  }
+}
+
+/** The top-level properties of a codec's JSON Schema. */
+function fieldNamesOf(codec: Codec<unknown>): string[] {
+  try {
+    if (codec.schema?.notation !== "json-schema") return [];
+    const { properties = {} } = JSON.parse(codec.schema.text) as { properties?: object };
+    return Object.keys(properties);
+  } catch {
+    // Some schemas can validate values, but have no text.
+    return [];
   }
 }
 

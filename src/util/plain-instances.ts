@@ -9,7 +9,9 @@ export const instances: {
 } = shareState("instances", { restored: new WeakSet(), sent: undefined });
 
 export function isPlainInstance(value: object): boolean {
-  return value === instances.sent || instances.restored.has(value);
+  if (instances.restored.has(value)) return true;
+  // A getter may read a symbol or a non-enumerable field, which no codec sends.
+  return value === instances.sent && Reflect.ownKeys(value).length === Object.keys(value).length;
 }
 
 /** Whether this is the `Object.prototype` of any realm. */
