@@ -156,6 +156,14 @@ export class Neuron<T = unknown> {
   /** The neuron's synapses as a linked list, newest first. */
   #synapse: Synapse | undefined;
 
+  // First, because a `keep` within a condition gets its parameter's type from the first overload.
+  /** Creates a neuron in a `Namespace`, with the type of its codec. */
+  constructor(
+    type: string | ValueClass<T>,
+    namespace: Namespace,
+    codec: Codec<T>,
+    options?: NeuronOptions<NoInfer<T>>,
+  );
   /**
    * Creates a neuron that delivers instances of a class, from a codec for their fields. It does not
    * call the constructor of the class.

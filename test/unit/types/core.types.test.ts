@@ -454,3 +454,13 @@ describe("a neuron of a class, with a codec for its fields", () => {
     expectTypeOf(neuron).toEqualTypeOf<Neuron<{ width: number }>>();
   });
 });
+
+test.for([true, false])("a keep function within a condition knows the type (%s)", (isKept) => {
+  const neurons = [
+    new Neuron("Note", "shop", stringCodec, { keep: isKept && ((text) => text.trim()) }),
+    new Neuron("Note", new Namespace("shop"), stringCodec, {
+      keep: isKept && ((text) => text.trim()),
+    }),
+  ];
+  expectTypeOf(neurons).toEqualTypeOf<Neuron<string>[]>();
+});
