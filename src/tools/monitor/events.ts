@@ -106,7 +106,7 @@ export interface RunTotals {
   readonly totals: readonly (readonly number[])[];
   /** Whether the schema was known, and with it the units. */
   readonly hasSchema: boolean;
-  /** The pause before the last message; undefined in a rollup of version 1. */
+  /** The pause before the last message, rounded up to save space; undefined in a rollup of version 1. */
   readonly pauseMs: number | undefined;
 }
 

@@ -102,7 +102,7 @@ export class Run {
         sinceMs: before.reading.timeMs,
         untilMs: reading.timeMs,
         widthMs,
-        run: reading === last.reading ? { ...run, pauseMs } : undefined,
+        run: reading === last.reading ? { ...run, pauseMs: Math.ceil(pauseMs) } : undefined,
       };
       return { position: reading.position, event: { ...reading.event, skipped } };
     });

@@ -99,7 +99,10 @@ export class Source {
       return;
     }
     // A queue may have dropped what followed, so the next reading must come at about the usual time.
-    const pauseMs = Math.min(timeMs - this.#lastMs, event.skipped?.run?.pauseMs ?? Infinity);
+    const pauseMs = Math.min(
+      Math.ceil(timeMs - this.#lastMs),
+      event.skipped?.run?.pauseMs ?? Infinity,
+    );
     const overdueMs = timeMs + Math.max(discoveryMs, 2 * pauseMs);
     const knownMs = event.timeMs + discoveryMs;
     this.#completeUntilMs = event.isFetched ? knownMs : Math.min(knownMs, overdueMs);
@@ -199,7 +202,7 @@ export class Source {
     value.isShownFresh = true;
     value.shownSequence = sequence;
     if (event.role !== "snapshot") {
-      value.pauseMs = event.skipped?.run?.pauseMs ?? timeMs - value.readingMs;
+      value.pauseMs = event.skipped?.run?.pauseMs ?? Math.ceil(timeMs - value.readingMs);
       value.readingMs = timeMs;
     }
     return value;
