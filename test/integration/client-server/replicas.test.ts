@@ -63,16 +63,19 @@ test("a page's limit and key change nothing for HTTP", async () => {
   expect(page.all({ id: patient, key: "A" }).at(-1)).not.toHaveProperty("stale");
 });
 
-test("a change is parsed once for all event streams and pages", async () => {
+test("a change is parsed once for all event streams and pages, and once by the declared codec", async () => {
   const { join, page, events } = await startBoth([Celsius]);
   const id = await page.state(page.declare(Celsius));
   const streams = [await events(topic), await events("dev.brewery.%3E")];
   const parse = vi.spyOn(JSON, "parse");
+  const decode = vi.spyOn(Celsius.codec, "decode");
   onTestFinished(() => parse.mockRestore());
+  onTestFinished(() => decode.mockRestore());
   await join().transmit(Celsius, { tank: "A", value: 7.25 });
   const { text } = await page.line({ id, key: "A" });
   for (const stream of streams) await expect.poll(() => stream.at(-1)?.[0]).toBe("entry");
-  expect(parse.mock.calls.filter(([json]) => json === text)).toHaveLength(1);
+  expect(decode).toHaveBeenCalledOnce();
+  expect(parse.mock.calls.filter(([json]) => json === text)).toHaveLength(2);
 });
 
 test("an event stream learns that a value without a key has gone when its type gains keys", async () => {

@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate as nextTick } from "node:timers/promises";
 import { crc32 } from "node:zlib";
 import { describe, expect, test } from "vitest";
 import { StoreFolder, topic, valueOf } from "./folder.ts";
@@ -55,7 +56,7 @@ describe("a torn tail", () => {
     await log.put(valueOf("d", "5"));
     await log.close();
     expect(folder.read()).toEqual({ a: "3", d: "5" });
-    await Promise.resolve();
+    await nextTick();
     expect(folder.reports.map(({ details }) => details)).toEqual([
       { path: folder.file, offset: ends[4], discardedBytes: 30 },
     ]);
@@ -155,7 +156,7 @@ describe("damage", () => {
     renameSync(folder.file, join(folder.directory, "values.recover"));
     expect(folder.read()).toEqual(expected);
     expect(folder.read()).toEqual(expected);
-    await Promise.resolve();
+    await nextTick();
     expect(folder.reports).toMatchObject([{ details: { discardedBytes } }]);
     expect(readdirSync(folder.directory)).not.toContain("values.recover");
     expect(readFileSync(join(folder.directory, "values.damaged"))).toEqual(damaged);
