@@ -21,5 +21,6 @@ const sensor = new PairGanglion({
 
 hub.react(Note, (note) => console.log("the hub got, encrypted on its way:", note));
 await sensor.transmit(Note, "11.4 °C");
+await sensor.flush(); // Waits for the hub, however long the handshake takes.
 await sensor.close();
 await hub.close();
