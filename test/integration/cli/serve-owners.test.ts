@@ -10,6 +10,7 @@ import { TestShell } from "../../support/cli/shell.ts";
 import { openNetwork } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
 import { makeFolder, spawnServe, startServe } from "../../support/console/running-serve.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { brewery, plexusOf, reading, Temperature } from "../http/site.ts";
 
 const Target = new Neuron("Target", brewery, jsonCodec(reading()), { keep: "tank", durable: true });
@@ -90,6 +91,8 @@ test("a message without a key replaces the stored value, and send says that it s
   await device.transmitRaw(topic, Target.codec.encode(at(4)));
   await controller.shows(4);
   await (await cellar.join("panel")).shows(12, "replaced");
+  // On multicast, send waits only briefly for the descriptions that say "durable".
+  paceClock();
   const sent = await new TestShell().run("send", topic, JSON.stringify(at(5)), "--via", cellar.via);
   expect(sent).toMatchObject({ exitCode: 0, stderr: expect.stringContaining("stores nothing") });
 });
