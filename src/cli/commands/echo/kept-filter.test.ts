@@ -36,3 +36,23 @@ test("the end of a predecessor is shown only when its successor ends too", () =>
   const fresh = { ...status, status: "fresh" };
   expect(passed(message, closed, fresh, withdrawn)).toEqual([message, withdrawn]);
 });
+
+test("a value that returns is printed again only if its end was shown", () => {
+  const superseded = { ...status, status: "withdrawn", isSuperseded: true };
+  const withdrawn = { ...status, sender: "0000000000000002", status: "withdrawn" };
+  const snapshot = { ...message, role: "snapshot" };
+  const events = [message, superseded, withdrawn, snapshot];
+  expect(passed(...events)).toEqual(events);
+  expect(passed(message, superseded, snapshot, withdrawn)).toEqual([message, withdrawn]);
+});
+
+test("the value of a silent sender is printed again if it returns after a new sender has ended it", () => {
+  const successor = { ...message, sender: "0000000000000002" };
+  const events = [
+    message,
+    { ...status, status: "silent" },
+    successor,
+    { ...message, role: "snapshot" },
+  ];
+  expect(passed(...events)).toEqual(events);
+});

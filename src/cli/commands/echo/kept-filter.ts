@@ -65,6 +65,10 @@ export class KeptFilter {
   }
 
   #unlessShown(event: StatusEvent): readonly StatusEvent[] {
+    // Readers may drop the value now, so a snapshot that brings it back must be printed.
+    if ((event.key !== undefined && event.status !== "fresh") || event.status === "withdrawn") {
+      this.#recentIds.delete(`${event.topic} ${idOf(event)}`);
+    }
     const valueKey = valueKeyOf(event);
     const before = this.#statuses.get(valueKey);
     if (before === event.status) return [];
