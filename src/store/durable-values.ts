@@ -102,11 +102,13 @@ export class DurableValues implements OpenStore {
   /** A program may use a neuron only much later, as in a request handler. */
   #checkByCreated(): void {
     for (const [topic, unchecked] of this.#unchecked) {
+      if (this.#host.isClosing()) return;
       const neuron = durableNeurons.get(topic);
       if (neuron === undefined || unchecked.checkedBy !== undefined) continue;
       unchecked.checkedBy = neuron;
       this.#migrate(neuron, unchecked);
-      this.#host.adopt(neuron);
+      // A listener of incidents may have closed the plexus.
+      if (!this.#host.isClosing()) this.#host.adopt(neuron);
     }
   }
 

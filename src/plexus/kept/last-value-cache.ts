@@ -95,6 +95,7 @@ export class LastValueCache {
     const { plexus, origin } = this.#host;
     this.store = store.open({
       origin,
+      isClosing: () => this.#host.isClosing(),
       carries: (topic) => plexus.capable(topic),
       restore: (topic, key, message, { ageMs, version, isReplaced }) => {
         const synapse = synapseOf(topic);
@@ -107,7 +108,7 @@ export class LastValueCache {
       serveSchema: (topic, id, schema) => synapseOf(topic).noteServed(id, schema),
       checkOf: (neuron, id) => synapseOf(neuron.name).checkOf(neuron, id),
       markStale: (topic, key) => void this.markStale(synapseOf(topic), key),
-      adopt: (neuron) => void (this.#host.isClosing() || this.#host.synapseOf(neuron)),
+      adopt: (neuron) => void this.#host.synapseOf(neuron),
       serversOf: (topic) => serverStoresOf(this.#host, topic),
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
       hasOnlyRecords: () => this.hasOnlyRecords,

@@ -31,6 +31,7 @@ export interface RestoredMetadata {
 export interface StoreHost {
   /** The sender in the ids of the plexus's messages. */
   readonly origin: Origin;
+  isClosing(): boolean;
   /** False if the plexus's filters exclude the topic. */
   carries(topic: string): boolean;
   /** Makes the plexus the sender of a value, without sending a message, even beyond its limits. */

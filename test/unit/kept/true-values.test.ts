@@ -308,6 +308,14 @@ describe("a restored value", () => {
     expect(shown(await stateAt(cellar, valve()))).toEqual([]);
   });
 
+  test("is not checked once its plexus closes", async () => {
+    const cellar = quietPlexus({ store: await storeWith("jammed") });
+    const incidents = incidentsOf(cellar);
+    valve({ durable: true }, jsonCodec(oldSchema));
+    await cellar.close();
+    expect(incidents).toEqual([]);
+  });
+
   test("that its schema refuses keeps an older value stale until a new one is sent", async () => {
     const [Wide, Narrow] = [jsonCodec(), jsonCodec(oldSchema)].map((codec) =>
       valve({ durable: true }, codec),
