@@ -1,9 +1,10 @@
 /**
- * Gives a schema to the recorded messages that have neither a schema nor its id, as in the files of
+ * Gives a schema to the recorded messages that have none, as after a slow link or in the files of
  * earlier releases. A description may follow its sender's messages, so this reads ahead.
  */
 
 import type { SchemaText } from "../../codec/schema.ts";
+import { idOfSchema } from "../../core/schema-identity.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { MessageEvent, MonitorEvent } from "../monitor/events.ts";
 import { keyOfSource, SenderSchemas, type Source } from "../monitor/sender-schemas.ts";
@@ -116,6 +117,10 @@ export class RecordedSchemas {
   }
 
   #schemaOf(event: MessageEvent): SchemaText | undefined {
+    if (event.schemaId !== undefined) {
+      const described = [this.#current.schemaOf(event), this.#first.schemaOf(event)];
+      return described.find((schema) => schema && idOfSchema(schema) === event.schemaId);
+    }
     if (this.#current.isFinal(event)) return this.#current.schemaOf(event);
     if (this.#first.isFinal(event)) return this.#first.schemaOf(event);
     return this.#current.schemaOf(event) ?? this.#first.schemaOf(event);
@@ -123,5 +128,5 @@ export class RecordedSchemas {
 }
 
 function isUndecided(event: MonitorEvent | Mark): event is MessageEvent {
-  return event.kind === "message" && event.schema === undefined && event.schemaId === undefined;
+  return event.kind === "message" && event.schema === undefined;
 }
