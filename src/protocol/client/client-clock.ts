@@ -27,6 +27,11 @@ export class ClientClock {
     this.#offsetMs = Math.max(this.#offsetMs, pingedMs - clockMs);
   }
 
+  /** Like `writtenMsOf` for an earlier line, by what is known now. */
+  localMsOf(clockMs: number): number {
+    return clockMs + this.#offsetMs;
+  }
+
   /** A local time by the client's clock, too early rather than too late. Undefined if it is unknown. */
   clientMsOf(localMs: number): number | undefined {
     const clientMs = Math.floor(localMs - this.#offsetMs);

@@ -99,12 +99,9 @@ export class Commands {
       case "state":
         return openState(client, header);
       case "ask":
-        this.#requester ??= new Requester(client);
-        return this.#requester.ask(
-          header,
-          payload,
-          this.#clock.writtenMsOf(header.clockMs, arrivedMs),
-        );
+        this.#clock.writtenMsOf(header.clockMs, arrivedMs);
+        this.#requester ??= new Requester(client, this.#clock);
+        return this.#requester.ask(header, payload, arrivedMs);
       case "answer":
         this.#clock.writtenMsOf(header.clockMs, arrivedMs);
         this.#responder ??= new Responder(client, this.#clock);
@@ -123,6 +120,7 @@ export class Commands {
       case "pong": {
         const { clockMs, serverMs } = header;
         if (clockMs !== undefined && serverMs !== undefined) this.#clock.ponged(clockMs, serverMs);
+        this.#requester?.ponged(serverMs);
         return void this.#clock.writtenMsOf(clockMs, arrivedMs);
       }
       case "hello":

@@ -156,7 +156,7 @@ export class Connection {
     this.#silentTicks = isSilent ? this.#silentTicks + 1 : 0;
     if (this.#silentTicks >= ticksUntil.silence)
       void this.end(closeCodes.dropped, "the client has fallen silent");
-    else if (this.#tickCount % ticksUntil.ping === 0) this.#output.send({ op: "ping" });
+    else if (this.#tickCount % ticksUntil.ping === 0) this.#output.ping();
   }
 
   #receive(frame: Uint8Array | string): void {

@@ -44,6 +44,13 @@ export class Output {
     this.write(lineOf(header, payload));
   }
 
+  /** @returns The time that the client's pong repeats. */
+  ping(): number {
+    const serverMs = Math.floor(systemClock.nowMs());
+    this.send({ op: "ping", serverMs });
+    return serverMs;
+  }
+
   write(line: string): void {
     if (this.#isClosed) return;
     this.#frame = this.#frame === "" ? line : `${this.#frame}\n${line}`;

@@ -1,10 +1,13 @@
 /** The command `ask`. The server's own plexus asks, so that it prefers its own handlers, which know the user. */
 
+import { waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
+import type { ClientClock } from "../../protocol/client/client-clock.ts";
 import type { AskHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
 import { AnswerError, NoAnswerError } from "../../util/errors.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { Reply } from "../catalog/replies.ts";
 import { withOrigin } from "../catalog/verdicts.ts";
@@ -14,29 +17,36 @@ import type { DeclaredType } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import { publishOnly } from "./options.ts";
 
+/** A ping that shows whether a request has expired, or the client's clock has paused. */
+interface ClockCheck {
+  readonly pingedMs: number;
+  readonly ended: Promise<void>;
+  end(): void;
+}
+
 const openMax = 1_000;
+const clockCheckMsMax = 2_000;
 
 export class Requester {
   /** By id. */
   readonly open: Map<number, AbortController> = new Map();
   readonly #client: Client;
+  readonly #clock: ClientClock;
+  #clockCheck: ClockCheck | undefined;
   #openBytes = 0;
   #onIdle: (() => void) | undefined;
 
-  constructor(client: Client) {
+  constructor(client: Client, clock: ClientClock) {
     this.#client = client;
+    this.#clock = clock;
     client.hub.users.set(this, client.grant.user);
   }
 
-  /** Resolves when the request has been sent. */
-  async ask(header: AskHeader, text: string | undefined, writtenMs: number): Promise<void> {
+  /** Resolves when the request has been sent, or waits for a pong. */
+  async ask(header: AskHeader, text: string | undefined, arrivedMs: number): Promise<void> {
     const client = this.#client;
     const { hub } = client;
     const { id } = header;
-    const serverMs = Math.floor(systemClock.nowMs());
-    // The client's clock may have paused, which would otherwise shorten all its timeouts.
-    if (header.clockMs !== undefined && serverMs - writtenMs > header.timeoutMs / 10)
-      client.output.send({ op: "ping", serverMs });
     if (client.grant.user === publishOnly)
       throw new Refusal("forbidden", "a publish token cannot make requests");
     const type = client.typeOf(header.type);
@@ -49,16 +59,18 @@ export class Requester {
     const key = checkedKeyOf(access, payload, field, header.key);
     if (this.open.size >= openMax || this.#openBytes >= hub.settings.queueBytesMax)
       return this.#fail(id, new NoAnswerError("busy", "this client has too many open requests"));
-    const timeoutMs = Math.ceil(header.timeoutMs - (systemClock.nowMs() - writtenMs));
-    if (timeoutMs <= 0)
-      return this.#fail(id, new NoAnswerError("unheard", "the request has expired on its way"));
     const aborter = new AbortController();
     const { signal } = aborter;
-    const options = { timeoutMs, signal, key, caller: this };
+    const send = async (): Promise<Reply> => {
+      signal.throwIfAborted();
+      const timeoutMs = this.#remainingMsOf(header, arrivedMs);
+      if (timeoutMs <= 0) throw new NoAnswerError("unheard", "the request has expired on its way");
+      const options = { timeoutMs, signal, key, caller: this };
+      return hub.catalog.request(type, replyType.topic, payload, options);
+    };
     this.open.set(id, aborter);
     this.#openBytes += payload.length;
-    void hub.catalog
-      .request(type, replyType.topic, payload, options)
+    void (this.#checkClock(header, arrivedMs)?.then(send) ?? send())
       .then((reply) => this.#reply(id, replyType, reply))
       .catch((cause: unknown) => signal.aborted || this.#fail(id, cause, access.keys !== "all"))
       .finally(() => {
@@ -68,6 +80,12 @@ export class Requester {
       });
   }
 
+  /** @param pingedMs Undefined if the client does not repeat it. */
+  ponged(pingedMs: number | undefined): void {
+    const check = this.#clockCheck;
+    if (check !== undefined && (pingedMs === undefined || pingedMs >= check.pingedMs)) check.end();
+  }
+
   /** Returns a promise while requests are open. Call it once. */
   idle(): Wait {
     return this.open.size > 0 ? new Promise((resolve) => (this.#onIdle = resolve)) : undefined;
@@ -75,6 +93,29 @@ export class Requester {
 
   close(): void {
     for (const aborter of this.open.values()) aborter.abort();
+  }
+
+  #remainingMsOf({ timeoutMs, clockMs }: AskHeader, arrivedMs: number): number {
+    const writtenMs = clockMs === undefined ? arrivedMs : this.#clock.localMsOf(clockMs);
+    return Math.ceil(timeoutMs - (systemClock.nowMs() - Math.min(writtenMs, arrivedMs)));
+  }
+
+  /**
+   * A request also seems late if the client's clock has paused. Only one that seems to have expired
+   * waits for the pong, which takes long on a slow link. Later requests wait with it, to keep their order.
+   */
+  #checkClock(header: AskHeader, arrivedMs: number): Wait {
+    if (this.#clockCheck !== undefined) return this.#clockCheck.ended;
+    const remainingMs = this.#remainingMsOf(header, arrivedMs);
+    if (header.clockMs === undefined || remainingMs >= 0.9 * header.timeoutMs) return undefined;
+    const pingedMs = this.#client.output.ping();
+    if (remainingMs > 0) return undefined;
+    const pong = makeLatch();
+    const ended = waitAtMost(clockCheckMsMax, pong.opened).then(() => {
+      this.#clockCheck = undefined;
+    });
+    this.#clockCheck = { pingedMs, ended, end: pong.open };
+    return ended;
   }
 
   async #reply(id: number, type: DeclaredType, reply: Reply): Promise<void> {

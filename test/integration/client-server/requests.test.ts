@@ -17,6 +17,7 @@ import {
 const patient = { timeoutMs: 60_000 };
 const ask = { op: "ask", ...patient };
 const inFahrenheit = { schema: schemaOf(Fahrenheit) };
+const clockMs = () => Math.round(performance.now()) + 100_000;
 const order = { tank: "A", value: 1 };
 
 async function startDevice(request?: Line, reply?: Line) {
@@ -46,6 +47,39 @@ test("a handler knows the user, and its errors reach the client", async () => {
   expect(await page.command(otherRequest, order)).toMatchObject({ code: "answer", status: 400 });
   const otherReply = { ...ask, ...page.question({}, inFahrenheit) };
   expect(await page.command(otherReply, order)).toMatchObject({ code: "payload" });
+});
+
+test.for([
+  { cause: "the client's clock has paused", pausedMs: 90_000, expected: [1, 2] },
+  { cause: "the link has stalled", pausedMs: 0, expected: [2] },
+])("a request seems expired because $cause", async ({ pausedMs, expected }) => {
+  const { connect, plexus } = await startServer();
+  const handled: number[] = [];
+  plexus.answer(SetTarget, (request) => {
+    handled.push(request.value);
+    return request;
+  });
+  const page = await connect({ clockMs: clockMs() });
+  page.clock = () => clockMs() - pausedMs;
+  const header = { ...ask, ...page.question(), clockMs: clockMs() - 90_000 };
+  const first = page.command(header, reading("A", 1));
+  await page.command({ ...header, timeoutMs: 600_000 }, reading("A", 2));
+  expect(await first).toMatchObject(pausedMs ? { op: "reply" } : { reason: "unheard" });
+  expect(handled).toEqual(expected);
+});
+
+test("deadlines follow a responder's clock that has paused", async () => {
+  const { connect, plexus } = await startServer();
+  const device = await connect({ clockMs: clockMs() + 90_000 });
+  device.clock = clockMs;
+  await device.command({ op: "answer", ...device.question(), keys: ["A"] });
+  await device.line({ op: "ping" });
+  await device.roundTrip();
+  const reply = plexus.ask(SetTarget, order, patient);
+  const { call, deadlineMs } = await device.line({ op: "request" });
+  expect(deadlineMs).toBeLessThan(clockMs() + patient.timeoutMs + 45_000);
+  device.send({ op: "result", call }, order);
+  await reply;
 });
 
 test("a request goes to the responder of its key", async () => {

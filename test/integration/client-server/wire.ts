@@ -33,6 +33,8 @@ export class Wire {
   readonly lines: Line[] = [];
   readonly closed: Promise<number>;
   seq = 0;
+  /** Without it, pongs are those of plexo 0.6. */
+  clock: (() => number) | undefined;
   #id = 0;
 
   constructor(url: string, headers: Record<string, string> = {}) {
@@ -44,7 +46,9 @@ export class Wire {
       for (const line of data.toString().split("\n").filter(Boolean)) {
         const [header, text] = line.split("\t");
         this.lines.push({ ...(JSON.parse(header) as Line), ...(text !== undefined && { text }) });
-        if (header === '{"op":"ping"}') this.send({ op: "pong" });
+        const { op, serverMs } = JSON.parse(header) as Line;
+        if (op === "ping")
+          this.send({ op: "pong", ...(this.clock && { clockMs: this.clock(), serverMs }) });
       }
     });
     onTestFinished(() => this.socket.terminate());
