@@ -119,7 +119,7 @@ export async function deleteDurable(plexus: Plexus, change: DurableChange): Prom
 }
 
 /**
- * Call it after a deletion. It reports a value that remains, because another server has its own store.
+ * Call it after a deletion. It reports a value that remains: that of a program, or of a server with its own store.
  * The deletion is not refused: the value may be that of an ordinary publisher, and meant to return.
  * @returns The text of the incident, if there is one.
  */
@@ -128,13 +128,18 @@ export function reportRemainingValue(
   { topic, key = "" }: Pick<DurableChange, "topic" | "key">,
   state: StateSource<unknown>,
 ): string | undefined {
-  if (recordsOf(plexus, topic)?.isShared) return undefined;
+  const records = recordsOf(plexus, topic);
   const own = publisherOf(plexus).internals.host.origin.text;
-  const other = state.all(key).find(({ sender }) => sender !== own);
+  const others = state.all(key).filter(({ sender }) => sender !== own);
+  const other = others.find((each) => !records?.isShared || records.outlivesDeletion(each));
   if (other === undefined) return undefined;
   const name = state.nameOf(other.sender) ?? "another program";
   const what = `the key ${JSON.stringify(key)} is withdrawn here, but ${name} also has a value`;
-  const cause = new StoreError("servers share durable values only through a NATS stream");
+  const cause = new StoreError(
+    records?.isShared
+      ? "a program must itself withdraw a value that it has sent with its own transmit"
+      : "servers share durable values only through a NATS stream",
+  );
   const incident = failureIncident("store-failed", what, cause);
   plexus.internals.host.report({ topic, ganglion: plexus.name, ...incident });
   return incident.message;

@@ -6,15 +6,18 @@ import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { ServerEntry, ServerStore, Stamp, StoreWatch } from "../../core/server-store.ts";
+import type { SourceEntry } from "../../core/state.ts";
 import { waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { LastValueCache, RecordKeeper } from "../../plexus/kept/last-value-cache.ts";
 import { nextVersion } from "../../plexus/kept/next-version.ts";
+import { RecordOrigins } from "../../plexus/kept/record-origins.ts";
 import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import { durableIdOf } from "../../plexus/kept/store.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
 import type { CachedValue } from "../../protocol/kept/topic-cache.ts";
+import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
@@ -33,6 +36,10 @@ interface Change extends Stamp {
   readonly entry?: ServerEntry;
 }
 
+/** An entry of a state. One that comes from the bucket has no origin. */
+type ShownValue = SourceEntry<unknown> &
+  Partial<Pick<ViewedValue<unknown>, "origin" | "version" | "doubts">>;
+
 /** The oldest are forgotten. With a bucket, `refresh` reads them again. */
 const changesMax = 200_000;
 /** How long a change, or a value from a file, waits for the bucket. */
@@ -43,6 +50,7 @@ export class Records implements RecordKeeper {
   checking: Wait;
   /** By key. */
   readonly #changes = new Map<string, Change>();
+  readonly #origins = new RecordOrigins();
   readonly #firstRead = makeLatch();
   readonly #plexus: Plexus["internals"];
   readonly #cache: LastValueCache;
@@ -137,6 +145,20 @@ export class Records implements RecordKeeper {
     return value !== undefined && writers.has(value.payload);
   }
 
+  /** Whether a value stays although its key was just deleted. A state may still show those that go. */
+  outlivesDeletion({ key, origin, version = 0, doubts }: ShownValue): boolean {
+    const last = this.#changes.get(key);
+    if (last?.isWithdrawal) {
+      // The marker removes the bucket's value, and those of publishers that are gone.
+      if (origin === undefined || doubts?.sender !== undefined) return false;
+    } else if (last !== undefined && last.writer === undefined) {
+      // An ordinary value has replaced the record, so no marker was written.
+      if (origin === undefined || version >= last.version) return true;
+    }
+    if (origin === undefined || origin === this.#plexus.host.origin.text) return false;
+    return !this.#origins.has(origin);
+  }
+
   /** Call it before a change, which then follows all that are confirmed, whatever the clocks say. */
   async refresh(key: string): Promise<void> {
     const reading = this.#server?.read?.(this.#topic, key).then((entry) => {
@@ -202,6 +224,7 @@ export class Records implements RecordKeeper {
    */
   #apply(key: string, entry: ServerEntry | undefined, isAhead = false): void {
     const { host, obtainSynapse } = this.#plexus;
+    this.#origins.note(entry);
     if (entry === undefined || entry.version < this.versionOf(key) || host.isClosing()) return;
     const { version, writer, impulse } = entry;
     const madeMs = this.#madeMsOf(key, version);

@@ -92,6 +92,12 @@ async function startReplica(url: string, { library = today, clients = {}, ...opt
   };
 }
 
+async function serveOn(url: string, store: string) {
+  const served = await startServe([url, "--store", store]);
+  await expect.poll(async () => (await served.request(`/state/${topic}`)).status).toBe(200);
+  return served;
+}
+
 /** A stale value is expected as its degrees and its reason. */
 async function expectAll(states, expected: object): Promise<void> {
   const shownBy = (state) =>
@@ -224,11 +230,7 @@ test("the console and HTTP change the values of another serve, whose file does n
   const { url } = await startStream();
   const file = makeFolder();
   const states = [(await startProgram(url)).plexus.state(Target)];
-  const serve = async (name: string) => {
-    const served = await startServe([url, "--store", file(name)]);
-    await expect.poll(async () => (await served.request(`/state/${topic}`)).status).toBe(200);
-    return served;
-  };
+  const serve = (name: string) => serveOn(url, file(name));
   const [one, two] = await Promise.all([serve("one"), serve("two")]);
   for (const tank of ["A", "B", "C"]) await one.json(`/topics/${topic}`, { tank, degrees: 12 });
   await one.call("send", { topic, json: '{"tank":"D","degrees":12}' });
@@ -265,6 +267,58 @@ test("a gateway deletes what was posted to another", async () => {
     replicas.map(({ page }) => page.state(Target)),
     { B: 12 },
   );
+});
+
+test("a deletion warns of a program's own value, but not of the copies of another serve", async () => {
+  const { url } = await startStream();
+  const file = makeFolder();
+  const { plexus } = await startProgram(url);
+  const state = plexus.state(Target);
+  const [one, two] = await Promise.all(["one", "two"].map((name) => serveOn(url, file(name))));
+  const shows = (tank: string, degrees: number) =>
+    expect.poll(() => two.json(`/state/${topic}/${tank}`)).toMatchObject({ value: { degrees } });
+  const warningsOf = async (tank: string) => {
+    const request = { method: "DELETE", headers: { authorization: `Bearer ${two.token}` } };
+    const response = await fetch(`${two.origin}/state/${topic}/${tank}`, request);
+    expect(response.status).toBe(202);
+    return (await response.json()).warnings;
+  };
+  for (const tank of ["older", "console"]) await plexus.transmit(Target, { tank, degrees: 4 });
+  for (const tank of ["older", "console", "newer", "original", "changed"])
+    await one.json(`/topics/${topic}`, { tank, degrees: 12 });
+  await two.json(`/topics/${topic}`, { tank: "copy", degrees: 12 });
+  await expect.poll(() => state.all("copy")).toHaveLength(2);
+  await plexus.transmit(Target, { tank: "newer", degrees: 4 });
+  await shows("newer", 4);
+
+  const warning = expect.stringMatching(/also has a value.*its own transmit/);
+  for (const tank of ["older", "newer"]) expect(await warningsOf(tank)).toEqual([warning]);
+  expect(await two.call("withdraw", { topic, key: "console" })).toEqual({ warning });
+  for (const tank of ["older", "newer", "console"]) await shows(tank, 4);
+
+  // It can no longer withdraw its copies.
+  one.command.child.kill("SIGKILL");
+  await one.command.exitCode;
+  await two.json(`/topics/${topic}`, { tank: "changed", degrees: 22 });
+  for (const tank of ["original", "copy", "changed"]) expect(await warningsOf(tank)).toEqual([]);
+});
+
+test("a page's deletion reports the value of a running program only", async () => {
+  const { url } = await startStream();
+  const [one, two] = [await startReplica(url), await startReplica(url)];
+  const [running, closed] = [await startProgram(url), await startProgram(url)];
+  const states = [two.page.state(Target)];
+  await one.set("record", 12);
+  await running.plexus.transmit(Target, { tank: "running", degrees: 4 });
+  await closed.plexus.transmit(Target, { tank: "closed", degrees: 4 });
+  await expectAll(states, { record: 12, running: 4, closed: 4 });
+  await closed.plexus.close();
+  await expectAll(states, { record: 12, running: 4, closed: [4, "closed"] });
+  for (const tank of ["record", "closed", "running"]) await two.remove(tank);
+  await expectAll(states, { running: 4 });
+  await expect
+    .poll(() => two.incidents.filter((each) => each.includes("also has a value")))
+    .toEqual([expect.stringContaining('"running" is withdrawn here')]);
 });
 
 test("without a stream, a deletion reports the value that remains in another store", async () => {
