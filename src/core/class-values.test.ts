@@ -11,6 +11,7 @@ import { messageSchema, protobufCodec } from "../codec/protobuf.ts";
 import { structuredCloneCodec } from "../codec/structured-clone.ts";
 import { decodeValue, encodeValue } from "./class-values.ts";
 import { Impulse } from "./impulse.ts";
+import { Namespace } from "./namespace.ts";
 import { Neuron, type ValueClass } from "./neuron.ts";
 
 class Box {
@@ -79,6 +80,18 @@ test("fields stay data, whatever the class has under their names", () => {
   const box = receive(Guarded, JSON.parse(text));
   expect(box).toBeInstanceOf(Guarded);
   expect(JSON.stringify(box)).toBe(text);
+});
+
+test("a handler for plexo 0.6 can assign to the name of a getter", () => {
+  class Crate extends Box {}
+  const neuron = new Neuron(Crate, new Namespace("dev", "shop"), anyJson);
+  const crate = decodeValue(neuron, encodeValue(neuron, new Crate())) as { area: number };
+  expect(crate).toBeInstanceOf(Crate);
+  expect(crate.area).toBe(4);
+  expect(anyJson.decode(encodeValue(neuron, crate))).toEqual({ width: 2 });
+  crate.area = 5;
+  expect(anyJson.decode(encodeValue(neuron, crate))).toEqual({ width: 2, area: 5 });
+  expect(() => Object.assign(new Crate(), { area: 5 })).toThrow(TypeError);
 });
 
 test("a frozen result becomes a frozen instance", () => {

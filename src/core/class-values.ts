@@ -43,13 +43,17 @@ export function decoderOf(neuron: Coding<unknown> | undefined): object | undefin
 /** One per neuron that is made from a class. It never calls the constructor or a setter. */
 export class ClassValues {
   readonly #prototype: object;
+  /** That of decoded values. It is, or inherits from, that of the class. */
+  readonly #restoredPrototype: object;
   readonly #topic: string;
   /** What the class has that prevents restoring its instances. */
   readonly #obstacle: string | undefined;
   #hasReported = false;
   #hasGetterInSchema: boolean | undefined;
 
-  constructor(prototype: object, topic: string) {
+  /** @param isAssignable True if handlers may treat a value as plain data, as those for plexo 0.6 do. */
+  constructor(prototype: object, topic: string, isAssignable: boolean) {
+    this.#restoredPrototype = isAssignable ? assignablePrototypeOf(prototype) : prototype;
     this.#prototype = prototype;
     this.#topic = topic;
     this.#obstacle = obstacleOf(prototype);
@@ -65,14 +69,17 @@ export class ClassValues {
       return value;
     }
     // In place if possible, because the parts of a value may refer to the value.
-    const instance = Reflect.setPrototypeOf(value, this.#prototype) ? value : this.#copy(value);
+    const instance = Reflect.setPrototypeOf(value, this.#restoredPrototype)
+      ? value
+      : this.#copy(value);
     instances.restored.add(instance);
     return instance as T;
   }
 
   /** Lets the codec omit the getters of an instance, because receivers get them from the class. */
   encode<T>(codec: Codec<T>, value: T): Uint8Array {
-    if (!value || this.#obstacle || Object.getPrototypeOf(value) !== this.#prototype)
+    const prototype: unknown = value && Object.getPrototypeOf(value);
+    if (this.#obstacle || (prototype !== this.#prototype && prototype !== this.#restoredPrototype))
       return codec.encode(value);
     // The receiver's schema could fill in a default for the omitted getter.
     this.#hasGetterInSchema ??= fieldNamesOf(codec).some((name) => name in this.#prototype);
@@ -91,7 +98,7 @@ export class ClassValues {
   /** The copy of a frozen or sealed object is frozen or sealed too. */
   #copy(value: object): object {
     const fields = Object.getOwnPropertyDescriptors(value);
-    return Object.preventExtensions(Object.create(this.#prototype, fields) as object);
+    return Object.preventExtensions(Object.create(this.#restoredPrototype, fields) as object);
   }
 
   #reportOnce(): void {
@@ -103,6 +110,35 @@ export class ClassValues {
       message: `values arrive as plain objects, because the class has ${this.#obstacle}; let the codec create the instance`,
     });
   }
+}
+
+/** With the result, assigning to a getter without a setter creates a field, instead of throwing. */
+function assignablePrototypeOf(prototype: object): object {
+  const members: PropertyDescriptorMap = {};
+  for (const link of chainOf(prototype).reverse())
+    Object.assign(members, Object.getOwnPropertyDescriptors(link));
+  const assignable = Object.create(prototype) as object;
+  for (const [name, member] of Object.entries(members)) {
+    if (member.get === undefined || member.set !== undefined) continue;
+    Object.defineProperty(assignable, name, {
+      ...member,
+      set(this: object, value: unknown) {
+        Object.defineProperty(this, name, {
+          value,
+          writable: true,
+          enumerable: true,
+          configurable: true,
+        });
+      },
+    });
+  }
+  return Reflect.ownKeys(assignable).length > 0 ? assignable : prototype;
+}
+
+/** A prototype and those that it inherits from, without `Object.prototype`. */
+function chainOf(prototype: object | null): object[] {
+  if (prototype === null || isObjectPrototype(prototype)) return [];
+  return [prototype, ...chainOf(Reflect.getPrototypeOf(prototype))];
 }
 
 /** The top-level properties of a codec's JSON Schema. */
@@ -118,12 +154,10 @@ function fieldNamesOf(codec: Codec<unknown>): string[] {
 }
 
 function obstacleOf(prototype: object): string | undefined {
-  let link: object | null = prototype;
-  while (link !== null && !isObjectPrototype(link)) {
+  for (const link of chainOf(prototype)) {
     const type: unknown = link.constructor;
     if (typeof type === "function" && hiddenState.test(Function.prototype.toString.call(type)))
       return "private fields";
-    link = Reflect.getPrototypeOf(link);
   }
   // Encoders and promises would no longer treat the value as the data that has arrived.
   return ["toJSON", "then", Symbol.toStringTag].find((key) => key in prototype)?.toString();

@@ -205,7 +205,8 @@ export class Neuron<T = unknown> {
     this.name = `${this.namespace.path}.${this.typeName}.${codec.name}`;
     checkTopic(this.name);
     const prototype = this.type?.prototype;
-    if (prototype) this.classValues = new ClassValues(prototype, this.name);
+    if (prototype)
+      this.classValues = new ClassValues(prototype, this.name, typeof namespace !== "string");
     checkNeuronOptions(options);
     const { keep, durable = false, staleAfterMs, usesSentKeys = false } = options;
     this.isDurable = durable;
