@@ -36,7 +36,7 @@ const thresholdBytesDefault = 512;
  * Small enough that the decoded value of a short message fits into the heap of a small machine: 160 MiB
  * for a pickle.
  */
-const bytesMaxDefault = 2 ** 20;
+export const bytesMaxDefault: number = 2 ** 20;
 const bytesMaxLimit = 2 ** 31 - 1;
 
 /** The first byte of a message. */

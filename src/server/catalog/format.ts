@@ -18,7 +18,12 @@ import { reasonOf } from "../../util/text/failure-reason.ts";
 import { jsonFormOf } from "./json-forms.ts";
 import { Rejection } from "./rejection.ts";
 import { SchemaCheck } from "./schema-check.ts";
-import { loadSharedDecoder, loadSharedTranscoder, parseShared } from "./shared-decoding.ts";
+import {
+  loadSharedDecoder,
+  loadSharedTranscoder,
+  parseShared,
+  unpackShared,
+} from "./shared-decoding.ts";
 
 export interface Format {
   readonly schema: SchemaText | undefined;
@@ -76,7 +81,7 @@ export async function loadFormat(topic: string, schema: SchemaText | undefined):
       leavesOf: (value) => leavesOf(value, units),
       verdictOf: (value) => check?.verdictOf(value) ?? { misfits: [], unchecked },
       suspectsOf: (value) => check?.suspectsOf(value) ?? [],
-      decode: (payload) => reader.decode(packing?.decode(payload) ?? payload),
+      decode: (payload) => reader.decode(packing ? unpackShared(packing, payload) : payload),
       read(payload) {
         const json = textOf(payload);
         // ProtoJSON quotes 64-bit integers, so its text does not suffice.

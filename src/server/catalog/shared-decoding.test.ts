@@ -1,6 +1,13 @@
 import { expect, test } from "vitest";
 import { msgpackCodec } from "../../codec/msgpack.ts";
-import { loadSharedDecoder, loadSharedTranscoder } from "./shared-decoding.ts";
+import { nextImmediate } from "../../io/immediate.ts";
+import { loadPacking } from "./format.ts";
+import {
+  loadSharedDecoder,
+  loadSharedTranscoder,
+  parseShared,
+  unpackShared,
+} from "./shared-decoding.ts";
 
 function transcoderOf(fields: string) {
   const any = "message Any {\nstring type_url = 1;\nbytes value = 2;\n}";
@@ -27,4 +34,21 @@ test("the JSON of an unknown Any leaves the shared message unchanged", async () 
   const payload = Uint8Array.of(10, 6, 10, 1, 0x78, 18, 1, 7);
   expect(JSON.parse(toJson(payload))).toEqual({ a: { "@type": "x", value: "Bw==" } });
   expect(decode(payload)).toMatchObject({ a: { typeUrl: "x", value: Uint8Array.of(7) } });
+});
+
+test("the values of a burst are shared until its microtasks have run", async () => {
+  const texts = Array.from({ length: 5_000 }, (_, index) => `{"index":${index}}`);
+  const values = texts.map((text) => parseShared(text));
+  for (const index of [0, 1, 2_000]) expect(await parseShared(texts[index])).toBe(values[index]);
+  await nextImmediate();
+  expect(parseShared(texts[0])).not.toBe(values[0]);
+});
+
+test("a payload is decompressed once, and each part keeps its limit", async () => {
+  const topic = "a.A.json_gzip";
+  const [one, other] = [await loadPacking(topic), await loadPacking(topic)];
+  const payload = one.encode(new TextEncoder().encode(`"${"a".repeat(5_000)}"`));
+  const { toValue } = await loadSharedDecoder(topic, undefined, { bytesMax: 100 });
+  expect(unpackShared(one, payload)).toBe(unpackShared(other, payload));
+  expect(() => toValue(payload)).toThrow(/bytesMax/);
 });

@@ -1,8 +1,10 @@
 /**
- * Decodes a message once for all parts of a server, which get it one after the other.
+ * Decodes a message once for all parts of a server.
  * They share the value, so none may change it, or pass it to a user's code.
  */
 import { Buffer } from "node:buffer";
+import type { Codec } from "../../codec/codec.ts";
+import { bytesMaxDefault } from "../../codec/compressed/compressed-codec.ts";
 import type { SchemaText } from "../../codec/schema.ts";
 import { idOfSchema } from "../../core/schema-identity.ts";
 import { codecNameOf } from "../../core/topic.ts";
@@ -16,31 +18,21 @@ import {
   textDecoderOf,
 } from "../../tools/schemas/payload-decoder.ts";
 import { type Transcoder, withChecks } from "../../tools/schemas/transcoder.ts";
+import { BurstCache, cachedBytesMax } from "./burst-cache.ts";
 
 interface BinaryMessage {
-  /** The id of its schema, or the name of a codec that needs none. */
-  readonly formatId: string;
-  readonly payload: Uint8Array;
   readonly value: unknown;
   json?: string;
 }
 
-/** A longer message is not shared, because its value would stay in memory until the next message. */
-const lengthMax = 2 ** 20;
-
 /** Its content identifies a message, because transports reuse their buffers, and replicas copy them. */
-let lastText: string | undefined;
-let lastValue: unknown;
-let lastBinary: BinaryMessage | undefined;
+const parsed = new BurstCache<unknown>();
+const decoded = new BurstCache<BinaryMessage>();
+const unpacked = new BurstCache<Uint8Array>();
 
 /** @param parse Differs from `JSON.parse` only in its errors. */
 export function parseShared(text: string, parse: (text: string) => unknown = parseJson): unknown {
-  if (text.length > lengthMax) return parse(text);
-  if (text !== lastText) {
-    lastValue = parse(text);
-    lastText = text;
-  }
-  return lastValue;
+  return parsed.get(text) ?? parsed.add(text, parse(text));
 }
 
 /** Like `textDecoderOf`, but `toValue` returns the shared value. */
@@ -56,7 +48,24 @@ export function loadSharedDecoder(
   schema?: SchemaText,
   options: DecoderOptions = {},
 ): Promise<Decoder> {
-  return loadDecoderBy(loadSharedTranscoder, topic, schema, options);
+  return loadDecoderBy(loadSharedTranscoder, topic, schema, options, (codec, payload) =>
+    unpackShared(codec, payload, options.bytesMax),
+  );
+}
+
+/** @param bytesMax That of the codec. Another part may have decompressed the payload with a higher one. */
+export function unpackShared(
+  codec: Codec<Uint8Array>,
+  payload: Uint8Array,
+  bytesMax: number = bytesMaxDefault,
+): Uint8Array {
+  if (payload.length > cachedBytesMax) return codec.decode(payload);
+  const key = keyOf(codec.name, payload);
+  const known = unpacked.get(key);
+  if (known !== undefined && known.length <= bytesMax) return known;
+  // The result may refer to the payload, or to a much larger buffer of zlib.
+  const bytes = new Uint8Array(codec.decode(payload));
+  return unpacked.add(key, bytes, key.length + bytes.length);
 }
 
 /** Like `loadTranscoder`, but `decode` returns the shared value. */
@@ -97,11 +106,13 @@ function decodeBinary(
   formatId: string,
   decode: Transcoder["decode"],
 ): BinaryMessage {
-  if (payload.length > lengthMax) return { formatId, payload, value: decode(payload) };
-  if (lastBinary?.formatId !== formatId || Buffer.compare(lastBinary.payload, payload) !== 0) {
-    // The value may refer to the bytes.
-    const copy = new Uint8Array(payload);
-    lastBinary = { formatId, payload: copy, value: decode(copy) };
-  }
-  return lastBinary;
+  if (payload.length > cachedBytesMax) return { value: decode(payload) };
+  const key = keyOf(formatId, payload);
+  // The value may refer to the bytes.
+  return decoded.get(key) ?? decoded.add(key, { value: decode(new Uint8Array(payload)) });
+}
+
+/** @param formatId The id of the payload's schema, or the name of a codec that needs none. */
+function keyOf(formatId: string, { buffer, byteOffset, length }: Uint8Array): string {
+  return `${formatId} ${Buffer.from(buffer, byteOffset, length).toString("latin1")}`;
 }

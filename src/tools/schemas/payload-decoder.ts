@@ -1,5 +1,6 @@
 /** Decodes payloads for display. The command, the console and the export all use this decoder. */
 import { bytesCodec } from "../../codec/bytes.ts";
+import type { Codec } from "../../codec/codec.ts";
 import { makeCompressedCodec } from "../../codec/compressed/compressed-codec.ts";
 import { codecNameOf } from "../../core/topic.ts";
 import type { SchemaText } from "../../plexus/network/description.ts";
@@ -59,6 +60,8 @@ export async function loadDecoderBy(
   topic: string,
   schema: SchemaText | undefined,
   options: DecoderOptions,
+  decompress: (codec: Codec<Uint8Array>, payload: Uint8Array) => Uint8Array = (codec, payload) =>
+    codec.decode(payload),
 ): Promise<Decoder> {
   const { codecName, compression } = payloadFormatOf(topic);
   const innerTopic = topic.slice(0, topic.lastIndexOf(".") + 1) + codecName;
@@ -67,7 +70,7 @@ export async function loadDecoderBy(
   const method = await (await loadLibraryCodecs()).compression(compression);
   const codec = makeCompressedCodec(bytesCodec, compression, options, () => method);
   const unpack = (payload: Uint8Array): Uint8Array =>
-    codec.decode(checkedPayload("a decoder", payload));
+    decompress(codec, checkedPayload("a decoder", payload));
   return {
     toJson: (payload) => decoder.toJson(unpack(payload)),
     toValue: (payload) => decoder.toValue(unpack(payload)),

@@ -9,7 +9,7 @@ import { freePort } from "../../support/free-port.ts";
 import { clientOf } from "../http/site.ts";
 import { Celsius, reading, Target, Wire } from "./wire.ts";
 
-test("a message is parsed once for the log, the console, event streams and pages", async () => {
+test("each message of a burst is parsed once for the log, the console, event streams and pages", async () => {
   const file = makeFolder();
   writeFileSync(
     file("count.mjs"),
@@ -38,9 +38,11 @@ test("a message is parsed once for the log, the console, event streams and pages
   await page.command({ op: "subscribe", type: page.declare(Target) });
   const device = await Wire.connect(socketUrl, { token });
   const [kept, plain] = [device.declare(Celsius), device.declare(Target)];
-  const ways: Record<string, (value: { tank: string; value: number }) => Promise<unknown>> = {
-    "a client's value": (value) => device.publish(kept, value),
-    "a client's message": (value) => device.publish(plain, value),
+  const publish = (type: number, value: unknown) =>
+    device.send({ op: "publish", type, seq: ++device.seq }, value);
+  const ways: Record<string, (value: { tank: string; value: number }) => unknown> = {
+    "a client's value": (value) => publish(kept, value),
+    "a client's message": (value) => publish(plain, value),
     "a program's value": (value) => program.transmit(Celsius, value),
     "a program's message": (value) => program.transmit(Target, value),
   };
@@ -50,10 +52,11 @@ test("a message is parsed once for the log, the console, event streams and pages
       readFileSync(file("parsed"), "utf8").split(reading(tank, value)).length - 1;
     let value = 0;
     const sendAndCount = async () => {
-      await send({ tank, value: ++value });
+      const burst = Array.from({ length: 20 }, () => ++value);
+      await Promise.all(burst.map((each) => send({ tank, value: each })));
       await page.line({ text: reading(tank, value) });
       await expect.poll(() => JSON.stringify(stream)).toContain(reading(tank, value));
-      return countOf(value);
+      return Math.max(...burst.map(countOf));
     };
     // A part lags behind, and parses again, while it waits for the description of a new sender.
     await sendAndCount();
