@@ -95,8 +95,8 @@ test("few steps that each take long are stopped", () => {
 });
 
 test.each([
-  [{ instanceOf: "Date" }, "2026-01-01", "must be a Date (over HTTP, an RFC 3339 time)"],
-  [{ instanceOf: "Uint8Array" }, [1], "must be bytes (over HTTP, base64)"],
+  [{ instanceOf: "Date" }, "2026-01-01", "must be a Date (in JSON, an RFC 3339 time)"],
+  [{ instanceOf: "Uint8Array" }, [1], "must be bytes (in JSON, base64)"],
   [
     { format: "uuid", pattern: "^[0-9a-f-]+$" },
     "x",

@@ -371,9 +371,9 @@ function classViolation(part: Keywords, value: unknown): string | undefined {
       return 'would arrive as a number; the codec needs int64: "bigint"';
   }
   if (instanceOf === "Date" && !(value instanceof Date))
-    return "must be a Date (over HTTP, an RFC 3339 time)";
+    return "must be a Date (in JSON, an RFC 3339 time)";
   if (instanceOf !== "Uint8Array" || value instanceof Uint8Array) return undefined;
-  return "must be bytes (over HTTP, base64)";
+  return "must be bytes (in JSON, base64)";
 }
 
 function typeViolation({ type }: Keywords, value: unknown): string | undefined {

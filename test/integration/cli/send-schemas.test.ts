@@ -75,6 +75,22 @@ function failure(message: string): Outcome {
 }
 
 describe.concurrent("plexo send, with a JSON Schema", () => {
+  const sample = z.object({ at: z.date(), raw: z.instanceof(Uint8Array), note: z.string() });
+  test.each([msgpackCodec(sample), cborCodec(sample)])(
+    "writes the dates and bytes of $name",
+    async (codec) => {
+      const office = await openOffice(codec);
+      const at = "2026-01-02T03:04:05Z";
+      expect(await send(office, [JSON.stringify({ at, raw: "AQI=", note: at })])).toEqual(done);
+      await expect
+        .poll(() => office.got)
+        .toEqual([{ at: new Date(at), raw: Uint8Array.of(1, 2), note: at }]);
+      expect(await send(office, ['{"at":"today","raw":"AQI=","note":""}'])).toEqual(
+        failure("message 1 was refused by office: /at must be a Date (in JSON, an RFC 3339 time)"),
+      );
+    },
+  );
+
   test.each([jsonCodec(reading), msgpackCodec(reading), cborCodec(reading)])(
     "ends with 1 and the field if the only subscriber refuses $name",
     async (codec) => {

@@ -182,7 +182,8 @@ class Sender {
       // Discover after the wait, so that the query reaches the receiver.
       if (needsDiscovery) await subscribers.discover(this.#discoveryMs);
       if (isBySchema) encoded ??= await subscribers.encode(messages);
-      const { payload, schema }: Encoded = encoded?.[index] ?? message;
+      const { payload, schema }: Encoded =
+        encoded?.[index] ?? (await subscribers.restoreTypes(message));
       const transmit = (): Promise<void> => this.#transmit(place, { payload, schema });
       await (refusals?.watch({ place, payload }, transmit) ?? transmit());
       if (schema === undefined) refusals?.warnOfUnits(message);

@@ -163,6 +163,31 @@ export class SubscriberDiscovery {
     }
   }
 
+  /**
+   * Gives a MessagePack or CBOR message the dates, bytes and bigints that its JSON could not express.
+   * A message that a subscriber may accept as it is stays unchanged.
+   */
+  async restoreTypes(message: Message): Promise<Encoded> {
+    const { codecName } = payloadFormatOf(this.#topic);
+    if (codecName !== "msgpack" && codecName !== "cbor") return message;
+    let restored: Encoded | undefined;
+    for (const { schema } of this.listeners) {
+      const format = schema?.text.includes('"instanceOf"') && (await this.readerOf(schema));
+      if (typeof format !== "object") return message;
+      const fits = (payload: Uint8Array): boolean =>
+        format.suspectsOf(format.decode(payload)).every(({ isDoubt }) => isDoubt);
+      try {
+        if (fits(message.payload)) return message;
+        const payload = format.encode(format.toJson(message.payload));
+        if (restored === undefined || fits(payload)) restored = { payload };
+      } catch {
+        // The check of the message reports the cause.
+        return message;
+      }
+    }
+    return restored ?? message;
+  }
+
   close(): void {
     this.#network?.close();
   }
