@@ -11,10 +11,11 @@ import type { ServerStore, StoreWatch } from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import type { Talk } from "../../core/talk.ts";
 import { systemClock } from "../../io/clock.ts";
-import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
 import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
+import { RecordOrigins } from "./record-origins.ts";
+import type { ReplicaView } from "./replica-view.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
   readonly impulse: Impulse;
@@ -24,7 +25,7 @@ export interface ServerValue extends SourceEntry<unknown> {
 export interface ServerValuesOwner {
   readonly neuron: Neuron;
   /** The values of the senders. A stored value exists only if it is newer than all of its key. */
-  readonly view: SubscriberView<unknown>;
+  readonly view: ReplicaView;
   /** See `Replica.checkOf`. */
   checkOf(id: string | undefined): SchemaCheck | undefined;
   /** See `TopicSubscriber.covers`. */
@@ -60,6 +61,7 @@ export class ServerValues {
   /** The keys for which senders have older durable values. */
   readonly hiddenKeys: Set<string> = new Set();
   readonly #owner: ServerValuesOwner;
+  readonly #recordOrigins = new RecordOrigins();
   readonly #watches = new Map<ServerStore, StoreWatch>();
   /** True once there has been a value. A server's last message is not fetched after that. */
   #hasHadValue = false;
@@ -112,11 +114,15 @@ export class ServerValues {
     // What existed at the start may be older than the values of stale senders; later changes are not.
     let isUpToDate = false;
     const watch = store.watch(this.#owner.neuron.name, {
-      stored: (key, impulse, storedAt) => {
+      stored: (key, impulse, storedAt, entry) => {
+        this.#recordOrigins.note(entry);
         const isNewer = isUpToDate;
         this.#change(key, impulse, () => this.#stored(key, impulse, storedAt, isNewer));
       },
-      withdrawn: (key) => this.#owner.withdrawn?.(key),
+      withdrawn: (key, _at, marker) => {
+        this.#owner.withdrawn?.(key);
+        if (marker?.writer !== undefined) this.#dropCopies(key, marker.version);
+      },
       deleted: (key, isWithdrawal) => {
         const supersedes = isUpToDate && isWithdrawal;
         this.#change(key, undefined, () => {
@@ -129,6 +135,15 @@ export class ServerValues {
     void watch.ready.then(() => (isUpToDate = true));
     this.#watches.set(store, watch);
     return watch;
+  }
+
+  /** Each server withdraws its copy of a deleted record, but one that is killed or paused cannot. */
+  #dropCopies(key: string, markerVersion: number): void {
+    const { view } = this.#owner;
+    for (const value of [...view.all(key)]) {
+      const { origin, version = Number.POSITIVE_INFINITY } = value;
+      if (version < markerVersion && this.#recordOrigins.has(origin)) view.withdrawEarly(value);
+    }
   }
 
   async #fetchLast(carrier: Talk): Promise<void> {

@@ -8,9 +8,10 @@ import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "../../../src/io/clock.ts";
 import { storeDurable } from "../../../src/server/store/durable-changes.ts";
+import { recordsOf } from "../../../src/server/store/sent-store.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
@@ -275,8 +276,10 @@ test("a deletion warns of a program's own value, but not of the copies of anothe
   const { plexus } = await startProgram(url);
   const state = plexus.state(Target);
   const [one, two] = await Promise.all(["one", "two"].map((name) => serveOn(url, file(name))));
-  const shows = (tank: string, degrees: number) =>
-    expect.poll(() => two.json(`/state/${topic}/${tank}`)).toMatchObject({ value: { degrees } });
+  const shows = async (tank: string, degrees: number) =>
+    await expect
+      .poll(() => two.json(`/state/${topic}/${tank}`))
+      .toMatchObject({ value: { degrees } });
   const warningsOf = async (tank: string) => {
     const request = { method: "DELETE", headers: { authorization: `Bearer ${two.token}` } };
     const response = await fetch(`${two.origin}/state/${topic}/${tank}`, request);
@@ -319,6 +322,23 @@ test("a page's deletion reports the value of a running program only", async () =
   await expect
     .poll(() => two.incidents.filter((each) => each.includes("also has a value")))
     .toEqual([expect.stringContaining('"running" is withdrawn here')]);
+});
+
+test("readers of the bucket drop a deleted copy that its replica does not withdraw", async () => {
+  const { url } = await startStream();
+  const [one, two] = [await startReplica(url), await startReplica(url)];
+  const state = (await startProgram(url)).plexus.state(Target);
+  const states = [state, two.page.state(Target)];
+  await expectAll(states, {});
+  await one.set("A", 12);
+  await two.set("B", 12);
+  await expect.poll(() => [...state.all("A"), ...state.all("B")]).toHaveLength(4);
+  // A killed replica looks like this until its heartbeats are missed.
+  vi.spyOn(recordsOf(one.plexus, topic), "forget").mockReturnValue();
+  for (const tank of ["A", "B"]) await two.remove(tank);
+  await expectAll(states, {});
+  await one.set("A", 22);
+  await expectAll(states, { A: 22 });
 });
 
 test("without a stream, a deletion reports the value that remains in another store", async () => {
