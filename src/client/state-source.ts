@@ -36,6 +36,10 @@ interface Values<T> {
   readonly index: number;
 }
 
+function asStale<T>(entry: Entry<T>, reason: StaleReason, sinceMs = Date.now()): Entry<T> {
+  return { ...entry, isStale: true, stale: { reason, sinceMs } };
+}
+
 /** @internal */
 export class ClientStateSource<T> implements StateSource<T>, Command {
   readonly ready: Promise<StateReadiness>;
@@ -204,11 +208,21 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
     }
   }
 
-  #replace({ key, index = Infinity }: EntryHeader, entry: Entry<T> | undefined): void {
-    const others = this.#others.splice(0);
-    if (!entry) return this.#markUnreadable(key);
-    const all = others.toSpliced(index, 0, entry).filter((each) => each !== undefined);
-    this.#set(key, { all, index: all.indexOf(entry) });
+  #replace({ key, sender, index = Infinity }: EntryHeader, entry: Entry<T> | undefined): void {
+    const sent = this.#others.splice(0).toSpliced(index, 0, entry);
+    const readable = sent.filter((each) => each !== undefined);
+    const shown = this.current(key);
+    // The sender's previous value stays current. It is not among those that the server has sent.
+    if (!entry && (readable.length === 0 || (shown && shown.sender === sender)))
+      return this.#markUnreadable(key);
+    this.#hasUnreadable ||= !entry;
+    // An unreadable value makes the older ones stale, even after its sender has gone.
+    const outdated = entry ? sent.slice(0, sent.lastIndexOf(undefined) + 1) : sent;
+    const sinceMs = shown?.stale?.reason === "unreadable" ? shown.stale.sinceMs : undefined;
+    const all = readable.map((each) =>
+      outdated.includes(each) ? asStale(each, "unreadable", sinceMs) : each,
+    );
+    this.#set(key, { all, index: entry ? readable.indexOf(entry) : all.length - 1 });
   }
 
   #markUnreadable(key: string): void {
@@ -222,10 +236,7 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
     const stays = (entry: Entry<T>): boolean =>
       reason === "unreadable" ? entry.stale?.reason === reason : entry.isStale;
     if (!values || values.all.every(stays)) return;
-    const stale = { reason, sinceMs: Date.now() };
-    const all = values.all.map((entry) =>
-      stays(entry) ? entry : { ...entry, isStale: true, stale },
-    );
+    const all = values.all.map((entry) => (stays(entry) ? entry : asStale(entry, reason)));
     this.#set(key, { ...values, all });
   }
 

@@ -327,8 +327,20 @@ const states: Scene<WayName, Site>[] = [
   {
     promise: "A missed update makes the old value stale",
     async run({ expect, plexus, start }) {
+      const state = plexus.state(UnlimitedHeat);
       const driver = await start();
+      // The driver opens its state only after another sender has replaced this value.
+      await driver.transmit(Heat, c);
+      await expect.poll(() => state.get("C")).toEqual(c);
+      await plexus.transmit(UnlimitedHeat, { ...tooHot, tank: "C" });
+      const C = { ...stale(c), reason: "unreadable" };
+      await expect.poll(() => driver.state()).toEqual({ C });
+      // The newer value still counts when it is stale itself.
+      plexus.markStale(UnlimitedHeat, "C");
       await plexus.transmit(UnlimitedHeat, a);
+      await expect.poll(() => driver.state()).toEqual({ A: fresh(a), C });
+      await driver.withdraw(Heat, "C");
+      plexus.withdraw(UnlimitedHeat, "C");
       await expect.poll(() => driver.state()).toEqual({ A: fresh(a) });
       for (const reading of [tooHot, b]) await plexus.transmit(UnlimitedHeat, reading);
       await expect

@@ -53,6 +53,8 @@ class State(Command, Generic[T]):
         self.is_complete = False
         self._decode = neuron.codec.decode
         self._entries: dict[str, Entry[T]] = {}
+        # The values of further senders, which precede the next entry.
+        self._others: list[tuple[Header, bytes]] = []
         self._unconfirmed: set[str] = set()
         self._has_unreadable = False
         self._version = 0
@@ -99,8 +101,11 @@ class State(Command, Generic[T]):
     def _receive(self, header: Header, payload: bytes) -> None:
         key = header.get("key", "")
         match header["op"]:
+            case "other":
+                self._others.append((header, payload))
+                return
             case "entry":
-                self._store(key, header, payload)
+                self._replace(key, header, payload)
             case "unreadable":
                 self._mark_unreadable(key)
             case "removed":
@@ -111,16 +116,34 @@ class State(Command, Generic[T]):
                 return
         self._changed()
 
-    def _store(self, key: str, header: Header, payload: bytes) -> None:
+    def _replace(self, key: str, header: Header, payload: bytes) -> None:
+        others, self._others = self._others, []
+        if entry := self._entry_of(key, header, payload):
+            # An unreadable value makes the older ones stale, even after its sender has gone.
+            newer = others[header.get("index", len(others)) :]
+            if any(self._entry_of(key, *other) is None for other in newer):
+                entry = replace(entry, stale="unreadable")
+            self._unconfirmed.discard(key)
+            self._entries[key] = entry
+            return
+        # The sender's previous value stays current. It is not among those that the server has sent.
+        shown = self._entries.get(key)
+        if shown is None or shown.sender != header.get("sender"):
+            for other in reversed(others):
+                if entry := self._entry_of(key, *other):
+                    # Another thread must never see it fresh.
+                    self._entries[key] = replace(entry, stale="unreadable")
+                    break
+        self._mark_unreadable(key)
+
+    def _entry_of(self, key: str, header: Header, payload: bytes) -> Entry[T] | None:
         try:
             value = self._decode(payload)
         except Exception as error:  # A model's own validator can raise anything.
             logger.warning("the key %r of %s is unreadable: %s", key, self._topic, error)
-            self._mark_unreadable(key)
-            return
+            return None
         published_ms = now_ms() - header["ageMs"] if "ageMs" in header else None
-        self._unconfirmed.discard(key)
-        self._entries[key] = Entry(
+        return Entry(
             value, header.get("stale"), header.get("sender"), header.get("name"), published_ms
         )
 
@@ -139,6 +162,7 @@ class State(Command, Generic[T]):
 
     def _disconnected(self) -> None:
         super()._disconnected()
+        self._others = []
         self._unconfirmed = set(self._entries)
         self._has_unreadable = False
         for key, entry in self._entries.items():

@@ -6,7 +6,7 @@ import type { Site } from "./site.ts";
 
 const often = { interval: 5 };
 
-/** After `write`, a plexus, a client, `/state`, `/events` and `/metrics` all still show this value. */
+/** After `write`, a plexus, an open and a new client state, `/state`, `/events` and `/metrics` all still show this value. */
 export async function expectShown(
   { plexus, server: { origin, token } }: Site,
   type: Type,
@@ -25,6 +25,8 @@ export async function expectShown(
     await write();
     for (const state of states)
       await expect.poll(() => state.entry(key), often).toMatchObject(shown);
+    const late = client.state(type, { keys: [key] });
+    await expect.poll(() => late.entry(key), often).toMatchObject(shown);
   } finally {
     await client.close();
   }
