@@ -94,6 +94,13 @@ test("a handler for plexo 0.6 can assign to the name of a getter", () => {
   expect(() => Object.assign(new Crate(), { area: 5 })).toThrow(TypeError);
 });
 
+test("another neuron of the class takes a received value", () => {
+  const codec = jsonCodec(z.record(z.string(), z.number()));
+  const [one, other] = ["a", "b"].map((name) => new Neuron(Box, new Namespace(name), codec));
+  const box = decodeValue(one, codec.encode({ width: 2 }));
+  expect(codec.decode(encodeValue(other, box))).toEqual({ width: 2 });
+});
+
 test("a frozen result becomes a frozen instance", () => {
   const box = receive(Box, { width: 2 }, jsonCodec(fields.readonly()));
   expect(box).toStrictEqual(new Box());

@@ -78,8 +78,8 @@ export class ClassValues {
 
   /** Lets the codec omit the getters of an instance, because receivers get them from the class. */
   encode<T>(codec: Codec<T>, value: T): Uint8Array {
-    const prototype: unknown = value && Object.getPrototypeOf(value);
-    if (this.#obstacle || (prototype !== this.#prototype && prototype !== this.#restoredPrototype))
+    if (!value || this.#obstacle) return codec.encode(value);
+    if (Object.getPrototypeOf(value) !== this.#prototype && !instances.restored.has(value))
       return codec.encode(value);
     // The receiver's schema could fill in a default for the omitted getter.
     this.#hasGetterInSchema ??= fieldNamesOf(codec).some((name) => name in this.#prototype);
