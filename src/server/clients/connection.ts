@@ -39,7 +39,7 @@ const ratePauseMs = 20;
 /** The time for the changes and requests that have begun, and again for the closing handshake. */
 const closeMsMax = 2_000;
 /** The lines that continue, complete or cancel an open request. */
-const drainingOps: ReadonlySet<unknown> = new Set(["check", "result", "fail", "end"]);
+const drainingOps: ReadonlySet<unknown> = new Set(["check", "result", "fail", "end", "pong"]);
 /** A close frame has room for 123 bytes of text. */
 const reasonBytes = new Uint8Array(123);
 
