@@ -1,5 +1,5 @@
 /** Holds a result for each message of a burst, until the parts of a server that work asynchronously have read it. */
-import process from "node:process";
+import { afterMicrotasks } from "../../io/after-microtasks.ts";
 
 /** The limits are in bytes of payload. A cache below the first is not worth a task to clear it. */
 const idleBytesMax = 16 * 1024;
@@ -29,14 +29,13 @@ export class BurstCache<T> {
     return result;
   }
 
-  /** Node runs a tick that a microtask has scheduled only after all further microtasks. */
   #scheduleClear(): void {
     this.#isClearScheduled = true;
     const clear = (): void => {
       this.#isClearScheduled = false;
       this.#clear();
     };
-    queueMicrotask(() => process.nextTick(clear));
+    queueMicrotask(() => void afterMicrotasks().then(clear));
   }
 
   #clear(): void {
