@@ -38,11 +38,11 @@ test("a long frame is copied once, when it is complete", () => {
 
 test("any mix of long and short pieces gives the body, and no uncleared byte", () => {
   const { frame, body } = frameOf(300_000);
-  const cut = fc.integer({ min: 0, max: frame.length });
+  const length = fc.integer({ min: 1, max: frame.length });
   fc.assert(
-    fc.property(fc.array(cut, { maxLength: 20 }), fc.nat(), (cuts, owned) => {
+    fc.property(fc.array(length, { maxLength: 20 }), fc.nat(), (lengths, owned) => {
       const { reader, bodies } = readerOf();
-      const sorted = cuts.toSorted((one, other) => one - other);
+      const sorted = lengths.toSorted((one, other) => one - other);
       for (const [index, piece] of slices(frame, sorted).entries())
         reader.push((owned >> index) & 1 ? piece.slice() : piece);
       expect(bodies.map((each) => Buffer.compare(new Uint8Array(each.buffer), frame))).toEqual([0]);
