@@ -1,6 +1,7 @@
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { msgpackCodec } from "../../codec/msgpack.ts";
 import { nextImmediate } from "../../io/immediate.ts";
+import { holdBursts } from "./burst-cache.ts";
 import { loadPacking } from "./format.ts";
 import {
   loadSharedDecoder,
@@ -37,6 +38,7 @@ test("the JSON of an unknown Any leaves the shared message unchanged", async () 
 });
 
 test("the values of a burst are shared until its microtasks have run", async () => {
+  onTestFinished(holdBursts());
   const texts = Array.from({ length: 5_000 }, (_, index) => `{"index":${index}}`);
   const values = texts.map((text) => parseShared(text));
   for (const index of [0, 1, 2_000]) expect(await parseShared(texts[index])).toBe(values[index]);

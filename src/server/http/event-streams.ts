@@ -5,6 +5,7 @@ import { isPattern, matches, type TopicPattern } from "../../core/topic.ts";
 import type { Grant } from "../../ganglion/websocket/permissions.ts";
 import type { LossEvent, MessageEvent } from "../../tools/monitor/events.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { holdBursts } from "../catalog/burst-cache.ts";
 import { valueJsonOf } from "../catalog/served-type.ts";
 import { EventFeed, type LoggedEvent } from "./event-feed.ts";
 import { EventStream, eventOf, type PendingEvent, type ServerEvent } from "./event-stream.ts";
@@ -60,6 +61,7 @@ export class EventStreams {
     this.#idleNames.delete(name);
     feed.streams.add(stream);
     this.#count += 1;
+    response.once("close", holdBursts());
     response.on("close", () => {
       this.#count -= 1;
       feed.streams.delete(stream);
