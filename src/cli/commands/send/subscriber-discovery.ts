@@ -165,15 +165,14 @@ export class SubscriberDiscovery {
 
   /**
    * Gives a MessagePack or CBOR message the dates, bytes and bigints that its JSON could not express.
-   * A message that a subscriber's schema may accept as it is stays unchanged.
+   * A message that a subscriber may accept as it is stays unchanged.
    */
   async restoreTypes(message: Message): Promise<Encoded> {
     const { codecName } = payloadFormatOf(this.#topic);
     if (codecName !== "msgpack" && codecName !== "cbor") return message;
     let restored: Encoded | undefined;
     for (const { schema } of this.listeners) {
-      if (schema === undefined) continue;
-      const format = schema.text.includes('"instanceOf"') && (await this.readerOf(schema));
+      const format = schema?.text.includes('"instanceOf"') && (await this.readerOf(schema));
       if (typeof format !== "object") return message;
       const fits = (payload: Uint8Array): boolean =>
         format.suspectsOf(format.decode(payload)).every(({ isDoubt }) => isDoubt);
