@@ -240,6 +240,8 @@ export class Records implements RecordKeeper {
       writers.set(impulse.bytes, writer);
       this.#serveCopy(key, impulse, version, systemClock.nowMs() - madeMs);
     } else if (this.has(key) && version >= (own?.versionMin ?? 0)) {
+      // The bucket no longer has the record, and a server that reads it later gets no copy either.
+      if (own?.isCopy) return this.forget(key);
       this.#cache.setReplaced(this.#topic, key, undefined, true);
       // With a mark of its own, it does not return when the newer value is withdrawn.
       this.#cache.markStale(obtainSynapse(this.#topic), key);

@@ -287,9 +287,9 @@ test("a deletion warns of a program's own value, but not of the copies of anothe
     return (await response.json()).warnings;
   };
   for (const tank of ["older", "console"]) await plexus.transmit(Target, { tank, degrees: 4 });
-  for (const tank of ["older", "console", "newer", "original", "changed"])
+  for (const tank of ["older", "console", "original", "changed"])
     await one.json(`/topics/${topic}`, { tank, degrees: 12 });
-  await two.json(`/topics/${topic}`, { tank: "copy", degrees: 12 });
+  for (const tank of ["copy", "newer"]) await two.json(`/topics/${topic}`, { tank, degrees: 12 });
   await expect.poll(() => state.all("copy")).toHaveLength(2);
   await plexus.transmit(Target, { tank: "newer", degrees: 4 });
   await shows("newer", 4);
@@ -304,6 +304,28 @@ test("a deletion warns of a program's own value, but not of the copies of anothe
   await one.command.exitCode;
   await two.json(`/topics/${topic}`, { tank: "changed", degrees: 22 });
   for (const tank of ["original", "copy", "changed"]) expect(await warningsOf(tank)).toEqual([]);
+});
+
+test("a record that a program has replaced leaves no copy, whenever a replica has started", async () => {
+  const { url, plainUrl } = await startStream();
+  const [writer, early] = [await startReplica(url), await startReplica(url)];
+  const { plexus } = await startProgram(url);
+  const states = [plexus.state(Target), (await startProgram(plainUrl)).plexus.state(Target)];
+  const counts = () => states.map((state) => state.all("A").length);
+  await writer.set("A", 12);
+  await expect.poll(counts).toEqual([2, 2]);
+  await plexus.transmit(Target, { tank: "A", degrees: 4 });
+  const remove = async (replica: typeof writer) => {
+    const request = replica.openGateway();
+    const path = `/state/${topic}/A`;
+    await expect.poll(() => request("GET", path)).toMatchObject({ value: { degrees: 4 } });
+    return await request("DELETE", path);
+  };
+  for (const replica of [early, await startReplica(url)])
+    expect(await remove(replica)).toMatchObject({ status: 409 });
+  expect(await remove(writer)).toMatchObject({ warnings: [expect.stringContaining("also has")] });
+  await expect.poll(counts).toEqual([1, 1]);
+  await expectAll(states, { A: 4 });
 });
 
 test("a page's deletion reports the value of a running program only", async () => {
