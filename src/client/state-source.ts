@@ -37,6 +37,8 @@ interface Values<T> {
 }
 
 function asStale<T>(entry: Entry<T>, reason: StaleReason, sinceMs = Date.now()): Entry<T> {
+  // A mismatch comes first, because that value is not just old.
+  if (entry.stale?.reason === "mismatch") return entry;
   return { ...entry, isStale: true, stale: { reason, sinceMs } };
 }
 
@@ -217,7 +219,7 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
       return this.#markUnreadable(key);
     this.#hasUnreadable ||= !entry;
     // An unreadable value makes the older ones stale, even after its sender has gone.
-    const outdated = entry ? sent.slice(0, sent.lastIndexOf(undefined) + 1) : sent;
+    const outdated = sent.slice(0, sent.lastIndexOf(undefined) + 1);
     const sinceMs = shown?.stale?.reason === "unreadable" ? shown.stale.sinceMs : undefined;
     const all = readable.map((each) =>
       outdated.includes(each) ? asStale(each, "unreadable", sinceMs) : each,

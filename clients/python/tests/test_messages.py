@@ -6,7 +6,7 @@ from enum import Enum
 from typing import Annotated
 
 import pytest
-from brewery import A, B
+from brewery import A, B, Reading
 from pydantic import BaseModel, create_model
 from support import READ_TOKEN, TOKEN, until
 
@@ -62,6 +62,30 @@ async def test_a_state_follows_its_keys_until_it_is_closed(client, remote, types
         await client.transmit(types.heat, A)
         await until(lambda: state.fresh("A"))
     assert [entries["A"].is_stale async for entries in changes] == [True]
+
+
+async def test_an_unreadable_value_leaves_other_reasons_alone(server, client, remote, types):
+    class Fahrenheit(BaseModel):
+        tank: str
+        value: Annotated[float, Unit("°F")]
+
+    class Positive(Reading):
+        def model_post_init(self, _context):
+            if self.value < 0:
+                raise ValueError("it is negative")
+
+    state = client.state(Neuron("Heat", types.namespace, Positive, keep="tank", mismatch=None))
+    outdated = Neuron("Heat", types.namespace, Fahrenheit, keep="tank")
+    await remote.transmit(outdated, Fahrenheit(tank="A", value=68))
+    await until(lambda: state.entry("A"))
+    for tank, value in [("A", -1), ("B", -1), ("C", 1)]:
+        await client.transmit(types.heat, Reading(tank=tank, value=value))
+    await until(lambda: state.fresh("C"))
+    async with connect(server.url, token=TOKEN) as newer:
+        await newer.transmit(types.heat, B)
+        await until(lambda: state.fresh("B"))
+    await until(lambda: state.entry("B").is_stale)
+    assert [state.entry(tank).stale for tank in "AB"] == ["mismatch", "closed"]
 
 
 async def test_another_unit_is_withheld(client, remote, types, caplog):

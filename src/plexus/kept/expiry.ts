@@ -47,8 +47,9 @@ export class Expiry {
     return values.map((value) => {
       const expired = this.#expired.get(value);
       if (expired === undefined) return value;
-      const stale = earlierOf(expired.stale, value.stale);
-      if (expired.copy.stale !== stale) expired.copy = value.withStaleness(stale);
+      const stale = value.doubts.mismatch ?? earlierOf(expired.stale, value.stale);
+      if (expired.copy.stale !== stale || expired.copy.doubts !== value.doubts)
+        expired.copy = value.withStaleness(stale);
       return expired.copy;
     });
   }

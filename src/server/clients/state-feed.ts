@@ -9,6 +9,7 @@ import type { IncidentHeader } from "../../protocol/client/frames.ts";
 import { payloadText } from "../../protocol/client/lines.ts";
 import type { Timing } from "../../protocol/kept/version.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { Candidate, decideCurrent, doubtOf } from "../catalog/current-value.ts";
 import type { Replica } from "../catalog/replicas.ts";
 import { type Reading, withOrigin } from "../catalog/verdicts.ts";
 import { Audience, type FeedOptions, type Keys } from "./audience.ts";
@@ -31,10 +32,7 @@ export interface StateReader {
 }
 
 /** One sender's value, as the readers of this feed see it. */
-export interface Judged extends Reading {
-  readonly entry: Entry;
-  stale: Entry["stale"];
-}
+export type Judged = Candidate & Reading;
 
 const unnamedMax = 16_384;
 
@@ -75,11 +73,10 @@ export class StateFeed {
 
   /** Undefined while a value of the key waits for its schema. */
   linesOf(key: string): KeyLines | undefined {
-    const all = this.#judge(key);
+    const { all, current } = this.#judge(key) ?? {};
     if (all === undefined) return undefined;
     const incident = all.findLast((each) => each.incident)?.incident;
     const readable = all.filter(({ payload }) => payload !== undefined);
-    const current = this.#currentOf(key, readable);
     if (current === undefined)
       return { lines: all.length > 0 ? [["unreadable", tailOf({ key })]] : [], incident };
     const index = current === readable.at(-1) ? undefined : readable.indexOf(current);
@@ -98,8 +95,10 @@ export class StateFeed {
 
   /** What a subscription with `kept` gets first. A type without keys has a value for each sender. */
   freshOf(key: string): Judged[] {
-    const fresh = (this.#judge(key) ?? []).filter(
-      ({ entry, stale, mismatch }) => (mismatch ? entry.stale : stale) === undefined,
+    const fresh = (this.#judge(key)?.all ?? []).filter(
+      // The subscriber gets a mismatch with its mark, and a report of an unreadable value.
+      ({ entry, stale, payload, mismatch }) =>
+        (mismatch || !payload ? entry.stale : stale) === undefined,
     );
     return this.#replica.keep === true ? fresh : fresh.slice(-1);
   }
@@ -137,8 +136,8 @@ export class StateFeed {
     return this.#options.verdicts.wait({ sender, schemaId: details?.schemaId }, true);
   }
 
-  /** Adds the stale reasons that depend on the reader's schema, by the rules of `decideKey`. */
-  #judge(key: string): Judged[] | undefined {
+  /** Adds the stale reasons that depend on the reader's schema. */
+  #judge(key: string): { all: Judged[]; current: Judged | undefined } | undefined {
     const { verdicts, messageBytesMax } = this.#options;
     const all: Judged[] = [];
     const current = this.source.current(key);
@@ -155,26 +154,11 @@ export class StateFeed {
       const { payload, mismatch } = reading;
       const incident =
         reading.incident && withOrigin(reading.incident, entry, this.#nameOf(entry.sender));
-      let { stale } = entry;
-      if (mismatch) stale = stalenessOf("mismatch", entry);
-      else if (verdicts.isLate(schemaId)) stale = stalenessOf("delayed", entry);
-      for (const older of all) {
-        if (payload === undefined) older.stale ??= stalenessOf("unreadable", entry);
-        else if (mismatch && !entry.isStale) older.stale ??= stalenessOf("replaced", entry);
-      }
-      all.push({ entry, stale, payload, mismatch, incident });
+      const candidate = new Candidate(entry, entry === current);
+      candidate.doubt = doubtOf(reading, verdicts.isLate(schemaId));
+      all.push(Object.assign(candidate, { payload, mismatch, incident }));
     }
-    return all;
-  }
-
-  #currentOf(key: string, readable: readonly Judged[]): Judged | undefined {
-    if (readable.length < 2) return readable[0];
-    const current = this.source.current(key);
-    return (
-      readable.find(({ entry, stale }) => entry === current && stale === entry.stale) ??
-      readable.findLast(({ stale }) => stale === undefined) ??
-      readable.at(-1)
-    );
+    return { all, current: decideCurrent(all) };
   }
 
   #isPermitted({ key, value, details }: Entry): boolean {
@@ -217,9 +201,4 @@ type Versioned = Entry & Partial<Pick<Timing, "version" | "origin">>;
 function isCopyOf(current: Versioned | undefined, entry: Versioned): boolean {
   if (entry === current || entry.version === undefined) return false;
   return entry.version === current?.version && entry.origin === current.origin;
-}
-
-/** The reason has applied since `cause` was sent. */
-function stalenessOf(reason: NonNullable<Entry["stale"]>["reason"], cause: Entry): Entry["stale"] {
-  return { reason, sinceMs: Date.now() - (ageMsOf(cause) ?? 0) };
 }

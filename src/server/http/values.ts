@@ -2,7 +2,7 @@
 
 import type { SchemaText } from "../../codec/schema.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import type { Staleness, State, StateEntry } from "../../core/state.ts";
+import type { SourceEntry, State, StateEntry } from "../../core/state.ts";
 import { Pacer } from "../../io/pacer.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
@@ -12,6 +12,7 @@ import { Monitor } from "../../tools/monitor/monitor.ts";
 import { nearestTopic } from "../../util/checks/nearest-topic.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import type { Catalog } from "../catalog/catalog.ts";
+import { Candidate, decideCurrent, doubtOf } from "../catalog/current-value.ts";
 import { type Keep, type Replica, Replicas } from "../catalog/replicas.ts";
 import { type Decoded, ServedType, valueJsonOf } from "../catalog/served-type.ts";
 import { Problem } from "./problem.ts";
@@ -19,6 +20,11 @@ import { Problem } from "./problem.ts";
 /** A kept value. `decoded` is undefined if it is unreadable. */
 export interface KeptEntry {
   readonly entry: StateEntry<Uint8Array>;
+  readonly decoded: Decoded | undefined;
+}
+
+interface ReadValue extends Candidate {
+  readonly shown: StateEntry<Uint8Array>;
   readonly decoded: Decoded | undefined;
 }
 
@@ -50,7 +56,7 @@ export class Values {
   readonly #undescribed = new Map<string, ServedType>();
   readonly #opened = new Map<string, Opened>();
   /** The values that an earlier limit has expired. A strict subscriber's restart must not end an alarm. */
-  readonly #expired = new WeakMap<Uint8Array, Staleness>();
+  readonly #expired = new WeakMap<Uint8Array, Candidate["stale"]>();
   /** The schema by which each kept value was last read. */
   readonly #usedSchemas = new WeakMap<Uint8Array, SchemaText | undefined>();
   /** The payloads that are being decoded. All event streams get a change at once, and share the result. */
@@ -122,42 +128,43 @@ export class Values {
   }
 
   /**
-   * Finds the schema of a current entry now, and returns a function that decodes the entry.
-   * As in a plexus, an unreadable value leaves that of another sender, which is then stale.
+   * Records the values of a key now, and returns a function that decodes them and chooses one.
+   * @param current The replica's choice.
    */
-  readLater(topic: string, entry: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
-    const read = this.#readerOf(topic, entry);
+  readLater(topic: string, current: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
     const state = this.states.get(topic);
-    if (state === undefined || state.source.all(entry.key).length < 2) return read;
-    const newestFirst = state
-      .all(entry.key)
-      .map((each) => (each.sender === entry.sender ? read : this.#readerOf(topic, each)))
-      .reverse();
+    const { key } = current;
+    const [preferred, entries] = [state?.source.current(key), state?.all(key)];
+    const readers = (state?.source.all(key) ?? []).map((each, index) =>
+      this.#readerOf(topic, new Candidate(each, each === preferred), entries?.[index] ?? current),
+    );
     return async () => {
-      const current = await read();
-      let stale: Staleness | undefined;
-      for (const readNext of newestFirst) {
-        const next = readNext === read ? current : await readNext();
-        if (next.decoded === undefined) stale ??= stalenessOf("unreadable", next.entry);
-        else if (next === current || current.decoded === undefined)
-          return { ...next, entry: withStaleness(next.entry, next.entry.stale ?? stale) };
-      }
-      return current;
+      const all: ReadValue[] = [];
+      for (const read of readers) all.push(await read());
+      // An entry has its own units, so a refused value says more than none.
+      const chosen = decideCurrent(all) ?? all.findLast(({ doubt }) => doubt === "refused");
+      if (chosen === undefined) return { entry: current, decoded: undefined };
+      return { entry: withStaleness(chosen.shown, chosen.stale), decoded: chosen.decoded };
     };
   }
 
-  #readerOf(topic: string, entry: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
-    const origin = this.#originOf(topic, entry);
-    const before = entry.stale ?? this.#expired.get(entry.value);
+  #readerOf(
+    topic: string,
+    candidate: Candidate,
+    shown: StateEntry<Uint8Array>,
+  ): () => Promise<ReadValue> {
+    const { value } = candidate.entry;
+    const origin = originOf(topic, candidate.entry);
+    candidate.stale ??= this.#expired.get(value);
     const found = this.#schemaOf(origin).then((schema) => {
-      this.#usedSchemas.set(entry.value, schema);
+      this.#usedSchemas.set(value, schema);
       return schema;
     });
     return async () => {
-      const decoded = await this.decode(entry.value, origin, await found);
-      const doubt = await this.#doubtOf(entry, origin);
-      if (doubt === "unreadable") return { entry, decoded: undefined };
-      return { entry: withStaleness(entry, doubt ? stalenessOf(doubt, entry) : before), decoded };
+      const decoded = await this.decode(value, origin, await found);
+      const doubt = await this.#doubtOf(value, origin);
+      candidate.doubt = decoded === undefined ? "unreadable" : doubt;
+      return Object.assign(candidate, { shown, decoded });
     };
   }
 
@@ -198,12 +205,6 @@ export class Values {
     return type;
   }
 
-  #originOf(topic: string, { key, sender }: StateEntry<Uint8Array>): Origin {
-    const all = this.states.get(topic)?.source.all(key);
-    const schemaId = all?.findLast((each) => each.sender === sender)?.details?.schemaId;
-    return { topic, sender, schemaId };
-  }
-
   async #schemaOf(origin: Origin): Promise<SchemaText | undefined> {
     const { schemas } = this.monitor;
     const known = schemas.schemaOf(origin);
@@ -214,9 +215,9 @@ export class Values {
 
   /** Why the value is stale or unreadable for a reader with the declared type. */
   async #doubtOf(
-    { value }: StateEntry<Uint8Array>,
+    value: Uint8Array,
     { topic, sender, schemaId }: Origin,
-  ): Promise<Staleness["reason"] | undefined> {
+  ): Promise<Candidate["doubt"]> {
     const declared = this.catalog.declarations.get(topic)?.neuron;
     const onSchema = this.#opened.get(topic)?.onSchema;
     if (declared === undefined || onSchema === undefined) return undefined;
@@ -226,10 +227,11 @@ export class Values {
       this.#unjudged.add(value);
       verdicts.listeners.add(onSchema);
     }
-    const { payload, mismatch, incident } = verdicts.readKept(value, schemaId);
-    if (mismatch || incident?.kind === "schema-mismatch") return "mismatch";
-    if (verdicts.isLate(schemaId)) return "delayed";
-    return payload !== undefined && this.#accepts(declared, payload) ? undefined : "unreadable";
+    const reading = verdicts.readKept(value, schemaId);
+    const doubt = doubtOf(reading, verdicts.isLate(schemaId));
+    if (reading.payload === undefined || doubt === "delayed") return doubt;
+    if (this.#accepts(declared, reading.payload)) return doubt;
+    return doubt === "mismatch" ? "refused" : "unreadable";
   }
 
   /** Equal schemas prove nothing: they lack refinements, and a sender need not validate. */
@@ -247,13 +249,18 @@ export class Values {
 
   /** Reports the kept values that were read without the schema or the verdict that they have now. */
   #reviewSchemas(topic: string): void {
-    for (const entry of this.states.get(topic)?.entries() ?? []) {
-      if (!this.#usedSchemas.has(entry.value)) continue;
-      const schema = this.monitor.schemas.schemaOf(this.#originOf(topic, entry));
-      const wasUnjudged = this.#unjudged.delete(entry.value);
-      if (!wasUnjudged && schema === this.#usedSchemas.get(entry.value)) continue;
-      this.#usedSchemas.set(entry.value, schema);
-      this.#onNewSchema(topic, entry);
+    const state = this.states.get(topic);
+    for (const entry of state?.entries() ?? []) {
+      let isChanged = false;
+      // A value that is not current can still make the current one stale.
+      for (const held of state?.source.all(entry.key) ?? []) {
+        if (!this.#usedSchemas.has(held.value)) continue;
+        const schema = this.monitor.schemas.schemaOf(originOf(topic, held));
+        const wasUnjudged = this.#unjudged.delete(held.value);
+        isChanged ||= wasUnjudged || schema !== this.#usedSchemas.get(held.value);
+        this.#usedSchemas.set(held.value, schema);
+      }
+      if (isChanged) this.#onNewSchema(topic, entry);
     }
   }
 
@@ -285,8 +292,9 @@ export class Values {
     const adopt = (): void => {
       if (this.#opened.get(topic) !== opened) return state.close();
       const old = this.states.get(topic);
-      for (const { value, stale } of old?.entries() ?? [])
-        if (stale?.reason === "expired") this.#expired.set(value, stale);
+      for (const key of old?.keys() ?? [])
+        for (const { value, stale } of old?.source.all(key) ?? [])
+          if (stale?.reason === "expired") this.#expired.set(value, stale);
       this.states.set(topic, state);
       // The sender may have gone, with its description, when a client reads the value.
       const findSchema = (key: string): void => {
@@ -314,18 +322,17 @@ export class Values {
   }
 }
 
-/** The reason has applied since `cause` was sent. */
-function stalenessOf(reason: Staleness["reason"], cause: StateEntry<Uint8Array>): Staleness {
-  return { reason, since: new Date(Date.now() - (cause.ageMs ?? 0)) };
+function originOf(topic: string, { sender, details }: SourceEntry<Uint8Array>): Origin {
+  return { topic, sender, schemaId: details?.schemaId };
 }
 
 function withStaleness(
   entry: StateEntry<Uint8Array>,
-  stale: Staleness | undefined,
+  stale: Candidate["stale"],
 ): StateEntry<Uint8Array> {
-  return stale === undefined || stale === entry.stale
-    ? entry
-    : { ...entry, ageMs: entry.ageMs, isStale: true, stale };
+  if (stale === undefined) return entry;
+  const since = new Date(stale.sinceMs);
+  return { ...entry, ageMs: entry.ageMs, isStale: true, stale: { reason: stale.reason, since } };
 }
 
 export function entryJsonOf(entry: StateEntry<Uint8Array>, decoded: Decoded): string {

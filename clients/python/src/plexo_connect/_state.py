@@ -122,18 +122,21 @@ class State(Command, Generic[T]):
             # An unreadable value makes the older ones stale, even after its sender has gone.
             newer = others[header.get("index", len(others)) :]
             if any(self._entry_of(key, *other) is None for other in newer):
-                entry = replace(entry, stale="unreadable")
+                entry = _as_unreadable(entry)
             self._unconfirmed.discard(key)
             self._entries[key] = entry
             return
         # The sender's previous value stays current. It is not among those that the server has sent.
         shown = self._entries.get(key)
         if shown is None or shown.sender != header.get("sender"):
-            for other in reversed(others):
-                if entry := self._entry_of(key, *other):
-                    # Another thread must never see it fresh.
-                    self._entries[key] = replace(entry, stale="unreadable")
-                    break
+            for index in reversed(range(len(others))):
+                if entry := self._entry_of(key, *others[index]):
+                    # The newest value is stale for a reason of its own.
+                    is_newest = header.get("index", len(others)) <= index == len(others) - 1
+                    self._entries[key] = entry if is_newest else _as_unreadable(entry)
+                    self._has_unreadable = True
+                    self._unconfirmed.discard(key)
+                    return
         self._mark_unreadable(key)
 
     def _entry_of(self, key: str, header: Header, payload: bytes) -> Entry[T] | None:
@@ -151,7 +154,7 @@ class State(Command, Generic[T]):
         self._has_unreadable = True
         self._unconfirmed.discard(key)
         if key in self._entries:
-            self._entries[key] = replace(self._entries[key], stale="unreadable")
+            self._entries[key] = _as_unreadable(self._entries[key])
 
     def _end_snapshot(self, is_complete: bool, unknown_keys: list[str] | None) -> None:
         self.is_complete = is_complete and not self._has_unreadable
@@ -172,3 +175,8 @@ class State(Command, Generic[T]):
     def _changed(self) -> None:
         self._version += 1
         self._channel.notify()
+
+
+def _as_unreadable(entry: Entry[T]) -> Entry[T]:
+    """A mismatch comes first, because that value is not just old."""
+    return entry if entry.stale == "mismatch" else replace(entry, stale="unreadable")

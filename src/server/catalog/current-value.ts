@@ -1,0 +1,68 @@
+/**
+ * A replica holds payloads, so it takes every value for usable. This applies the rules of `decideKey`
+ * that depend on a reader's type, for HTTP and clients alike.
+ */
+import { ageMsOf, type SourceEntry, type StaleReason } from "../../core/state.ts";
+import { earlierOf } from "../../protocol/kept/key-decision.ts";
+import type { Doubts, SchemaDoubt } from "../../protocol/kept/viewed-value.ts";
+import type { Reading } from "./verdicts.ts";
+
+/** A value from a bucket or a broker has no doubts. */
+type Entry = SourceEntry<Uint8Array> & { readonly doubts?: Doubts };
+
+/** One sender's value of a key. A replica changes its entries in place, so this records their status. */
+export class Candidate {
+  readonly entry: Entry;
+  /** Whether the replica has chosen it. That choice also weighs the values of buckets and brokers. */
+  readonly isPreferred: boolean;
+  readonly hasLiveSender: boolean;
+  /** What the reader's type has against it. `refused` is a mismatch that it does not take. */
+  doubt: SchemaDoubt | "refused" | "unreadable" | undefined;
+  stale: Entry["stale"];
+
+  constructor(entry: Entry, isPreferred: boolean) {
+    this.entry = entry;
+    this.isPreferred = isPreferred;
+    this.hasLiveSender = entry.doubts ? entry.doubts.sender === undefined : !entry.isStale;
+    this.stale = entry.stale;
+  }
+}
+
+/** @param isLate See `Verdicts.isLate`. */
+export function doubtOf(
+  { payload, mismatch, incident }: Reading,
+  isLate: boolean,
+): Candidate["doubt"] {
+  if (payload === undefined) return incident?.kind === "schema-mismatch" ? "refused" : "unreadable";
+  if (mismatch) return "mismatch";
+  return isLate ? "delayed" : undefined;
+}
+
+/**
+ * Updates each `stale` by the doubts, and chooses the value that counts.
+ * @param all The values of a key, oldest first.
+ * @returns Undefined if none is usable.
+ */
+export function decideCurrent<C extends Candidate>(all: readonly C[]): C | undefined {
+  let preferred: C | undefined;
+  let byNewer: Entry["stale"];
+  for (const each of all.toReversed()) {
+    const { entry, doubt, stale: before } = each;
+    each.stale = doubt
+      ? stalenessOf(doubt === "refused" ? "mismatch" : doubt, entry)
+      : earlierOf(before, byNewer);
+    if (each.isPreferred && each.stale === before) preferred = each;
+    if (!isUsable(each)) byNewer = stalenessOf("unreadable", entry);
+    else if (doubt === "mismatch" && each.hasLiveSender) byNewer = stalenessOf("replaced", entry);
+  }
+  return preferred ?? all.findLast(({ stale }) => stale === undefined) ?? all.findLast(isUsable);
+}
+
+function isUsable({ doubt }: Candidate): boolean {
+  return doubt !== "unreadable" && doubt !== "refused";
+}
+
+/** The reason has applied since `cause` was sent. */
+function stalenessOf(reason: StaleReason, cause: Entry): Entry["stale"] {
+  return { reason, sinceMs: Date.now() - (ageMsOf(cause) ?? 0) };
+}
