@@ -3,7 +3,7 @@
  * for it. Control messages that arrive earlier wait until it is loaded.
  */
 
-import type { Ganglion } from "../../core/ganglion.ts";
+import type { Ganglion, Junction } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { dropIncident, failureIncident } from "../../core/incident.ts";
 import { isOtherSchema } from "../../core/schema-identity.ts";
@@ -55,6 +55,8 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   /** Undefined until the code is loaded. */
   services: Services | undefined;
   readonly #host: PlexusHost;
+  /** How many transports have a server that stores values. */
+  #storeCount = 0;
   readonly #importModule: () => Promise<Module>;
   readonly #createServices: (module: Module) => Services;
   #loading: Promise<Services> | undefined;
@@ -224,7 +226,11 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
   }
 
   gangliaChanged(): void {
-    this.services?.router.setGanglia(this.#host.ganglia(), this.#parent);
+    const ganglia = this.#host.ganglia();
+    this.services?.router.setGanglia(ganglia, this.#parent);
+    const before = this.#storeCount;
+    this.#storeCount = ganglia.filter(({ control }) => control?.store).length;
+    if (this.#storeCount > before) announceStore(this.#host.outermost());
   }
 
   parentChanged(): void {
@@ -308,4 +314,11 @@ async function whileConnected(control: Talk, wait: Promise<void>): Promise<void>
   };
   let timer = background.startTimer(stepMs, check);
   await Promise.race([wait, absent.opened]).finally(() => timer.cancel());
+}
+
+/** States read the servers of all plexuses that are nested in one another. */
+function announceStore(host: PlexusHost): void {
+  // "as": a plexus is the junction of its ganglia.
+  (host.plexus as Ganglion & Junction).talkersChanged?.();
+  for (const nested of host.nested()) announceStore(nested);
 }

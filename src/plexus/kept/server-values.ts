@@ -288,6 +288,9 @@ export class ServerValues {
     const hasValues = stored !== undefined && this.#owner.view.all(key).length > 0;
     if (stored && hasValues && this.#isNewest(key, stored.impulse, stored.stale?.sinceMs ?? 0)) {
       this.#hide(key);
+    } else if (!hasValues && this.hiddenKeys.has(key)) {
+      // Only older values have gone. The server reports the deletion of its own.
+      this.hiddenKeys.delete(key);
     } else if (stored) this.#delete(key);
     const awaited = this.#awaited.get(key);
     if (awaited !== undefined && this.#hasArrived(key, awaited.id)) this.#awaited.delete(key);

@@ -328,6 +328,43 @@ test("a record that a program has replaced leaves no copy, whenever a replica ha
   await expectAll(states, { A: 4 });
 });
 
+test("a restarted serve shows a closed program's newer value, also after deleting its own", async () => {
+  const { url } = await startStream();
+  const store = makeFolder()("store");
+  const { plexus } = await startProgram(url);
+  const states = [plexus.state(Target)];
+  const first = await serveOn(url, store);
+  await first.json(`/topics/${topic}`, { tank: "A", degrees: 12 });
+  await expectAll(states, { A: 12 });
+  await first.stop();
+  await plexus.transmit(Target, { tank: "A", degrees: 21 });
+  await plexus.close();
+
+  const { call, json } = await serveOn(url, store);
+  const expectShown = async () => {
+    await expect.poll(() => json(`/state/${topic}/A`)).toMatchObject({ value: { degrees: 21 } });
+    await expect
+      .poll(() => call("values", { topic, limit: 1 }))
+      .toMatchObject({ entries: [{ text: "21" }] });
+  };
+  await expectShown();
+  expect(await call("withdraw", { topic, key: "A" })).toHaveProperty("warning");
+  await expectShown();
+});
+
+test("a nested plexus reads the bucket of a transport that joins later", async () => {
+  const { url } = await startStream();
+  const { plexus } = await startProgram(url);
+  await plexus.transmit(Target, { tank: "A", degrees: 12 });
+  await plexus.close();
+  const inner = new plexo.Plexus();
+  await using outer = new plexo.Plexus({ ganglia: [inner] });
+  const states = [inner.state(Target)];
+  await expectAll(states, {});
+  outer.infuse(await plexo.openGanglion(url));
+  await expectAll(states, { A: [12, "restored"] });
+});
+
 test("a page's deletion reports the value of a running program only", async () => {
   const { url } = await startStream();
   const [one, two] = [await startReplica(url), await startReplica(url)];
