@@ -30,7 +30,7 @@ interface Entry<T> extends SourceEntry<T> {
   readonly byteCount: number | undefined;
 }
 
-/** The values of one key, and the position of the current one. */
+/** The values of one key, and the position of the current one, or -1 for the last. */
 interface Values<T> {
   readonly all: readonly Entry<T>[];
   readonly index: number;
@@ -84,7 +84,7 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
 
   current(key: string): Entry<T> | undefined {
     const values = this.#values.get(key);
-    return values?.all[values.index];
+    return values?.all.at(values.index);
   }
 
   all(key: string): readonly Entry<T>[] {
@@ -224,7 +224,8 @@ export class ClientStateSource<T> implements StateSource<T>, Command {
     const all = readable.map((each) =>
       outdated.includes(each) ? asStale(each, "unreadable", sinceMs) : each,
     );
-    this.#set(key, { all, index: entry ? readable.indexOf(entry) : all.length - 1 });
+    // If the server's choice is unreadable or has turned stale, no value is fresh, and the last counts.
+    this.#set(key, { all, index: entry ? all.indexOf(entry) : -1 });
   }
 
   #markUnreadable(key: string): void {

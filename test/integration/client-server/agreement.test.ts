@@ -42,6 +42,12 @@ async function startSite(type: Neuron = Celsius) {
       await sender.transmit(version, { tank: "A", value });
       return sender;
     },
+    /** Resolves when the readers have all earlier changes of a sender. */
+    untilRead: async (sender: Plexus, version: Neuron) => {
+      await sender.flush();
+      await sender.transmit(version, { tank: "B", value: 0 });
+      await expect.poll(() => ofPlexus.get("B") && ofClient.get("B")).toBeDefined();
+    },
     expectShown: async (shown: string) => {
       const read = async () => ({
         plexus: summaryOf(ofPlexus.entry("A")),
@@ -61,7 +67,7 @@ async function startSite(type: Neuron = Celsius) {
 test.each(["marked", "expired"])(
   "a mismatch that is %s hides an older value while its sender runs",
   async (reason) => {
-    const { send, expectShown } = await startSite();
+    const { send, untilRead, expectShown } = await startSite();
     await send(Celsius, 20);
     await expectShown("20 fresh");
     const type =
@@ -69,7 +75,7 @@ test.each(["marked", "expired"])(
     const sender = await send(type, 68);
     await expectShown("68 mismatch");
     if (reason === "marked") sender.markStale(type, "A");
-    await sender.flush();
+    await untilRead(sender, type);
     await expectShown("68 mismatch");
     await sender.close();
     await expectShown("20 fresh");
@@ -110,4 +116,17 @@ test("an unreadable value changes the reason of neither a mismatch nor a newer v
   await expectShown("20 marked");
   last.withdraw(Celsius, "A");
   await expectShown("68 mismatch");
+});
+
+test("the last value counts if an unreadable one leaves none fresh", async () => {
+  const { send, expectShown } = await startSite();
+  await send(Celsius, 19);
+  await expectShown("19 fresh");
+  const second = await send(Untyped, "warm");
+  await expectShown("19 unreadable");
+  const third = await send(Celsius, 20);
+  await expectShown("20 fresh");
+  second.markStale(Untyped, "A");
+  third.markStale(Celsius, "A");
+  await expectShown("20 marked");
 });

@@ -118,26 +118,23 @@ class State(Command, Generic[T]):
 
     def _replace(self, key: str, header: Header, payload: bytes) -> None:
         others, self._others = self._others, []
-        if entry := self._entry_of(key, header, payload):
-            # An unreadable value makes the older ones stale, even after its sender has gone.
-            newer = others[header.get("index", len(others)) :]
-            if any(self._entry_of(key, *other) is None for other in newer):
-                entry = _as_unreadable(entry)
-            self._unconfirmed.discard(key)
+        index = header.get("index", len(others))
+        entry = self._entry_of(key, header, payload)
+        newer = [self._entry_of(key, *other) for other in others[index:]]
+        self._unconfirmed.discard(key)
+        if entry and all(newer):
             self._entries[key] = entry
             return
+        self._has_unreadable |= entry is None
+        # An unreadable value makes the older ones stale. None is fresh then, so the last counts.
+        sent = [*(self._entry_of(key, *other) for other in others[:index]), entry, *newer]
+        last = next(filter(None, reversed(sent)), None)
         # The sender's previous value stays current. It is not among those that the server has sent.
         shown = self._entries.get(key)
-        if shown is None or shown.sender != header.get("sender"):
-            for index in reversed(range(len(others))):
-                if entry := self._entry_of(key, *others[index]):
-                    # The newest value is stale for a reason of its own.
-                    is_newest = header.get("index", len(others)) <= index == len(others) - 1
-                    self._entries[key] = entry if is_newest else _as_unreadable(entry)
-                    self._has_unreadable = True
-                    self._unconfirmed.discard(key)
-                    return
-        self._mark_unreadable(key)
+        if last is None or (entry is None and shown and shown.sender == header.get("sender")):
+            self._mark_unreadable(key)
+        else:
+            self._entries[key] = last if last is sent[-1] else _as_unreadable(last)
 
     def _entry_of(self, key: str, header: Header, payload: bytes) -> Entry[T] | None:
         try:
