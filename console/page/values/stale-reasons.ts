@@ -12,7 +12,7 @@ export const staleReasons: Record<StaleReason, { readonly short: string; readonl
     // `markStale` is for a gateway whose device has failed. It carries no reason of its own.
     marked: { short: "lost the source", long: "reported its device or source as unavailable" },
     replaced: { short: "was overruled", long: "has an older value than another sender had" },
-    unreadable: { short: "sent a bad update", long: "sent a newer value that cannot be read" },
+    unreadable: { short: "sent a bad update", long: "sent an update that is not valid" },
     mismatch: { short: "has another schema", long: "sent it with a schema of another meaning" },
     missed: { short: "sent a lost update", long: "made a later change that has not arrived" },
     restored: { short: "has no update", long: "has not updated it since it was stored" },

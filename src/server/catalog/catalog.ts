@@ -26,6 +26,7 @@ import {
   storeDurable,
 } from "../store/durable-changes.ts";
 import { followRecords } from "../store/sent-store.ts";
+import type { Candidate } from "./current-value.ts";
 import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
 import { type RawQuestion, rawQuestion } from "./raw-question.ts";
 import { Rejection } from "./rejection.ts";
@@ -36,6 +37,13 @@ interface CatalogOptions {
   readonly types?: readonly (Neuron | Question)[] | undefined;
   readonly topics?: readonly TopicPattern[] | undefined;
   readonly ignored?: readonly TopicPattern[] | undefined;
+}
+
+/** The kept values, as the server's own types see them. */
+interface KeptValues {
+  /** By topic. */
+  readonly states: ReadonlyMap<string, State<Uint8Array>>;
+  judge(topic: string, key: string): readonly Candidate[];
 }
 
 /** The part of the server that writes. */
@@ -80,8 +88,8 @@ export class Catalog {
   readonly declarations: ReadonlyMap<string, Declaration>;
   /** The monitor of the server's log and console, if it has one. The gateway shares its descriptions. */
   observer: Monitor | undefined;
-  /** The gateway's states by topic, if the server has a gateway. */
-  states: ReadonlyMap<string, State<Uint8Array>> | undefined;
+  /** Those of the gateway, if the server has one. */
+  values: KeptValues | undefined;
   readonly #types = new Map<string, ServedType>();
   readonly #served = new TopicSet();
   readonly #ignored = new TopicSet();
@@ -230,7 +238,7 @@ export class Catalog {
 
   /** Call it after a withdrawal; see `reportRemainingValue`. */
   reportRemaining(topic: string, key: string | undefined): string | undefined {
-    const state = this.find(topic)?.kept?.isDurable ? this.states?.get(topic) : undefined;
+    const state = this.find(topic)?.kept?.isDurable ? this.values?.states.get(topic) : undefined;
     return state && reportRemainingValue(this.plexus, { topic, key }, state.source);
   }
 

@@ -90,6 +90,7 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
       return logNow();
     },
     network: live?.monitor.network,
+    catalog: options.network?.catalog,
     ownId: live?.monitor.id,
     clock,
     urls: options.network?.urls,

@@ -34,7 +34,6 @@ export class Sender {
     this.#plexus = plexus;
     this.#view = view;
     this.#limits = limits;
-    view.catalog.states = view.states;
     this.#deviceStates = new DeviceStates(plexus, view.states);
   }
 

@@ -15,6 +15,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { Candidate, decideCurrent, doubtOf } from "../catalog/current-value.ts";
 import { type Keep, type Replica, Replicas } from "../catalog/replicas.ts";
 import { type Decoded, ServedType, valueJsonOf } from "../catalog/served-type.ts";
+import type { Verdicts } from "../catalog/verdicts.ts";
 import { Problem } from "./problem.ts";
 
 /** A kept value. `decoded` is undefined if it is unreadable. */
@@ -55,6 +56,8 @@ export class Values {
   /** They only decode, for the event streams of topics that no program has described. */
   readonly #undescribed = new Map<string, ServedType>();
   readonly #opened = new Map<string, Opened>();
+  /** By topic, those of the declared kept types, once they have loaded. */
+  readonly #verdicts = new Map<string, Verdicts>();
   /** The values that an earlier limit has expired. A strict subscriber's restart must not end an alarm. */
   readonly #expired = new WeakMap<Uint8Array, Candidate["stale"]>();
   /** The schema by which each kept value was last read. */
@@ -82,6 +85,7 @@ export class Values {
   ) {
     const { plexus, topics } = catalog;
     this.catalog = catalog;
+    catalog.values = this;
     this.#onNewSchema = onNewSchema;
     this.#plexus = plexus;
     this.monitor = new Monitor(plexus, {
@@ -132,11 +136,9 @@ export class Values {
    * @param current The replica's choice.
    */
   readLater(topic: string, current: StateEntry<Uint8Array>): () => Promise<KeptEntry> {
-    const state = this.states.get(topic);
-    const { key } = current;
-    const [preferred, entries] = [state?.source.current(key), state?.all(key)];
-    const readers = (state?.source.all(key) ?? []).map((each, index) =>
-      this.#readerOf(topic, new Candidate(each, each === preferred), entries?.[index] ?? current),
+    const entries = this.states.get(topic)?.all(current.key);
+    const readers = this.#candidatesOf(topic, current.key).map((each, index) =>
+      this.#readerOf(topic, each, entries?.[index] ?? current),
     );
     return async () => {
       const all: ReadValue[] = [];
@@ -148,6 +150,25 @@ export class Values {
     };
   }
 
+  /** The status of each value of a key, for a reader that has the payloads and cannot wait. */
+  judge(topic: string, key: string): readonly Candidate[] {
+    const all = this.#candidatesOf(topic, key);
+    for (const each of all)
+      each.doubt = this.#doubtOf(each.entry.value, originOf(topic, each.entry));
+    decideCurrent(all);
+    return all;
+  }
+
+  #candidatesOf(topic: string, key: string): Candidate[] {
+    const source = this.states.get(topic)?.source;
+    const preferred = source?.current(key);
+    return (source?.all(key) ?? []).map((entry) => {
+      const candidate = new Candidate(entry, entry === preferred);
+      candidate.stale ??= this.#expired.get(entry.value);
+      return candidate;
+    });
+  }
+
   #readerOf(
     topic: string,
     candidate: Candidate,
@@ -155,14 +176,17 @@ export class Values {
   ): () => Promise<ReadValue> {
     const { value } = candidate.entry;
     const origin = originOf(topic, candidate.entry);
-    candidate.stale ??= this.#expired.get(value);
     const found = this.#schemaOf(origin).then((schema) => {
       this.#usedSchemas.set(value, schema);
       return schema;
     });
     return async () => {
       const decoded = await this.decode(value, origin, await found);
-      const doubt = await this.#doubtOf(value, origin);
+      await (await this.#loadVerdicts(topic))?.wait(
+        { sender: origin.sender, schemaId: origin.schemaId },
+        true,
+      );
+      const doubt = this.#doubtOf(value, origin);
       candidate.doubt = decoded === undefined ? "unreadable" : doubt;
       return Object.assign(candidate, { shown, decoded });
     };
@@ -213,20 +237,25 @@ export class Values {
     return schemas.schemaOf(origin);
   }
 
+  async #loadVerdicts(topic: string): Promise<Verdicts | undefined> {
+    const declared = this.catalog.declarations.get(topic)?.neuron;
+    if (declared !== undefined && !this.#verdicts.has(topic))
+      this.#verdicts.set(topic, await this.#replicas.declaredVerdictsOf(declared));
+    return this.#verdicts.get(topic);
+  }
+
   /** Why the value is stale or unreadable for a reader with the declared type. */
-  async #doubtOf(
-    value: Uint8Array,
-    { topic, sender, schemaId }: Origin,
-  ): Promise<Candidate["doubt"]> {
+  #doubtOf(value: Uint8Array, { topic, sender, schemaId }: Origin): Candidate["doubt"] {
     const declared = this.catalog.declarations.get(topic)?.neuron;
     const onSchema = this.#opened.get(topic)?.onSchema;
     if (declared === undefined || onSchema === undefined) return undefined;
-    const verdicts = await this.#replicas.declaredVerdictsOf(declared);
-    await verdicts.wait({ sender, schemaId }, true);
+    const verdicts = this.#verdicts.get(topic);
+    if (verdicts === undefined) return "delayed";
     if (verdicts.isOpen(schemaId)) {
       this.#unjudged.add(value);
       verdicts.listeners.add(onSchema);
     }
+    if (verdicts.wait({ sender, schemaId }, true) !== undefined) return "delayed";
     const reading = verdicts.readKept(value, schemaId);
     const doubt = doubtOf(reading, verdicts.isLate(schemaId));
     if (reading.payload === undefined || doubt === "delayed") return doubt;
@@ -284,6 +313,7 @@ export class Values {
     if (last !== undefined) last.replica.keyOfPayload = undefined;
     replica.keyOfPayload = (payload) => type.keyOfPayload(payload);
     void type.loadKeyFormat();
+    void this.#loadVerdicts(topic);
     if (last?.replica === replica && last.staleAfterMs === staleAfterMs) return;
     const onSchema = last?.onSchema ?? (() => this.#reviewSchemas(topic));
     const opened = { replica, staleAfterMs, onSchema };

@@ -3,9 +3,9 @@
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
-import { Neuron } from "plexo";
+import { Neuron, openGanglion, Plexus } from "plexo";
 import { openRecording } from "plexo/record";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { needs } from "../../support/platform.ts";
 import { brewery, Celsius, Fahrenheit, Note, reading, schemaOf, session, Wire } from "./wire.ts";
@@ -85,18 +85,23 @@ test("after a restart with lost acks, the log has each reading once, at its time
   expect(logged).toEqual(Array.from({ length: count }, (_, index) => [index + 1, index + 1]));
 });
 
-test("a declared durable type holds for every client, and a refused value replaces nothing", async () => {
-  const file = makeFolder();
+function writeTypes(path: string): void {
   const urlOf = (name: string) =>
     JSON.stringify(pathToFileURL(createRequire(import.meta.url).resolve(name)));
   writeFileSync(
-    file("types.mjs"),
+    path,
     `import { Namespace, Neuron } from ${urlOf("plexo")};
     import { jsonCodec } from ${urlOf("plexo/json")};
     import * as z from ${urlOf("zod")};
     const codec = jsonCodec(z.object({ tank: z.string(), value: z.number().max(30).meta({ unit: "°C" }) }));
-    export const Setpoint = new Neuron("Setpoint", new Namespace("dev.brewery"), codec, { keep: "tank", durable: true });`,
+    export const Setpoint = new Neuron("Setpoint", new Namespace("dev.brewery"), codec, { keep: "tank", durable: true });
+    export const Level = new Neuron("Level", "dev.brewery", codec, { keep: "tank", staleAfterMs: 1 });`,
   );
+}
+
+test("a declared durable type holds for every client, and a refused value replaces nothing", async () => {
+  const file = makeFolder();
+  writeTypes(file("types.mjs"));
   writeFileSync(file("tokens"), `${Setpoint.name} dial\n`, { mode: 0o600 });
   const files = ["--types", file("types.mjs"), "--publish-token-file", file("tokens")];
   const served = await startServe(["pair://127.0.0.1:0?bind", ...files, "--store", file("store")]);
@@ -128,4 +133,32 @@ test("a declared durable type holds for every client, and a refused value replac
         isStale: false,
         senderName: "plexo serve (store)",
       });
+});
+
+test("the console judges the present values by the declared types", async () => {
+  const file = makeFolder();
+  writeTypes(file("types.mjs"));
+  const files = ["--types", file("types.mjs"), "--store", file("store")];
+  const { socketUrl, token, call } = await startServe(["pair://127.0.0.1:0?bind", ...files]);
+  const cases = [
+    ["A", "Setpoint", Celsius, 12, undefined],
+    ["B", "Setpoint", Celsius, 120, "unreadable"],
+    ["C", "Setpoint", Fahrenheit, 20, "mismatch"],
+    ["D", "Level", Celsius, 12, "expired"],
+  ] as const;
+  for (const [key, name, { codec }, value, reason] of cases) {
+    const program = new Plexus({ ganglia: [await openGanglion(socketUrl, { token })] });
+    onTestFinished(() => program.close({ lingerMs: 0 }));
+    const type = new Neuron(name, brewery, codec, { keep: "tank" });
+    await program.transmit(type, { tank: key, value });
+    const row = { topic: type.name, key };
+    const read = async () => ({
+      cards: (await call("values", { ...row, limit: 1 })).entries.map(({ stale }) => stale?.reason),
+      tone: (await call("rows", { rows: [row] }))[0].tone,
+    });
+    await expect.poll(read).toEqual({ cards: [reason], tone: reason ? "stale" : "value" });
+  }
+  await expect
+    .poll(() => call("overview", { search: "", onlyProblems: true, limit: 9, selected: [] }))
+    .toMatchObject({ cards: ["B", "C", "D"].map((key) => ({ rows: [{ key }] })) });
 });

@@ -10,7 +10,7 @@ export interface Reading {
   readonly message: StoredMessage | undefined;
   readonly track: Track | undefined;
   /** Present if the value is stale. */
-  readonly problem: StatusChange | undefined;
+  readonly problem: Pick<StatusChange, "status" | "timeMs" | "sinceMs"> | undefined;
   readonly rank: number;
 }
 
@@ -34,13 +34,17 @@ export class Line {
 
   /** The current value, as `State.entry` has it. */
   readingAt(atMs: number): Reading | undefined {
-    const readings = this.sources.flatMap((source) => {
+    return currentOf(this.readingsAt(atMs));
+  }
+
+  /** The value of each sender. */
+  readingsAt(atMs: number): Reading[] {
+    return this.sources.flatMap((source) => {
       const problem = source.problemAt(atMs);
       if (!source.isKnownAt(atMs) || problem?.status === "withdrawn") return [];
       const message = source.messageAt(atMs);
       return { source, message, track: source.track, problem, rank: source.rankAt(atMs, message) };
     });
-    return currentOf(readings);
   }
 }
 

@@ -1,5 +1,6 @@
 /** What all queries read: the history, the network if there is one, and the time. */
 import type { Network, NetworkType } from "plexo/network";
+import type { Catalog } from "../../catalog/catalog.ts";
 import type { History } from "../history/index.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { OfflineTypes } from "./offline-types.ts";
@@ -17,6 +18,8 @@ const listMsMax = 500;
 export class Context {
   readonly history: History;
   readonly network: Network | undefined;
+  /** For the present of a console that is a part of a server. */
+  readonly catalog: Catalog | undefined;
   readonly #startedMs = Date.now();
   readonly #ownId: string | undefined;
   readonly #clock: () => number;
@@ -32,7 +35,9 @@ export class Context {
     ownId: string | undefined,
     clock: () => number = Date.now,
     others: () => readonly History[] = () => [],
+    catalog?: Catalog,
   ) {
+    this.catalog = catalog;
     this.#others = others;
     this.history = history;
     this.network = network;

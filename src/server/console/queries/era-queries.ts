@@ -1,4 +1,5 @@
 /** Answers the page's queries from all histories of a console, and from its log where those are thinned. */
+import type { Catalog } from "../../catalog/catalog.ts";
 import type { Input, Messages, Plot, Queries, TypeDetail } from "../api.ts";
 import type { Handlers } from "../calls.ts";
 import type { Eras } from "../eras.ts";
@@ -20,6 +21,7 @@ export interface EraQueriesOptions extends QueriesOptions {
   /** At least one of the two is present. */
   readonly live: Eras | undefined;
   readonly log: RecordingLoader | undefined;
+  readonly catalog?: Catalog | undefined;
 }
 
 /** A clock that shows an earlier time has never been set. */
@@ -107,11 +109,11 @@ export class EraQueries {
   }
 
   get #present(): { readonly context: Context; readonly queries: PresentQueries } {
-    const { live, log, network, ownId, clock } = this.#options;
+    const { live, log, network, ownId, clock, catalog } = this.#options;
     // "as": there is a network or a log.
     const history = (live?.current ?? this.#histories[0] ?? log?.recent.current) as History;
     if (this.#cached?.context.history !== history) {
-      const context = new Context(history, network, ownId, clock, () => this.#histories);
+      const context = new Context(history, network, ownId, clock, () => this.#histories, catalog);
       this.#cached = { context, queries: presentQueries(context, this.#options) };
     }
     return this.#cached;

@@ -10,6 +10,7 @@ import { keyCountOf, linesAt, unseenAt } from "./lines.ts";
 import { isMisspelt } from "./near-names.ts";
 import { chainsOf, piecesOf } from "./pieces.ts";
 import { pointsOf } from "./plot.ts";
+import { readerOf } from "./readings.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 import { summaryOf } from "./summary.ts";
 
@@ -34,9 +35,10 @@ export function rowOf(
     if (type?.hasKeys === true)
       return { text: formatCount(keyCountOf(lines), "key"), tone: "note" };
   }
+  const read = readerOf(context, topic, wantedMs);
   const reading = currentOf(
     lines.flatMap((line) => {
-      const current = line.readingAt(atMs);
+      const current = read(line);
       return current === undefined ? [] : { ...current, line };
     }),
   );

@@ -10,6 +10,7 @@ import type { Context } from "./context.ts";
 import { entityNameOf } from "./devices.ts";
 import { rankedFields } from "./fields.ts";
 import { labelOf, linesAt, stalenessOf, unseenAt } from "./lines.ts";
+import { readerOf } from "./readings.ts";
 import { summaryOf } from "./summary.ts";
 
 const dropped: Content = {
@@ -27,8 +28,9 @@ export function values(context: Context, query: Input<"values">): Values {
   const contentOf = contentReader(type);
   const mainIndex = rankedFields(type).plotted[0]?.index ?? -1;
   const shown = type.hasKeys ? lines.slice(0, query.limit) : lines.slice(-query.limit);
+  const read = readerOf(context, query.topic, query.atMs);
   const cards = shown.flatMap((line) => {
-    const reading = line.readingAt(atMs);
+    const reading = read(line);
     if (reading === undefined) return [];
     return split(type, reading, query.by, atMs).map((part) => ({ line, ...part }));
   });

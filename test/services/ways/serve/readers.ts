@@ -1,12 +1,13 @@
 /** The ways to read a kept value from `plexo serve`. */
 import { connect } from "plexo/client";
 import { expect } from "vitest";
+import { consoleAt } from "../../../support/console/running-console.ts";
 import type { Reading, Type } from "../types.ts";
 import type { Site } from "./site.ts";
 
 const often = { interval: 5 };
 
-/** After `write`, a plexus, an open and a new client state, `/state`, `/events` and `/metrics` all still show this value. */
+/** After `write`, a plexus, an open and a new client state, `/state`, `/events` and `/metrics` all still show this value. The console agrees on its freshness. */
 export async function expectShown(
   { plexus, server: { origin, token } }: Site,
   type: Type,
@@ -37,6 +38,12 @@ export async function expectShown(
   expect(await (await get("/metrics")).text()).toContain(
     `plexo_value_stale{topic="${type.name}",key="${key}"} ${Number(shown.isStale)}`,
   );
+  const page = consoleAt(`${origin}/#token=${token}`, undefined);
+  const readCards = async () =>
+    (await page.call("values", { topic: type.name, key, limit: 1 })).entries.map(
+      (each) => "stale" in each,
+    );
+  await expect.poll(readCards, often).toEqual([shown.isStale]);
 }
 
 async function firstEventOf({ body }: Response, key: string): Promise<unknown> {

@@ -8,6 +8,7 @@ import type { TypeHistory } from "../../history/type-history.ts";
 import { isHuge } from "../content.ts";
 import type { Context } from "../context.ts";
 import { linesAt, stalenessOf } from "../lines.ts";
+import { readerOf } from "../readings.ts";
 import { summaryOf, summaryOfField } from "../summary.ts";
 import { sentMsOf } from "../values.ts";
 
@@ -40,9 +41,8 @@ export function* currentValues(context: Context, topic: string, key?: string): G
   const { nowMs } = context;
   const type = context.pastOf(topic);
   if (type === undefined) return;
-  const readings = linesAt(context, type, nowMs, key).flatMap(
-    (line) => line.readingAt(nowMs) ?? [],
-  );
+  const read = readerOf(context, topic);
+  const readings = linesAt(context, type, nowMs, key).flatMap((line) => read(line) ?? []);
   for (const reading of type.hasKeys ? readings : [currentOf(readings)]) {
     if (reading !== undefined) yield { type, reading, value: decode(reading.message) };
   }
