@@ -230,7 +230,7 @@ export class ControlLoader<Module extends LoadedModule, Services extends LoadedS
     this.services?.router.setGanglia(ganglia, this.#parent);
     const before = this.#storeCount;
     this.#storeCount = ganglia.filter(({ control }) => control?.store).length;
-    if (this.#storeCount > before) announceStore(this.#host.outermost());
+    if (this.#storeCount > before) announceStore(this.#host.outermost(), this.#host.plexus);
   }
 
   parentChanged(): void {
@@ -317,8 +317,8 @@ async function whileConnected(control: Talk, wait: Promise<void>): Promise<void>
 }
 
 /** States read the servers of all plexuses that are nested in one another. */
-function announceStore(host: PlexusHost): void {
+function announceStore(host: PlexusHost, from: Ganglion): void {
   // "as": a plexus is the junction of its ganglia.
-  (host.plexus as Ganglion & Junction).talkersChanged?.();
-  for (const nested of host.nested()) announceStore(nested);
+  (host.plexus as Ganglion & Junction).talkersChanged?.(from);
+  for (const nested of host.nested()) announceStore(nested, from);
 }
