@@ -236,6 +236,11 @@ export class ServerValues {
     });
   }
 
+  /** A stream without a readable bucket shows no withdrawals. */
+  get #learnsOfDeletions(): boolean {
+    return this.#watches.size > 0 && this.#areServersRead !== false;
+  }
+
   #hide(key: string): void {
     this.hiddenKeys.add(key);
     this.#owner.view.conflicts?.outdate(key);
@@ -288,7 +293,7 @@ export class ServerValues {
     const hasValues = stored !== undefined && this.#owner.view.all(key).length > 0;
     if (stored && hasValues && this.#isNewest(key, stored.impulse, stored.stale?.sinceMs ?? 0)) {
       this.#hide(key);
-    } else if (!hasValues && this.hiddenKeys.has(key)) {
+    } else if (!hasValues && this.hiddenKeys.has(key) && this.#learnsOfDeletions) {
       // Only older values have gone. The server reports the deletion of its own.
       this.hiddenKeys.delete(key);
     } else if (stored) this.#delete(key);
