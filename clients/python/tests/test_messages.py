@@ -64,15 +64,16 @@ async def test_a_state_follows_its_keys_until_it_is_closed(client, remote, types
     assert [entries["A"].is_stale async for entries in changes] == [True]
 
 
+class Positive(Reading):
+    def model_post_init(self, _context):
+        if self.value < 0:
+            raise ValueError("it is negative")
+
+
 async def test_an_unreadable_value_leaves_other_reasons_alone(server, client, remote, types):
     class Fahrenheit(BaseModel):
         tank: str
         value: Annotated[float, Unit("°F")]
-
-    class Positive(Reading):
-        def model_post_init(self, _context):
-            if self.value < 0:
-                raise ValueError("it is negative")
 
     state = client.state(Neuron("Heat", types.namespace, Positive, keep="tank", mismatch=None))
     outdated = Neuron("Heat", types.namespace, Fahrenheit, keep="tank")
@@ -86,6 +87,19 @@ async def test_an_unreadable_value_leaves_other_reasons_alone(server, client, re
         await until(lambda: state.fresh("B"))
     await until(lambda: state.entry("B").is_stale)
     assert [state.entry(tank).stale for tank in "AB"] == ["mismatch", "closed"]
+
+
+async def test_the_last_value_counts_if_none_stays_fresh(server, client, remote, types):
+    state = client.state(Neuron("Heat", types.namespace, Positive, keep="tank"))
+    brief = Neuron("Heat", types.namespace, Reading, keep="tank", stale_after_ms=1)
+    await client.transmit(types.heat, A)
+    await until(lambda: state.fresh("A"))
+    await remote.transmit(brief, Reading(tank="A", value=-1))
+    await until(lambda: state.entry("A").stale == "unreadable")
+    async with connect(server.url, token=TOKEN) as last:
+        await last.transmit(brief, Reading(tank="A", value=3))
+        await until(lambda: state.entry("A").stale == "expired")
+        assert state.entry("A").value.value == 3
 
 
 async def test_another_unit_is_withheld(client, remote, types, caplog):

@@ -2,7 +2,6 @@
 import type { Plexus } from "plexo";
 import { Monitor, type MonitorEvent } from "plexo/monitor";
 import { Catalog } from "../catalog/catalog.ts";
-import { listenerOf } from "../catalog/declared-types.ts";
 import type { ServedType } from "../catalog/served-type.ts";
 import type { Commands, RecordCommands, Status, TypeDetail } from "./api.ts";
 import { type Handlers, refusedCommands, refusedRecordCommands, runCall } from "./calls.ts";
@@ -118,7 +117,7 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
     async type(query) {
       const detail = await queries.handlers.type(query);
       const served = options.network?.catalog?.find(query.topic);
-      return detail && served ? withServedForm(detail, served) : detail;
+      return detail && served ? withKeyField(detail, served) : detail;
     },
     ...(live?.commands ?? refusalsOf(offlineReason)),
   };
@@ -153,14 +152,12 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
   };
 }
 
-/** The form follows the catalog that checks it, also if no running program announces the type. */
-function withServedForm(detail: TypeDetail, { kept, declaration }: ServedType): TypeDetail {
+/** The catalog knows the key field even if no running program announces it. */
+function withKeyField(detail: TypeDetail, { kept }: ServedType): TypeDetail {
   const keyField = kept?.keyField;
-  const schema = declaration && listenerOf(declaration).schema;
   return {
     ...detail,
     ...(detail.kept && keyField !== undefined && { kept: { ...detail.kept, keyField } }),
-    ...(schema?.notation === "json-schema" && { formSchema: schema.text }),
   };
 }
 

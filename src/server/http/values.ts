@@ -69,8 +69,8 @@ export class Values {
   readonly #onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void;
   /** The kept values that were read while their schema was not yet compared with the declared one. */
   readonly #unjudged = new WeakSet<Uint8Array>();
-  /** The kept values that the declared codec has read. */
-  readonly #accepted = new WeakSet<Uint8Array>();
+  /** By kept value, whether the declared codec can read it. */
+  readonly #accepted = new WeakMap<Uint8Array, boolean>();
   readonly #reviews = new Pacer(
     (topic) => this.#reviewSchemas(topic),
     (topic) => this.states.get(topic)?.source.keyCount ?? 0,
@@ -265,15 +265,9 @@ export class Values {
 
   /** Equal schemas prove nothing: they lack refinements, and a sender need not validate. */
   #accepts({ codec }: Neuron, payload: Uint8Array): boolean {
-    if (this.#accepted.has(payload)) return true;
-    try {
-      // A codec may modify the bytes.
-      codec.decode(new Uint8Array(payload));
-    } catch {
-      return false;
-    }
-    this.#accepted.add(payload);
-    return true;
+    const isAccepted = this.#accepted.get(payload) ?? decodes(codec, payload);
+    this.#accepted.set(payload, isAccepted);
+    return isAccepted;
   }
 
   /** Reports the kept values that were read without the schema or the verdict that they have now. */
@@ -349,6 +343,16 @@ export class Values {
     const { internals } = this.#plexus;
     const synapse = internals.synapses.find(topic);
     if (isPosted && synapse?.kept?.codec.isRaw) internals.cache().markStale(synapse, key);
+  }
+}
+
+function decodes(codec: Neuron["codec"], payload: Uint8Array): boolean {
+  try {
+    // A codec may modify the bytes.
+    codec.decode(new Uint8Array(payload));
+    return true;
+  } catch {
+    return false;
   }
 }
 

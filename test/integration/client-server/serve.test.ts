@@ -161,4 +161,7 @@ test("the console judges the present values by the declared types", async () => 
   await expect
     .poll(() => call("overview", { search: "", onlyProblems: true, limit: 9, selected: [] }))
     .toMatchObject({ cards: ["B", "C", "D"].map((key) => ({ rows: [{ key }] })) });
+  // The form is in °C, so it must not start from the value in °F.
+  const { example } = await call("type", { topic: Setpoint.name, key: "C" });
+  expect(JSON.parse(example).value).toBe(0);
 });

@@ -1,7 +1,9 @@
 /** Replicas on one stream share the durable values that are written through them. */
 import { once } from "node:events";
+import { writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { pathToFileURL } from "node:url";
 import * as plexo from "plexo";
 import { connect } from "plexo/client";
 import { ClientServer } from "plexo/client/server";
@@ -350,6 +352,25 @@ test("a restarted serve shows a closed program's newer value, also after deletin
   await expectShown();
   expect(await call("withdraw", { topic, key: "A" })).toHaveProperty("warning");
   await expectShown();
+});
+
+test("the console shows the bucket's value of a declared type until it is replaced", async () => {
+  const { url } = await startStream();
+  const file = makeFolder();
+  writeFileSync(
+    file("types.mjs"),
+    `import { Neuron, stringCodec } from "${pathToFileURL("dist/index.js").href}";
+    export const Mode = new Neuron("Mode", "dev.brewery", stringCodec, { keep: true });`,
+  );
+  const Mode = new plexo.Neuron("Mode", "dev.brewery", plexo.stringCodec, { keep: true });
+  const { plexus } = await startProgram(url);
+  await plexus.transmit(Mode, "cooling");
+  await plexus.close();
+  const { call } = await startServe([url, "--types", file("types.mjs"), "--store", file("store")]);
+  const read = () => call("values", { topic: Mode.name, limit: 9 });
+  await expect.poll(read).toMatchObject({ entries: [{ text: "cooling" }] });
+  await (await startProgram(url)).plexus.transmit(Mode, "idle");
+  await expect.poll(read).toMatchObject({ entries: [{ text: "idle" }], totalCount: 1 });
 });
 
 test("a nested plexus reads the bucket of a transport that joins later", async () => {

@@ -85,6 +85,9 @@ export async function serve(
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     store.publisher?.internals.cache().serversChanged();
+    for (const [topic, { neuron }] of catalog.declarations)
+      if (neuron.isKept && catalog.serves(topic))
+        observer.monitor.subscribeKept(topic, neuron.hasKeys);
     programFinder.watch(plexus.internals.host.ganglia().map(({ ganglion }) => ganglion));
     // A page of another site has no token, so the host name need not be checked.
     const access = {

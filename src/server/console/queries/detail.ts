@@ -1,6 +1,7 @@
 /** The description of one type. */
 import type { SchemaText } from "plexo/network";
 import { payloadFormatOf } from "plexo/schemas";
+import { listenerOf } from "../../catalog/declared-types.ts";
 import type { Input, TypeDetail } from "../api.ts";
 import type { Line } from "../history/line.ts";
 import type { KnownSchema } from "../history/schemas.ts";
@@ -11,6 +12,7 @@ import type { Context, KnownType } from "./context.ts";
 import { exampleOf } from "./example.ts";
 import { describeField, rankedFields, unitOf } from "./fields.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
+import { isMismatch } from "./readings.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 
 const keysMax = 500;
@@ -26,8 +28,11 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
   const kept = keptOf(type);
   const answerTopic = answerTopicOf(type);
   const listeners = live?.listeners ?? [];
-  const formSchema = [...listeners.map((each) => each.schema), schema].find(isJsonSchema)?.text;
-  const recent = past && recentOf(past, keyed, atMs, query.key);
+  // The form follows the catalog that checks it, also if no running program announces the type.
+  const declaration = context.catalog?.declarations.get(topic);
+  const readers = declaration ? [listenerOf(declaration), ...listeners] : listeners;
+  const formSchema = [...readers.map((each) => each.schema), schema].find(isJsonSchema)?.text;
+  const recent = past && recentOf(context, past, keyed, atMs, query.key);
   const example = recent?.json ?? (formSchema === undefined ? undefined : exampleOf(formSchema));
   const exampleKey = query.key ?? recent?.key;
   return {
@@ -96,6 +101,7 @@ function readabilityOf(
 
 /** The value of `key`; without one, the last message. */
 function recentOf(
+  context: Context,
   type: TypeHistory,
   keyed: readonly Line[],
   atMs: number,
@@ -104,7 +110,8 @@ function recentOf(
   const [latest] = key === undefined ? type.log.backwards(atMs) : [];
   const line = key === undefined ? (keyed[0] ?? type.lines.all[0]) : type.lines.get(key);
   const message = latest ?? line?.readingAt(atMs)?.message;
-  if (message === undefined) return undefined;
+  // The form would offer its number with another unit.
+  if (message === undefined || isMismatch(context, type.topic, message.source)) return undefined;
   const content = contentOf(type, message);
   return content.kind === "json" ? { json: content.json, key: message.source.key } : undefined;
 }

@@ -2,9 +2,8 @@
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { Candidate } from "../../catalog/current-value.ts";
 import { currentOf, type Line, type Reading } from "../history/line.ts";
+import type { Source } from "../history/source.ts";
 import type { Context } from "./context.ts";
-
-type Stale = Candidate["stale"];
 
 /**
  * Returns a function that gives the current value of each line, during one query.
@@ -18,27 +17,44 @@ export function readerOf(
   const atMs = context.momentOf(wantedMs);
   const served = wantedMs === undefined ? context.catalog?.values : undefined;
   if (served === undefined) return (line) => line.readingAt(atMs);
+  const isKeyless = context.catalog?.find(topic)?.kept?.hasKeys === false;
   // The lines of a type without keys share one key.
   const byKey = new Map<string, ReturnType<typeof bySender>>();
   return (line) => {
     const { key = "" } = line;
-    const staleOf = obtain(byKey, key, () => bySender(served.judge(topic, key)));
-    const readings = line.readingsAt(atMs);
-    return currentOf(readings.map((each) => withStale(each, staleOf(each.source.sender.id))));
+    const judgedOf = obtain(byKey, key, () => bySender(served.judge(topic, key)));
+    const readings = line.readingsAt(atMs).flatMap((reading) => {
+      const { id } = reading.source.sender;
+      const judged = judgedOf(id);
+      // No event reports that a restored value has given way, and here it has a line of its own.
+      const isRestored = isKeyless && reading.problem?.status === "restored";
+      return isRestored && judged?.entry.sender !== id ? [] : withStale(reading, judged);
+    });
+    return currentOf(readings);
   };
+}
+
+/** Whether the server's type gives a sender's present value another meaning. */
+export function isMismatch(context: Context, topic: string, { key = "", sender }: Source): boolean {
+  const all = context.catalog?.values?.judge(topic, key) ?? [];
+  return all.some(({ entry, stale }) => entry.sender === sender.id && stale?.reason === "mismatch");
 }
 
 /** The replica may know a non-plexo client by another id. Its value is fresh only if the key has a fresh one. */
-function bySender(all: readonly Candidate[]): (sender: string | undefined) => Stale {
-  const known = new Map(all.map(({ entry, stale }) => [entry.sender, stale]));
-  const ofKey = all.every(({ stale }) => stale) ? all.at(-1)?.stale : undefined;
-  return (sender) => (known.has(sender) ? known.get(sender) : ofKey);
+function bySender(
+  all: readonly Candidate[],
+): (sender: string | undefined) => Candidate | undefined {
+  const known = new Map(all.map((each) => [each.entry.sender, each]));
+  const ofKey = all.every(({ stale }) => stale) ? all.at(-1) : undefined;
+  return (sender) => known.get(sender) ?? ofKey;
 }
 
-function withStale(reading: Reading, stale: Stale): Reading {
-  if (stale === undefined || (reading.problem && stale.reason !== "mismatch")) return reading;
-  return {
-    ...reading,
-    problem: { status: stale.reason, timeMs: stale.sinceMs, sinceMs: undefined },
-  };
+/** The page explains a reason as one of the value's own sender, so another's bad value counts as `replaced`. */
+function withStale(reading: Reading, judged: Candidate | undefined): Reading {
+  const { stale, doubt, entry } = judged ?? {};
+  const isOwnDoubt = doubt !== undefined && entry?.sender === reading.source.sender.id;
+  if (stale === undefined || (reading.problem && !isOwnDoubt)) return reading;
+  const isHidden = stale.reason === "unreadable" && !doubt && stale !== entry?.stale;
+  const status = isHidden ? "replaced" : stale.reason;
+  return { ...reading, problem: { status, timeMs: stale.sinceMs, sinceMs: undefined } };
 }

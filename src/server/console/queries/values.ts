@@ -57,7 +57,7 @@ export function values(context: Context, query: Input<"values">): Values {
       ...(stale && { stale }),
     };
   });
-  return { entries, totalCount: lines.length + Math.max(0, cards.length - shown.length) };
+  return { entries, totalCount: lines.length + cards.length - shown.length };
 }
 
 /** When a value was sent. Undefined for a snapshot without a timestamp, which may be of any age. */

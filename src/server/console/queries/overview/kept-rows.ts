@@ -37,7 +37,9 @@ export function keptPart(context: Context, current: Current, isDurable: boolean)
     if (name === "Reading" && words === "celsius") return "Temperature";
     return name === "Reading" ? capitalize(words) : `${phraseOf(name)}: ${words}`;
   };
-  const content = isDurable && reading.message ? contentOf(type, reading.message) : undefined;
+  // A change is sent in the units of the server's type.
+  const isEditable = isDurable && reading.problem?.status !== "mismatch";
+  const content = isEditable && reading.message ? contentOf(type, reading.message) : undefined;
   const rows = fields.map(
     (field): OverviewRow => ({
       ...fieldRow(context, current, field, nameOf(field)),
