@@ -142,7 +142,12 @@ export class Values {
     );
     return async () => {
       const all: ReadValue[] = [];
-      for (const read of readers) all.push(await read());
+      for (const read of readers.toReversed()) {
+        const value = await read();
+        all.unshift(value);
+        // No older value can take its place.
+        if (!value.doubt && (value.isPreferred || !value.stale)) break;
+      }
       // An entry has its own units, so a refused value says more than none.
       const chosen = decideCurrent(all) ?? all.findLast(({ doubt }) => doubt === "refused");
       if (chosen === undefined) return { entry: current, decoded: undefined };

@@ -78,6 +78,18 @@ test("a change is parsed once for all event streams and pages, and once by the d
   expect(parse.mock.calls.filter(([json]) => json === text)).toHaveLength(2);
 });
 
+test("a query decodes no value that is older than a fresh one", async () => {
+  const { join, read } = await startBoth([Celsius]);
+  for (const value of [1, 2, 3]) {
+    await join().transmit(Celsius, { tank: "A", value });
+    await expect.poll(() => read("A")).toMatchObject({ value: { value } });
+  }
+  const parse = vi.spyOn(JSON, "parse");
+  onTestFinished(() => parse.mockRestore());
+  expect(await read("A")).toMatchObject({ value: { value: 3 } });
+  expect(parse.mock.calls.filter(([json]) => /^{"tank":"A","value":[12]}/.test(json))).toEqual([]);
+});
+
 test("an event stream learns that a value without a key has gone when its type gains keys", async () => {
   const { join, events } = await startBoth([]);
   const old = join();
