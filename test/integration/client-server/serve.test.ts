@@ -157,6 +157,11 @@ test("the console judges the present values by the declared types", async () => 
       tone: (await call("rows", { rows: [row] }))[0].tone,
     });
     await expect.poll(read).toEqual({ cards: [reason], tone: reason ? "stale" : "value" });
+    const readPaused = async () => {
+      const { nowMs: atMs } = await call("status", {});
+      return (await call("values", { ...row, atMs, limit: 1 })).entries[0].stale?.reason;
+    };
+    await expect.poll(readPaused).toBe(reason);
   }
   await expect
     .poll(() => call("overview", { search: "", onlyProblems: true, limit: 9, selected: [] }))

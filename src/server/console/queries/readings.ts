@@ -15,7 +15,7 @@ export function readerOf(
   wantedMs?: number,
 ): (line: Line) => Reading | undefined {
   const atMs = context.momentOf(wantedMs);
-  const served = wantedMs === undefined ? context.catalog?.values : undefined;
+  const served = context.catalog?.values;
   if (served === undefined) return (line) => line.readingAt(atMs);
   const isKeyless = context.catalog?.find(topic)?.kept?.hasKeys === false;
   // The lines of a type without keys share one key.
@@ -26,6 +26,8 @@ export function readerOf(
     const readings = line.readingsAt(atMs).flatMap((reading) => {
       const { id } = reading.source.sender;
       const judged = judgedOf(id);
+      if (wantedMs !== undefined)
+        return heldAt(atMs, reading, judged) ? withStale(reading, judged) : reading;
       // No event reports that a restored value has given way, and here it has a line of its own.
       const isRestored = isKeyless && reading.problem?.status === "restored";
       return isRestored && judged?.entry.sender !== id ? [] : withStale(reading, judged);
@@ -38,6 +40,14 @@ export function readerOf(
 export function isMismatch(context: Context, topic: string, { key = "", sender }: Source): boolean {
   const all = context.catalog?.values?.judge(topic, key) ?? [];
   return all.some(({ entry, stale }) => entry.sender === sender.id && stale?.reason === "mismatch");
+}
+
+/** Whether the server's verdict also held at a past moment, such as that of a paused page. */
+function heldAt(atMs: number, { source }: Reading, judged: Candidate | undefined): boolean {
+  const { stale, doubt, entry } = judged ?? {};
+  if (!stale || entry?.sender !== source.sender.id || atMs < source.lastMs) return false;
+  // A doubt concerns the value itself. The time of `restored` is that of the storing.
+  return doubt !== undefined || (stale.reason !== "restored" && stale.sinceMs <= atMs);
 }
 
 /** The replica may know a non-plexo client by another id. Its value is fresh only if the key has a fresh one. */
