@@ -87,12 +87,18 @@ export class Heartbeats {
     });
   }
 
-  /** Schedules heartbeats, which continue while there is a cache and a subscriber. */
+  /**
+   * Schedules heartbeats, which continue while there is a cache and a subscriber. A new subscriber
+   * expects the default interval until its first heartbeat, so that one comes no later.
+   */
   schedule(nowMs: number): void {
-    const isPlanned = this.#nextAtMs !== Number.POSITIVE_INFINITY;
-    if (this.#cache === undefined || isPlanned || !this.#peerTable.hasSubscribers(nowMs)) return;
-    this.#owner.beating.add(this);
-    this.#nextAtMs = nowMs + this.#owner.beatMs;
+    if (this.#cache === undefined || !this.#peerTable.hasSubscribers(nowMs)) return;
+    if (!this.isScheduled) this.#owner.beating.add(this);
+    this.#nextAtMs = Math.min(this.#nextAtMs, nowMs + beatMsMin);
+  }
+
+  get isScheduled(): boolean {
+    return this.#nextAtMs !== Number.POSITIVE_INFINITY;
   }
 
   /** A subscriber has asked for batches. */
@@ -116,7 +122,7 @@ export class Heartbeats {
 
   /** Sends the next scheduled heartbeat right after the current message. */
   hasten(nowMs: number): void {
-    if (this.#nextAtMs !== Number.POSITIVE_INFINITY) this.#nextAtMs = nowMs + 1;
+    if (this.isScheduled) this.#nextAtMs = nowMs + 1;
   }
 
   /** @returns When to call again. */

@@ -247,3 +247,26 @@ test("a new subscription is acknowledged once, even if a bridge's repeat has ove
   expect(acknowledgementsOf(7, true)).toEqual([]);
   expect(acknowledgementsOf(6, true)).toEqual([]);
 });
+
+test("a sender of many topics tells each new subscriber its longer interval within a second", () => {
+  const channel = channelTo("first", "second");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const topics = Array.from({ length: 1_000 }, (_, index) => `dev.home.Door${index}.json`);
+  const budget = new CacheBudget({ keysMax: 10, bytesMax: 1_000 });
+  for (const each of topics) protocol.serve(each, new TopicCache(each, budget), 0);
+  const intervalsAfter = (follow, nowMs) => {
+    for (const each of topics) {
+      const message = { kind: "follow", topic: each, hops: 0, leaseMs: 30_000, ...follow };
+      protocol.receive({ message, route: { channel, peer: follow.from } }, nowMs);
+    }
+    protocol.wake(nowMs + 1_000);
+    return protocol
+      .drain()
+      .filter(({ message, route }) => message?.kind === "beat" && route.peer === follow.from)
+      .map(({ message }) => message.intervalMs);
+  };
+  const all = topics.map(() => 5_000);
+  expect(intervalsAfter({ from: "first", number: 0, isNew: true }, 0)).toEqual(all);
+  expect(intervalsAfter({ from: "second", number: 0, isNew: true }, 1_100)).toEqual(all);
+  expect(intervalsAfter({ from: "second", number: 1, isNew: false }, 2_200)).toEqual([]);
+});
