@@ -16,6 +16,7 @@ import { Candidate, decideCurrent, doubtOf } from "../catalog/current-value.ts";
 import { type Keep, type Replica, Replicas } from "../catalog/replicas.ts";
 import { type Decoded, ServedType, valueJsonOf } from "../catalog/served-type.ts";
 import type { Verdicts } from "../catalog/verdicts.ts";
+import { Decodings } from "./decodings.ts";
 import { Problem } from "./problem.ts";
 
 /** A kept value. `decoded` is undefined if it is unreadable. */
@@ -34,11 +35,6 @@ interface Opened {
   readonly replica: Replica;
   readonly staleAfterMs: number | undefined;
   readonly onSchema: () => void;
-}
-
-interface Decoding {
-  readonly schema: SchemaText | undefined;
-  readonly result: Promise<Decoded | undefined>;
 }
 
 /** @param goneKeys The keys that only the topic's previous state had. */
@@ -62,8 +58,7 @@ export class Values {
   readonly #expired = new WeakMap<Uint8Array, Candidate["stale"]>();
   /** The schema by which each kept value was last read. */
   readonly #usedSchemas = new WeakMap<Uint8Array, SchemaText | undefined>();
-  /** The payloads that are being decoded. All event streams get a change at once, and share the result. */
-  readonly #decodings = new WeakMap<Uint8Array, Decoding>();
+  readonly #decodings = new Decodings();
   /** Unset during construction, when the caller cannot take a call yet. */
   readonly #onNewState: StateListener | undefined;
   readonly #onNewSchema: (topic: string, entry: StateEntry<Uint8Array>) => void;
@@ -186,7 +181,7 @@ export class Values {
       return schema;
     });
     return async () => {
-      const decoded = await this.decode(value, origin, await found);
+      const decoded = await this.decode(value, origin, await found, true);
       await (await this.#loadVerdicts(topic))?.wait(
         { sender: origin.sender, schemaId: origin.schemaId },
         true,
@@ -199,24 +194,18 @@ export class Values {
 
   /**
    * @param schema What the monitor has decided for this origin.
+   * @param isKept See `Decodings.decode`.
    * @returns Undefined if the payload is unreadable.
    */
-  async decode(
+  decode(
     payload: Uint8Array,
     origin: Origin,
     schema: SchemaText | undefined,
+    isKept = false,
   ): Promise<Decoded | undefined> {
     const type = this.catalog.find(origin.topic) ?? this.#undescribedType(origin.topic);
-    const isBorrowed = this.monitor.schemas.isLeftToSubscribers(origin);
-    const known = this.#decodings.get(payload);
-    if (known !== undefined && known.schema === schema) return await known.result;
-    const result = isBorrowed ? type.decodeAsSubscribers(payload) : type.decode(payload, schema);
-    this.#decodings.set(payload, { schema, result });
-    try {
-      return await result;
-    } finally {
-      this.#decodings.delete(payload);
-    }
+    const rule = this.monitor.schemas.isLeftToSubscribers(origin) ? "subscribers" : schema;
+    return this.#decodings.decode(type, payload, rule, isKept);
   }
 
   async close(): Promise<void> {

@@ -101,6 +101,26 @@ test("a binary message is decoded once for the log, the console, HTTP and pages"
   }
 });
 
+test("/state and /metrics decode only the kept values that no reader has read", async () => {
+  const { program, read, takeCount } = await startSite();
+  const Level = new Neuron("Level", "dev.cellar", codecs.AvroReader, { keep: "tank" });
+  // More than the server's cache of the last burst holds.
+  for (let index = 0; index < 1_000; index++)
+    await program.transmit(Level, { tank: `tank ${index}`, count: 1n });
+  const state = () => read(`/state/${Level.name}`);
+  await expect.poll(async () => JSON.parse(await state()).entries).toHaveLength(1_000);
+  const readAndCount = async () => {
+    await takeCount("AvroReader");
+    await state();
+    expect(await read("/metrics")).toContain("tank 999");
+    return await takeCount("AvroReader");
+  };
+  // A snapshot may still replace the payloads.
+  await expect.poll(readAndCount).toBe(0);
+  await program.transmit(Level, { tank: "tank 0", count: 77n });
+  await expect.poll(state).toMatch(/"count":"?77/);
+});
+
 test("a changed description is compared once for the log, the console and HTTP", async () => {
   const { program, read, takeCount } = await startSite();
   let index = 0;
