@@ -16,6 +16,8 @@ export function paceDescriptions(plexus: Plexus): void {
         if (topic !== networkTopic || values.length <= promptCountMax) return undefined;
         const wait = pause;
         const next: Promise<void> = Promise.resolve(wait).then(async () => {
+          // A part that has not waited was read from a socket, and the immediates of its tick are still to come.
+          if (wait === undefined) await nextImmediate();
           await nextImmediate();
           if (pause === next) pause = undefined;
         });

@@ -6,6 +6,7 @@ import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
+import { sliceReads } from "../../../io/read-slicer.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
 import { paceDescriptions } from "../../../server/catalog/description-pacing.ts";
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
@@ -56,6 +57,7 @@ export async function serve(
   const programFinder = new ProgramFinder(shell, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
   const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
+  const stopSlicing = sliceReads();
   let log: Log | undefined;
   let observer: Observer | undefined;
   let page: MountedConsole | undefined;
@@ -136,6 +138,7 @@ export async function serve(
       ]),
     ]);
   } finally {
+    stopSlicing();
     removeBrowserFile?.();
     programFinder.stop();
     server.close();
