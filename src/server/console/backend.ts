@@ -74,8 +74,10 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
   const { historyBytesMax: bytesMax = bytesMaxDefault } = options;
   // A log takes the rest.
   const shares = (options.log ?? options.ownLog) && { messages: 0.2, series: 0.15 };
+  const declarations = options.network?.catalog?.declarations;
   const live =
-    options.network && observe(options.network, new Store({ bytesMax, shares }), isLocal);
+    options.network &&
+    observe(options.network, new Store({ bytesMax, shares, declarations }), isLocal);
   const givenLog = options.log && new RecordingLoader(options.log, bytesMax, live?.seam);
   const clock = live && (() => live.monitor.nowMs);
   const own = options.ownLog && clock && new OwnLog(options.ownLog, live.eras, clock, bytesMax);

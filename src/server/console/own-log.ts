@@ -117,7 +117,8 @@ export class OwnLog {
     const recording = await this.#options.reopen(this.#stop.signal);
     const { firstMs, messageCount } = recording.info;
     if (messageCount === 0 || firstMs >= timeMs) return undefined;
-    const options = { ...this.#options, recording, span: {} };
+    const { declarations } = this.#live.store;
+    const options = { ...this.#options, recording, span: {}, declarations };
     const seam = { ...seamOf(() => history, timeMs), isRecorded };
     return new RecordingLoader(options, this.#bytesMax, seam);
   }

@@ -8,11 +8,11 @@ import { Eras } from "./eras.ts";
 import { dayMs } from "./format.ts";
 import { reasonOf } from "./history/decoding.ts";
 import type { History } from "./history/index.ts";
-import { Store } from "./history/store.ts";
+import { Store, type StoreOptions } from "./history/store.ts";
 import { Pauses } from "./pauses.ts";
 import { seamMs } from "./queries/pieces.ts";
 
-export interface LogOptions {
+export interface LogOptions extends Pick<StoreOptions, "declarations"> {
   /** The caller closes it. */
   readonly recording: Recording;
   /** Opens the same files again, as they are now. */
@@ -126,9 +126,7 @@ export class RecordingLoader {
     const isDetailed = messageCount <= quickCount || toMs - recentMs <= this.span.fromMs;
     const isWhole = seam === undefined && isDetailed;
     this.recent = this.#erasWith(isWhole ? undefined : { messages: 0.1, series: 0.05 });
-    this.older = new Eras(
-      new Store({ bytesMax, shares: { messages: 0.02, series: 0.12 }, isSummary: true }),
-    );
+    this.older = this.#erasWith({ messages: 0.02, series: 0.12 }, { isSummary: true });
     this.seam = new Eras(this.recent.store);
     // Each further span would cut a part, whose rollup is then of no use.
     const spans = spansOf(this.span, recentMs, isRolledUp ? 2 : Infinity);
@@ -229,8 +227,9 @@ export class RecordingLoader {
     return { fromMs: startMs, toMs: Math.min(wanted.toMs + padMs, toMs) };
   }
 
-  #erasWith(shares: { messages: number; series: number } | undefined): Eras {
-    return new Eras(new Store({ bytesMax: this.bytesMax, shares }));
+  #erasWith(shares: StoreOptions["shares"], { isSummary = false } = {}): Eras {
+    const { declarations } = this.#options;
+    return new Eras(new Store({ bytesMax: this.bytesMax, shares, isSummary, declarations }));
   }
 
   async #reporting(work: Promise<void>): Promise<void> {

@@ -150,7 +150,7 @@ export class History {
   interrupt(): void {
     for (const { isKept, plots } of this.#types.values()) {
       if (!isKept) continue;
-      for (const track of [...plots.tracks.values()].flat()) plots.addGap(track, this.#lastMs);
+      for (const track of [...plots.tracks.values()].flat()) track.addGap(this.#lastMs);
     }
   }
 

@@ -98,14 +98,9 @@ export class Plots {
     for (const field of this.#textFields.slice(knownCount)) texts.set(field, textOf(field, value));
   }
 
-  addGap(track: Track | undefined, timeMs: number): void {
-    for (const { series } of track?.family ?? []) {
-      for (const each of series) each?.add(timeMs, Number.NaN);
-    }
-  }
-
-  /** Ends a gap with the values from before it. */
+  /** Ends a gap with the values from before it, unless they have expired. */
   resume(track: Track | undefined, timeMs: number): void {
+    if (track?.expiry !== undefined && track.expiry.sinceMsAt(timeMs) <= timeMs) return;
     for (const part of track?.family ?? []) {
       for (const series of part.lastMs === track?.lastMs ? part.series : []) {
         if (series?.isAbsent === false) series.add(timeMs, series.valueAt(timeMs) ?? Number.NaN);
@@ -115,6 +110,7 @@ export class Plots {
 
   /** Removes what follows a time. */
   rewind(track: Track, timeMs: number): void {
+    track.expiry?.rewind(timeMs);
     for (const part of track.family) {
       part.lastMs = Math.min(part.lastMs, timeMs);
       for (const series of part.series) series?.rewind(timeMs);

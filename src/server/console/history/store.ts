@@ -1,5 +1,6 @@
 /** The memory that several histories share. */
 import { UsageError } from "plexo";
+import type { Declaration } from "../../catalog/declared-types.ts";
 import { limits, Thinning } from "./limits.ts";
 import { Pool } from "./pool.ts";
 import { Schemas } from "./schemas.ts";
@@ -16,10 +17,13 @@ export interface StoreOptions {
   readonly shares?: { readonly messages: number; readonly series: number } | undefined;
   /** True if its messages can be read again. A type then keeps all of them or none, which is faster. */
   readonly isSummary?: boolean | undefined;
+  /** The types of a server, by topic. Their `staleAfterMs` makes gaps in plots. */
+  readonly declarations?: ReadonlyMap<string, Declaration> | undefined;
 }
 
 export class Store {
   readonly isSummary: boolean;
+  readonly declarations: StoreOptions["declarations"];
   readonly thinning: Thinning = new Thinning();
   readonly schemas: Schemas;
   readonly pools: Readonly<Record<"messages" | "series" | "keys", Pool>>;
@@ -27,11 +31,17 @@ export class Store {
   readonly storedBytesMax: number;
 
   /** @throws {UsageError} if `bytesMax` is too small. */
-  constructor({ bytesMax = bytesMaxDefault, shares, isSummary = false }: StoreOptions) {
+  constructor({
+    bytesMax = bytesMaxDefault,
+    shares,
+    isSummary = false,
+    declarations,
+  }: StoreOptions) {
     if (!(Number.isFinite(bytesMax) && bytesMax >= bytesMaxMin)) {
       throw new UsageError(`a history of ${bytesMax} bytes, at least ${bytesMaxMin} needed`);
     }
     this.isSummary = isSummary;
+    this.declarations = declarations;
     this.typesMax = Math.min(limits.typesMax, bytesMax / typeBytesMin);
     this.storedBytesMax = Math.min(limits.storedBytesMax, bytesMax / 16);
     this.schemas = new Schemas(0.07 * bytesMax);

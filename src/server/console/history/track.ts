@@ -1,4 +1,5 @@
 /** The plotted values of one sender, key and schema. A track outlives the messages and their sender. */
+import { Expiry } from "./expiry.ts";
 import type { FieldNode } from "./field.ts";
 import { limits } from "./limits.ts";
 import type { Share } from "./pool.ts";
@@ -42,6 +43,8 @@ export class Track {
   isOnlyRestored = false;
   /** When its last late message arrived. */
   backlogMs: number = -Infinity;
+  /** Present if a declared type limits the age of its values. */
+  expiry: Expiry | undefined;
   isReleased = false;
   readonly #share: Share;
 
@@ -102,8 +105,33 @@ export class Track {
     return part;
   }
 
+  addGap(timeMs: number): void {
+    for (const { series } of this.family) {
+      for (const each of series) each?.add(timeMs, Number.NaN);
+    }
+  }
+
+  /** Adds the gap before a value at `nextMs`, if the last value had expired by then. */
+  expireBefore(nextMs: number): void {
+    if (this.expiry === undefined || this.expiry.dueMs >= nextMs) return;
+    this.addGap(this.expiry.dueMs);
+    this.expiry.addSpan(nextMs);
+  }
+
+  /** Notes a new value, which expires at `dueMs`. */
+  renew(timeMs: number, dueMs: number): void {
+    if (this.expiry === undefined) this.expiry = new Expiry(this.#share);
+    else this.expiry.renewedMs = Math.min(this.expiry.renewedMs, timeMs);
+    this.expiry.dueMs = dueMs;
+  }
+
   /** Takes over the values of a later track, and releases it. */
   absorb(later: Track): void {
+    if (later.expiry !== undefined) {
+      const nextMs = Math.min(later.lastMs, ...later.allSeries.map(({ firstMs }) => firstMs));
+      this.expireBefore(nextMs);
+      this.renew(nextMs, later.expiry.dueMs);
+    }
     for (const field of new Set([...this.texts.keys(), ...later.texts.keys()])) {
       if (!this.texts.has(field)) this.texts.set(field, "");
       const theirs = later.texts.has(field) ? later.texts.get(field) : "";
@@ -124,6 +152,7 @@ export class Track {
   release(): void {
     for (const field of this.texts.keys()) this.#giveUp(field);
     for (const series of this.allSeries) series.release();
+    this.expiry?.rewind(-Infinity);
     this.series = [];
     this.allSeries = [];
     this.isReleased = true;

@@ -1,4 +1,5 @@
 /** Everything that is known about one topic. */
+import type { Neuron } from "plexo";
 import {
   isLate,
   isUsualPause,
@@ -34,7 +35,13 @@ export interface Resources {
 }
 
 /** The statuses of the values that a new sender's value ends; see docs/network.md. */
-const reasonsOfSender = new Set(["closed", "connection-lost", "silent", "delayed", "restored"]);
+export const reasonsOfSender: ReadonlySet<string> = new Set([
+  "closed",
+  "connection-lost",
+  "silent",
+  "delayed",
+  "restored",
+]);
 /** A sender stays silent until its next heartbeat, which can follow its backlog by this long. */
 const heartbeatMsMax = 2_000;
 
@@ -60,6 +67,7 @@ export class TypeHistory {
   /** Increases when a key, sender, field or description appears or goes. */
   version = 0;
   readonly #resources: Resources;
+  readonly #declared: Neuron | undefined;
   /** The sources with messages that wait for a decoder. */
   readonly #waiting = new Set<Source>();
   /** The decoders that they wait for. */
@@ -77,6 +85,7 @@ export class TypeHistory {
     this.topic = topic;
     this.codec = payloadFormatOf(partsOf(topic).codec);
     this.#resources = resources;
+    this.#declared = store.declarations?.get(topic)?.neuron;
     this.log = new MessageLog(
       pools.messages.join(() => {
         if (store.isSummary) return this.log.abandon();
@@ -91,7 +100,7 @@ export class TypeHistory {
       onChange,
       onForget: (sender, source) => {
         if (source !== undefined) this.#waiting.delete(source);
-        if (source?.isFresh && this.isKept) this.plots.addGap(source.track, source.lastMs);
+        if (source?.isFresh && this.isKept) source.track?.addGap(source.lastMs);
         this.#lastSource = undefined;
         if (!this.#isEarlierRun(sender, source)) thinning.note("lines", topic);
       },
@@ -276,7 +285,7 @@ export class TypeHistory {
   #finishWaiting(source: Source): void {
     for (const { status, timeMs, isImplied } of source.changes) {
       this.#markRestored(source.track, status);
-      if (status !== "fresh") this.plots.addGap(source.track, timeMs);
+      if (status !== "fresh") source.track?.addGap(timeMs);
       else if (isImplied !== true) this.plots.resume(source.track, timeMs);
     }
     source.undecodedSerial = undefined;
@@ -293,7 +302,7 @@ export class TypeHistory {
     const { payload, role, sequence } = message;
     const timeMs = isLate(message) ? readingTimeOf(message) : message.timeMs;
     const decoder = decoding?.decoder;
-    if (decoder === undefined) return this.plots.addGap(source.track, timeMs);
+    if (decoder === undefined) return source.track?.addGap(timeMs);
     let isHuge = byteCount > limits.decodedBytesMax;
     let value: unknown = null;
     try {
@@ -306,7 +315,7 @@ export class TypeHistory {
     const { key, sender } = source;
     let { track } = source;
     if (track === undefined || track.isReleased || track.origin.schema !== schema) {
-      if (this.isKept) this.plots.addGap(track, timeMs);
+      if (this.isKept) track?.addGap(timeMs);
       // A sender that alternates between two versions must not cost a track for each message.
       track &&= this.plots.tracks
         .get(key)
@@ -317,11 +326,32 @@ export class TypeHistory {
       }
       source.track = track;
     }
+    const isRepeat =
+      role === "snapshot" && sequence !== undefined && sequence === track.lastSequence;
     track.lastSequence = sequence;
+    // The value is plotted already, and must not interrupt the gap since its expiry.
+    if (isRepeat && track.expiry !== undefined && track.expiry.dueMs <= timeMs) return;
     track.isOnlyRestored = false;
     if (role !== "snapshot") this.#continueLine(track, message, timeMs);
     const skipped = "skipped" in message ? message.skipped : undefined;
+    const dueMs = this.#dueMsOf(message, timeMs);
+    if (dueMs !== undefined && !isRepeat && timeMs >= track.readingMs) {
+      // A rollup does not say when the skipped messages came.
+      if (!skipped?.count) track.expireBefore(timeMs);
+      track.renew(timeMs, dueMs);
+    }
     this.plots.add(track, timeMs, value, this.isKept, skipped);
+    if (dueMs === timeMs) track.addGap(timeMs);
+  }
+
+  /** When a value expires by the declared type; at the earliest at `timeMs`, where it is plotted. */
+  #dueMsOf(message: MessageEvent | StoredMessage, timeMs: number): number | undefined {
+    if (this.#declared?.staleAfterMs === undefined) return undefined;
+    const { staleAfterMs, isDurable } = this.#declared;
+    if (message.role !== "snapshot") return timeMs + staleAfterMs;
+    // A sender's clock may be wrong, but a durable value has no other age.
+    const { sentAtMs = timeMs, ageMs = isDurable ? Math.max(0, timeMs - sentAtMs) : 0 } = message;
+    return timeMs + Math.max(0, staleAfterMs - ageMs);
   }
 
   /** A late reading replaces what was plotted while it was on its way: gaps, and repeated values. */
@@ -336,6 +366,9 @@ export class TypeHistory {
     if (message.timeMs < track.backlogMs + heartbeatMsMax) {
       const isComplete =
         track.readingSequence >= run.first || isUsualPause(pauseMs, track.readingPauseMs);
+      // A snapshot has overtaken this reading, so the previous reading decides about a gap.
+      if (track.expiry !== undefined && track.lastMs > timeMs && Number.isFinite(pauseMs))
+        track.expiry.dueMs = this.#dueMsOf(message, track.readingMs) ?? Infinity;
       this.plots.rewind(track, isComplete ? track.readingMs : timeMs);
     }
     track.readingMs = timeMs;
@@ -415,7 +448,7 @@ export class TypeHistory {
     // Its track may have been joined with that of a successor.
     const track = source.track?.origin.sender === source.sender ? source.track : undefined;
     if (source.isFresh && status !== "fresh") {
-      this.plots.addGap(track, Math.max(sinceMs ?? timeMs, source.lastMs));
+      track?.addGap(Math.max(sinceMs ?? timeMs, source.lastMs));
     } else if (!source.isFresh && status === "fresh" && isImplied !== true) {
       this.plots.resume(track, timeMs);
     }

@@ -18,12 +18,12 @@ const listMsMax = 500;
 export class Context {
   readonly history: History;
   readonly network: Network | undefined;
-  /** For the present of a console that is a part of a server. */
+  /** Present if the console is a part of a server. */
   readonly catalog: Catalog | undefined;
   readonly #startedMs = Date.now();
   readonly #ownId: string | undefined;
   readonly #clock: () => number;
-  /** The histories of earlier eras, whose types are listed too. */
+  /** The present also lists the types of these histories. */
   readonly #others: () => readonly History[];
   readonly #offlineTypes: OfflineTypes;
   #liveTypes: readonly NetworkType[] = [];
@@ -60,6 +60,11 @@ export class Context {
       : Math.min(this.#startedMs, firstMs ?? Infinity);
   }
 
+  /** Those of all eras, the latest first. */
+  get histories(): readonly History[] {
+    return this.#others();
+  }
+
   /** The same list for half a second. */
   get liveTypes(): readonly NetworkType[] {
     if (this.network !== undefined && performance.now() - this.#listedMs >= listMsMax) {
@@ -82,7 +87,9 @@ export class Context {
       const stays = this.network === undefined || past.wasSent || this.#offlineTypes.has(topic);
       if (stays) found.set(topic, { topic, past, live: undefined });
     }
-    for (const other of this.#others()) {
+    const [latest] = this.histories;
+    const isPresent = this.network !== undefined || this.history === latest;
+    for (const other of isPresent ? this.histories : []) {
       for (const [topic, past] of other === this.history ? [] : other.types) {
         const stays = this.network === undefined || past.wasSent;
         if (stays && !found.has(topic)) found.set(topic, { topic, past, live: undefined });

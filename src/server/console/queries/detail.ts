@@ -9,10 +9,10 @@ import { partsOf } from "../history/topic-parts.ts";
 import type { TypeHistory } from "../history/type-history.ts";
 import { contentOf } from "./content.ts";
 import type { Context, KnownType } from "./context.ts";
+import { mayMislead } from "./declared.ts";
 import { exampleOf } from "./example.ts";
 import { describeField, rankedFields, unitOf } from "./fields.ts";
 import { keyCountOf, linesAt } from "./lines.ts";
-import { isMismatch } from "./readings.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 
 const keysMax = 500;
@@ -111,7 +111,7 @@ function recentOf(
   const line = key === undefined ? (keyed[0] ?? type.lines.all[0]) : type.lines.get(key);
   const message = latest ?? line?.readingAt(atMs)?.message;
   // The form would offer its number with another unit.
-  if (message === undefined || isMismatch(context, type.topic, message.source)) return undefined;
+  if (message === undefined || mayMislead(context, type.topic, message)) return undefined;
   const content = contentOf(type, message);
   return content.kind === "json" ? { json: content.json, key: message.source.key } : undefined;
 }

@@ -122,8 +122,10 @@ export class EraQueries {
   #contextFor(history: History): Context {
     const { context: present } = this.#present;
     if (history === present.history) return present;
+    const { ownId, clock, catalog } = this.#options;
     const context =
-      this.#contexts.get(history) ?? new Context(history, undefined, this.#options.ownId);
+      this.#contexts.get(history) ??
+      new Context(history, undefined, ownId, clock, () => this.#histories, catalog);
     this.#contexts.set(history, context);
     return context;
   }

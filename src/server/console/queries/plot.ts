@@ -1,19 +1,24 @@
 /** The lines of one field over a span of time. */
 import { isUsualPause } from "plexo/monitor";
 import type { Plot, PlotLine, PlotQuery } from "../api.ts";
+import type { Line, Reading } from "../history/line.ts";
 import type { Source } from "../history/source.ts";
 import type { Span } from "../recording-loader.ts";
 import type { Context } from "./context.ts";
 import { steadyTextOf } from "./decimals.ts";
+import { declaredOf, inheritedExpiryOf } from "./declared.ts";
 import { entityNameOf } from "./devices.ts";
 import { type ChainPoints, groupsOf, type Points, pointsInForce } from "./durable-lines.ts";
 import { describeField, statesOf } from "./fields.ts";
 import { labelOf, stalenessOf } from "./lines.ts";
 import { chainsOf, type Piece, piecesOf, seamMs, splitFieldsOf } from "./pieces.ts";
+import { sendersReaderOf } from "./readings.ts";
 
 const linesMax = 24;
 /** What a power cut of the server can cost a client with a history. */
 const unflushedMsMax = 1_000;
+
+type Stale = ReturnType<typeof stalenessOf>;
 
 export interface PlotSpan {
   readonly fromMs: number;
@@ -55,9 +60,14 @@ export function* plotSteps(
   const lasts = drawn.flatMap(({ chain }) => chain.at(-1) ?? []);
   const labels = labelsOf(lasts, toMs);
   const lines: PlotLine[] = [];
+  const readers = new Map(
+    contexts.map((each) => [each, sendersReaderOf(each, query.topic, query.toMs)]),
+  );
   let pointCount = 0;
   for (const [index, last] of lasts.entries()) {
-    const { times = [], values = [], count = 0 } = drawn[index] ?? {};
+    const points: Points = drawn[index] ?? { times: [], values: [], count: 0 };
+    const stale = endAtStale(last, points, stalenessAtEnd(last, toMs, readers.get(last.context)));
+    const { times, values, count } = points;
     const earlyCount = Math.max(
       0,
       times.findLastIndex((timeMs) => timeMs < fromMs),
@@ -71,7 +81,7 @@ export function* plotSteps(
       times: times.slice(earlyCount),
       values: values.slice(earlyCount),
       ...(hasNumber && { lastText: steadyTextOf(lastValue, last.series) }),
-      ...endOf(last, toMs, values.at(-1)),
+      ...endOf(last, stale, values.at(-1)),
     });
     pointCount += count;
   }
@@ -116,8 +126,26 @@ export function pointsOf(
     if ((chain[at + 2]?.series.firstMs ?? Infinity) <= span.fromMs) continue;
     read(piece, span, states, points);
     addEnd(piece, chain[at + 1], span.toMs, points);
+    const dueMs = piece.whole.expiry?.dueMs ?? Infinity;
+    if (dueMs < (chain[at + 1]?.series.firstMs ?? span.toMs)) endAt(points, dueMs);
   }
   return points;
+}
+
+/**
+ * Ends the line of a declared type where its value became stale, since its series may have no gap there.
+ * @returns The staleness from that end on. The value may have expired before its sender closed.
+ */
+export function endAtStale({ context, type }: Piece, points: Points, stale: Stale): Stale {
+  if (stale === undefined || declaredOf(context, type.topic) === undefined) return stale;
+  endAt(points, stale.sinceMs);
+  return { ...stale, sinceMs: Math.min(stale.sinceMs, points.times.at(-1) ?? Infinity) };
+}
+
+/** Begins a gap after the last value, unless one begins earlier. */
+function endAt(points: Points, timeMs: number): void {
+  if (points.values.at(-1) === null && (points.times.at(-1) ?? 0) > timeMs) pop(points);
+  push(points, timeMs, null);
 }
 
 function pop({ times, values }: Points): void {
@@ -135,7 +163,7 @@ function push(points: Points, timeMs: number, value: number | null): void {
 }
 
 function read(piece: Piece, span: PlotSpan, states: readonly string[], points: Points): void {
-  const { field, series, track } = piece;
+  const { context, type, field, series, whole, track } = piece;
   const positions =
     field.kind === "state" ? field.states.map((each) => states.indexOf(each)) : undefined;
   const scale = (value: number): number | null =>
@@ -149,13 +177,27 @@ function read(piece: Piece, span: PlotSpan, states: readonly string[], points: P
     (points.values.at(-1) !== null || Number.isNaN(series.at(snapshotMs + 100)?.value));
   if (isRepeated && snapshotMs >= span.fromMs) points.count -= 1;
   let resumedMs = snapshotMs;
+  const renewedMs = whole.expiry?.renewedMs ?? Infinity;
+  const expiredMs = inheritedExpiryOf(
+    context,
+    type.topic,
+    whole,
+    Math.min(renewedMs - 1, span.toMs),
+  );
+  let isGapDue = expiredMs < Infinity && renewedMs > span.fromMs;
   points.count += series.read(span, (timeMs, value) => {
+    if (isGapDue && timeMs >= expiredMs) {
+      endAt(points, expiredMs);
+      if (timeMs < renewedMs) return;
+      isGapDue = false;
+    }
     if (isRepeated && timeMs === snapshotMs && !Number.isNaN(value)) return;
-    if (piece.type.isKept && points.values.at(-1) === null) resumedMs = timeMs;
+    if (type.isKept && points.values.at(-1) === null) resumedMs = timeMs;
     // After a step of the clock, a reading may replace the carried-over value at once.
     const isReplaced = timeMs === resumedMs && value !== series.valueAt(timeMs);
     if (!isReplaced || Number.isNaN(value)) push(points, timeMs, scale(value));
   });
+  if (isGapDue) endAt(points, expiredMs);
 }
 
 /** Begins a gap unless the next piece follows without one. */
@@ -188,9 +230,12 @@ function isContinuedByQueue({ track, series }: Piece, next: Piece): boolean {
   return isUsualPause(next.series.firstMs - track.readingMs - unflushedMsMax, track.readingPauseMs);
 }
 
-function sourceOf({ type, whole }: Piece): Source | undefined {
-  const line = type.lines.get(whole.origin.key ?? whole.origin.sender);
-  return line?.sources.find(({ track }) => track === whole);
+function lineOf({ type, whole }: Piece): Line | undefined {
+  return type.lines.get(whole.origin.key ?? whole.origin.sender);
+}
+
+function sourceOf(piece: Piece): Source | undefined {
+  return lineOf(piece)?.sources.find(({ track }) => track === piece.whole);
 }
 
 /** Whether it has a value from `fromMs` on, which may be a stale one. */
@@ -203,14 +248,22 @@ function reaches(piece: Piece, fromMs: number): boolean {
   return source !== undefined && source.problemAt(fromMs)?.status !== "withdrawn";
 }
 
+function stalenessAtEnd(piece: Piece, toMs: number, readingsOf?: (line: Line) => Reading[]): Stale {
+  const { context, type } = piece;
+  const [line, source] = [lineOf(piece), sourceOf(piece)];
+  const isJudged = line !== undefined && declaredOf(context, type.topic) !== undefined;
+  const readings = isJudged ? readingsOf?.(line) : [];
+  const reading = readings?.find((each) => each.source === source);
+  return stalenessOf(reading ?? { problem: source?.problemAt(toMs) });
+}
+
 function endOf(
   piece: Piece,
-  toMs: number,
+  stale: Stale,
   last: number | null | undefined,
 ): Pick<PlotLine, "isHeld" | "stale"> {
   const { context, type, whole, track, senderId } = piece;
   if (!type.isKept) return { isHeld: false };
-  const stale = stalenessOf({ problem: sourceOf(piece)?.problemAt(toMs) });
   if (stale === undefined)
     return { isHeld: typeof last === "number" && track.lastMs === whole.lastMs };
   const senderName = context.nameOf(senderId);

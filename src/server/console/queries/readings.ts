@@ -1,9 +1,12 @@
-/** The history has each value's status as its sender reports it. In a server, the present follows its other readers. */
+/**
+ * The history has each value's status as its sender reports it. In a server, the present follows its other readers,
+ * and the past its declared types.
+ */
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { Candidate } from "../../catalog/current-value.ts";
 import { currentOf, type Line, type Reading } from "../history/line.ts";
-import type { Source } from "../history/source.ts";
 import type { Context } from "./context.ts";
+import { declaredOf, judgedAt } from "./declared.ts";
 
 /**
  * Returns a function that gives the current value of each line, during one query.
@@ -14,16 +17,28 @@ export function readerOf(
   topic: string,
   wantedMs?: number,
 ): (line: Line) => Reading | undefined {
+  const read = sendersReaderOf(context, topic, wantedMs);
+  return (line) => currentOf(read(line));
+}
+
+/** Like `readerOf`, for the value of each sender. */
+export function sendersReaderOf(
+  context: Context,
+  topic: string,
+  wantedMs: number | undefined,
+): (line: Line) => Reading[] {
   const atMs = context.momentOf(wantedMs);
-  const served = context.catalog?.values;
-  if (served === undefined) return (line) => line.readingAt(atMs);
+  const served = context.network && context.catalog?.values;
+  const readPast = pastReaderOf(context, topic, atMs);
+  if (served === undefined) return readPast;
   const isKeyless = context.catalog?.find(topic)?.kept?.hasKeys === false;
   // The lines of a type without keys share one key.
   const byKey = new Map<string, ReturnType<typeof bySender>>();
   return (line) => {
     const { key = "" } = line;
     const judgedOf = obtain(byKey, key, () => bySender(served.judge(topic, key)));
-    const readings = line.readingsAt(atMs).flatMap((reading) => {
+    const readings = wantedMs === undefined ? line.readingsAt(atMs) : readPast(line);
+    return readings.flatMap((reading) => {
       const { id } = reading.source.sender;
       const judged = judgedOf(id);
       if (wantedMs !== undefined)
@@ -32,17 +47,28 @@ export function readerOf(
       const isRestored = isKeyless && reading.problem?.status === "restored";
       return isRestored && judged?.entry.sender !== id ? [] : withStale(reading, judged);
     });
-    return currentOf(readings);
   };
 }
 
-/** Whether the server's type gives a sender's present value another meaning. */
-export function isMismatch(context: Context, topic: string, { key = "", sender }: Source): boolean {
-  const all = context.catalog?.values?.judge(topic, key) ?? [];
-  return all.some(({ entry, stale }) => entry.sender === sender.id && stale?.reason === "mismatch");
+function pastReaderOf(context: Context, topic: string, atMs: number): (line: Line) => Reading[] {
+  const neuron = declaredOf(context, topic);
+  if (neuron === undefined) return (line) => line.readingsAt(atMs);
+  if (neuron.hasKeys) return (line) => judgedAt(context, neuron, line.readingsAt(atMs), atMs);
+  // The lines of a type without keys share one key.
+  const lines = context.pastOf(topic)?.lines.unsorted ?? [];
+  let all: Reading[] | undefined;
+  return ({ sources }) => {
+    all ??= judgedAt(
+      context,
+      neuron,
+      lines.flatMap((line) => line.readingsAt(atMs)),
+      atMs,
+    );
+    return all.filter(({ source }) => sources.includes(source));
+  };
 }
 
-/** Whether the server's verdict also held at a past moment, such as that of a paused page. */
+/** Whether the present verdict, which includes the limits of subscribers, held when a page was paused. */
 function heldAt(atMs: number, { source }: Reading, judged: Candidate | undefined): boolean {
   const { stale, doubt, entry } = judged ?? {};
   if (!stale || entry?.sender !== source.sender.id || atMs < source.lastMs) return false;

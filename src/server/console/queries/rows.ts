@@ -6,10 +6,10 @@ import type { TypeHistory } from "../history/type-history.ts";
 import type { Context } from "./context.ts";
 import { entityNameOf, isDeviceCommand } from "./devices.ts";
 import { rankedFields, statesOf } from "./fields.ts";
-import { keyCountOf, linesAt, unseenAt } from "./lines.ts";
+import { keyCountOf, linesAt, stalenessOf, unseenAt } from "./lines.ts";
 import { isMisspelt } from "./near-names.ts";
 import { chainsOf, piecesOf } from "./pieces.ts";
-import { pointsOf } from "./plot.ts";
+import { endAtStale, pointsOf } from "./plot.ts";
 import { readerOf } from "./readings.ts";
 import { answerTopicOf, respondersOf } from "./requests.ts";
 import { summaryOf } from "./summary.ts";
@@ -82,7 +82,7 @@ function phraseOf(context: Context, topic: string, atMs: number): RowSummary | u
 function sparkOf(
   all: readonly Context[],
   type: TypeHistory,
-  { track }: Reading,
+  { track, problem }: Reading,
   toMs: number,
 ): Pick<RowSummary, "spark" | "isStep"> {
   const { plotted, shown } = rankedFields(type);
@@ -105,7 +105,10 @@ function sparkOf(
   const fromMs = (Math.floor(toMs / widthMs) + 1 - sparkPointCount) * widthMs;
   const slots = Array.from({ length: sparkPointCount + 1 }, (): number[] => []);
   const states = [...new Set(chain.flatMap((each) => statesOf(each.type, each.field) ?? []))];
-  const { times, values: read } = pointsOf(chain, { fromMs, toMs, widthMs }, states);
+  const points = pointsOf(chain, { fromMs, toMs, widthMs }, states);
+  const last = chain.at(-1);
+  if (last !== undefined) endAtStale(last, points, stalenessOf({ problem }));
+  const { times, values: read } = points;
   for (const [at, timeMs] of times.entries()) {
     slots[Math.max(0, Math.floor((timeMs - fromMs) / widthMs) + 1)]?.push(read[at] ?? Number.NaN);
   }
