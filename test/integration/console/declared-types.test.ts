@@ -28,6 +28,7 @@ async function serve(file = makeFolder()) {
     import * as z from ${urlOf("zod")};
     const codec = jsonCodec(z.object({ tank: z.string(), value: z.number().max(30).meta({ unit: "°C" }) }));
     export const Heat = new Neuron("Heat", "dev.brewery", codec, { keep: "tank" });
+    export const Setpoint = new Neuron("Setpoint", "dev.brewery", codec, { keep: "tank", durable: true });
     export const Level = new Neuron("Level", "dev.brewery", codec, { keep: "tank", staleAfterMs: ${staleAfterMs} });`,
   );
   const files = ["--types", file("types.mjs"), "--store", file("store"), "--log", file("log.mcap")];
@@ -113,4 +114,15 @@ test("the form does not start from a withdrawn value in another unit", async () 
   expect(await example()).toMatchObject({ value: 0 });
   await send(await join(), Heat, "A", 12);
   expect(await example()).toMatchObject({ value: 12 });
+});
+
+test("a declared durable value can be changed, unless it has another unit", async () => {
+  const { join, send, call } = await serve();
+  await send(await join(), typeOf("Setpoint"), "A", 12);
+  await send(await join(), typeOf("Setpoint", "°F"), "B", 20);
+  const editable = async () => {
+    const query = { search: "", onlyProblems: false, limit: 9, selected: [] };
+    return (await call("overview", query)).cards.map(({ rows }) => "durableJson" in rows[0]);
+  };
+  await expect.poll(editable).toEqual([true, false]);
 });

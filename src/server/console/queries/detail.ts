@@ -25,7 +25,7 @@ export function detail(context: Context, query: Input<"type">): TypeDetail | nul
   const lines = past === undefined ? [] : linesAt(context, past, atMs);
   const keyed = lines.slice(lines.length - keyCountOf(lines));
   const schema = past?.schema?.text ?? live?.schema;
-  const kept = keptOf(type);
+  const kept = keptOf(context, type);
   const answerTopic = answerTopicOf(type);
   const listeners = live?.listeners ?? [];
   // The form follows the catalog that checks it, also if no running program announces the type.
@@ -76,11 +76,11 @@ function fieldsOf(type: TypeHistory): TypeDetail["fields"] {
   });
 }
 
-export function keptOf({ past, live }: KnownType): TypeDetail["kept"] {
+export function keptOf(context: Context, { topic, past, live }: KnownType): TypeDetail["kept"] {
   const kept = live?.kept ?? past?.kept;
-  if (kept === undefined)
-    return past?.isKept ? { hasKeys: past.hasKeys, isDurable: false } : undefined;
-  const { hasKeys, keyField, isDurable } = kept;
+  const isDurable = context.catalog?.isDeclaredDurable(topic) === true || kept?.isDurable === true;
+  if (kept === undefined) return past?.isKept ? { hasKeys: past.hasKeys, isDurable } : undefined;
+  const { hasKeys, keyField } = kept;
   return { hasKeys, isDurable, ...(keyField !== undefined && { keyField }) };
 }
 

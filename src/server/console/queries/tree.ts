@@ -94,7 +94,7 @@ export class Trees {
         topic,
         namespace,
         name: counts.get(stemOf(topic)) === 1 || codec === "" ? name : `${name}.${codec}`,
-        isKept: keptOf(type) !== undefined,
+        isKept: keptOf(this.#context, type) !== undefined,
         isRequest: answerTopicOf(type) !== undefined || past?.hasRequests === true,
         isEncrypted: (past?.codec ?? payloadFormatOf(codec)).isEncrypted,
         isNew: nowMs - (this.#listedMs.get(topic) ?? -Infinity) < newMs,

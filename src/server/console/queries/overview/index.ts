@@ -49,7 +49,7 @@ async function cardsOf(context: Context): Promise<readonly Card[]> {
   const cards = new Map<string, Card>();
   const pauses = new Pauses();
   for (const type of context.types.toSorted((one, other) => byKey(one.topic, other.topic))) {
-    const kept = keptOf(type);
+    const kept = keptOf(context, type);
     if (kept === undefined || !isShown(type.topic)) continue;
     for (const current of currentValues(context, type.topic)) {
       const part = devicePart(context, current) ?? keptPart(context, current, kept.isDurable);
