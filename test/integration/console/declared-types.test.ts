@@ -104,6 +104,15 @@ test("cards, rows and plots agree now, at an earlier moment, and after a restart
   await expectPast(await serve(file));
 });
 
+test("a plot ends like its card when only a subscriber limits the age", async () => {
+  const { join, send, expectStale } = await serve();
+  const Foam = typeOf("Foam");
+  const Limited = new Neuron("Foam", "dev.brewery", Foam.codec, { keep: "tank", staleAfterMs });
+  (await join()).state(Limited);
+  await send(await join(), Foam, "A", 12);
+  await expectStale(Foam, "A", "expired");
+});
+
 test("the form does not start from a withdrawn value in another unit", async () => {
   const { join, send, cardOf, call } = await serve();
   const program = await join();

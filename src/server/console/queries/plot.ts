@@ -6,7 +6,7 @@ import type { Source } from "../history/source.ts";
 import type { Span } from "../recording-loader.ts";
 import type { Context } from "./context.ts";
 import { steadyTextOf } from "./decimals.ts";
-import { declaredOf, inheritedExpiryOf } from "./declared.ts";
+import { inheritedExpiryOf } from "./declared.ts";
 import { entityNameOf } from "./devices.ts";
 import { type ChainPoints, groupsOf, type Points, pointsInForce } from "./durable-lines.ts";
 import { describeField, statesOf } from "./fields.ts";
@@ -133,11 +133,11 @@ export function pointsOf(
 }
 
 /**
- * Ends the line of a declared type where its value became stale, since its series may have no gap there.
+ * Ends a line where its value became stale for the server, since its series may have no gap there.
  * @returns The staleness from that end on. The value may have expired before its sender closed.
  */
-export function endAtStale({ context, type }: Piece, points: Points, stale: Stale): Stale {
-  if (stale === undefined || declaredOf(context, type.topic) === undefined) return stale;
+export function endAtStale({ context }: Piece, points: Points, stale: Stale): Stale {
+  if (stale === undefined || context.catalog === undefined) return stale;
   endAt(points, stale.sinceMs);
   return { ...stale, sinceMs: Math.min(stale.sinceMs, points.times.at(-1) ?? Infinity) };
 }
@@ -249,11 +249,8 @@ function reaches(piece: Piece, fromMs: number): boolean {
 }
 
 function stalenessAtEnd(piece: Piece, toMs: number, readingsOf?: (line: Line) => Reading[]): Stale {
-  const { context, type } = piece;
   const [line, source] = [lineOf(piece), sourceOf(piece)];
-  const isJudged = line !== undefined && declaredOf(context, type.topic) !== undefined;
-  const readings = isJudged ? readingsOf?.(line) : [];
-  const reading = readings?.find((each) => each.source === source);
+  const reading = line && readingsOf?.(line).find((each) => each.source === source);
   return stalenessOf(reading ?? { problem: source?.problemAt(toMs) });
 }
 
