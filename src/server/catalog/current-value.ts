@@ -1,6 +1,6 @@
 /**
  * A replica holds payloads, so it takes every value for usable. This applies the rules of `decideKey`
- * that depend on a reader's type, for HTTP and clients alike.
+ * that depend on a reader's type, for HTTP, clients and the console alike.
  */
 import { ageMsOf, type SourceEntry, type StaleReason } from "../../core/state.ts";
 import { earlierOf } from "../../protocol/kept/key-decision.ts";
@@ -26,7 +26,15 @@ export class Candidate {
     this.hasLiveSender = entry.doubts ? entry.doubts.sender === undefined : !entry.isStale;
     this.stale = entry.stale;
   }
+
+  /** By the wall clock. */
+  get sentMs(): number {
+    return Date.now() - (ageMsOf(this.entry) ?? 0);
+  }
 }
+
+/** What the rules need of a value. The console's history has no entries. */
+export type ValueStatus = Omit<Candidate, "entry">;
 
 /** @param isLate See `Verdicts.isLate`. */
 export function doubtOf(
@@ -43,26 +51,26 @@ export function doubtOf(
  * @param all The values of a key, oldest first.
  * @returns Undefined if none is usable.
  */
-export function decideCurrent<C extends Candidate>(all: readonly C[]): C | undefined {
+export function decideCurrent<C extends ValueStatus>(all: readonly C[]): C | undefined {
   let preferred: C | undefined;
   let byNewer: Entry["stale"];
   for (const each of all.toReversed()) {
-    const { entry, doubt, stale: before } = each;
+    const { doubt, stale: before } = each;
     each.stale = doubt
-      ? stalenessOf(doubt === "refused" ? "mismatch" : doubt, entry)
+      ? stalenessOf(doubt === "refused" ? "mismatch" : doubt, each)
       : earlierOf(before, byNewer);
     if (each.isPreferred && each.stale === before) preferred = each;
-    if (!isUsable(each)) byNewer = stalenessOf("unreadable", entry);
-    else if (doubt === "mismatch" && each.hasLiveSender) byNewer = stalenessOf("replaced", entry);
+    if (!isUsable(each)) byNewer = stalenessOf("unreadable", each);
+    else if (doubt === "mismatch" && each.hasLiveSender) byNewer = stalenessOf("replaced", each);
   }
   return preferred ?? all.findLast(({ stale }) => stale === undefined) ?? all.findLast(isUsable);
 }
 
-function isUsable({ doubt }: Candidate): boolean {
+function isUsable({ doubt }: ValueStatus): boolean {
   return doubt !== "unreadable" && doubt !== "refused";
 }
 
 /** The reason has applied since `cause` was sent. */
-function stalenessOf(reason: StaleReason, cause: Entry): Entry["stale"] {
-  return { reason, sinceMs: Date.now() - (ageMsOf(cause) ?? 0) };
+function stalenessOf(reason: StaleReason, cause: ValueStatus): Entry["stale"] {
+  return { reason, sinceMs: cause.sentMs };
 }

@@ -3,6 +3,7 @@ import type { Neuron } from "plexo";
 import { readingTimeOf } from "plexo/monitor";
 import type { SchemaText } from "plexo/network";
 import { refusesMismatch } from "../../../core/schema-check.ts";
+import { decideCurrent, type ValueStatus } from "../../catalog/current-value.ts";
 import { Rejection, type RejectionCode } from "../../catalog/rejection.ts";
 import type { StoredMessage } from "../history/chunk.ts";
 import type { Reading } from "../history/line.ts";
@@ -25,29 +26,35 @@ export function mayMislead(context: Context, topic: string, message: StoredMessa
   return refusalOf(context, topic, message.payload, schema.text) === "conflict";
 }
 
-/** Applies the rules of `decideCurrent` to the values that the senders of one key had at `atMs`. */
+/** Judges the values that the senders of one key had at `atMs`. */
 export function judgedAt(
   context: Context,
   neuron: Neuron,
   readings: readonly Reading[],
   atMs: number,
 ): Reading[] {
-  let replaced: Reading["problem"];
-  const newestFirst = readings.toSorted((one, other) => other.rank - one.rank);
-  return newestFirst.map((reading) => {
-    const { message, source, problem } = reading;
-    const doubt = doubtOf(context, neuron, reading);
-    if (doubt === undefined) {
-      const timeMs = expiryOf(context, neuron, reading, atMs);
-      const isExpired = timeMs <= (replaced?.timeMs ?? atMs);
-      const expired = { status: "expired", timeMs, sinceMs: undefined } as const;
-      return { ...reading, problem: problem ?? (isExpired ? expired : replaced) };
-    }
-    const since = { timeMs: message?.timeMs ?? source.firstMs, sinceMs: undefined };
-    const hasLiveSender = problem === undefined || !reasonsOfSender.has(problem.status);
-    if (doubt !== "mismatch" || hasLiveSender) replaced = { status: "replaced", ...since };
-    return { ...reading, problem: { status: doubt === "refused" ? "mismatch" : doubt, ...since } };
+  const all = readings
+    .toSorted((one, other) => one.rank - other.rank)
+    .map((reading) => ({ reading, ...statusOf(context, neuron, reading, atMs) }));
+  decideCurrent(all);
+  return all.map(({ reading, doubt, stale }) => {
+    if (stale === undefined || (reading.problem && !doubt)) return reading;
+    // The page explains a reason as one of the value's own sender.
+    const status = stale.reason === "unreadable" && !doubt ? "replaced" : stale.reason;
+    return { ...reading, problem: { status, timeMs: stale.sinceMs, sinceMs: undefined } };
   });
+}
+
+function statusOf(context: Context, neuron: Neuron, reading: Reading, atMs: number): ValueStatus {
+  const { message, source, problem } = reading;
+  const sinceMs = expiryOf(context, neuron, reading, atMs);
+  return {
+    doubt: doubtOf(context, neuron, reading),
+    stale: sinceMs <= atMs ? { reason: "expired", sinceMs } : undefined,
+    sentMs: message?.timeMs ?? source.firstMs,
+    hasLiveSender: problem === undefined || !reasonsOfSender.has(problem.status),
+    isPreferred: false,
+  };
 }
 
 /**
