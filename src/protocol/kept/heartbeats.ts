@@ -29,6 +29,8 @@ export class Heartbeats {
   readonly #owner: HeartbeatsOwner;
   readonly #peerTable: PeerTable;
   #nextAtMs: number = Number.POSITIVE_INFINITY;
+  /** The interval before the next regular heartbeat. One in between must not announce a shorter one. */
+  #plannedMs = 0;
   /** The peers to which the last batch went, by channel. They need no other regular heartbeat. */
   #batched = new Map<Channel, Set<string | undefined>>();
 
@@ -95,6 +97,7 @@ export class Heartbeats {
     if (this.#cache === undefined || !this.#peerTable.hasSubscribers(nowMs)) return;
     if (!this.isScheduled) this.#owner.beating.add(this);
     this.#nextAtMs = Math.min(this.#nextAtMs, nowMs + beatMsMin);
+    this.#plannedMs = beatMsMin;
   }
 
   get isScheduled(): boolean {
@@ -137,8 +140,9 @@ export class Heartbeats {
     // Batches do not count against the limit of heartbeats.
     if (routes.length > 0) this.#owner.beating.add(this);
     else this.#owner.beating.delete(this);
+    this.#plannedMs = this.#owner.beatMs;
     this.send(routes);
-    this.#nextAtMs = nowMs + this.#owner.beatMs;
+    this.#nextAtMs = nowMs + this.#plannedMs;
     return this.#nextAtMs;
   }
 
@@ -169,7 +173,8 @@ export class Heartbeats {
   }
 
   #message(): Heartbeat {
-    const { id: from, beatMs: intervalMs } = this.#owner;
+    const { id: from, beatMs } = this.#owner;
+    const intervalMs = Math.max(beatMs, this.#plannedMs);
     const number = this.#owner.nextNumber();
     const latest = this.#cache?.latest ?? -1;
     const head = { kind: "beat", topic: this.name, from, hops: 0, number } as const;

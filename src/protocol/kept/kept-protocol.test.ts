@@ -270,3 +270,23 @@ test("a sender of many topics tells each new subscriber its longer interval with
   expect(intervalsAfter({ from: "second", number: 0, isNew: true }, 1_100)).toEqual(all);
   expect(intervalsAfter({ from: "second", number: 1, isNew: false }, 2_200)).toEqual([]);
 });
+
+test("a withdrawal announces no shorter interval than the wait for the next heartbeat", () => {
+  const channel = channelTo("subscriber");
+  const protocol = new KeptProtocol({ id: "me", channels: () => [channel] });
+  const others = Array.from({ length: 999 }, (_, index) => `dev.home.Door${index}.json`);
+  const budget = new CacheBudget({ keysMax: 10, bytesMax: 1_000 });
+  const follow = { kind: "follow", from: "subscriber", hops: 0, number: 0, isNew: true };
+  for (const each of [topic, ...others]) {
+    protocol.serve(each, new TopicCache(each, budget), 0);
+    const message = { ...follow, topic: each, leaseMs: each === topic ? 30_000 : 500 };
+    protocol.receive({ message, route: { channel, peer: "subscriber" } }, 0);
+  }
+  // The first topic plans by all of them. The others then find that their leases have ended.
+  protocol.wake(1_000);
+  protocol.drain();
+  protocol.announce(topic, { withdrawn: 0 }, 1_001);
+  expect(protocol.drain().map(({ message }) => message.intervalMs)).toEqual([5_000]);
+  protocol.wake(6_000);
+  expect(protocol.drain().map(({ message }) => message.intervalMs)).toEqual([1_000]);
+});
