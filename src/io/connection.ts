@@ -9,7 +9,6 @@ import { PeerError, TransportError } from "../util/errors.ts";
 import type { PeerAddress, StreamAddress } from "./address.ts";
 import type { Clock } from "./clock.ts";
 import { DeferredAlarm } from "./deferred-alarm.ts";
-import { ReadQueue } from "./read-slicer.ts";
 import { allocate, SendBuffer, type SendTarget } from "./send-buffer.ts";
 
 export interface ConnectionOptions extends Omit<SessionOptions, "mechanism" | "allocate"> {
@@ -69,7 +68,6 @@ export class Connection {
   readonly #socket: Socket;
   readonly #clock: Clock;
   readonly #session: Session;
-  readonly #input: ReadQueue;
   readonly #output: SendBuffer;
   readonly #hooks: ConnectionHooks;
   readonly #sink: ConnectionSink;
@@ -107,7 +105,6 @@ export class Connection {
     this.#socket = socket;
     this.#clock = clock;
     this.#alarm = new DeferredAlarm(clock, () => this.#handleAlarm());
-    this.#input = new ReadQueue((chunk) => this.#receive(chunk));
     this.#output = new SendBuffer(this.#sendTarget(), {
       highWater: options.sendHighWaterBytes ?? sendHighWaterDefault,
     });
@@ -124,7 +121,7 @@ export class Connection {
     // For peers without heartbeats. Without keepalive, a connection would outlive a cut cable
     // forever.
     socket.setKeepAlive(true, keepAliveMs);
-    socket.on("data", (chunk: Buffer) => this.#input.push(chunk));
+    socket.on("data", (chunk: Buffer) => this.#receive(chunk));
     socket.on("end", () => this.#peerEnded());
     socket.on("error", (error: NodeJS.ErrnoException) => this.#handleSocketError(error));
     socket.on("close", () => this.#closed());
@@ -391,7 +388,6 @@ export class Connection {
   }
 
   #handleSocketError(error: NodeJS.ErrnoException): void {
-    this.#input.flush();
     if (!disconnectCodes.has(error.code)) {
       this.#reason ??= new TransportError(
         `the system ended the connection: ${error.code ?? error.message}`,
@@ -402,7 +398,6 @@ export class Connection {
   }
 
   #peerEnded(): void {
-    this.#input.flush();
     this.#isEndUnread = this.#session.hasReadAhead;
     if (this.#isEndUnread) return;
     this.#endSession();

@@ -9,17 +9,11 @@
  * - Sending and reading raw bytes: short messages are slower.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
-import { ReadQueue } from "../../io/read-slicer.ts";
 import type { ReceivedMessage } from "./headers.ts";
 
 interface Handle {
   ref(): unknown;
   unref(): unknown;
-}
-
-interface Socket extends Handle {
-  readonly bytesRead?: number;
-  prependOnceListener(event: "close", listener: () => void): unknown;
 }
 
 /** Receives the messages of a subscription. */
@@ -35,7 +29,7 @@ interface SubscriptionInternals {
 interface ConnectionInternals {
   readonly protocol?: {
     readonly transport?: {
-      readonly socket?: Socket;
+      readonly socket?: Handle & { readonly bytesRead?: number };
       send?: (bytes: Uint8Array) => void;
       discard?(): void;
     };
@@ -117,8 +111,7 @@ export function interceptParser(
   connection: NatsConnection,
   readerOn: (library: LibraryParser) => { read(received: Buffer): void },
 ): void {
-  const { protocol } = connection as unknown as ConnectionInternals;
-  const { parser, subscriptions, transport } = protocol ?? {};
+  const { parser, subscriptions } = (connection as unknown as ConnectionInternals).protocol ?? {};
   if (parser?.state === undefined || subscriptions === undefined) return;
   const reader = readerOn({
     parse: parser.parse.bind(parser),
@@ -128,10 +121,5 @@ export function interceptParser(
       return subscription?.[takesShortMessages] ? subscription.callback : undefined;
     },
   });
-  const queue = new ReadQueue((received) => {
-    // A PONG of a connection that the library has given up must not confirm a flush of the next one.
-    if (protocol?.parser === parser) reader.read(received);
-  });
-  transport?.socket?.prependOnceListener("close", () => queue.flush());
-  parser.parse = (received) => queue.push(received);
+  parser.parse = (received) => reader.read(received);
 }

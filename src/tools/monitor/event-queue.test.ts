@@ -52,3 +52,28 @@ test("time slows down for a small step back, and follows and reports a large ste
   }
   expect(steps).toEqual([undefined, undefined, -7_200_000, undefined, 60_000, undefined]);
 });
+
+test.for([
+  [9_000, 1],
+  [3, 2 ** 20],
+])(
+  "a deferral holds %i events of %i bytes, and ends before transports must wait",
+  async ([count, length]) => {
+    let consumedCount = 0;
+    const queue = new EventQueue(
+      () => void (consumedCount += 1),
+      () => {},
+    );
+    const pushAll = async () => {
+      for (let index = 0; index < count; index++)
+        queue.push({ kind: "message", topic: "a.B.bytes", payload: new Uint8Array(length) });
+      expect(queue.wait).toBeUndefined();
+      await new Promise(setImmediate);
+    };
+    queue.defer(new Promise(() => {}));
+    await pushAll();
+    expect(consumedCount).toBe(0);
+    await pushAll();
+    expect(consumedCount).toBe(2 * count);
+  },
+);

@@ -1,5 +1,6 @@
 /** Passes events to the consumer one at a time, and queues them while it is busy. */
 import { systemClock } from "../../io/clock.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
 import { isThenable } from "../../util/waiting/thenable.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 import type { MonitorEvent } from "./events.ts";
@@ -15,6 +16,8 @@ const waitAt = { count: 1_000, bytes: 4 * 2 ** 20 } as const;
 const dropAt = { count: 200_000, bytes: 128 * 2 ** 20 } as const;
 /** During a pause, the transports wait only from here on, because its end may arrive on them. */
 const pausedWaitAt = { count: dropAt.count / 2, bytes: dropAt.bytes / 2 } as const;
+/** From here on, `defer` holds nothing back. */
+const deferredMax = { count: 10_000, bytes: waitAt.bytes } as const;
 /** Other events are rare and explain the messages, so they have more room. */
 const eventsMax = 2 * dropAt.count;
 /** `Date.now` has no fractions, so a smaller difference from it is no drift. */
@@ -34,6 +37,8 @@ export class EventQueue {
   #events: (Entry | undefined)[] = [];
   /** The pauses that have not ended. */
   readonly #pauses = new Set<Promise<void>>();
+  /** Each ends a pause that `defer` has made. */
+  readonly #deferrals = new Set<() => void>();
   #head = 0;
   #byteCount = 0;
   #isBusy = false;
@@ -114,6 +119,18 @@ export class EventQueue {
     this.#drain();
   }
 
+  /** Like `pause`, but it ends early if many events wait, so that it never holds a transport back. */
+  defer(end: Promise<void>): void {
+    const latch = makeLatch();
+    const open = (): void => {
+      this.#deferrals.delete(open);
+      latch.open();
+    };
+    this.#deferrals.add(open);
+    void end.then(open);
+    this.pause(latch.opened);
+  }
+
   /** Resolves when the pauses so far have ended; undefined if there is none. */
   get pausesEnded(): Promise<unknown> | undefined {
     return this.#pauses.size === 0 ? undefined : Promise.all(this.#pauses);
@@ -147,6 +164,8 @@ export class EventQueue {
   }
 
   #enqueue(event: MonitorEvent): void {
+    if (this.#count >= deferredMax.count || this.#byteCount >= deferredMax.bytes)
+      for (const open of this.#deferrals) open();
     const isFull = this.#count >= dropAt.count || this.#byteCount >= dropAt.bytes;
     if (event.kind !== "message") {
       if (this.#count < eventsMax) this.#events.push(this.#withStep(event));

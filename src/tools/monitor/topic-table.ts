@@ -20,6 +20,7 @@ export interface TopicRecord {
   readonly mayHaveSchema: boolean;
   /** By the lower half of the sender's id, which needs no string to be built for each message. */
   readonly sequences: Map<number, Sequence>;
+  hasMessages: boolean;
   /** True for requests and replies. They go to one peer, so a monitor need not get all. */
   hasCalls: boolean;
   /** Lost messages that a drop counter has reported, and that no gap has shown yet. */
@@ -55,6 +56,7 @@ export class TopicTable {
       needsSchema,
       mayHaveSchema: isDecodable && codecName !== stringCodec.name,
       sequences: new Map(),
+      hasMessages: false,
       hasCalls: false,
       reportedCount: 0,
     };

@@ -6,9 +6,8 @@ import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
-import { sliceReads } from "../../../io/read-slicer.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
-import { paceDescriptions } from "../../../server/catalog/description-pacing.ts";
+import { paceNewTypes } from "../../../server/catalog/pacing.ts";
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
@@ -57,7 +56,6 @@ export async function serve(
   const programFinder = new ProgramFinder(shell, { quiet, hasUrlArguments: true });
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
   const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
-  const stopSlicing = sliceReads();
   let log: Log | undefined;
   let observer: Observer | undefined;
   let page: MountedConsole | undefined;
@@ -74,7 +72,7 @@ export async function serve(
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, { isOwnClient, sleeps });
     catalog.observer = observer.monitor;
-    paceDescriptions(plexus);
+    paceNewTypes(plexus, observer.monitor);
     const consoleId = observer.monitor.id;
     observer.subscribe((event) => {
       if (event.kind !== "message") return;
@@ -138,7 +136,6 @@ export async function serve(
       ]),
     ]);
   } finally {
-    stopSlicing();
     removeBrowserFile?.();
     programFinder.stop();
     server.close();
