@@ -347,10 +347,10 @@ export class TypeHistory {
   /** When a value expires by the declared type; at the earliest at `timeMs`, where it is plotted. */
   #dueMsOf(message: MessageEvent | StoredMessage, timeMs: number): number | undefined {
     if (this.#declared?.staleAfterMs === undefined) return undefined;
-    const { staleAfterMs, isDurable } = this.#declared;
+    const { staleAfterMs } = this.#declared;
     if (message.role !== "snapshot") return timeMs + staleAfterMs;
-    // A sender's clock may be wrong, but a durable value has no other age.
-    const { sentAtMs = timeMs, ageMs = isDurable ? Math.max(0, timeMs - sentAtMs) : 0 } = message;
+    // A sender's clock may be wrong, but a recorded snapshot has no other age.
+    const { sentAtMs = timeMs, ageMs = Math.max(0, timeMs - sentAtMs) } = message;
     return timeMs + Math.max(0, staleAfterMs - ageMs);
   }
 

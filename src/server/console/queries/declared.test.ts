@@ -105,6 +105,13 @@ test("a sender that returns or closes does not prolong an expired value", async 
   expect((await plot()).lines[0].stale).toEqual({ reason: "closed", sinceMs: startMs + 10_000 });
 });
 
+test("the snapshot of a client that has reconnected keeps the age of its value", async () => {
+  const { send, reasonAt } = open();
+  send(60, 0, { role: "snapshot", sentAtMs: startMs });
+  send(65, 1);
+  expect([await reasonAt(61), await reasonAt(65)]).toEqual(["expired", undefined]);
+});
+
 test("a truncated payload does not count as unreadable", async () => {
   const { send, reasonAt } = open();
   send(0, 0, { payload: codec.encode({ tank: "A".repeat(100_000), degrees: 7 }) });

@@ -138,6 +138,8 @@ export function pointsOf(
  */
 export function endAtStale({ context }: Piece, points: Points, stale: Stale): Stale {
   if (stale === undefined || context.catalog === undefined) return stale;
+  // Its time is that of the storing, and the value was fresh after that.
+  if (stale.reason === "restored") return stale;
   endAt(points, stale.sinceMs);
   return { ...stale, sinceMs: Math.min(stale.sinceMs, points.times.at(-1) ?? Infinity) };
 }
