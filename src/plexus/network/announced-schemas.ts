@@ -35,12 +35,12 @@ export function announcedSchemasOf(source: SchemaSource): AnnouncedSchemas | und
     const received = Array.from(source.receivedSchemas, ([id, schema]) => ({ id, ...schema }));
     return { ...schemas, received };
   }
-  return schemas && sendsOnlyRaw(source) ? { ...schemas, isRaw: true } : schemas;
+  return schemas && hasOnlyRawCodecs(source) ? { ...schemas, isRaw: true } : schemas;
 }
 
-function sendsOnlyRaw({ neuron, otherCodecs, sentSchemaIds }: SchemaSource): boolean {
+function hasOnlyRawCodecs({ neuron, otherCodecs }: SchemaSource): boolean {
   const codecs = [neuron?.codec, ...(otherCodecs ?? [])];
-  return sentSchemaIds !== undefined && codecs.every((codec) => codec === undefined || codec.isRaw);
+  return codecs.every((codec) => codec === undefined || codec.isRaw);
 }
 
 function mainOf(

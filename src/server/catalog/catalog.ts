@@ -340,12 +340,15 @@ export class Catalog {
 
   /** The server subscribes to all topics, and sends those that are posted, with no schema of its own. */
   #ofOthers(type: NetworkType): NetworkType | undefined {
-    const ownNeuron = this.plexus.internals.synapses.find(type.topic)?.kept;
+    const { kept: ownNeuron, sentSchemaIds } =
+      this.plexus.internals.synapses.find(type.topic) ?? {};
+    // Values that are restored from the log may be all that is known of their type.
+    const isOnlyRestored = sentSchemaIds === undefined;
     const isKeptByProgram = ownNeuron !== undefined && !ownNeuron.codec.isRaw;
     const isOther = ({ node, schema, isRaw, answerTopic }: Use): boolean =>
       node !== this.#monitor?.id ||
       isKeptByProgram ||
-      (!isRaw && (schema ?? answerTopic) !== undefined);
+      ((!isRaw || isOnlyRestored) && (schema ?? answerTopic) !== undefined);
     const [senders, listeners] = [type.senders.filter(isOther), type.listeners.filter(isOther)];
     return senders.length + listeners.length > 0 ? { ...type, senders, listeners } : undefined;
   }

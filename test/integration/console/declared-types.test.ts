@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { pathToFileURL } from "node:url";
 import { Neuron, openGanglion, Plexus } from "plexo";
+import { connect } from "plexo/client";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
@@ -32,7 +33,7 @@ async function serve(file = makeFolder()) {
     export const Level = new Neuron("Level", "dev.brewery", codec, { keep: "tank", staleAfterMs: ${staleAfterMs} });`,
   );
   const files = ["--types", file("types.mjs"), "--store", file("store"), "--log", file("log.mcap")];
-  const served = await startServe(["pair://127.0.0.1:0?bind", ...files, "--max-size", "1GB"]);
+  const served = await startServe(["pubsub://127.0.0.1:0", ...files, "--max-size", "1GB"]);
   const { call, socketUrl, token } = served;
   const cardOf = async ({ name: topic }: Neuron, key: string, atMs?: number) =>
     (await call("values", { topic, key, atMs, limit: 1 })).entries[0];
@@ -49,7 +50,7 @@ async function serve(file = makeFolder()) {
     },
     /** Resolves with a moment at which the console had the value for longer than the limit. */
     send: async (
-      program: Plexus,
+      program: Pick<Plexus, "transmit">,
       type: typeof Heat,
       tank: string,
       value: number,
@@ -102,6 +103,40 @@ test("cards, rows and plots agree now, at an earlier moment, and after a restart
   first.command.child.kill("SIGTERM");
   await first.command.exitCode;
   await expectPast(await serve(file));
+});
+
+test("a restored value keeps its line, and its unit is not taken for a subscriber's", async () => {
+  needs("POSIX signals");
+  const file = makeFolder();
+  const first = await serve(file);
+  const Foam = typeOf("Foam");
+  let heldMs = 0;
+  for (const [type, key] of [
+    [Heat, "A"],
+    [HeatInFahrenheit, "B"],
+    [Foam, "A"],
+  ] as const) {
+    const client = connect(first.socketUrl, { token: first.token });
+    onTestFinished(() => client.close());
+    heldMs = await first.send(client, type, key, 12);
+    await expect.poll(async () => JSON.stringify(await first.json("/topics"))).toContain(type.name);
+    await client.close();
+  }
+  first.command.child.kill("SIGTERM");
+  await first.command.exitCode;
+  const { origin, token, json, linesOf } = await serve(file);
+  const restored = { stale: { reason: "restored" } };
+  await expect.poll(() => json(`/state/${Foam.name}/A`)).toMatchObject(restored);
+  await expect.poll(() => linesOf(Foam, "A")).toMatchObject([restored]);
+  await expect.poll(async () => (await linesOf(Foam, "A"))[0].times[0]).toBeLessThan(heldMs);
+  expect.soft((await linesOf(Foam, "A"))[0].times.at(-1)).toBeGreaterThan(heldMs);
+  expect(JSON.stringify(await json("/topics"))).toContain(Foam.name);
+  const post = async ({ name }: Neuron, value: unknown) => {
+    const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
+    const body = JSON.stringify({ tank: "A", value });
+    return (await fetch(`${origin}/topics/${name}`, { method: "POST", headers, body })).status;
+  };
+  expect([await post(Foam, "high"), await post(Heat, 5)]).toEqual([422, 202]);
 });
 
 test("a plot ends like its card when only a subscriber limits the age", async () => {
