@@ -14,16 +14,11 @@ const firstMessagesPerTurn = 50;
 
 /** Spreads large descriptions, and the observer's first messages of many types, over event-loop ticks. */
 export function paceNewTypes(plexus: Plexus, observer: Monitor): void {
-  let lastTurn = Promise.resolve();
-  // The tick between two turns reads what has arrived during the first.
-  const nextTurn = (): Promise<void> => {
-    lastTurn = lastTurn.then(nextImmediate).then(nextImmediate);
-    return lastTurn;
-  };
+  const turns = new Turns();
   void plexus.internals.control.whenLoaded(({ router }) => {
     router.register({
       waitBefore: ({ topic, values }): Wait =>
-        topic === networkTopic && values.length > promptCountMax ? nextTurn() : undefined,
+        topic === networkTopic && values.length > promptCountMax ? turns.take() : undefined,
     });
   });
   let count = 0;
@@ -31,6 +26,36 @@ export function paceNewTypes(plexus: Plexus, observer: Monitor): void {
   observer.onFirstMessage = () => {
     reset.schedule();
     count += 1;
-    if (count % firstMessagesPerTurn === 0) observer.queue.defer(nextTurn());
+    if (count % firstMessagesPerTurn === 0) observer.queue.defer(turns.takeLater());
   };
+}
+
+/** A turn lasts two ticks, of which the second reads what has arrived during the first. */
+class Turns {
+  /** Resolves when all turns have ended. */
+  #end: Promise<void> | undefined;
+
+  /** @returns Undefined if no other turn precedes it. */
+  take(): Wait {
+    const start = this.#end;
+    void this.#add();
+    return start;
+  }
+
+  /** For the rest of some work that has begun in this tick. */
+  takeLater(): Promise<void> {
+    const start = this.#end ?? this.#add();
+    void this.#add();
+    return start;
+  }
+
+  #add(): Promise<void> {
+    const end: Promise<void> = Promise.resolve(this.#end).then(async () => {
+      await nextImmediate();
+      await nextImmediate();
+      if (this.#end === end) this.#end = undefined;
+    });
+    this.#end = end;
+    return end;
+  }
 }
