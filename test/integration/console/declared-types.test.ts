@@ -124,13 +124,21 @@ test("a restored value keeps its line, and its unit is not taken for a subscribe
   }
   first.command.child.kill("SIGTERM");
   await first.command.exitCode;
-  const { origin, token, json, linesOf } = await serve(file);
+  const { origin, token, json, linesOf, join, send, cardOf } = await serve(file);
   const restored = { stale: { reason: "restored" } };
   await expect.poll(() => json(`/state/${Foam.name}/A`)).toMatchObject(restored);
   await expect.poll(() => linesOf(Foam, "A")).toMatchObject([restored]);
   await expect.poll(async () => (await linesOf(Foam, "A"))[0].times[0]).toBeLessThan(heldMs);
   expect.soft((await linesOf(Foam, "A"))[0].times.at(-1)).toBeGreaterThan(heldMs);
   expect(JSON.stringify(await json("/topics"))).toContain(Foam.name);
+  // Only the restored value says what a sender without a schema means.
+  await send(
+    await join(),
+    new Neuron("Foam", "dev.brewery", jsonCodec(), { keep: "tank" }),
+    "B",
+    3,
+  );
+  expect(await cardOf(Foam, "B")).toMatchObject({ unit: "°C" });
   const post = async ({ name }: Neuron, value: unknown) => {
     const headers = { authorization: `Bearer ${token}`, "content-type": "application/json" };
     const body = JSON.stringify({ tank: "A", value });
