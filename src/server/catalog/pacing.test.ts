@@ -2,7 +2,7 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { Neuron, Plexus, stringCodec } from "../../index.ts";
 import { Monitor } from "../../tools/monitor/monitor.ts";
-import { paceNewTypes } from "./pacing.ts";
+import { paceFirstMessages } from "./pacing.ts";
 
 test("only the first messages of many types are spread over ticks, and keep their order", async () => {
   const plexus = new Plexus();
@@ -12,7 +12,7 @@ test("only the first messages of many types are spread over ticks, and keep thei
     onEvent: (event) => void (event.kind === "message" && topics.push(event.topic)),
   });
   onTestFinished(() => monitor.close().then(() => plexus.close()));
-  paceNewTypes(plexus, monitor);
+  paceFirstMessages(monitor);
   const types = Array.from(
     { length: 300 },
     (_, index) => new Neuron(`T${index}`, "a", stringCodec),

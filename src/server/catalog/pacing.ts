@@ -12,50 +12,42 @@ import type { Wait } from "../../util/waiting/wait.ts";
 const promptCountMax = 32;
 const firstMessagesPerTurn = 50;
 
-/** Spreads large descriptions, and the observer's first messages of many types, over event-loop ticks. */
-export function paceNewTypes(plexus: Plexus, observer: Monitor): void {
-  const turns = new Turns();
+/** Makes the plexus read one large part of the programs' descriptions in each turn. */
+export function paceDescriptions(plexus: Plexus): void {
+  /** Resolves after the turn of the last large part. */
+  let pause: Wait;
   void plexus.internals.control.whenLoaded(({ router }) => {
     router.register({
-      waitBefore: ({ topic, values }): Wait =>
-        topic === networkTopic && values.length > promptCountMax ? turns.take() : undefined,
+      waitBefore({ topic, values }) {
+        if (topic !== networkTopic || values.length <= promptCountMax) return undefined;
+        const wait = pause;
+        const next: Promise<void> = turnAfter(wait).then(() => {
+          if (pause === next) pause = undefined;
+        });
+        pause = next;
+        return wait;
+      },
     });
   });
+}
+
+/** Makes a monitor report the first messages of many types in turns. */
+export function paceFirstMessages(monitor: Monitor): void {
+  let pause: Wait;
   let count = 0;
   const reset = new CoalescedImmediate(() => (count = 0));
-  observer.onFirstMessage = () => {
+  monitor.onFirstMessage = () => {
     reset.schedule();
     count += 1;
-    if (count % firstMessagesPerTurn === 0) observer.queue.defer(turns.takeLater());
+    if (count % firstMessagesPerTurn > 0) return;
+    pause = turnAfter(pause);
+    monitor.queue.defer(pause);
   };
 }
 
-/** A turn lasts two ticks, of which the second reads what has arrived during the first. */
-class Turns {
-  /** Resolves when all turns have ended. */
-  #end: Promise<void> | undefined;
-
-  /** @returns Undefined if no other turn precedes it. */
-  take(): Wait {
-    const start = this.#end;
-    void this.#add();
-    return start;
-  }
-
-  /** For the rest of some work that has begun in this tick. */
-  takeLater(): Promise<void> {
-    const start = this.#end ?? this.#add();
-    void this.#add();
-    return start;
-  }
-
-  #add(): Promise<void> {
-    const end: Promise<void> = Promise.resolve(this.#end).then(async () => {
-      await nextImmediate();
-      await nextImmediate();
-      if (this.#end === end) this.#end = undefined;
-    });
-    this.#end = end;
-    return end;
-  }
+/** A turn lasts two event-loop ticks, of which the second reads what has arrived during the first. */
+async function turnAfter(previous: Wait): Promise<void> {
+  await previous;
+  await nextImmediate();
+  await nextImmediate();
 }

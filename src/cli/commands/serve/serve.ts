@@ -7,7 +7,7 @@ import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
-import { paceNewTypes } from "../../../server/catalog/pacing.ts";
+import { paceDescriptions, paceFirstMessages } from "../../../server/catalog/pacing.ts";
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
@@ -72,7 +72,8 @@ export async function serve(
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, { isOwnClient, sleeps });
     catalog.observer = observer.monitor;
-    paceNewTypes(plexus, observer.monitor);
+    paceDescriptions(plexus);
+    paceFirstMessages(observer.monitor);
     const consoleId = observer.monitor.id;
     observer.subscribe((event) => {
       if (event.kind !== "message") return;
