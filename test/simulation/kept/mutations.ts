@@ -22,7 +22,7 @@ export const keptMutations: readonly Mutation[] = [
     },
   ),
   mutation("one-beat", "a sender says that it lives as long as somebody follows", "heartbeats.js", {
-    code: "this.send(routes);\n        this.#nextAtMs = nowMs + this.#owner.beatMs;",
+    code: "this.send(routes);\n        this.#nextAtMs = nowMs + this.#plannedMs;",
     broken: "this.send(routes);",
   }),
   mutation("never-silent", "a sender that is not heard is stale", "sender-liveness.js", {
