@@ -35,11 +35,15 @@ export function announcedSchemasOf(source: SchemaSource): AnnouncedSchemas | und
     const received = Array.from(source.receivedSchemas, ([id, schema]) => ({ id, ...schema }));
     return { ...schemas, received };
   }
-  return schemas && hasOnlyRawCodecs(source) ? { ...schemas, isRaw: true } : schemas;
+  return schemas && hasOnlyCopies(source) ? { ...schemas, isRaw: true } : schemas;
 }
 
-function hasOnlyRawCodecs({ neuron, otherCodecs }: SchemaSource): boolean {
+/** Whether its schemas have come with the bytes that it sends or has restored. */
+function hasOnlyCopies({ neuron, otherCodecs, sentSchemaIds }: SchemaSource): boolean {
   const codecs = [neuron?.codec, ...(otherCodecs ?? [])];
+  // A client's responder has a raw codec too, but reads by that codec's schema.
+  if (sentSchemaIds === undefined && codecs.some((codec) => codec?.isRaw && codec.schema))
+    return false;
   return codecs.every((codec) => codec === undefined || codec.isRaw);
 }
 
