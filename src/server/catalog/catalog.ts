@@ -25,7 +25,7 @@ import {
   reportRemainingValue,
   storeDurable,
 } from "../store/durable-changes.ts";
-import { followRecords } from "../store/sent-store.ts";
+import { followRecords, SentStore } from "../store/sent-store.ts";
 import type { Candidate } from "./current-value.ts";
 import { type Declaration, declarationsOf, networkTypeOf } from "./declared-types.ts";
 import { type RawQuestion, rawQuestion } from "./raw-question.ts";
@@ -153,6 +153,19 @@ export class Catalog {
       const declaration = this.declarations.get(topic);
       return declaration ? networkTypeOf(declaration, used) : (used ?? []);
     });
+  }
+
+  /**
+   * Resolves when subscribers have this server's copies of the bucket's values, so that another server
+   * can stop. Call it once the transports are open.
+   */
+  async recordsShared(): Promise<void> {
+    if (!this.plexus.internals.host.ganglia().some(({ control }) => control?.store)) return;
+    const store = SentStore.of(this.plexus);
+    await this.types();
+    await store?.caughtUp();
+    // A broker cannot list the subscribers, so they get the usual time to respond.
+    if (store?.publisher !== undefined) await this.#renew();
   }
 
   /** Whether the options include the topic, which no program need use yet. */

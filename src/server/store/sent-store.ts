@@ -3,6 +3,7 @@
  * Their publisher is a nested plexus, which exists only once the store is needed.
  */
 import type { Neuron } from "../../core/neuron.ts";
+import type { StoreWatch } from "../../core/server-store.ts";
 import type { State } from "../../core/state.ts";
 import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import type { Store } from "../../plexus/kept/store.ts";
@@ -35,8 +36,8 @@ export class SentStore {
   readonly #keyOf: KeyReader | undefined;
   /** By topic. Through them the publisher learns, and stores, that a value has been replaced. */
   readonly #states = new Map<string, State<Uint8Array>>();
-  /** The durable topics, and whether a bucket is watched for their first record. */
-  readonly #followed = new Map<string, boolean>();
+  /** The durable topics, each with the watch for its first record if there is a bucket. */
+  readonly #followed = new Map<string, StoreWatch | undefined>();
 
   /** @param parent An outermost plexus. */
   constructor(parent: Plexus, store: Store, keyOf?: KeyReader) {
@@ -88,9 +89,8 @@ export class SentStore {
 
   /** Serves the records of a durable topic. Only the first of them opens the store. */
   follow(topic: string): void {
-    if (this.#followed.get(topic) === true) return;
+    if (this.#followed.get(topic) !== undefined) return;
     const [server] = serverStoresOf(this.#parent.internals.host, topic);
-    this.#followed.set(topic, server !== undefined);
     const watch = server?.watch(topic, {
       stored: (key, { key: sentKey, staleAfterMs }, _at, entry) => {
         if (entry?.writer === undefined || this.#parent.internals.host.isClosing()) return;
@@ -101,6 +101,13 @@ export class SentStore {
       },
       deleted: () => {},
     });
+    this.#followed.set(topic, watch);
+  }
+
+  /** Resolves when the records of the topics so far are served, or the bucket has timed out. */
+  async caughtUp(): Promise<void> {
+    for (const watch of [...this.#followed.values()]) await watch?.ready;
+    await Promise.allSettled(Array.from(this.#states.values(), ({ ready }) => ready));
   }
 
   /** Awaits a write of the publisher, and updates `problem`. */

@@ -17,6 +17,7 @@ import { recordsOf } from "../../../src/server/store/sent-store.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
+import { Relay } from "../../support/relay.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { manage } from "./brewery.ts";
 import { startServer } from "./server.ts";
@@ -135,6 +136,30 @@ test("a deletion is final and a deploy changes nothing, also for readers of 0.5 
   const successor = await startReplica(url);
   await two.plexus.close();
   await expectAll([...states, successor.page.state(Target)], { C: 12 });
+});
+
+test("a deploy that waits for /health makes no value stale, not even for a moment", async () => {
+  const { nats, url, plainUrl } = await startStream();
+  const old = await startReplica(url);
+  const readers = [await startProgram(url), await startProgram(plainUrl)];
+  const states = readers.map(({ plexus }) => plexus.state(Target));
+  await old.set("A", 12);
+  await expectAll(states, { A: 12 });
+  const staleKeys = [];
+  for (const state of states)
+    state.on("change", ({ key, isStale }) => void (isStale && staleKeys.push(key)));
+
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  relay.target = { host: "127.0.0.1", port: Number(nats.address.split(":")[1]) };
+  relay.delayMs = 20;
+  const slowUrl = `nats://127.0.0.1:${relay.address.port}?stream=SITE`;
+  const successor = await startServe([slowUrl, "--store", makeFolder()("store")]);
+  await expect.poll(async () => (await successor.request("/health")).status).toBe(200);
+  await old.plexus.close();
+  await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
+  await expectAll(states, { A: 12, B: 4 });
+  expect(staleKeys).toEqual([]);
 });
 
 test("a queued change replaces neither a newer value nor a deletion", async () => {

@@ -13,24 +13,31 @@ export interface Part {
   problem(): string | undefined;
 }
 
+interface Watched {
+  readonly partsNow: () => readonly Part[];
+  /** A 200 waits for it, because a rolling deploy then stops the next server. It never rejects. */
+  readonly caughtUp: Promise<void>;
+}
+
 export function healthMetricsOf(parts: readonly Part[]): string {
   const samples = parts.map((part): Sample => [{ part: part.name }, part.problem() ? 0 : 1]);
   return textOf("plexo_serve_part_ok", "gauge", "Whether a part of plexo serve works", samples);
 }
 
-export function respondWithHealth(
+export async function respondWithHealth(
   request: IncomingMessage,
   response: ServerResponse,
-  watched: readonly Part[],
+  { partsNow, caughtUp }: Watched,
   { token, readToken }: Tokens,
-): void {
+): Promise<void> {
   const given = tokenOf(request, undefined) ?? "";
   if (![token, readToken].some((each) => each !== undefined && isSameSecret(each, given))) {
     const { json } = new Problem(401, "unauthorized", 'send "Authorization: Bearer TOKEN"');
     const headers = { "content-type": "application/problem+json", "www-authenticate": "Bearer" };
     return void response.writeHead(401, headers).end(json);
   }
-  const parts = watched.map((part) => {
+  if (partsNow().every((part) => part.problem() === undefined)) await caughtUp;
+  const parts = partsNow().map((part) => {
     const problem = part.problem();
     return { name: part.name, isOk: problem === undefined, problem };
   });

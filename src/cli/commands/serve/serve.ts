@@ -5,6 +5,7 @@ import { Plexus } from "plexo";
 import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { waitAtMost } from "../../../core/wait-at-most.ts";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
 import { paceDescriptions, paceFirstMessages } from "../../../server/catalog/pacing.ts";
@@ -29,6 +30,9 @@ import { Observer } from "./observer.ts";
 import { readSessions, writeSessions } from "./sessions.ts";
 import { attachStore } from "./store.ts";
 import { joinTransports, type Transport } from "./transports.ts";
+
+/** If `/health` waited longer, a liveness probe could kill a server with a large bucket at every start. */
+const catchUpMsMax = 10_000;
 
 /**
  * Runs until the user or the system interrupts the command, which is a normal exit.
@@ -113,9 +117,17 @@ export async function serve(
     const partsNow = (): Part[] =>
       store.publisher || store.problem ? [...parts, storePart] : parts;
     gateway.otherMetrics = () => healthMetricsOf(partsNow());
+    const opened = Promise.all(
+      transports.map((each) => each.opened.then(() => store.findSubscribers())),
+    );
+    const caughtUp = opened.then(
+      () => waitAtMost(catchUpMsMax, catalog.recordsShared()),
+      () => {},
+    );
     start((request, response) => {
       const [path = ""] = request.url?.split("?") ?? [];
-      if (path === "/health") respondWithHealth(request, response, partsNow(), tokens);
+      if (path === "/health")
+        void respondWithHealth(request, response, { partsNow, caughtUp }, tokens);
       else (page?.serves(path) ? page : gateway).handle(request, response);
     });
     const local = origin.replace(/\/\/(?:0\.0\.0\.0|\[::\]):/, "//127.0.0.1:");
@@ -129,13 +141,7 @@ export async function serve(
         "other machines can reach this port, and tokens are not encrypted without --cert",
       );
     const stopped = interrupted(shell.interruption);
-    await Promise.race([
-      stopped,
-      Promise.all([
-        stopped,
-        ...transports.map(({ opened }) => opened.then(() => store.findSubscribers())),
-      ]),
-    ]);
+    await Promise.race([stopped, Promise.all([stopped, opened])]);
   } finally {
     removeBrowserFile?.();
     programFinder.stop();
