@@ -48,6 +48,8 @@ interface Entry {
 interface Lack {
   readonly topic: string;
   readonly id: string;
+  /** The key of the descriptions that may have it. */
+  readonly key: string;
   /** The sender of the message that has started the last search. */
   sender?: string | undefined;
   /** A promise for `schemaWaitMs`. */
@@ -179,6 +181,7 @@ export class SchemaTable implements ControlHandler {
     const lack: Lack = {
       topic,
       id,
+      key: keyOf.schema(topic),
       wait: waiting.opened,
       endWait: () => {
         timer.cancel();
@@ -222,7 +225,7 @@ export class SchemaTable implements ControlHandler {
       this.#descriptions = this.#kept.sourceOf(networkNeuron);
       this.#descriptions.watch((key) => this.#readDescriptions(key));
     }
-    this.#readDescriptions(keyOf.schema(lack.topic));
+    this.#readDescriptions(lack.key);
   }
 
   #readServers({ topic, id }: Lack): void {
@@ -232,8 +235,7 @@ export class SchemaTable implements ControlHandler {
   }
 
   #readDescriptions(key: string): void {
-    for (const { topic, id, sender } of [...this.#searches]) {
-      if (key !== keyOf.schema(topic)) continue;
+    for (const { id, sender } of [...this.#searches].filter((lack) => lack.key === key)) {
       for (const { value } of this.#descriptions?.all(key) ?? []) {
         if (value.kind !== "schema") continue;
         const { versions = [], received = [] } = value;
