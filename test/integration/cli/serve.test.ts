@@ -19,6 +19,7 @@ import { startConsole } from "../../support/console/running-console.ts";
 import { makeFolder, spawnServe, startServe } from "../../support/console/running-serve.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
+import { Relay } from "../../support/relay.ts";
 
 const Pinging = new Question(ping, new Neuron("Pong", namespace, jsonCodec(z.number())));
 
@@ -404,4 +405,21 @@ test("--print-unit quotes the arguments for systemd, and creates nothing", async
   });
   context.skip(verified.error !== undefined, "the rest needs systemd-analyze");
   expect([verified.status, verified.stderr]).toEqual([0, ""]);
+});
+
+test("the first requests wait for the types of a program behind a slow link", async () => {
+  const port = await freePort();
+  const cellar = await startProgram("cellar", `pair://127.0.0.1:${port}?bind`);
+  const received = [];
+  cellar.react(valve, (value) => void received.push(value));
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  relay.target = { host: "127.0.0.1", port };
+  relay.delayMs = 120;
+  const served = await startServe([`pair://127.0.0.1:${relay.address.port}`]);
+  const replies = await Promise.all(
+    [1, "open"].map((percent) => served.request(`/topics/${valve.name}`, { percent })),
+  );
+  expect(replies.map(({ status }) => status)).toEqual([202, 422]);
+  await expect.poll(() => received).toEqual([{ percent: 1 }]);
 });

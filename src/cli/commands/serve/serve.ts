@@ -12,6 +12,7 @@ import { paceDescriptions, paceFirstMessages } from "../../../server/catalog/pac
 import { clientsMaxDefault } from "../../../server/clients/options.ts";
 import { type MountedConsole, mountConsole } from "../../../server/console/server.ts";
 import { listenHttp } from "../../../server/http/listen.ts";
+import { makeLatch } from "../../../util/waiting/latch.ts";
 import { ProgramFinder } from "../../connect/program-finder.ts";
 import { printLoginUrl } from "../../connect/token-file.ts";
 import { withLoginHidden } from "../../connect/via.ts";
@@ -76,6 +77,8 @@ export async function serve(
     // A stream delivers its backlog at once, so the log and the console listen first.
     observer = new Observer(plexus, log, shell, { isOwnClient, sleeps });
     catalog.observer = observer.monitor;
+    const transportsAdded = makeLatch();
+    observer.monitor.network.transportsAdded = transportsAdded.opened;
     paceDescriptions(plexus);
     paceFirstMessages(observer.monitor);
     const consoleId = observer.monitor.id;
@@ -89,6 +92,7 @@ export async function serve(
     page = await mountPage(observer, { urls, transports, tokens, log, catalog }, flags);
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
+    transportsAdded.open();
     store.publisher?.internals.cache().serversChanged();
     for (const [topic, { neuron }] of catalog.declarations)
       if (neuron.isKept && catalog.serves(topic))
