@@ -160,12 +160,13 @@ export class Catalog {
    * can stop. Call it once the transports are open.
    */
   async recordsShared(): Promise<void> {
-    if (!this.plexus.internals.host.ganglia().some(({ control }) => control?.store)) return;
     const store = SentStore.of(this.plexus);
+    const hasBucket = this.plexus.internals.host.ganglia().some(({ control }) => control?.store);
+    if (store === undefined || !hasBucket) return;
     await this.types();
-    await store?.caughtUp();
+    await store.caughtUp();
     // A broker cannot list the subscribers, so they get the usual time to respond.
-    if (store?.publisher !== undefined) await this.#renew();
+    if (store.publisher !== undefined) await this.#renew();
   }
 
   /** Whether the options include the topic, which no program need use yet. */

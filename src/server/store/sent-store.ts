@@ -95,13 +95,24 @@ export class SentStore {
       stored: (key, { key: sentKey, staleAfterMs }, _at, entry) => {
         if (entry?.writer === undefined || this.#parent.internals.host.isClosing()) return;
         watch?.close();
-        if (this.open() !== undefined || this.#states.has(topic)) return;
+        if (!this.#openForCopies(topic) || this.#states.has(topic)) return;
         const hasKeys = key !== "" || sentKey !== undefined;
         this.neuronOf(topic, { hasKeys, staleAfterMs, isDurable: true });
       },
       deleted: () => {},
     });
     this.#followed.set(topic, watch);
+  }
+
+  /** A failure is no `problem`, because a server that only reads needs no store. */
+  #openForCopies(topic: string): boolean {
+    const before = this.problem;
+    const failure = this.open();
+    if (failure === undefined) return true;
+    this.problem = before;
+    const message = `this server does not share the durable values of ${topic}: ${failure}`;
+    this.#parent.report({ kind: "store-failed", ganglion: this.#parent.name, topic, message });
+    return false;
   }
 
   /** Resolves when the records of the topics so far are served, or the bucket has timed out. */

@@ -1,6 +1,6 @@
 /** Replicas on one stream share the durable values that are written through them. */
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pathToFileURL } from "node:url";
@@ -160,6 +160,28 @@ test("a deploy that waits for /health makes no value stale, not even for a momen
   await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
   await expectAll(states, { A: 12, B: 4 });
   expect(staleKeys).toEqual([]);
+});
+
+test("the Python client's server reads the values without creating a store", async () => {
+  const { url } = await startStream();
+  await (await startReplica(url)).set("A", 12);
+  const cwd = makeFolder()(".");
+  const child = await startServe([url], { cwd, env: { PLEXO_PRIVATE_CHILD: "1" } });
+  await expect.poll(async () => (await child.request("/health")).status).toBe(200);
+  await expectAll([pageOf(child.socketUrl, { token: child.token }).state(Target)], { A: 12 });
+  expect(readdirSync(cwd)).toEqual([]);
+});
+
+test("a serve that only reads is healthy in a folder where it cannot create a store", async () => {
+  const { url } = await startStream();
+  await (await startReplica(url)).set("A", 12);
+  const file = makeFolder();
+  // Unlike a read-only folder, a broken link also stops root.
+  symlinkSync(file("missing/store"), file("plexo-store"));
+  const served = await startServe([url], { cwd: file(".") });
+  await expectAll([pageOf(served.socketUrl, { token: served.token }).state(Target)], { A: 12 });
+  expect((await served.request("/health")).status).toBe(200);
+  await expect.poll(() => String(served.command.stderr)).toContain("does not share the durable");
 });
 
 test("a queued change replaces neither a newer value nor a deletion", async () => {

@@ -1,9 +1,12 @@
 /** Reports whether each part of `plexo serve` works: at `/health`, and as a metric. */
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { waitAtMost } from "../../../core/wait-at-most.ts";
 import { isSameSecret } from "../../../io/websocket-listener.ts";
+import type { Catalog } from "../../../server/catalog/catalog.ts";
 import { tokenOf } from "../../../server/http/access.ts";
 import { Problem } from "../../../server/http/problem.ts";
 import { type Sample, textOf } from "../../../tools/metric-text.ts";
+import { report, type Shell } from "../../shell.ts";
 import type { Tokens } from "./access.ts";
 
 export interface Part {
@@ -17,6 +20,20 @@ interface Watched {
   readonly partsNow: () => readonly Part[];
   /** A 200 waits for it, because a rolling deploy then stops the next server. It never rejects. */
   readonly caughtUp: Promise<void>;
+}
+
+/** If `/health` waited longer, a liveness probe could kill a server with a large bucket at every start. */
+const catchUpMsMax = 10_000;
+
+/** Waits until the server shares the durable values. Call it once the transports are open. */
+export async function catchUp(catalog: Catalog, shell: Shell): Promise<void> {
+  let isPending = true;
+  await waitAtMost(
+    catchUpMsMax,
+    catalog.recordsShared().finally(() => (isPending = false)),
+  );
+  if (!isPending) return;
+  report(shell, "still reading the durable values; they turn stale if all other servers stop now");
 }
 
 export function healthMetricsOf(parts: readonly Part[]): string {

@@ -5,7 +5,6 @@ import { Plexus } from "plexo";
 import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
-import { waitAtMost } from "../../../core/wait-at-most.ts";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
 import { paceDescriptions, paceFirstMessages } from "../../../server/catalog/pacing.ts";
@@ -24,16 +23,13 @@ import { keptByBridge } from "../bridge/devices.ts";
 import { openBrowser } from "../console/open-browser.ts";
 import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
-import { healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
+import { catchUp, healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
 import { Log } from "./log.ts";
 import { watchLosses } from "./losses.ts";
 import { Observer } from "./observer.ts";
 import { readSessions, writeSessions } from "./sessions.ts";
 import { attachStore } from "./store.ts";
 import { joinTransports, type Transport } from "./transports.ts";
-
-/** If `/health` waited longer, a liveness probe could kill a server with a large bucket at every start. */
-const catchUpMsMax = 10_000;
 
 /**
  * Runs until the user or the system interrupts the command, which is a normal exit.
@@ -93,7 +89,7 @@ export async function serve(
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     transportsAdded.open();
-    store.publisher?.internals.cache().serversChanged();
+    store?.publisher?.internals.cache().serversChanged();
     for (const [topic, { neuron }] of catalog.declarations)
       if (neuron.isKept && catalog.serves(topic))
         observer.monitor.subscribeKept(topic, neuron.hasKeys);
@@ -117,15 +113,15 @@ export async function serve(
     for (const session of sessions) clients.sessions.remember(session);
     server.maxConnections += clientsMaxDefault;
     parts.push({ name: "websocket", problem: () => undefined });
-    const storePart = { name: "store", problem: () => store.problem };
+    const storePart = { name: "store", problem: () => store?.problem };
     const partsNow = (): Part[] =>
-      store.publisher || store.problem ? [...parts, storePart] : parts;
+      store?.publisher || store?.problem ? [...parts, storePart] : parts;
     gateway.otherMetrics = () => healthMetricsOf(partsNow());
     const opened = Promise.all(
-      transports.map((each) => each.opened.then(() => store.findSubscribers())),
+      transports.map((each) => each.opened.then(() => store?.findSubscribers())),
     );
     const caughtUp = opened.then(
-      () => waitAtMost(catchUpMsMax, catalog.recordsShared()),
+      () => catchUp(catalog, shell),
       () => {},
     );
     start((request, response) => {

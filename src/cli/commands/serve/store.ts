@@ -19,15 +19,15 @@ export function attachStore(
   urls: readonly string[],
   { store: given, port }: ServeFlags,
   shell: Shell,
-): SentStore {
+): SentStore | undefined {
+  // A store in the working directory belongs to another server.
+  if (isPrivateChild(shell)) return undefined;
   const marks = [...urls.map(withLoginHidden), ...(port === 0 ? [] : [`port ${port}`])];
   const store = new SentStore(
     catalog.plexus,
     given === undefined ? defaultStore(marks) : fileStore(given),
     (topic, payload) => catalog.find(topic)?.keyOfPayload(payload),
   );
-  // A store in the working directory belongs to another server.
-  if (isPrivateChild(shell)) return store;
   const problem = given !== undefined || existsSync(storeDefault) ? store.open() : undefined;
   if (problem === undefined) return store;
   if (given !== undefined) throw new StoreError(problem);
