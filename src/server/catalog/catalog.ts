@@ -165,8 +165,11 @@ export class Catalog {
     if (store === undefined || !hasBucket) return;
     await this.types();
     await store.caughtUp();
+    if (store.publisher === undefined) return;
+    await store.roundTrip();
     // A broker cannot list the subscribers, so they get the usual time to respond.
-    if (store.publisher !== undefined) await this.#renew();
+    await this.#renew();
+    await store.roundTrip();
   }
 
   /** Whether the options include the topic, which no program need use yet. */

@@ -121,6 +121,13 @@ export class SentStore {
     await Promise.allSettled(Array.from(this.#states.values(), ({ ready }) => ready));
   }
 
+  /** Resolves when the broker has all that was sent so far. A stream's `flush` omits control messages. */
+  async roundTrip(): Promise<void> {
+    const [topic] = this.#states.keys();
+    if (topic === undefined) return;
+    await serverStoresOf(this.#parent.internals.host, topic)[0]?.read?.(topic, "");
+  }
+
   /** Awaits a write of the publisher, and updates `problem`. */
   async watch(writing: Promise<void> | undefined): Promise<void> {
     try {
