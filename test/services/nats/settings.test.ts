@@ -45,6 +45,14 @@ async function startStream(configuration = "") {
   return { nats, url: `nats://${nats.address}?stream=SITE`, plainUrl: `nats://${nats.address}` };
 }
 
+async function delayedUrlOf(nats, delayMs: number): Promise<string> {
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  relay.target = { host: "127.0.0.1", port: Number(nats.address.split(":")[1]) };
+  relay.delayMs = delayMs;
+  return `nats://127.0.0.1:${relay.address.port}?stream=SITE`;
+}
+
 async function startProgram(url: string, { library = today, transport = {}, store = "" } = {}) {
   const plexus = new library.Plexus({
     ganglia: [await library.openGanglion(url, transport)],
@@ -149,17 +157,32 @@ test("a deploy that waits for /health makes no value stale, not even for a momen
   for (const state of states)
     state.on("change", ({ key, isStale }) => void (isStale && staleKeys.push(key)));
 
-  const relay = await Relay.open();
-  onTestFinished(() => relay.close());
-  relay.target = { host: "127.0.0.1", port: Number(nats.address.split(":")[1]) };
-  relay.delayMs = 20;
-  const slowUrl = `nats://127.0.0.1:${relay.address.port}?stream=SITE`;
+  const slowUrl = await delayedUrlOf(nats, 20);
   const successor = await startServe([slowUrl, "--store", makeFolder()("store")]);
   await expect.poll(async () => (await successor.request("/health")).status).toBe(200);
   await old.plexus.close();
   await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
   await expectAll(states, { A: 12, B: 4 });
   expect(staleKeys).toEqual([]);
+});
+
+test("a file does not revive a deleted value while a slow link delivers the bucket", async () => {
+  const { nats, url, plainUrl } = await startStream();
+  const store = makeFolder()("store");
+  const [one, two] = [await startReplica(url, { store }), await startReplica(url)];
+  const state = (await startProgram(plainUrl)).plexus.state(Target);
+  for (const tank of ["A", "B"]) await one.set(tank, 12);
+  await one.plexus.close();
+  await two.remove("A");
+  await expectAll([state], { B: 12 });
+  await two.plexus.close();
+  await expectAll([state], { B: [12, "closed"] });
+  const changedKeys = new Set();
+  state.on("change", ({ key }) => void changedKeys.add(key));
+
+  await startReplica(await delayedUrlOf(nats, 300), { store });
+  await expectAll([state], { B: 12 });
+  expect([...changedKeys]).toEqual(["B"]);
 });
 
 test("the Python client's server reads the values without creating a store", async () => {
