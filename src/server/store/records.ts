@@ -90,6 +90,11 @@ export class Records implements RecordKeeper {
     return this.#server !== undefined;
   }
 
+  /** Resolves when the bucket has delivered or refused its records, however late. */
+  get caughtUp(): Wait {
+    return this.isShared ? this.#firstRead.opened : undefined;
+  }
+
   get checking(): Wait {
     if (!this.#isUnchecked) return undefined;
     const isConnected = gangliaOf(this.#plexus.host, this.#topic).some(

@@ -3,7 +3,6 @@
  * Their publisher is a nested plexus, which exists only once the store is needed.
  */
 import type { Neuron } from "../../core/neuron.ts";
-import type { StoreWatch } from "../../core/server-store.ts";
 import type { State } from "../../core/state.ts";
 import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import type { Store } from "../../plexus/kept/store.ts";
@@ -12,6 +11,8 @@ import { decodeFields } from "../../protocol/compact/fields.ts";
 import { type Keeping, keepsAs, keptRawNeuron } from "../../tools/monitor/raw-neuron.ts";
 import { StoreError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
+import { makeLatch } from "../../util/waiting/latch.ts";
+import type { Wait } from "../../util/waiting/wait.ts";
 import { anyWriter, Records, writers } from "./records.ts";
 
 /** Reads the key of another sender's value that has come without one. */
@@ -36,8 +37,8 @@ export class SentStore {
   readonly #keyOf: KeyReader | undefined;
   /** By topic. Through them the publisher learns, and stores, that a value has been replaced. */
   readonly #states = new Map<string, State<Uint8Array>>();
-  /** The durable topics, each with the watch for its first record if there is a bucket. */
-  readonly #followed = new Map<string, StoreWatch | undefined>();
+  /** The durable topics. With a bucket, each has a promise until it is known whether that has a record. */
+  readonly #followed = new Map<string, Wait>();
 
   /** @param parent An outermost plexus. */
   constructor(parent: Plexus, store: Store, keyOf?: KeyReader) {
@@ -91,17 +92,20 @@ export class SentStore {
   follow(topic: string): void {
     if (this.#followed.get(topic) !== undefined) return;
     const [server] = serverStoresOf(this.#parent.internals.host, topic);
+    const read = makeLatch();
+    this.#followed.set(topic, server && read.opened);
     const watch = server?.watch(topic, {
       stored: (key, { key: sentKey, staleAfterMs }, _at, entry) => {
         if (entry?.writer === undefined || this.#parent.internals.host.isClosing()) return;
         watch?.close();
+        read.open();
         if (!this.#openForCopies(topic) || this.#states.has(topic)) return;
         const hasKeys = key !== "" || sentKey !== undefined;
         this.neuronOf(topic, { hasKeys, staleAfterMs, isDurable: true });
       },
       deleted: () => {},
+      caughtUp: () => read.open(),
     });
-    this.#followed.set(topic, watch);
   }
 
   /** A failure is no `problem`, because a server that only reads needs no store. */
@@ -115,10 +119,10 @@ export class SentStore {
     return false;
   }
 
-  /** Resolves when the records of the topics so far are served, or the bucket has timed out. */
+  /** Resolves when the records of the topics so far are served. It has no timeout. */
   async caughtUp(): Promise<void> {
-    for (const watch of [...this.#followed.values()]) await watch?.ready;
-    await Promise.allSettled(Array.from(this.#states.values(), ({ ready }) => ready));
+    for (const read of this.#followed.values()) await read;
+    for (const topic of this.#states.keys()) await recordsOf(this.#parent, topic)?.caughtUp;
   }
 
   /** Resolves when the broker has all that was sent so far. A stream's `flush` omits control messages. */

@@ -146,25 +146,37 @@ test("a deletion is final and a deploy changes nothing, also for readers of 0.5 
   await expectAll([...states, successor.page.state(Target)], { C: 12 });
 });
 
-test("a deploy that waits for /health makes no value stale, not even for a moment", async () => {
-  const { nats, url, plainUrl } = await startStream();
-  const old = await startReplica(url);
-  const readers = [await startProgram(url), await startProgram(plainUrl)];
-  const states = readers.map(({ plexus }) => plexus.state(Target));
-  await old.set("A", 12);
-  await expectAll(states, { A: 12 });
-  const staleKeys = [];
-  for (const state of states)
-    state.on("change", ({ key, isStale }) => void (isStale && staleKeys.push(key)));
+test.each([20, 250])(
+  "a deploy that waits for /health makes no value stale, with a delay of %i ms",
+  async (delayMs) => {
+    const { nats, url, plainUrl } = await startStream();
+    const old = await startReplica(url);
+    const readers = [await startProgram(url), await startProgram(plainUrl)];
+    const states = readers.map(({ plexus }) => plexus.state(Target));
+    await old.set("A", 12);
+    await expectAll(states, { A: 12 });
+    const staleKeys = [];
+    for (const state of states)
+      state.on("change", ({ key, isStale }) => void (isStale && staleKeys.push(key)));
 
-  const slowUrl = await delayedUrlOf(nats, 20);
-  const successor = await startServe([slowUrl, "--store", makeFolder()("store")]);
-  await expect.poll(async () => (await successor.request("/health")).status).toBe(200);
-  await old.plexus.close();
-  await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
-  await expectAll(states, { A: 12, B: 4 });
-  expect(staleKeys).toEqual([]);
-});
+    const slowUrl = await delayedUrlOf(nats, delayMs);
+    const file = makeFolder();
+    writeFileSync(
+      file("types.mjs"),
+      `import { Neuron } from "${pathToFileURL("dist/index.js").href}";
+    import { jsonCodec } from "${pathToFileURL("dist/codec/json.js").href}";
+    export const Target = new Neuron("Target", "dev.brewery", jsonCodec(), { keep: "tank", durable: true });`,
+    );
+    // The watch of a declared type begins before the connection, so it times out on a slow link.
+    const types = delayMs > 100 ? ["--types", file("types.mjs")] : [];
+    const successor = await startServe([slowUrl, "--store", file("store"), ...types]);
+    await expect.poll(async () => (await successor.request("/health")).status).toBe(200);
+    await old.plexus.close();
+    await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
+    await expectAll(states, { A: 12, B: 4 });
+    expect(staleKeys).toEqual([]);
+  },
+);
 
 test("a file does not revive a deleted value while a slow link delivers the bucket", async () => {
   const { nats, url, plainUrl } = await startStream();
