@@ -2,6 +2,7 @@
  * Stores the durable values that are written through a plexus, or through one nested in it.
  * Their publisher is a nested plexus, which exists only once the store is needed.
  */
+import { failureIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { State } from "../../core/state.ts";
 import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
@@ -114,8 +115,9 @@ export class SentStore {
     const failure = this.open();
     if (failure === undefined) return true;
     this.problem = before;
-    const message = `this server does not share the durable values of ${topic}: ${failure}`;
-    this.#parent.report({ kind: "store-failed", ganglion: this.#parent.name, topic, message });
+    const what = `this server does not share the durable values of ${topic}`;
+    const incident = failureIncident("store-failed", what, new StoreError(failure));
+    this.#parent.report({ ganglion: this.#parent.name, topic, ...incident });
     return false;
   }
 
