@@ -150,6 +150,12 @@ describe("a sender of many types", () => {
           .flatMap((it) => it.entries).length;
       };
       await until("a batch has all types", () => listedCount() === types.length);
+      // A repeated `follow` or a probe gets a heartbeat of its own, so the start must be over first.
+      const quietRoundCount = () => {
+        const since = heard.slice(heard.findLastIndex(({ kind }) => kind === "here") + 1);
+        return new Set(since.filter(({ kind }) => kind === "beats").map((it) => it.number)).size;
+      };
+      await expect.poll(quietRoundCount).toBeGreaterThan(3);
       heard.length = 0;
       await sleep(4_000);
       expect(heard.filter(({ kind }) => kind === "beat")).toEqual([]);
