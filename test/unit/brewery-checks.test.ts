@@ -370,3 +370,18 @@ test.for([
   const check = checks["an exported row has its sender, and the time of the logger's clock"];
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });
+
+test.for([
+  ["has stopped as the copy started", 11, 0],
+  ["has run beside the copy", 18, 1],
+  ["still runs", Infinity, 1],
+])("the brewery test judges the old value of a copied store whose owner %s", ([, end, count]) => {
+  const { history, sender, send, show } = scene();
+  history.runs.push({ ...sender, name: "copy", place: "controller-copy", upMs: 10_000 });
+  Object.assign(sender, { place: "controller-a", endMs: end * 1_000 });
+  send(2, 2);
+  show(2, 2);
+  show(20, 1, { senderName: "copy" });
+  const check = checks["an old value never replaces a newer one"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});

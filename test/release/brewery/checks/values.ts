@@ -1,5 +1,5 @@
 /** No reader shows a wrong value. */
-import { readingLimitMs } from "../history.ts";
+import { type History, readingLimitMs } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
 import { type Checks, clientKind, delayMs, describe, silenceMs, type Where } from "./check.ts";
 
@@ -81,13 +81,14 @@ export const valueChecks: Checks = {
 
   "an old value never replaces a newer one": {
     casesMin: { all: 500, SetPoint: 50, client: 50 },
-    judge({ views, sent, isConfirmed, isNewer }, expect) {
+    judge({ history, views, sent, isConfirmed, isNewer }, expect) {
       for (const view of views) {
         let newest: Sent | undefined;
         for (const shown of view) {
           const value = sent.get(shown.serial);
           if (!value || !isConfirmed(value)) continue;
           const isOlder = newest !== undefined && isNewer(newest, value);
+          if (newest && isOlder && isRestoredBackup(history, shown, value, newest)) continue;
           const text = `shows ${describe(value)} as fresh after the newer ${describe(newest)}`;
           expect(!isOlder || !shown.isFresh, shown, text, shown.type, clientKind(value.run));
           if (!isOlder) newest = value;
@@ -239,4 +240,19 @@ function* lastingLongerThan(ms: number, truth: Truth): Iterable<[Showing, Sent, 
     if (value && shownMs > ms)
       yield [shown, value, `shows ${describe(value)} as fresh for ${shownMs} ms`];
   }
+}
+
+/**
+ * Whether a store's owner has stopped just as an older copy of that store started. A reader that has not
+ * seen both running takes the copy for a restored backup, whose values count.
+ */
+function isRestoredBackup(
+  history: History,
+  shown: Showing,
+  value: Sent,
+  { run: owner }: Sent,
+): boolean {
+  const copy = history.runs.find(({ name }) => name === shown.senderName);
+  if (copy?.place !== "controller-copy" || owner.place !== "controller-a") return false;
+  return value.run.place === owner.place && owner.endMs < Math.min(shown.atMs, copy.upMs + delayMs);
 }
