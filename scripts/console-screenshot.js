@@ -51,7 +51,8 @@ async function photograph(url) {
     // The plot should show the tanks before and after the change.
     await sleep(25_000);
     await tab.locator('[aria-label^="Change Tank C"]').click();
-    await tab.locator(".tile form input").fill("9");
+    await tab.waitForSelector(".tile form input:focus");
+    await tab.keyboard.type("9");
     await tab.keyboard.press("Enter");
     await sleep(35_000);
     await tab.waitForSelector(".tile ::-p-text(shed)");

@@ -6,6 +6,7 @@ import process from "node:process";
 import { build } from "vite";
 import { expect, onTestFinished, test } from "vitest";
 import { tsc } from "../../../scripts/compiler.js";
+import { fill } from "../../services/browsers/console/panels.ts";
 import { screenshot, serve, useBrowser } from "../../services/browsers/harness.ts";
 import { freePort } from "../../support/free-port.ts";
 import { RunningProgram } from "../../support/running-program.ts";
@@ -49,12 +50,10 @@ test.each(["react", "vue", "svelte"])("the page in %s", async (framework) => {
   await expect.poll(staleTanks).toEqual(["C"]);
 
   await page.select("select", "B");
-  await page.locator("input").fill("99");
+  await fill(page, "input", "99");
   await page.click("button");
   await expect.poll(texts("output")).toEqual([expect.stringContaining("choose 0 to 30 °C")]);
-  // `fill` empties the field without an event, so a render in between would bring back 99.
-  await page.$eval("input", (input) => (input.focus(), input.select()));
-  await page.keyboard.type("15");
+  await fill(page, "input", "15");
   await page.click("button");
   await expect.poll(texts("output")).toEqual(["Tank B is set to 15 °C."]);
   await expect.poll(setPoints).toEqual(["12 °C", "15 °C", "4 °C"]);

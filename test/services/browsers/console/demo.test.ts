@@ -10,7 +10,7 @@ import { startProgram } from "../../../support/console/network.ts";
 import { endWithUs } from "../../../support/end-with-us.ts";
 import { needs } from "../../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
-import { expectText, press } from "./panels.ts";
+import { expectText, fill, press } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 
@@ -65,7 +65,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   await press(tab, '[role="switch"][aria-checked="true"]');
   await tab.waitForSelector('[role="switch"][aria-checked="false"]');
   await press(tab, '[aria-label^="Change Tank D"]');
-  await tab.locator(".tile form input").fill("2");
+  await fill(tab, ".tile form input", "2");
   await press(tab, ".tile form .go");
   await expect.poll(() => setPoints.get("D")?.celsius, patiently).toBe(2);
   await expect.poll(() => temperatures.get("D")?.celsius, patiently).toBeLessThan(5.5);
@@ -89,7 +89,7 @@ test("the demo shows tanks, a switch, a set-point, a request, a filled gap, a de
   await tab.select("#send select", "dev.brewery.cellar.Adjust.json");
   await expectText(tab, "#send").toMatch(/ramp.*Goes to cooling/s);
   await press(tab, '#send [aria-label="tank"] button:nth-child(3)');
-  await tab.locator('#send [name="/celsius"]').fill("30");
+  await fill(tab, '#send [name="/celsius"]', "30");
   await press(tab, "#send .go");
   await expectText(tab, "#send .outcome").toContain('{"from": 15, "to": 30}');
   // Only now: a busy machine may start the console later than any fixed time, and a request has 10 s, which

@@ -41,6 +41,14 @@ export async function press(tab: Page, selector: string): Promise<void> {
   await (await tab.waitForSelector(selector))?.press("Enter");
 }
 
+/** Puppeteer's `fill` clears an input without an event, so the next render would restore its text. */
+export async function fill(tab: Page, selector: string, text: string): Promise<void> {
+  await tab.waitForSelector(selector);
+  await tab.$eval(selector, (input) => (input.focus(), input.select()));
+  await tab.keyboard.press("Backspace");
+  await tab.keyboard.type(text);
+}
+
 export async function copiedBy(tab: Page, selector: string): Promise<string> {
   await press(tab, selector);
   return String(await tab.evaluate("globalThis.copied"));

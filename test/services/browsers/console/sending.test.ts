@@ -14,7 +14,7 @@ import { startServe } from "../../../support/console/running-serve.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { needs } from "../../../support/platform.ts";
 import { useBrowser } from "../harness.ts";
-import { brewery, copiedBy, expectText, inspect, openView, press } from "./panels.ts";
+import { brewery, copiedBy, expectText, fill, inspect, openView, press } from "./panels.ts";
 
 const browser = useBrowser("chromium");
 const setpoint = z.object({
@@ -25,13 +25,6 @@ const setpoint = z.object({
   note: z.string().regex(/^IT/i).optional(),
 });
 const Setpoint = new Neuron("Setpoint", brewery, jsonCodec(setpoint));
-
-async function fill(tab: Page, selector: string, text: string): Promise<void> {
-  await tab.waitForSelector(selector);
-  await tab.$eval(selector, (input) => (input.focus(), input.select()));
-  await tab.keyboard.press("Backspace");
-  await tab.keyboard.type(text);
-}
 
 async function pressControlEnter(tab: Page): Promise<void> {
   await tab.keyboard.down("Control");
