@@ -206,6 +206,10 @@ export class DurableValues implements OpenStore {
     return this.#servers.syncing;
   }
 
+  checking(topic: string): Wait {
+    return this.#servers.checking(topic);
+  }
+
   retire(topic: string): void {
     this.#unchecked.delete(topic);
     for (const key of this.#log.topics.get(topic)?.keys() ?? []) this.#host.remove(topic, key);

@@ -11,6 +11,7 @@ import type { StoreHost } from "../plexus/kept/store.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
 import { versionOf } from "../protocol/kept/version.ts";
 import type { Wait } from "../util/waiting/wait.ts";
+import { BucketCheck } from "./bucket-check.ts";
 import type { LoggedValue, ValueLog } from "./value-log.ts";
 
 /** No topic of a program begins with this. Under it, the log has the store's own records. */
@@ -20,6 +21,8 @@ export const ownPrefix = "$plexo.";
  * the version of the withdrawn value, and stays until the servers have confirmed the deletion.
  */
 const notePrefix = `${ownPrefix}unconfirmed.`;
+/** Its keys are the topics that replicas share. The next run needs that before its server is mounted. */
+const sharedTopic = `${ownPrefix}shared`;
 const nothing = new Uint8Array(0);
 /**
  * The fields of a note until a server has confirmed a value of the key; afterwards the note has none.
@@ -49,15 +52,31 @@ export class ServerSync {
   readonly #writer: LogWriter;
   readonly #topicsByServer = new WeakMap<ServerStore, Set<string>>();
   readonly #watches = new Set<StoreWatch>();
+  /** For each topic with restored values. */
+  readonly #checks = new Map<string, BucketCheck>();
 
   constructor(log: ValueLog, host: StoreHost, writer: LogWriter) {
     this.#log = log;
     this.#host = host;
     this.#writer = writer;
+    for (const topic of log.topics.keys())
+      if (!topic.startsWith(ownPrefix)) this.#checks.set(topic, new BucketCheck(host, topic));
+  }
+
+  /** See `OpenStore.checking`. The values of a program without a server do not wait. */
+  checking(topic: string): Wait {
+    const isShared = this.#wasShared(topic) || this.#host.sharesRecords?.(topic);
+    return isShared ? this.#checks.get(topic)?.wait : undefined;
+  }
+
+  #wasShared(topic: string): boolean {
+    return this.#log.topics.get(sharedTopic)?.has(topic) === true;
   }
 
   /** Notes that servers get a value of this key, so that a later run deletes it there if need be. */
   noteValue(topic: string, key: string, confirmations: readonly Promise<void>[]): void {
+    if (this.#host.sharesRecords?.(topic) && !this.#wasShared(topic))
+      this.#writer.put({ topic: sharedTopic, key: topic, payload: nothing, fields: nothing });
     if (this.#wasConfirmed(topic, key)) return;
     // The note of an earlier withdrawal is replaced, so that its confirmation does not remove this one.
     if (this.#noteOf(topic, key)?.fields !== awaitsValue) this.#writeNote(topic, key, awaitsValue);
@@ -118,12 +137,15 @@ export class ServerSync {
 
   /** Compares each topic with the servers that have not been compared yet. */
   start(): void {
-    for (const name of this.#log.topics.keys()) {
+    // The values of a restored topic may have been withdrawn since, and its check must still end.
+    for (const name of new Set([...this.#log.topics.keys(), ...this.#checks.keys()])) {
       const topic = name.startsWith(notePrefix) ? name.slice(notePrefix.length) : name;
       for (const server of topic.startsWith(ownPrefix) ? [] : this.#host.serversOf(topic)) {
         const topics = this.#topicsByServer.get(server) ?? new Set();
-        if (!topics.has(topic) && this.#keysOf(topic).size > 0) this.#read(server, topic);
+        if (topics.has(topic)) continue;
         this.#topicsByServer.set(server, topics.add(topic));
+        if (this.#keysOf(topic).size > 0) this.#read(server, topic);
+        else this.#checks.get(topic)?.end();
       }
     }
   }
@@ -137,6 +159,8 @@ export class ServerSync {
   }
 
   #read(server: ServerStore, topic: string): void {
+    const check = this.#checks.get(topic);
+    check?.serverAttached();
     const entries = new Map<string, ServerEntry>();
     const stored = (key: string, impulse: Impulse | undefined, at: Date): void => {
       const version = (impulse && versionOf(impulse)) ?? at.getTime() * 1_000;
@@ -159,6 +183,7 @@ export class ServerSync {
         if (entries.get(key)?.isWithdrawn === false) entries.delete(key);
       },
       caughtUp: (isReadable) => {
+        check?.end();
         // The server may have newer values, so nothing is written until it delivers them.
         if (!isReadable) return;
         watch.close();
@@ -220,6 +245,7 @@ export class ServerSync {
   close(): void {
     for (const watch of this.#watches) watch.close();
     this.#watches.clear();
+    for (const check of this.#checks.values()) check.end();
   }
 }
 

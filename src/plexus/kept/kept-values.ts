@@ -152,7 +152,16 @@ export class KeptValues implements ControlHandler {
     const subscription = isReserved(topic) ? undefined : this.#subscribe(replica);
     this.#replicas.set(topic, replica);
     this.#router.subscribe(topic, replica.view);
+    if (this.waitBeforeServing(topic)) replica.checkingOwn = this.#checkOwn(replica);
     return replica;
+  }
+
+  /** Other subscribers wait for restored values. A program reads its own immediately, so they are stale. */
+  async #checkOwn({ neuron, view }: Replica): Promise<void> {
+    const { text: ownId } = this.#host.origin;
+    view.conflicts?.setUnchecked(ownId, true);
+    while (this.waitBeforeServing(neuron.name)) await this.waitBeforeServing(neuron.name);
+    if (!this.#host.isClosing()) view.conflicts?.setUnchecked(ownId, false);
   }
 
   #subscribe(replica: Replica): Subscription {
@@ -271,7 +280,7 @@ export class KeptValues implements ControlHandler {
   }
 
   waitBeforeServing(topic: string): Wait {
-    return this.#cache.records.get(topic)?.checking;
+    return this.#cache.store?.checking(topic);
   }
 
   /** Decodes a value from a snapshot, and adds it to the replica. */
@@ -389,6 +398,7 @@ export class KeptValues implements ControlHandler {
     await replica.inEffect;
     for (const { ended } of replica.heldOwn.values()) await ended;
     await this.#readServers(replica);
+    await replica.checkingOwn;
     replica.becameReady(output);
   }
 

@@ -47,8 +47,8 @@ export interface CacheWatcher {
 
 /** Orders the durable values that are written through a server; see `Records` in server/store. */
 export interface RecordKeeper {
-  /** A promise while the values of a file are being compared with the bucket. */
-  readonly checking: Wait;
+  /** Whether a bucket has the records. */
+  readonly isShared: boolean;
   versionOf(key: string): number;
   writerOf(value: Pick<CachedValue, "payload">): string | undefined;
   /** @param sent The payload as it was transmitted. */
@@ -110,6 +110,11 @@ export class LastValueCache {
       markStale: (topic, key) => void this.markStale(synapseOf(topic), key),
       adopt: (neuron) => void this.#host.synapseOf(neuron),
       serversOf: (topic) => serverStoresOf(this.#host, topic),
+      reachesServer: (topic) =>
+        gangliaOf(this.#host, topic).some(
+          ({ control }) => control?.store && !control.isDisconnected,
+        ),
+      sharesRecords: (topic) => this.records.get(topic)?.isShared === true,
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
       hasOnlyRecords: () => this.hasOnlyRecords,
       writerOf: (topic, value) => this.records.get(topic)?.writerOf(value),
@@ -434,9 +439,11 @@ export class LastValueCache {
         // A replayed value may be of any age.
         const check = this.#host.findSynapse(neuron.name)?.checkOf(neuron, details?.schemaId);
         if (check !== undefined && waitsIn(check.state, true)) return undefined;
+        const isUnchecked = details?.durableId && this.store?.checking(neuron.name);
         const stale = check?.mismatchOf(Impulse.ofBytes(neuron, kept.payload))
           ? ({ reason: "mismatch", sinceMs: Date.now() } as const)
-          : stalenessOf(kept, limitMs && details?.isStored ? 0 : limitMs, details?.isReplaced);
+          : (stalenessOf(kept, limitMs && details?.isStored ? 0 : limitMs, details?.isReplaced) ??
+            (isUnchecked ? ({ reason: "delayed", sinceMs: Date.now() } as const) : undefined));
         let entry = known.get(kept);
         if (entry && entry.stale?.reason === stale?.reason) return entry;
         try {

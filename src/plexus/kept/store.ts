@@ -50,6 +50,10 @@ export interface StoreHost {
   /** Makes the plexus use the neuron of restored values, and so announce their schema. */
   adopt(neuron: Neuron): void;
   serversOf(topic: string): readonly ServerStore[];
+  /** Whether one of those is connected. */
+  reachesServer(topic: string): boolean;
+  /** Whether a server on this plexus shares the values of the topic with its replicas. */
+  sharesRecords?(topic: string): boolean;
   /** The value that the plexus serves. */
   served(topic: string, key: string): KeptValue | undefined;
   /** True for the store of `plexo serve`. */
@@ -89,6 +93,8 @@ export interface OpenStore {
   syncServers(): void;
   /** A promise while a server is being read for that. */
   readonly syncing: Wait;
+  /** A promise while a replica may have deleted the restored values. Ask again after it has resolved. */
+  checking(topic: string): Wait;
   /** Stops serving the restored values of a topic that is no longer kept. */
   retire(topic: string): void;
   /** Checks the restored values of a topic against its neuron, once that is known. */

@@ -12,7 +12,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { LastValueCache, RecordKeeper } from "../../plexus/kept/last-value-cache.ts";
 import { nextVersion } from "../../plexus/kept/next-version.ts";
 import { RecordOrigins } from "../../plexus/kept/record-origins.ts";
-import { gangliaOf, serverStoresOf } from "../../plexus/kept/server-stores.ts";
+import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import { durableIdOf } from "../../plexus/kept/store.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { decodeFields, encodeFields } from "../../protocol/compact/fields.ts";
@@ -42,10 +42,8 @@ type ShownValue = SourceEntry<unknown> &
 
 /** The oldest are forgotten. With a bucket, `refresh` reads them again. */
 const changesMax = 200_000;
-/** How long a change waits for the bucket, and a value from a file for a connection to it. */
+/** How long a change waits for the bucket. */
 const readMsMax = 1_000;
-/** How long a value from a file waits for a bucket that is connected. Subscribers' leases outlast it. */
-const checkMsMax = 10_000;
 const schemaIdsMax = 1_000;
 
 export class Records implements RecordKeeper {
@@ -60,10 +58,6 @@ export class Records implements RecordKeeper {
   readonly #schemaIds = new Set<string>();
   #server: ServerStore | undefined;
   #watch: StoreWatch | undefined;
-  /** True while the values of a file may have been withdrawn in the bucket. */
-  #isUnchecked = false;
-  #connecting: Wait;
-  #reading: Wait;
 
   static find(publisher: Plexus, topic: string): Records | undefined {
     const found = publisher.internals.cache().records.get(topic);
@@ -95,18 +89,6 @@ export class Records implements RecordKeeper {
     return this.isShared ? this.#firstRead.opened : undefined;
   }
 
-  get checking(): Wait {
-    if (!this.#isUnchecked) return undefined;
-    const isConnected = gangliaOf(this.#plexus.host, this.#topic).some(
-      ({ control }) => control?.store !== undefined && !control.isDisconnected,
-    );
-    if (!isConnected) return this.#connecting;
-    this.#reading ??= waitAtMost(checkMsMax, this.#firstRead.opened).then(() => {
-      this.#isUnchecked = false;
-    });
-    return this.#reading;
-  }
-
   lastChangeOf(key: string): Change | undefined {
     return this.#changes.get(key);
   }
@@ -116,13 +98,6 @@ export class Records implements RecordKeeper {
     const [server] = serverStoresOf(this.#plexus.host, this.#topic);
     if (hasKeys && codec.isSecret === true) return;
     if (server === this.#server) return;
-    // The values of a file may have been withdrawn while this server was down.
-    if (server && this.#cache.store && this.#values() && this.#reading === undefined) {
-      this.#isUnchecked = true;
-      this.#connecting = waitAtMost(readMsMax, this.#firstRead.opened).then(() => {
-        this.#connecting = undefined;
-      });
-    }
     this.#watch?.close();
     this.#server = server;
     this.#watch = server?.watch(this.#topic, {

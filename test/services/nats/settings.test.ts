@@ -178,23 +178,60 @@ test.each([20, 250])(
   },
 );
 
-test("a file does not revive a deleted value while a slow link delivers the bucket", async () => {
-  const { nats, url, plainUrl } = await startStream();
+/** The store has A and B, and A was deleted while its server was down. */
+async function outdatedStore() {
+  const stream = await startStream();
   const store = makeFolder()("store");
-  const [one, two] = [await startReplica(url, { store }), await startReplica(url)];
-  const state = (await startProgram(plainUrl)).plexus.state(Target);
+  const [one, two] = [await startReplica(stream.url, { store }), await startReplica(stream.url)];
+  const state = (await startProgram(stream.plainUrl)).plexus.state(Target);
   for (const tank of ["A", "B"]) await one.set(tank, 12);
+  await expectAll([state], { A: 12, B: 12 });
   await one.plexus.close();
   await two.remove("A");
   await expectAll([state], { B: 12 });
   await two.plexus.close();
   await expectAll([state], { B: [12, "closed"] });
+  return { ...stream, store, state };
+}
+
+test.each([
+  ["its server is mounted", startReplica],
+  ["no server is mounted yet", startProgram],
+])("a file does not revive a deleted value on a slow link, if %s", async (_when, start) => {
+  const { nats, store, state } = await outdatedStore();
   const changedKeys = new Set();
   state.on("change", ({ key }) => void changedKeys.add(key));
 
-  await startReplica(await delayedUrlOf(nats, 300), { store });
+  const { plexus, type } = await start(await delayedUrlOf(nats, 100), { store });
+  const own = plexus.state(type);
+  expect(own.entry("A")).toMatchObject({ value: { degrees: 12 }, stale: { reason: "delayed" } });
+  const [freshKeys, handled] = [[], []];
+  own.on("change", ({ key }) => void (own.entry(key)?.isStale === false && freshKeys.push(key)));
+  plexus.react(type, ({ tank }) => void handled.push(tank), { kept: true });
+  await own.ready;
+  expect([...own.entries()]).toMatchObject([{ key: "B", isStale: false }]);
+  await expectAll([state], { B: 12 });
+  expect([[...changedKeys], freshKeys, handled]).toEqual([["B"], ["B"], ["B"]]);
+});
+
+test("a restarted gateway does not revive a deleted value, if the bucket takes seconds", async () => {
+  const { nats, store, state } = await outdatedStore();
+  const changedKeys = new Set();
+  state.on("change", ({ key }) => void changedKeys.add(key));
+  const request = (await startReplica(await delayedUrlOf(nats, 300), { store })).openGateway();
+  expect(await request("GET", `/state/${topic}/A`)).toMatchObject({ status: 404 });
   await expectAll([state], { B: 12 });
   expect([...changedKeys]).toEqual(["B"]);
+});
+
+test("a program without a server has its stored values fresh immediately", async () => {
+  const { url } = await startStream();
+  const store = makeFolder()("store");
+  const first = await startProgram(url, { store });
+  await first.plexus.transmit(Target, { tank: "A", degrees: 12 });
+  await first.plexus.close();
+  const { plexus, type } = await startProgram(url, { store });
+  expect(plexus.state(type).entry("A")?.isStale).toBe(false);
 });
 
 test("the Python client's server reads the values without creating a store", async () => {
