@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { networkTopic } from "./network-topic.ts";
 import { ReplyScheduler } from "./reply-scheduler.ts";
 import { snapshotParts } from "./snapshot-parts.ts";
 import { SubscriberView } from "./subscriber-view.ts";
@@ -109,3 +110,13 @@ test.each([
     expect([...results]).toEqual(["adef"]);
   },
 );
+
+test.each([
+  [networkTopic, [50, 50, 20]],
+  ["a.json", [120]],
+])("120 small values of %s come in parts of %j", (topic, counts) => {
+  const cache = new TopicCache(topic, new CacheBudget({ keysMax: 120, bytesMax: 1e9 }));
+  for (let sequence = 0; sequence < 120; sequence++)
+    cache.keep(`${sequence}`, { sequence, payload: new Uint8Array(1), fields: new Uint8Array() });
+  expect(Array.from(snapshotParts(cache, -1), ({ values }) => values.length)).toEqual(counts);
+});

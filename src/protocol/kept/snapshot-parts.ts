@@ -1,5 +1,6 @@
 /** Divides the contents of a sender's cache into the parts of a snapshot. */
 import type { Snapshot, StaleMark } from "./control-messages.ts";
+import { networkTopic } from "./network-topic.ts";
 import {
   type CachedValue,
   partBytesMax,
@@ -13,6 +14,9 @@ export type SnapshotPart = Pick<
   Snapshot,
   "values" | "after" | "upTo" | "latest" | "isLast" | "alive" | "marks" | "storeId" | "refusedKeys"
 >;
+
+/** A server subscribes to each described type, and handles a part without a pause. */
+const descriptionsPerPartMax = 50;
 
 /**
  * Yields a snapshot of the changes after a message; -1 for a full snapshot. Each part is created on
@@ -41,6 +45,7 @@ export function* snapshotParts(
     const { storeId, refusedKeys } = cache;
     return { values: aged, after, upTo, latest, isLast, alive, marks, storeId, refusedKeys };
   };
+  const countMax = cache.topic === networkTopic ? descriptionsPerPartMax : Infinity;
   let byteCount = 0;
   let sentUpTo = since;
   for (const [key, { sequence: upTo }] of atStart) {
@@ -48,7 +53,7 @@ export function* snapshotParts(
     const value = cache.byKey.get(key);
     if (value === undefined || upTo <= since) continue;
     const valueBytes = value.payload.length + value.fields.length;
-    if (byteCount > 0 && byteCount + valueBytes > partBytesMax) {
+    if (values.length >= countMax || (byteCount > 0 && byteCount + valueBytes > partBytesMax)) {
       yield partUpTo(sentUpTo, false);
       after = sentUpTo;
       values = [];

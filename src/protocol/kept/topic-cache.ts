@@ -86,7 +86,7 @@ export class TopicCache {
   /** See `Snapshot.refusedKeys`. */
   refusedKeys: readonly string[] | undefined;
   readonly nowMs: (() => number) | undefined;
-  readonly #topic: string;
+  readonly topic: string;
   readonly #budget: CacheBudget;
   readonly #values = new Map<string, CachedValue>();
   #byteCount = 0;
@@ -96,7 +96,7 @@ export class TopicCache {
   /** @param nowMs A monotonic clock. Without it, snapshots have neither ages nor marks. */
   constructor(topic: string, budget: CacheBudget, nowMs?: () => number) {
     this.nowMs = nowMs;
-    this.#topic = topic;
+    this.topic = topic;
     this.#budget = budget;
   }
 
@@ -158,7 +158,7 @@ export class TopicCache {
     const released = from && !from.isCopy ? byteCountOf(key, from) : undefined;
     const taken = to && !to.isCopy ? byteCountOf(key, to) : undefined;
     const keyCount = Number(taken !== undefined) - Number(released !== undefined);
-    this.#budget.take(keyCount, (taken ?? 0) - (released ?? 0), this.#topic, mayExceed);
+    this.#budget.take(keyCount, (taken ?? 0) - (released ?? 0), this.topic, mayExceed);
   }
 
   /**
