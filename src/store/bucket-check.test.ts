@@ -32,11 +32,12 @@ test.each([
 test("subscribers wait again after a late connection, until the bucket is read", async () => {
   const { check, reasons, connect } = startCheck(false);
   await vi.advanceTimersByTimeAsync(60_000);
+  expect(check.wait).toBeUndefined();
   connect();
   const { wait } = check;
   expect(wait).toBeInstanceOf(Promise);
   check.end();
   await wait;
   await vi.advanceTimersByTimeAsync(60_000);
-  expect([check.wait, reasons]).toEqual([undefined, []]);
+  expect([check.wait, reasons]).toEqual([undefined, ["NATS is not connected"]]);
 });

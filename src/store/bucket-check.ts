@@ -16,6 +16,8 @@ const connectMsMax = 1_000;
 const readMsMax = 10_000;
 
 export class BucketCheck {
+  /** True while the values are served because the program has attached no server in time. */
+  lacksServer = false;
   readonly #host: StoreHost;
   readonly #topic: string;
   readonly #end = makeLatch();
@@ -36,22 +38,34 @@ export class BucketCheck {
     if (this.#host.reachesServer(this.#topic)) return (this.#reading ??= this.#awaitReading());
     const leftMs = this.#connectDeadlineMs - systemClock.nowMs();
     if (leftMs <= 0) {
-      if (this.#host.serversOf(this.#topic).length > 0) this.#report("NATS is not connected");
+      this.lacksServer = this.#host.serversOf(this.#topic).length === 0;
+      if (!this.lacksServer) this.#report("NATS is not connected");
       return undefined;
     }
-    this.#connecting ??= waitAtMost(leftMs, this.#end.opened).then(() => {
-      this.#connecting = undefined;
-    });
+    this.#connecting ??= this.#awaitConnection(leftMs);
     return this.#connecting;
   }
 
   serverAttached(): void {
+    if (this.lacksServer)
+      this.#report("NATS was attached late; pass it to the constructor of the plexus");
+    this.lacksServer = false;
     this.#connectDeadlineMs = systemClock.nowMs() + connectMsMax;
   }
 
   end(): void {
     this.#isOver = true;
+    this.lacksServer = false;
     this.#end.open();
+  }
+
+  /** It keeps the process alive, because a program without a transport may wait for its values. */
+  async #awaitConnection(timeoutMs: number): Promise<void> {
+    const timeout = makeLatch();
+    const timer = systemClock.startTimer(timeoutMs, timeout.open);
+    await Promise.race([this.#end.opened, timeout.opened]);
+    timer.cancel();
+    this.#connecting = undefined;
   }
 
   async #awaitReading(): Promise<void> {

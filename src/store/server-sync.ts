@@ -66,7 +66,12 @@ export class ServerSync {
   /** See `OpenStore.checking`. The values of a program without a server do not wait. */
   checking(topic: string): Wait {
     const isShared = this.#wasShared(topic) || this.#host.sharesRecords?.(topic);
-    return isShared ? this.#checks.get(topic)?.wait : undefined;
+    const check = this.#checks.get(topic);
+    if (!isShared || check === undefined) return undefined;
+    const wait = this.#host.transportsAdded?.() ?? check.wait;
+    // The program may no longer use a bucket, and should then not wait at every start.
+    if (check.lacksServer) this.#writer.delete(sharedTopic, topic);
+    return wait;
   }
 
   #wasShared(topic: string): boolean {

@@ -67,6 +67,7 @@ export class LastValueCache {
   store: OpenStore | undefined;
   /** See `StoreHost`. */
   hasOnlyRecords = false;
+  transportsAdded: Wait;
   /** By topic. */
   readonly records: Map<string, RecordKeeper> = new Map();
   readonly #host: PlexusHost;
@@ -91,8 +92,11 @@ export class LastValueCache {
   }
 
   /** Restores the values of a store. @throws {StoreError | UsageError} */
-  open(store: Store, synapseOf: (topic: string) => PlexusSynapse): void {
+  open(store: Store, obtainSynapse: (topic: string) => PlexusSynapse): void {
     const { plexus, origin } = this.#host;
+    // `obtainSynapse` throws while the plexus closes, which may still compare the store with a server.
+    const synapseOf = (topic: string): PlexusSynapse =>
+      this.#host.findSynapse(topic) ?? obtainSynapse(topic);
     this.store = store.open({
       origin,
       isClosing: () => this.#host.isClosing(),
@@ -117,6 +121,7 @@ export class LastValueCache {
       sharesRecords: (topic) => this.records.get(topic)?.isShared === true,
       served: (topic, key) => this.#topics.get(topic)?.byKey.get(key),
       hasOnlyRecords: () => this.hasOnlyRecords,
+      transportsAdded: () => this.transportsAdded,
       writerOf: (topic, value) => this.records.get(topic)?.writerOf(value),
       replaced: (topic, key) => this.setReplaced(topic, key, undefined, true),
       remove: (topic, key) => this.#remove(synapseOf(topic), key),

@@ -58,6 +58,8 @@ export interface StoreHost {
   served(topic: string, key: string): KeptValue | undefined;
   /** True for the store of `plexo serve`. */
   hasOnlyRecords?(): boolean;
+  /** A promise while `plexo serve` has yet to add its transports. */
+  transportsAdded?(): Wait;
   /** Undefined unless the value is a record. */
   writerOf?(topic: string, value: KeptValue): string | undefined;
   /** Makes a value stale, because another sender has sent a newer one. */

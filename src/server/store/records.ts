@@ -181,6 +181,7 @@ export class Records implements RecordKeeper {
   async #revert(key: string, failed: Change | undefined): Promise<void> {
     const entry = await this.#server?.read?.(this.#topic, key);
     if (entry === undefined || this.#changes.get(key) !== failed) return;
+    if (this.#plexus.host.isClosing()) return;
     // Only a record would take the place of the failed value.
     if (entry.writer === undefined && entry.version < this.versionOf(key) && this.has(key))
       this.forget(key);

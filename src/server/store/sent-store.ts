@@ -76,6 +76,16 @@ export class SentStore {
     return undefined;
   }
 
+  /** Restored values that replicas share wait until it is known whether there is a bucket. */
+  expectTransports(added: Promise<void>): void {
+    const cache = this.publisher?.internals.cache();
+    if (cache === undefined) return;
+    cache.transportsAdded = added.then(() => {
+      cache.transportsAdded = undefined;
+      cache.serversChanged();
+    });
+  }
+
   /**
    * Call it when a transport of the parent has opened. Behind a broker, a running subscriber would
    * otherwise get the restored values only after its next renewal.

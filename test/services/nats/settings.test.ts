@@ -1,9 +1,11 @@
 /** Replicas on one stream share the durable values that are written through them. */
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
 import * as plexo from "plexo";
 import { connect } from "plexo/client";
 import { ClientServer } from "plexo/client/server";
@@ -13,7 +15,7 @@ import { fileStore } from "plexo/store";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { systemClock } from "../../../src/io/clock.ts";
 import { storeDurable } from "../../../src/server/store/durable-changes.ts";
-import { recordsOf } from "../../../src/server/store/sent-store.ts";
+import { recordsOf, SentStore } from "../../../src/server/store/sent-store.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
@@ -174,7 +176,7 @@ test.each([20, 250])(
     await old.plexus.close();
     await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
     await expectAll(states, { A: 12, B: 4 });
-    expect(staleKeys).toEqual([]);
+    expect(staleKeys, String(successor.command.stderr)).toEqual([]);
   },
 );
 
@@ -220,6 +222,61 @@ test("a restarted gateway does not revive a deleted value, if the bucket takes s
   state.on("change", ({ key }) => void changedKeys.add(key));
   const request = (await startReplica(await delayedUrlOf(nats, 300), { store })).openGateway();
   expect(await request("GET", `/state/${topic}/A`)).toMatchObject({ status: 404 });
+  await expectAll([state], { B: 12 });
+  expect([...changedKeys]).toEqual(["B"]);
+});
+
+test("a program that closes before it has read the bucket still follows a deletion", async () => {
+  const { url, store } = await outdatedStore();
+  await (await startProgram(url, { store })).plexus.close({ lingerMs: Infinity });
+  await using plexus = new plexo.Plexus({ store: fileStore(store) });
+  expect([...plexus.state(Target).keys()]).toEqual(["B"]);
+});
+
+test("a file that is no longer used with a bucket delivers its values, and waits only once", async () => {
+  const { store } = await outdatedStore();
+  const program = `import { Neuron, Plexus } from "plexo";
+    import { jsonCodec } from "plexo/json";
+    import { fileStore } from "plexo/store";
+    const Target = new Neuron("Target", "dev.brewery", jsonCodec(), { keep: "tank", durable: true });
+    new Plexus({ store: fileStore(process.argv[1]) }).react(Target, ({ tank }) => console.log(tank), { kept: true });`;
+  const ran = await promisify(execFile)(process.execPath, [
+    "--input-type=module",
+    "-e",
+    program,
+    store,
+  ]);
+  expect(ran).toEqual({ stdout: "A\nB\n", stderr: "" });
+  await using plexus = new plexo.Plexus({ store: fileStore(store) });
+  expect(plexus.state(Target).entry("B")?.isStale).toBe(false);
+});
+
+test("a bucket that is attached after the file's values were served causes an incident", async () => {
+  const { url, store } = await outdatedStore();
+  await using plexus = new plexo.Plexus({ store: fileStore(store) });
+  const incidents = [];
+  plexus.on("incident", ({ message }) => incidents.push(message));
+  const state = plexus.state(Target);
+  await state.ready;
+  plexus.infuse(await plexo.openGanglion(url));
+  await expectAll([state], { B: 12 });
+  expect(incidents).toEqual([expect.stringContaining("NATS was attached late")]);
+});
+
+test("the store of serve waits for its transports, however long its start takes", async () => {
+  const { url, store } = await outdatedStore();
+  await using plexus = new plexo.Plexus();
+  const sentStore = new SentStore(plexus, fileStore(store));
+  sentStore.open();
+  const added = makeLatch();
+  sentStore.expectTransports(added.opened);
+  const state = plexus.state(Target);
+  const changedKeys = new Set();
+  state.on("change", ({ key }) => void changedKeys.add(key));
+  // It times out later than a file without a transport.
+  await state.ready;
+  plexus.infuse(await plexo.openGanglion(url));
+  added.open();
   await expectAll([state], { B: 12 });
   expect([...changedKeys]).toEqual(["B"]);
 });

@@ -75,6 +75,7 @@ export async function serve(
     catalog.observer = observer.monitor;
     const transportsAdded = makeLatch();
     observer.monitor.network.transportsAdded = transportsAdded.opened;
+    store?.expectTransports(transportsAdded.opened);
     paceDescriptions(plexus);
     paceFirstMessages(observer.monitor);
     const consoleId = observer.monitor.id;
@@ -89,7 +90,6 @@ export async function serve(
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     transportsAdded.open();
-    store?.publisher?.internals.cache().serversChanged();
     for (const [topic, { neuron }] of catalog.declarations)
       if (neuron.isKept && catalog.serves(topic))
         observer.monitor.subscribeKept(topic, neuron.hasKeys);
