@@ -52,8 +52,8 @@ export class BucketReader {
   #consumer: { readonly open: OpenBucket; readonly name: string } | undefined;
   #pull = { number: 0, countLeft: 0, bytesLeft: 0, waitMs: 0 };
   #deliveredCount = 0;
-  /** Writers may be faster than this reader. So it counts as caught up after this many entries. */
-  #catchUpCountMax = 0;
+  /** How many entries the server has counted at the start. */
+  #initialCount = 0;
   #isCaughtUp = false;
   #isClosed = false;
 
@@ -95,7 +95,7 @@ export class BucketReader {
       this.deleteConsumer();
       return;
     }
-    this.#catchUpCountMax = 2 * pendingCount + batchCount;
+    this.#initialCount = pendingCount;
     this.#bucket.link.subscribe(this.#subscription);
     if (pendingCount === 0) this.#catchUp();
     this.#pullNext();
@@ -140,7 +140,9 @@ export class BucketReader {
     const pull = this.#pull;
     this.#watchdog.set(systemClock.nowMs() + pull.waitMs + graceMs);
     this.#owner.entry(subject.slice(this.#prefix.length), entry);
-    if (pendingCount === 0 || deliveredCount >= this.#catchUpCountMax) this.#catchUp();
+    // Writers may be faster than this reader.
+    const isOutrun = deliveredCount >= 2 * this.#initialCount + batchCount;
+    if (pendingCount === 0 || isOutrun) this.#catchUp();
     pull.countLeft -= 1;
     pull.bytesLeft -= message.size();
     // The server sends no status for a request that it has fulfilled exactly.
@@ -154,8 +156,10 @@ export class BucketReader {
       this.#fail(new TransportError(`the server has ended the consumer: ${code} ${description}`));
       return;
     }
-    // The server may have counted entries that were removed before it could send them.
-    if (isExpired && this.#pull.countLeft === batchCount) this.#catchUp();
+    // The server may keep counting entries that were removed before it could send them. With a steady
+    // writer no pull is empty, but one that expires had room for more.
+    const isEmpty = this.#pull.countLeft === batchCount;
+    if (isExpired && (isEmpty || this.#deliveredCount >= this.#initialCount)) this.#catchUp();
     this.#pullNext();
   }
 
