@@ -93,3 +93,15 @@ test("an entry tells its age through a proxy that wraps nested objects, as Vue's
   await doors.ready;
   expect(reactive(doors.entry("front")).ageMs).toBeGreaterThanOrEqual(0);
 });
+
+test("a new state reports that a value which it has shown is withdrawn", async () => {
+  const hall = openPlexus();
+  await hall.transmit(Door, front);
+  const doors = hall.state(Door);
+  const changes = [];
+  doors.on("change", ({ key, isWithdrawn }) => changes.push([key, isWithdrawn]));
+  expect(doors.get("front")).toEqual(front);
+  hall.withdraw(Door, "front");
+  await doors.ready;
+  expect(changes).toEqual([["front", true]]);
+});
