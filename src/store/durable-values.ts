@@ -198,6 +198,10 @@ export class DurableValues implements OpenStore {
     this.#servers.noteWithdrawal(topic, key, deletions);
   }
 
+  withdrawnVersionOf(topic: string, key: string): number | undefined {
+    return this.#servers.withdrawnVersionOf(topic, key);
+  }
+
   syncServers(): void {
     this.#servers.start();
   }

@@ -104,6 +104,10 @@ export class ServerSync {
     if (deletions.length > 0) this.#removeNoteAfter(topic, key, Promise.all(deletions));
   }
 
+  withdrawnVersionOf(topic: string, key: string): number | undefined {
+    return versionIn(this.#noteOf(topic, key));
+  }
+
   forget(topic: string, key: string): void {
     this.#writer.delete(notePrefix + topic, key);
   }

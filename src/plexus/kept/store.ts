@@ -91,6 +91,8 @@ export interface OpenStore {
   forget(topic: string, key: string): void;
   /** Call it before `delete`. @param deletions The confirmations of the servers that are attached now. */
   noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void;
+  /** The version of a withdrawal that the servers have yet to confirm, also one of an earlier run. */
+  withdrawnVersionOf(topic: string, key: string): number | undefined;
   /** Sends each new server the changes that it lacks. */
   syncServers(): void;
   /** A promise while a server is being read for that. */

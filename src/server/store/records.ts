@@ -225,6 +225,7 @@ export class Records implements RecordKeeper {
     this.#origins.note(entry);
     if (entry === undefined || entry.version < this.versionOf(key) || host.isClosing()) return;
     const { version, writer, impulse } = entry;
+    if (impulse && this.#isWithdrawnInFile(key, version)) return;
     const madeMs = this.#madeMsOf(key, version);
     const isWithdrawal = impulse === undefined;
     this.#note(key, { version, writer, madeMs, isWithdrawal, ...(!isAhead && { entry }) });
@@ -244,6 +245,12 @@ export class Records implements RecordKeeper {
       // With a mark of its own, it does not return when the newer value is withdrawn.
       this.#cache.markStale(obtainSynapse(this.#topic), key);
     }
+  }
+
+  /** The store is about to delete such a value in the bucket. The changes of this run have their own order. */
+  #isWithdrawnInFile(key: string, version: number): boolean {
+    if (this.#changes.has(key)) return false;
+    return version <= (this.#cache.store?.withdrawnVersionOf(this.#topic, key) ?? -1);
   }
 
   /** A version is a time in microseconds, by its writer's clock. */

@@ -176,7 +176,7 @@ test.each([20, 250])(
     await old.plexus.close();
     await successor.json(`/topics/${topic}`, { tank: "B", degrees: 4 });
     await expectAll(states, { A: 12, B: 4 });
-    expect(staleKeys, String(successor.command.stderr)).toEqual([]);
+    expect(staleKeys, `serve has printed: ${String(successor.command.stderr)}`).toEqual([]);
   },
 );
 
@@ -279,6 +279,45 @@ test("the store of serve waits for its transports, however long its start takes"
   added.open();
   await expectAll([state], { B: 12 });
   expect([...changedKeys]).toEqual(["B"]);
+});
+
+test("a bucket is read to its end while one of its keys keeps changing", async () => {
+  const { nats, url } = await startStream();
+  const { plexus: writer } = await startProgram(url);
+  for (const tank of ["A", "B"]) await writer.transmit(Target, { tank, degrees: 0 });
+  let degrees = 0;
+  const timer = setInterval(
+    () => void writer.transmit(Target, { tank: "A", degrees: ++degrees }).catch(() => {}),
+    30,
+  );
+  onTestFinished(() => clearInterval(timer));
+  // An entry is replaced before its first pull, which NATS 2.9 counts as pending for ever.
+  const { plexus } = await startProgram(await delayedUrlOf(nats, 50));
+  const state = plexus.state(Target);
+  await expect.poll(() => state.source.readiness, { timeout: 30_000 }).toBeDefined();
+  expect([...state.keys()].sort()).toEqual(["A", "B"]);
+});
+
+test("a restarted server does not publish a value that it has deleted during an outage", async () => {
+  const { nats, url } = await startStream();
+  const store = makeFolder()("store");
+  const first = await startReplica(url, { store });
+  for (const tank of ["A", "B"]) await first.set(tank, 12);
+  await first.plexus.flush();
+  await nats.stop();
+  await first.remove("A");
+  await first.plexus.close({ lingerMs: 0 }).catch(() => {});
+  await nats.restart();
+
+  const { plexus, type } = await startReplica(await delayedUrlOf(nats, 50), { store });
+  const state = plexus.state(type);
+  const freshKeys = [];
+  state.on(
+    "change",
+    ({ key }) => void (state.entry(key)?.isStale === false && freshKeys.push(key)),
+  );
+  await expectAll([state, (await startProgram(url)).plexus.state(Target)], { B: 12 });
+  expect(freshKeys).toEqual(["B"]);
 });
 
 test("a program without a server has its stored values fresh immediately", async () => {

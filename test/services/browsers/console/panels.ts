@@ -43,8 +43,8 @@ export async function press(tab: Page, selector: string): Promise<void> {
 
 /** Puppeteer's `fill` clears an input without an event, so the next render would restore its text. */
 export async function fill(tab: Page, selector: string, text: string): Promise<void> {
-  await tab.waitForSelector(selector);
-  await tab.$eval(selector, (input) => (input.focus(), input.select()));
+  await (await tab.waitForSelector(selector))?.focus();
+  await tab.evaluate("document.activeElement.select()");
   await tab.keyboard.press("Backspace");
   await tab.keyboard.type(text);
 }
