@@ -26,6 +26,15 @@ export interface ReaderOwner {
 /** The client library's messages can compute their size as the server counts it for `max_bytes`. */
 type SizedMessage = Msg & { size(): number };
 
+interface Pull {
+  readonly number: number;
+  readonly waitMs: number;
+  countLeft: number;
+  bytesLeft: number;
+  /** That of the topic's last entry when the pull began, if the reader has asked for it. */
+  endSequence?: number | undefined;
+}
+
 const batchCount = 2_000;
 const batchBytes = 2 * 1024 * 1024;
 /** What the server adds to the length of a message: its subject and its ack subject. */
@@ -50,10 +59,11 @@ export class BucketReader {
     this.#fail(new TransportError("the server does not reply"));
   });
   #consumer: { readonly open: OpenBucket; readonly name: string } | undefined;
-  #pull = { number: 0, countLeft: 0, bytesLeft: 0, waitMs: 0 };
+  #pull: Pull = { number: 0, countLeft: 0, bytesLeft: 0, waitMs: 0 };
   #deliveredCount = 0;
-  /** How many entries the server has counted at the start. */
-  #initialCount = 0;
+  #lastSequence = 0;
+  /** Writers may be faster than this reader. So it counts as caught up after this many entries. */
+  #catchUpCountMax = 0;
   #isCaughtUp = false;
   #isClosed = false;
 
@@ -95,7 +105,7 @@ export class BucketReader {
       this.deleteConsumer();
       return;
     }
-    this.#initialCount = pendingCount;
+    this.#catchUpCountMax = 2 * pendingCount + batchCount;
     this.#bucket.link.subscribe(this.#subscription);
     if (pendingCount === 0) this.#catchUp();
     this.#pullNext();
@@ -135,14 +145,13 @@ export class BucketReader {
       this.#fail(new TransportError("an entry was lost on its way from the server"));
       return;
     }
+    this.#lastSequence = sequence;
     const stream = this.#bucket.streamName;
     const entry = { subject, data, headers, stream, sequence, storedAtMs: storedAtNs / nsPerMs };
     const pull = this.#pull;
     this.#watchdog.set(systemClock.nowMs() + pull.waitMs + graceMs);
     this.#owner.entry(subject.slice(this.#prefix.length), entry);
-    // Writers may be faster than this reader.
-    const isOutrun = deliveredCount >= 2 * this.#initialCount + batchCount;
-    if (pendingCount === 0 || isOutrun) this.#catchUp();
+    if (pendingCount === 0 || deliveredCount >= this.#catchUpCountMax) this.#catchUp();
     pull.countLeft -= 1;
     pull.bytesLeft -= message.size();
     // The server sends no status for a request that it has fulfilled exactly.
@@ -156,11 +165,19 @@ export class BucketReader {
       this.#fail(new TransportError(`the server has ended the consumer: ${code} ${description}`));
       return;
     }
-    // The server may keep counting entries that were removed before it could send them. With a steady
-    // writer no pull is empty, but one that expires had room for more.
-    const isEmpty = this.#pull.countLeft === batchCount;
-    if (isExpired && (isEmpty || this.#deliveredCount >= this.#initialCount)) this.#catchUp();
+    // The server may have counted entries that were removed before it could send them.
+    const { countLeft, endSequence = Infinity } = this.#pull;
+    if (isExpired && (countLeft === batchCount || this.#lastSequence >= endSequence))
+      this.#catchUp();
     this.#pullNext();
+    if (isExpired && !this.#isCaughtUp) void this.#findEnd(this.#pull);
+  }
+
+  /** Beside a steady writer no pull is empty. That one expires proves nothing, because the server may stall. */
+  async #findEnd(pull: Pull): Promise<void> {
+    // Without a reply, the other rules still end the catch-up.
+    const last = await this.#bucket.lastOf(`${this.#prefix}*`).catch(() => undefined);
+    pull.endSequence = last?.sequence;
   }
 
   #catchUp(): void {
