@@ -9,6 +9,9 @@ export interface Stamp {
   readonly writer?: string | undefined;
 }
 
+/** @internal The writer of a change that no client can repeat. */
+export const anyWriter = "-";
+
 /** @internal A value, or without an impulse a delete marker. */
 export interface ServerEntry extends Stamp {
   readonly impulse?: Impulse | undefined;

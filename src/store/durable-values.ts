@@ -5,6 +5,7 @@ import { Impulse } from "../core/impulse.ts";
 import { durableNeuronListeners, durableNeurons, type Neuron } from "../core/neuron.ts";
 import type { SchemaCheck } from "../core/schema-check.ts";
 import { identityOf } from "../core/schema-identity.ts";
+import type { Stamp } from "../core/server-store.ts";
 import { type ClockTimer, systemClock } from "../io/clock.ts";
 import { randomUint32 } from "../io/entropy.ts";
 import { durableIdOf, type OpenStore, type StoreHost } from "../plexus/kept/store.ts";
@@ -137,7 +138,13 @@ export class DurableValues implements OpenStore {
   ): Promise<void> {
     if (!this.#log.topics.has(idTopic))
       void this.#log.put({ topic: idTopic, key: this.id, ...empty });
-    if (copies.length > 0) this.#servers.noteValue(topic, key, copies);
+    if (copies.length > 0)
+      this.#servers.noteValue(
+        topic,
+        key,
+        copies,
+        this.#host.writerOf?.(topic, value) !== undefined,
+      );
     const schemaId = schemaIdIn(value.fields);
     if (schemaId !== undefined && !this.#schemas.has(schemaId)) {
       this.#schemas.put(schemaId, this.#host.schemaOf(topic, schemaId));
@@ -194,8 +201,13 @@ export class DurableValues implements OpenStore {
     this.#servers.noteResent(topic, key);
   }
 
-  noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void {
-    this.#servers.noteWithdrawal(topic, key, deletions);
+  noteWithdrawal(
+    topic: string,
+    key: string,
+    deletions: readonly Promise<void>[],
+    stamp?: Stamp,
+  ): void {
+    this.#servers.noteWithdrawal(topic, key, deletions, stamp);
   }
 
   withdrawnVersionOf(topic: string, key: string): number | undefined {

@@ -8,7 +8,8 @@ const topic = "dev.brewery.SetPoint.json";
 /** The file has a value of A, and a withdrawal of B, both from second 5. */
 function startSync() {
   const version = 5_000_000;
-  const recordOf = (key) => new Map([[key, { key, fields: encodeFields({ key, version }) }]]);
+  const recordOf = (key) =>
+    new Map([[key, { key, payload: new Uint8Array(), fields: encodeFields({ key, version }) }]]);
   const topics = new Map([
     [topic, recordOf("A")],
     [`$plexo.unconfirmed.${topic}`, recordOf("B")],

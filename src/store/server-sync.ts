@@ -6,7 +6,7 @@
 import { Impulse } from "../core/impulse.ts";
 import { originOfText } from "../core/impulse-id.ts";
 import { metadataOf } from "../core/metadata-fields.ts";
-import type { ServerStore, StoreWatch } from "../core/server-store.ts";
+import { anyWriter, type ServerStore, type Stamp, type StoreWatch } from "../core/server-store.ts";
 import type { StoreHost } from "../plexus/kept/store.ts";
 import { decodeFields, encodeFields } from "../protocol/compact/fields.ts";
 import { versionOf } from "../protocol/kept/version.ts";
@@ -29,6 +29,9 @@ const nothing = new Uint8Array(0);
  * Until then, a delete marker may be this sender's own, and older than the value whatever its time.
  */
 const awaitsValue = encodeFields({});
+
+/** The payload of a note whose change was made through a server. A later run writes it as a record too. */
+const recordMark = Uint8Array.of(1);
 
 /** Changes the log, and reports a failure. */
 interface LogWriter {
@@ -79,12 +82,22 @@ export class ServerSync {
   }
 
   /** Notes that servers get a value of this key, so that a later run deletes it there if need be. */
-  noteValue(topic: string, key: string, confirmations: readonly Promise<void>[]): void {
+  noteValue(
+    topic: string,
+    key: string,
+    confirmations: readonly Promise<void>[],
+    isRecord: boolean = this.#isRecord(topic, key),
+  ): void {
     if (this.#host.sharesRecords?.(topic) && !this.#wasShared(topic))
       this.#writer.put({ topic: sharedTopic, key: topic, payload: nothing, fields: nothing });
-    if (this.#wasConfirmed(topic, key)) return;
+    const hasOtherMark = isRecord !== this.#isRecord(topic, key);
+    if (this.#wasConfirmed(topic, key)) {
+      if (hasOtherMark) this.#writeNote(topic, key, nothing, isRecord);
+      return;
+    }
     // The note of an earlier withdrawal is replaced, so that its confirmation does not remove this one.
-    if (this.#noteOf(topic, key)?.fields !== awaitsValue) this.#writeNote(topic, key, awaitsValue);
+    if (hasOtherMark || this.#noteOf(topic, key)?.fields !== awaitsValue)
+      this.#writeNote(topic, key, awaitsValue, isRecord);
     const confirm = (): void => this.#writeNote(topic, key, nothing);
     this.#afterConfirmation(topic, key, Promise.all(confirmations), confirm);
   }
@@ -94,13 +107,18 @@ export class ServerSync {
     if (this.#noteOf(topic, key) !== undefined) this.#writeNote(topic, key, awaitsValue);
   }
 
-  noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void {
+  noteWithdrawal(
+    topic: string,
+    key: string,
+    deletions: readonly Promise<void>[],
+    stamp?: Stamp,
+  ): void {
     const value = this.#log.topics.get(topic)?.get(key);
     if (deletions.length === 0 && !(value && this.#noteOf(topic, key))) return;
     // With a server attached, the withdrawal is also meant for the values of other senders.
-    const version = deletions.length > 0 ? Date.now() * 1_000 : 0;
+    const version = deletions.length > 0 ? (stamp?.version ?? Date.now() * 1_000) : 0;
     const fields = encodeFields({ version: Math.max(version, versionIn(value) ?? 0) });
-    this.#writeNote(topic, key, fields);
+    this.#writeNote(topic, key, fields, stamp?.writer !== undefined);
     if (deletions.length > 0) this.#removeNoteAfter(topic, key, Promise.all(deletions));
   }
 
@@ -120,8 +138,18 @@ export class ServerSync {
     return this.#noteOf(topic, key)?.fields.length === 0;
   }
 
-  #writeNote(topic: string, key: string, fields: Uint8Array): void {
-    this.#writer.put({ topic: notePrefix + topic, key, payload: nothing, fields });
+  #isRecord(topic: string, key: string): boolean {
+    return this.#noteOf(topic, key)?.payload.length === recordMark.length;
+  }
+
+  #writeNote(
+    topic: string,
+    key: string,
+    fields: Uint8Array,
+    isRecord: boolean = this.#isRecord(topic, key),
+  ): void {
+    const payload = isRecord ? recordMark : nothing;
+    this.#writer.put({ topic: notePrefix + topic, key, payload, fields });
   }
 
   #removeNoteAfter(topic: string, key: string, confirmation: Promise<unknown> | undefined): void {
@@ -220,7 +248,9 @@ export class ServerSync {
       if (hasLaterMarker && isRestored && (entry.writer || this.#wasConfirmed(topic, key))) {
         this.#withdraw(server, topic, key);
       } else if (theirs === undefined || theirs < ours) {
-        const writer = this.#host.writerOf?.(topic, value);
+        const writer =
+          this.#host.writerOf?.(topic, value) ??
+          (this.#isRecord(topic, key) ? anyWriter : undefined);
         // The copies of a record take their id from its entry.
         const [origin, sequence] = (writer && fields.durableId?.split(".")) || [];
         const label = origin
@@ -234,9 +264,9 @@ export class ServerSync {
       }
     } else if (this.#log.topics.get(topic)?.has(key) !== true) {
       // plexo serve 0.6 leaves a note without a version when it deletes a replaced value.
-      const isForRecords = this.#host.hasOnlyRecords?.() === true;
+      const isForRecords = this.#host.hasOnlyRecords?.() === true || this.#isRecord(topic, key);
       const withdrawn = versionIn(this.#noteOf(topic, key)) ?? (isForRecords ? 0 : Infinity);
-      const stamp = isForRecords ? { version: withdrawn + 1, writer: "-" } : undefined;
+      const stamp = isForRecords ? { version: withdrawn + 1, writer: anyWriter } : undefined;
       const isOutdated = theirs !== undefined && theirs <= withdrawn;
       this.#removeNoteAfter(topic, key, isOutdated ? server.delete(topic, key, stamp) : undefined);
     }

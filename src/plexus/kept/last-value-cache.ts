@@ -373,7 +373,7 @@ export class LastValueCache {
     const deletions = this.#serversFor(neuron).map((server) =>
       server.delete(synapse.topic, key, stamp),
     );
-    if (neuron.isDurable) this.store?.noteWithdrawal(synapse.topic, key, deletions);
+    if (neuron.isDurable) this.store?.noteWithdrawal(synapse.topic, key, deletions, stamp);
     this.store?.delete(synapse.topic, key);
     // As for a value, the local store is the one that counts.
     if (neuron.isDurable && this.store === undefined) {

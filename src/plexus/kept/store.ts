@@ -4,7 +4,7 @@ import type { SchemaText } from "../../codec/schema.ts";
 import type { Origin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
 import type { SchemaCheck } from "../../core/schema-check.ts";
-import type { ServerStore } from "../../core/server-store.ts";
+import type { ServerStore, Stamp } from "../../core/server-store.ts";
 import type { KeptValue } from "../../protocol/kept/control-messages.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
 
@@ -90,7 +90,12 @@ export interface OpenStore {
   /** Deletes a value of which the server has a later change. No run tells a server of that. */
   forget(topic: string, key: string): void;
   /** Call it before `delete`. @param deletions The confirmations of the servers that are attached now. */
-  noteWithdrawal(topic: string, key: string, deletions: readonly Promise<void>[]): void;
+  noteWithdrawal(
+    topic: string,
+    key: string,
+    deletions: readonly Promise<void>[],
+    stamp?: Stamp,
+  ): void;
   /** The version of a withdrawal that the servers have yet to confirm, also one of an earlier run. */
   withdrawnVersionOf(topic: string, key: string): number | undefined;
   /** Sends each new server the changes that it lacks. */

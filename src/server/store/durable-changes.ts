@@ -2,6 +2,7 @@
 import type { SchemaText } from "../../codec/schema.ts";
 import { failureIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import { anyWriter } from "../../core/server-store.ts";
 import type { StateSource } from "../../core/state.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
@@ -11,7 +12,7 @@ import { keepsAs, keptRawNeuron } from "../../tools/monitor/raw-neuron.ts";
 import { checkSentKey, type RawSender } from "../../tools/monitor/raw-sender.ts";
 import { StoreError } from "../../util/errors.ts";
 import { impulseOf, lateMsMin } from "../relayed-impulse.ts";
-import { anyWriter, Records, writers } from "./records.ts";
+import { Records, writers } from "./records.ts";
 import { publisherOf, recordsOf, SentStore } from "./sent-store.ts";
 
 /** A client queues its changes while it is offline, and repeats those that are not acknowledged. */

@@ -5,7 +5,13 @@
 import type { Impulse } from "../../core/impulse.ts";
 import { textOfOrigin } from "../../core/impulse-id.ts";
 import type { Neuron } from "../../core/neuron.ts";
-import type { ServerEntry, ServerStore, Stamp, StoreWatch } from "../../core/server-store.ts";
+import {
+  anyWriter,
+  type ServerEntry,
+  type ServerStore,
+  type Stamp,
+  type StoreWatch,
+} from "../../core/server-store.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import { waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
@@ -24,8 +30,6 @@ import type { Wait } from "../../util/waiting/wait.ts";
 
 /** The writer of each payload that is being sent as a record. The program's own values have none. */
 export const writers: WeakMap<Uint8Array, string> = new WeakMap();
-/** The writer of a change that no client can repeat. */
-export const anyWriter = "-";
 
 /** The newest known change of a key. */
 interface Change extends Stamp {

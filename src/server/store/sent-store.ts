@@ -4,6 +4,7 @@
  */
 import { failureIncident } from "../../core/incident.ts";
 import type { Neuron } from "../../core/neuron.ts";
+import { anyWriter } from "../../core/server-store.ts";
 import type { State } from "../../core/state.ts";
 import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
 import type { Store } from "../../plexus/kept/store.ts";
@@ -14,7 +15,7 @@ import { StoreError } from "../../util/errors.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import { makeLatch } from "../../util/waiting/latch.ts";
 import type { Wait } from "../../util/waiting/wait.ts";
-import { anyWriter, Records, writers } from "./records.ts";
+import { Records, writers } from "./records.ts";
 
 /** Reads the key of another sender's value that has come without one. */
 type KeyReader = (topic: string, payload: Uint8Array) => string | undefined;

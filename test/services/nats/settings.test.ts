@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import * as plexo from "plexo";
@@ -13,11 +14,13 @@ import { HttpGateway } from "plexo/http";
 import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
 import { expect, onTestFinished, test, vi } from "vitest";
+import { makeGanglion } from "../../../src/ganglion/open.ts";
 import { systemClock } from "../../../src/io/clock.ts";
-import { storeDurable } from "../../../src/server/store/durable-changes.ts";
+import { deleteDurable, storeDurable } from "../../../src/server/store/durable-changes.ts";
 import { recordsOf, SentStore } from "../../../src/server/store/sent-store.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { freePort } from "../../support/free-port.ts";
 import { NatsCluster } from "../../support/nats-cluster.ts";
 import { Relay } from "../../support/relay.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
@@ -318,6 +321,50 @@ test("a restarted server does not publish a value that it has deleted during an 
   );
   await expectAll([state, (await startProgram(url)).plexus.state(Target)], { B: 12 });
   expect(freshKeys).toEqual(["B"]);
+});
+
+test("changes during an outage keep their order, and stay shared, when their server restarts", async () => {
+  const { url } = await startStream();
+  const store = makeFolder()("store");
+  const first = await startReplica(url, { store });
+  for (const tank of ["A", "B", "C"]) await first.set(tank, 12);
+  await first.plexus.close({ lingerMs: Infinity });
+  const change = (key, session) => ({
+    topic,
+    hasKeys: true,
+    key,
+    client: { session, seq: 1, sentMs: systemClock.nowMs() },
+  });
+  const queuedDeletion = change("A", "phone");
+  const other = await startReplica(url);
+  const state = other.page.state(Target);
+  // Changes through different servers are ordered by their times.
+  await sleep(500);
+  await other.set("A", 22);
+
+  const ganglia = [
+    await makeGanglion(`nats://127.0.0.1:${await freePort()}?stream=SITE&waitForServer`, {}),
+  ];
+  const cutOff = new plexo.Plexus({ ganglia, store: fileStore(store) });
+  cutOff.on("incident", () => {});
+  void new ClientServer(cutOff, { server: createServer(), types: [Target] });
+  const valueOf = (tank) => ({
+    ...change(tank, "desk"),
+    payload: Target.codec.encode({ tank, degrees: 4 }),
+  });
+  await deleteDurable(cutOff, queuedDeletion);
+  await deleteDurable(cutOff, change("B", "phone"));
+  await storeDurable(cutOff, valueOf("C"));
+  await cutOff.close({ lingerMs: 0 }).catch(() => {});
+  await sleep(500);
+  const queuedValue = valueOf("B");
+  await sleep(500);
+
+  const restarted = await startReplica(url, { store });
+  await expectAll([state], { A: 22, C: 4 });
+  await storeDurable(other.plexus, queuedValue);
+  await restarted.plexus.close({ lingerMs: Infinity });
+  await expectAll([(await startProgram(url)).plexus.state(Target)], { A: 22, B: 4, C: 4 });
 });
 
 test("a program without a server has its stored values fresh immediately", async () => {
