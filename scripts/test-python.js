@@ -3,7 +3,7 @@
  * Then tests each released client with the current server, and the current client with each released server.
  * It needs Python 3.11 or later. The variable PYTHON names another command than python3.
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
@@ -14,7 +14,7 @@ const environment = resolve(".cache/python-client");
 const python = join(environment, "bin/python");
 const inPackage = /** @type {const} */ ({ cwd: "clients/python", stdio: "inherit" });
 const checks = ["ruff check", "ruff format --check", "mypy", "pytest -q"];
-const releases = { "0.6.0": "6398ae39" };
+const releases = { "0.6.0": "6398ae39", "0.7.0": "05e4eeb2" };
 /** Leaves out the tests that need no server, and those of the current manual. */
 const acrossVersions = "pytest -q --ignore=tests/test_types.py --ignore=tests/test_manual.py";
 
@@ -27,13 +27,17 @@ execFileSync(
   inPackage,
 );
 
-finishWith([
-  ...checks.map((command) => check(command, command)),
-  ...Object.entries(releases).flatMap(([version, commit]) => [
+const cases = [];
+for (const command of checks) cases.push(await check(command, command));
+for (const [version, commit] of Object.entries(releases)) {
+  // These tests often wait, so both directions run at once. Each has its own folder and server.
+  const directions = await Promise.all([
     check(`client of ${version}, current server`, acrossVersions, withReleasedClient(commit)),
     check(`current client, server of ${version}`, acrossVersions, withReleasedServer(commit)),
-  ]),
-]);
+  ]);
+  cases.push(...directions);
+}
+finishWith(cases);
 
 /** Debian's Python needs a separate package to create environments. */
 async function installVenvIfMissing() {
@@ -48,16 +52,21 @@ async function installVenvIfMissing() {
 }
 
 /**
+ * Prints the output at the end, so that concurrent checks do not mix theirs.
  * @param {string} name
  * @param {string} command A Python module and its arguments.
- * @param {import("node:child_process").SpawnSyncOptions} [options]
+ * @param {{ cwd: string, env?: NodeJS.ProcessEnv }} [options]
+ * @returns {Promise<import("./reports.js").Case>}
  */
-function check(name, command, options) {
-  console.log(`\n=== ${name}`);
+function check(name, command, options = { cwd: inPackage.cwd }) {
   const args = ["-m", ...command.split(" ")];
-  const { status, signal } = spawnSync(python, args, { ...inPackage, ...options });
-  const ok = status === 0;
-  return { name, ok, detail: ok ? "" : `it ended with ${status ?? signal}` };
+  return new Promise((finish) => {
+    execFile(python, args, { ...options, maxBuffer: 64 * 2 ** 20 }, (error, stdout, stderr) => {
+      console.log(`\n=== ${name}\n${stdout}${stderr}`.trimEnd());
+      const ok = error === null;
+      finish({ name, ok, detail: ok ? "" : `it ended with ${error.code ?? error.signal}` });
+    });
+  });
 }
 
 /**

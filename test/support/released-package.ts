@@ -10,7 +10,14 @@ export class ReleasedPackage {
 
   /** @param commit That of the release; by default the first one. */
   constructor(
-    commit: "6e1bd76" | "e1bdc62a" | "4bf95755" | "ef526646" | "b96e2754" | "6398ae39" = "6e1bd76",
+    commit:
+      | "6e1bd76"
+      | "e1bdc62a"
+      | "4bf95755"
+      | "ef526646"
+      | "b96e2754"
+      | "6398ae39"
+      | "05e4eeb2" = "6e1bd76",
   ) {
     // Within the repository, where its dependencies are found. What is in `node_modules` is run as it is.
     mkdirSync(".cache", { recursive: true });

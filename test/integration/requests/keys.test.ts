@@ -18,8 +18,9 @@ async function openTills() {
 test.for([
   ["0.3", "4bf95755", 'does not handle the key "7"'],
   ["0.5", "b96e2754", 'does not handle the key "7"'],
-  // This requester knows the keys of the responders, and so refuses the request itself.
+  // These requesters know the keys of the responders, and so refuse the request themselves.
   ["0.6", "6398ae39", 'nobody answers dev.shop.Open.json for the key "7"'],
+  ["0.7", "05e4eeb2", 'nobody answers dev.shop.Open.json for the key "7"'],
 ])(
   "a requester of plexo %s reaches the responder of its key, or fails",
   { timeout: 120_000 },

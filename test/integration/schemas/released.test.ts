@@ -17,6 +17,7 @@ const releases = {
   "0.4": new ReleasedPackage("ef526646"),
   "0.5": new ReleasedPackage("b96e2754"),
   "0.6": new ReleasedPackage("6398ae39"),
+  "0.7": new ReleasedPackage("05e4eeb2"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -65,7 +66,7 @@ test.each(Object.keys(releases))("%s reads and bridges messages with ids", async
   expect([...sender.incidents, ...bridge.incidents, ...panel.incidents]).toEqual([]);
 });
 
-describe.each(["0.3", "0.4", "0.5", "0.6"])("a store of %s", (version) => {
+describe.each(["0.3", "0.4", "0.5", "0.6", "0.7"])("a store of %s", (version) => {
   const durable = { keep: true, durable: true };
 
   /** Starts a program with the store, and returns its value and that value's stale reason. */
@@ -107,7 +108,7 @@ test.each([
   );
 });
 
-test.each(["0.2", "0.3", "0.4", "0.5", "0.6"])(
+test.each(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7"])(
   "%s reads and bridges a snapshot with refused keys",
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), "plexo-refused-"));

@@ -10,6 +10,7 @@ const idle = { num_pending: 0, num_ack_pending: 0 };
 const firstVersions = [
   ["0.5", "0.5"],
   ["0.6", "0.6"],
+  ["0.7", "0.7"],
   ["this version", undefined],
 ] as const;
 
@@ -177,7 +178,7 @@ test("the jobs that a worker of 0.5 has returned run, from the same consumer", a
   await expect.poll(() => site.consumerOf("Order")).toMatchObject(idle);
 });
 
-test("workers of 0.5, 0.6 and this version share a service, through restarts and an upgrade", async () => {
+test("workers of 0.5 to 0.7 and this version share a service, through restarts and an upgrade", async () => {
   const site = await Site.open();
   const builds = firstVersions.map(([name, release]) => ({
     name,

@@ -16,7 +16,7 @@ import { NatsCluster } from "../../support/nats-cluster.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
-const commits = { "0.5": "b96e2754", "0.6": "6398ae39" } as const;
+const commits = { "0.5": "b96e2754", "0.6": "6398ae39", "0.7": "05e4eeb2" } as const;
 
 /** One release of a worker's code. */
 interface Build {

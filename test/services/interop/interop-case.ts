@@ -42,6 +42,7 @@ const laterReleases = [
   "released-0.4",
   "released-0.5",
   "released-0.6",
+  "released-0.7",
 ] as const;
 const acts: readonly Act[] = ["sender", "responder"];
 

@@ -48,6 +48,7 @@ const setUps = {
   "released-0.4": () => setUpReleased("released-0.4"),
   "released-0.5": () => setUpReleased("released-0.5"),
   "released-0.6": () => setUpReleased("released-0.6"),
+  "released-0.7": () => setUpReleased("released-0.7"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,

@@ -23,6 +23,7 @@ export interface Peer {
     | "released-0.4"
     | "released-0.5"
     | "released-0.6"
+    | "released-0.7"
     | "original"
     | "pyzmq"
     | "rust";

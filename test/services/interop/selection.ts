@@ -18,9 +18,10 @@ export function quickSelectionOf(all: readonly InteropCase[]): readonly InteropC
       [setting.sender, setting.responder].every(({ name }) => !names.includes(name)),
     );
   for (const pool of [
-    without("released-0.4", "released-0.5", "released-0.6"),
-    without("released-0.5", "released-0.6"),
-    without("released-0.6"),
+    without("released-0.4", "released-0.5", "released-0.6", "released-0.7"),
+    without("released-0.5", "released-0.6", "released-0.7"),
+    without("released-0.6", "released-0.7"),
+    without("released-0.7"),
     candidates,
   ]) {
     while (pool.some(({ missing }) => missing.length > 0)) {

@@ -16,6 +16,7 @@ const releases = {
   "0.4": new ReleasedPackage("ef526646"),
   "0.5": new ReleasedPackage("b96e2754"),
   "0.6": new ReleasedPackage("6398ae39"),
+  "0.7": new ReleasedPackage("05e4eeb2"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -155,6 +156,7 @@ test.each([
   ["0.4", 5],
   ["0.4", 1],
   ["0.6", 1],
+  ["0.7", 1],
 ] as const)(
   "workers of %s share a service with a current one and run each job once, with attemptsMax %i",
   async (release, attemptsMax) => {
@@ -252,6 +254,8 @@ describe.each([
   ["0.5", "current"],
   ["0.6", "current"],
   ["current", "0.6"],
+  ["0.7", "current"],
+  ["current", "0.7"],
 ] as const)("a requester of %s and a responder of %s", (requesterVersion, responderVersion) => {
   const match = (reply, request) => reply.id === request.id;
 

@@ -64,6 +64,7 @@ const releases = {
   "0.4": new ReleasedPackage("ef526646"),
   "0.5": new ReleasedPackage("b96e2754"),
   "0.6": new ReleasedPackage("6398ae39"),
+  "0.7": new ReleasedPackage("05e4eeb2"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();

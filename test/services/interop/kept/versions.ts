@@ -16,6 +16,7 @@ const releases = [
   "released-0.4",
   "released-0.5",
   "released-0.6",
+  "released-0.7",
 ] as const;
 
 export function keptVersionCasesOf(servers: Servers): readonly Playable[] {

@@ -66,6 +66,8 @@ export function requestCasesOf(servers: Servers, isQuick: boolean): readonly Pla
     ...(isQuick ? [] : bridges("released-0.5")),
     ...casts("released-0.6"),
     ...(isQuick ? [] : bridges("released-0.6")),
+    ...casts("released-0.7"),
+    ...(isQuick ? [] : bridges("released-0.7")),
   ];
 }
 
