@@ -1,6 +1,6 @@
 /** `plexo serve` stores the durable values that it publishes, and its readers change nothing. */
 
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { Neuron, openGanglion } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { Network } from "plexo/network";
@@ -11,6 +11,7 @@ import { openNetwork } from "../../support/console/network.ts";
 import { startConsole } from "../../support/console/running-console.ts";
 import { makeFolder, spawnServe, startServe } from "../../support/console/running-serve.ts";
 import { paceClock } from "../../support/paced-clock.ts";
+import { needs } from "../../support/platform.ts";
 import { brewery, plexusOf, reading, Temperature } from "../http/site.ts";
 
 const Target = new Neuron("Target", brewery, jsonCodec(reading()), { keep: "tank", durable: true });
@@ -79,6 +80,19 @@ test("a withdrawal in the console says that the value of another store remains",
   expect(await served.call("withdraw", { topic, key: "A" })).toEqual({
     warning: expect.stringContaining("also has a value"),
   });
+});
+
+test("a withdrawal in the console fails while the store cannot write, also on a retry", async () => {
+  needs("POSIX file permissions");
+  const cellar = await openCellar();
+  const [served] = await Promise.all([cellar.serve(), cellar.controller()]);
+  await served.knows(topic);
+  await served.post(at(2));
+  renameSync(cellar.file("plexo-store"), cellar.file("elsewhere"));
+  const withdraw = () => served.call("withdraw", { topic, key: "A" });
+  await expect(withdraw()).rejects.toThrow("cannot write the store");
+  await expect(withdraw()).rejects.toThrow("cannot write the store");
+  renameSync(cellar.file("elsewhere"), cellar.file("plexo-store"));
 });
 
 test("a message without a key replaces the stored value, and send says that it stores nothing", async () => {

@@ -632,3 +632,12 @@ test("a responder of a service gets the messages that were confirmed while it wa
   (await join({ service: "catalogue" })).answer(Price, (id) => runs.push(id));
   await expect.poll(() => runs).toEqual(numbers(3));
 });
+
+test("acknowledged messages free all their bytes of the send queue", async () => {
+  const { open, plexusOf, countOf } = await openShop();
+  const queueBytesMax = 100;
+  const api = await plexusOf(open({}, { queueBytesMax }));
+  // A leak of one byte for each message would block the last one.
+  for (let id = 0; id <= queueBytesMax; id++) await api.transmit(Order, id, { confirm: true });
+  expect(await countOf(Order)).toBe(queueBytesMax + 1);
+});

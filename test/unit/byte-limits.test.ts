@@ -1,0 +1,267 @@
+/** After a drain, the whole of each byte limit is available again. A leak of one byte fails these tests. */
+import { setImmediate as nextTick } from "node:timers/promises";
+import { Neuron } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { expect, onTestFinished, test } from "vitest";
+import { lastPayloadsLengthMax, stateBytesMax } from "../../src/devices/discovery/limits.ts";
+import { Topics } from "../../src/devices/discovery/topics.ts";
+import { Bursts } from "../../src/devices/routes/bursts.ts";
+import { RoutedKeys } from "../../src/devices/routes/routed-keys.ts";
+import { PendingChanges } from "../../src/ganglion/nats/bucket/pending-changes.ts";
+import { NextHop } from "../../src/plexus/calls/next-hop.ts";
+import { ReceiveWindow } from "../../src/protocol/epgm/receive-window.ts";
+import { HistoryBuffer } from "../../src/protocol/history/buffer.ts";
+import { SessionCall } from "../../src/protocol/requests/session-call.ts";
+import { Subscriber } from "../../src/server/clients/message-feed.ts";
+import { Pool } from "../../src/server/console/history/pool.ts";
+import { EventFeed } from "../../src/server/http/event-feed.ts";
+import { ValueTable } from "../../src/store/value-table.ts";
+import { EventQueue } from "../../src/tools/monitor/event-queue.ts";
+import { WriteQueue } from "../../src/tools/record/file/write-queue.ts";
+import { Moment } from "../../src/tools/record/moment.ts";
+import { RecentEvents } from "../../src/tools/record/recorder/recent-events.ts";
+import { HeldActions } from "../../src/util/waiting/held-actions.ts";
+
+const mebibyte = 2 ** 20;
+const topic = "a.B.json";
+const stoppedClock = { nowMs: () => 0, startTimer: () => ({ cancel() {}, unref() {} }) };
+const bytes = (count: number) => new Uint8Array(count);
+const messageOf = (count: number) => ({
+  kind: "message",
+  timeMs: 0,
+  topic,
+  sender: "a",
+  role: "message",
+  payload: bytes(count),
+});
+
+/** @param fits Adds that many bytes, drains the buffer, and returns whether they were within the limit. */
+async function expectLastingRoom(
+  roomBytes: number,
+  fits: (count: number) => boolean | Promise<boolean>,
+) {
+  const results = [];
+  for (const excess of [0, 1, 0, 1]) results.push(await fits(roomBytes + excess));
+  expect(results).toEqual([true, false, true, false]);
+}
+
+test("the pending changes of a NATS bucket, also replaced ones", async () => {
+  const changes = new PendingChanges({ countMax: 10, bytesMax: 100 });
+  await expectLastingRoom(100 - "AB".length, (count) => {
+    changes.add("A", { payload: bytes(50) });
+    changes.add("A", { payload: bytes(0) });
+    const added = changes.add("B", { payload: bytes(count) });
+    for (const change of changes.all()) changes.remove(change);
+    return added !== undefined;
+  });
+});
+
+test("the changes in flight to a NATS bucket", async () => {
+  const changes = new PendingChanges({ countMax: 10, bytesMax: Infinity });
+  await expectLastingRoom(4 * mebibyte - "A".length - 1, (count) => {
+    changes.add("A", { payload: bytes(count) });
+    changes.add("B", { payload: bytes(0) });
+    const sent = [...changes.take()];
+    for (const change of changes.all()) changes.remove(change);
+    return sent.length === 2;
+  });
+});
+
+test("the bursts of a device", async () => {
+  const bursts = new Bursts(stoppedClock, 1, () => {});
+  await expectLastingRoom(4 * mebibyte, (count) => {
+    bursts.add({ source: "discarded" }, "part", 1, 10);
+    bursts.discard();
+    const isAdded = bursts.add({ source: "flushed" }, "part", 1, count);
+    bursts.flush(() => true);
+    return isAdded;
+  });
+});
+
+test("the values of routes", async () => {
+  const neuron = new Neuron("B", "a", jsonCodec(), { keep: true });
+  const keys = new RoutedKeys({ transmit() {}, withdraw() {} }, stoppedClock, () => {});
+  await expectLastingRoom(8 * mebibyte, (byteCount) => {
+    const result = keys.set({ neuron, value: 1, source: "tank", serial: 1, byteCount }, 10);
+    keys.withdrawSource("tank");
+    return result !== false;
+  });
+});
+
+test("the last payloads of discovered devices", async () => {
+  const receivers = new Map();
+  const subscribe = (filter, receive) => {
+    receivers.set(filter, receive);
+    return { close() {} };
+  };
+  const topics = new Topics({ broker: { subscribe } }, "homeassistant");
+  onTestFinished(() => topics.close());
+  const payload = bytes(stateBytesMax);
+  await expectLastingRoom(lastPayloadsLengthMax / stateBytesMax, async (count) => {
+    const names = Array.from({ length: count }, (_, index) => `tank/${index}`);
+    const stops = names.map((name) => topics.listen(name, () => {}));
+    await topics.replayed();
+    for (const name of names) receivers.get(name)({ topic: name, payload, isReplay: false });
+    let isRemembered = false;
+    stops.push(topics.listen(names.at(-1), () => (isRemembered = true)));
+    for (const stop of stops) stop();
+    return isRemembered;
+  });
+});
+
+test("the call frames that wait for a peer", async () => {
+  const calls = { check() {}, send: () => Promise.resolve() };
+  const writer = { write: ({ length }) => ({ length }) };
+  const hop = new NextHop({}, { control: { calls } }, "peer", writer, () => {});
+  const send = (length: number) => hop.send({ kind: "check", address: { topic }, length });
+  const overheadBytes = 256;
+  await expectLastingRoom(64 * mebibyte - overheadBytes - 1, async (count) => {
+    // The first frame blocks the carrier.
+    const errors = [0, count, 0].map(send);
+    await nextTick();
+    return errors.every((error) => error === undefined);
+  });
+});
+
+test("held actions, also failed ones", async () => {
+  const held = new HeldActions();
+  const overheadBytes = 1_024;
+  await expectLastingRoom(64 * mebibyte - overheadBytes, async (count) => {
+    const result = held.add("A", undefined, count, () => Promise.reject(new Error("failed")));
+    const { isFull } = held;
+    await expect(result).rejects.toThrow("failed");
+    return !isFull;
+  });
+});
+
+test("the history of a sender", async () => {
+  const history = new HistoryBuffer(1);
+  const headBytes = 10;
+  let heldAtMs = 0;
+  await expectLastingRoom(history.bytesMax - headBytes, (count) => {
+    heldAtMs += 2;
+    return !history.add({ sequence: 0, heldAtMs, queuedMs: 0, sentAtMs: 0, payload: bytes(count) });
+  });
+});
+
+test("the events that an HTTP stream can resume", async () => {
+  const feed = new EventFeed();
+  const overheadBytes = 400;
+  await expectLastingRoom(512 * 1_024 - overheadBytes, (payloadBytes) => {
+    const [lastId, event, sent] = [feed.id, { payloadBytes, read: () => {} }, []];
+    feed.append(event);
+    feed.resume({ send: (each) => sent.push(each) }, lastId);
+    return sent.includes(event.read);
+  });
+});
+
+test("the queue of a monitor", async () => {
+  const queue = new EventQueue(
+    () => Promise.resolve(),
+    () => {},
+  );
+  await expectLastingRoom(4 * mebibyte - 1, async (count) => {
+    // The first event occupies the consumer.
+    for (const each of [0, count]) queue.push(messageOf(each));
+    const { wait } = queue;
+    await queue.idle();
+    return wait === undefined;
+  });
+});
+
+test("the recent events of a recorder", async () => {
+  const saved = [];
+  const writer = { begin() {}, skip() {}, finish() {}, write: (event) => void saved.push(event) };
+  const recent = new RecentEvents(writer, { lastMs: 1, bytesMax: 1_000 });
+  const overheadBytes = 300;
+  await expectLastingRoom(1_000 - overheadBytes, async (count) => {
+    await recent.write(messageOf(count));
+    await recent.save(0);
+    return saved.pop() !== undefined;
+  });
+});
+
+/** For the buffers that show their count. */
+async function expectDrained(countOf: () => number, drain: () => unknown) {
+  expect(countOf()).toBeGreaterThan(0);
+  await drain();
+  expect(countOf()).toBe(0);
+}
+
+test.each(["resume", "end"])("the messages for a slow client, after %s", async (method) => {
+  const output = {
+    isCongested: true,
+    queuedBytes: 0,
+    resumeLater() {},
+    forget() {},
+    write() {},
+    send() {},
+  };
+  const subscriber = new Subscriber(1, "all", output, 1);
+  expect(["°C", "°F"].map((tail) => subscriber.offer(tail))).toEqual([true, false]);
+  output.isCongested = false;
+  await expectDrained(
+    () => output.queuedBytes,
+    () => subscriber[method](),
+  );
+});
+
+test.each(["shift", "trimTo", "restart"])("an EPGM receive window, after %s", async (method) => {
+  const window = new ReceiveWindow(0, { packetsMax: 10, bytesMax: 1_000 });
+  for (const sequence of [1, 0]) window.add(sequence, bytes(10));
+  await expectDrained(
+    () => window.bytes,
+    () => window[method](1),
+  );
+});
+
+test("the unread parts of a streamed reply", async () => {
+  const call = new SessionCall({ channel: { send() {} } }, 0, { bytes: bytes(1) }, 1, 1);
+  for (const count of [10, 20]) call.reply({ bytes: bytes(count) }, false);
+  await expectDrained(
+    () => call.cost,
+    () => call.credit(2),
+  );
+});
+
+test("the history of the console", async () => {
+  const pool = new Pool(100);
+  pool.join(() => {}, "owner").charge(10);
+  await expectDrained(
+    () => pool.bytes,
+    () => pool.leave("owner"),
+  );
+});
+
+test("the values of a store, also replaced ones", async () => {
+  const table = new ValueTable();
+  for (const count of [10, 20])
+    table.apply({ topic, key: "°", payload: bytes(count), fields: bytes(2) });
+  await expectDrained(
+    () => table.bytes,
+    () => table.apply({ topic, key: "°" }),
+  );
+});
+
+test("the writes of a recording", async () => {
+  const queue = new WriteQueue({ append: () => Promise.resolve() }, stoppedClock, () => {});
+  for (const count of [10, 20]) queue.push(bytes(count));
+  await expectDrained(
+    () => queue.queuedBytes,
+    () => queue.written(),
+  );
+});
+
+test("the state that a recording repeats", async () => {
+  const moment = new Moment();
+  moment.add({ kind: "type", topic, sender: "a", schema: { text: "{}" } });
+  for (const count of [10, 500, 20]) moment.add({ ...messageOf(count), key: "A" });
+  await expectDrained(
+    () => moment.byteCount,
+    () => {
+      moment.add({ kind: "status", topic, key: "A", sender: "a", status: "withdrawn" });
+      moment.add({ kind: "program", id: "a", status: "closed" });
+      expect(moment.events(0)).toEqual([]);
+    },
+  );
+});
