@@ -100,3 +100,44 @@ describe("many instances cannot share a large state, which would be searched for
     expect(() => codec.decode(bytes)).toThrow(/expand to too much/);
   });
 });
+
+// Written by pickle.dumps of CPython 3.11.7.
+test.each([
+  [
+    "defaultdict",
+    "dict(value)",
+    "8004953d000000000000008c0b636f6c6c656374696f6e73948c0b64656661756c74646963749493948c086275696c74696e73948c03696e74949394859452948c0161944b01732e",
+  ],
+  [
+    "OrderedDict",
+    "dict(value)",
+    "80049529000000000000008c0b636f6c6c656374696f6e73948c0b4f726465726564446963749493942952948c0161944b01732e",
+  ],
+  [
+    "Counter",
+    "dict(value)",
+    "80049528000000000000008c0b636f6c6c656374696f6e73948c07436f756e7465729493947d948c0161944b0173859452942e",
+  ],
+  [
+    "deque",
+    "list(value)",
+    "8004951f000000000000008c0b636f6c6c656374696f6e73948c0564657175659493942952944b01612e",
+  ],
+  [
+    "Decimal",
+    "str(value)",
+    "80049521000000000000008c07646563696d616c948c07446563696d616c9493948c03312e3594859452942e",
+  ],
+  [
+    "time",
+    "value.isoformat()",
+    "80049522000000000000008c086461746574696d65948c0474696d65949394430601000000000094859452942e",
+  ],
+  [
+    "timedelta",
+    "value.total_seconds()",
+    "80049524000000000000008c086461746574696d65948c0974696d6564656c74619493944b014b004b00879452942e",
+  ],
+])("the error for a %s recommends %s", (name, advice, hex) => {
+  expect(() => pickleCodec().decode(Buffer.from(hex, "hex"))).toThrow(`${name}: send ${advice}`);
+});

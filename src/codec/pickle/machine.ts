@@ -233,9 +233,11 @@ class Machine {
     const global = `${moduleOfPython3(module)}:${name}`;
     if (this.#knows(global) || callsOfData.has(global)) return new Global(global);
     const named = `${module}.${name}`.slice(0, 200);
-    const reason = this.#isInDatetime()
-      ? `a datetime with the time zone ${named}: send it by astimezone(timezone.utc)`
-      : `it names ${named}, which is not registered`;
+    const conversion = conversions.get(global);
+    let reason = `it names ${named}, which is not registered`;
+    if (conversion !== undefined) reason = `no shape describes a ${named}: send ${conversion}`;
+    else if (this.#isInDatetime())
+      reason = `a datetime with the time zone ${named}: send it by astimezone(timezone.utc)`;
     throw this.#cursor.refusal(reason, { module, name });
   }
 
@@ -267,6 +269,16 @@ class Machine {
     instance.state = state;
   }
 }
+
+/** What Python should send instead of these classes of its standard library. */
+const conversions: ReadonlyMap<string, string> = new Map([
+  ["collections:defaultdict", "dict(value)"],
+  ["collections:OrderedDict", "dict(value)"],
+  ["collections:Counter", "dict(value)"],
+  ["collections:deque", "list(value)"],
+  ["decimal:Decimal", "str(value) or float(value)"],
+  ["datetime:time", "value.isoformat()"],
+]);
 
 /** Opcodes that are valid, but not needed for data. */
 const refusedOpcodes: Readonly<Record<string, string>> = {

@@ -107,6 +107,10 @@ export class Reader {
       }
       case "datetime:date":
         return dayFrom(instance.parameters);
+      case "datetime:timedelta":
+        throw this.#trail.error(
+          "no shape describes a datetime.timedelta: send value.total_seconds()",
+        );
       default:
         throw this.#trail.error(`${describeParsed(instance)}, which is not a value by itself`);
     }
