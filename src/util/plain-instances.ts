@@ -2,16 +2,51 @@
 import { shareState } from "./package-copies.ts";
 
 export const instances: {
-  /** Made from decoded plain objects. A program may send them on, in any message. */
+  /**
+   * Instances made from decoded plain objects, and prototypes that only they and their copies have. A
+   * program may send them on, in any message.
+   */
   readonly restored: WeakSet<object>;
+  /** The prototypes of all restored instances. */
+  readonly prototypes: WeakSet<object>;
   /** The instance that the neuron of its class is encoding. */
   sent: unknown;
-} = shareState("instances", { restored: new WeakSet(), sent: undefined });
+  /** A codec refuses an instance that `mayBeCopy`, unless a neuron tries again with "accepted". */
+  copies: "refused" | "accepted" | undefined;
+  /** Set by a codec that has found no instance in this value, which spares the neuron its search. */
+  plainValue: unknown;
+} = shareState("instances", {
+  restored: new WeakSet(),
+  prototypes: new WeakSet(),
+  sent: undefined,
+  copies: undefined,
+  plainValue: undefined,
+});
 
 export function isPlainInstance(value: object): boolean {
-  if (instances.restored.has(value)) return true;
-  // A getter may read a symbol or a non-enumerable field, which no codec sends.
-  return value === instances.sent && Reflect.ownKeys(value).length === Object.keys(value).length;
+  if (isRestored(value)) return true;
+  if (value === instances.sent) return hasOnlySentFields(value);
+  if (!mayBeCopy(value)) return false;
+  instances.copies ??= "refused";
+  return instances.copies === "accepted";
+}
+
+export function isRestored(value: object): boolean {
+  return (
+    instances.restored.has(value) || instances.restored.has(Object.getPrototypeOf(value) as object)
+  );
+}
+
+/** Whether this looks like a copy or proxy of a received value. A new instance of its class does too. */
+export function mayBeCopy(value: object): boolean {
+  return (
+    instances.prototypes.has(Object.getPrototypeOf(value) as object) && hasOnlySentFields(value)
+  );
+}
+
+/** A getter may read a symbol or a non-enumerable field, which no codec sends. */
+function hasOnlySentFields(value: object): boolean {
+  return Reflect.ownKeys(value).length === Object.keys(value).length;
 }
 
 /** Whether this is the `Object.prototype` of any realm. */

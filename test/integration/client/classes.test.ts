@@ -54,3 +54,37 @@ test("a value from a store is an instance", async () => {
   await expect.poll(() => state.get("size 2")).toStrictEqual(new Box());
   await second.close();
 });
+
+test.each(["plexus", "client"])(
+  "a %s reports the subclass of a kept value, a request and a reply",
+  async (way) => {
+    class Bag {
+      width = 2;
+    }
+    class Sack extends Bag {}
+    class Kept extends Bag {}
+    class Request extends Bag {}
+    class Reply extends Sack {}
+    const Bags = new Neuron(Bag, `${namespace.path}.kept`, codec, { keep: true });
+    const Pack = new Question(
+      new Neuron(Bag, namespace, codec),
+      new Neuron(Sack, namespace, codec),
+    );
+    const site = await serve();
+    const { client } = await visit(site);
+    const sender = way === "plexus" ? site.plexus : client;
+    const lost: unknown[] = [];
+    sender.on("incident", ({ kind, message }) => {
+      if (kind === "class-not-restored") lost.push(message.split(" ")[2]);
+    });
+    const other = (await visit(site)).client;
+    await sender.transmit(Bags, new Kept());
+    await other.answer(Pack, () => new Sack()).ready;
+    await sender.ask(Pack, new Request());
+    await sender.ask(Pack, new Request());
+    const Fetch = new Question(new Neuron("Fetch", namespace, codec), Pack.answered);
+    await sender.answer(Fetch, () => new Reply()).ready;
+    await other.ask(Fetch, { width: 1 });
+    expect(lost).toEqual(["Kept", "Request", "Reply"]);
+  },
+);
