@@ -1,4 +1,7 @@
 /** After a drain, the whole of each byte limit is available again. A leak of one byte fails these tests. */
+
+import { EventEmitter } from "node:events";
+import { PassThrough } from "node:stream";
 import { setImmediate as nextTick } from "node:timers/promises";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
@@ -7,11 +10,15 @@ import { lastPayloadsLengthMax, stateBytesMax } from "../../src/devices/discover
 import { Topics } from "../../src/devices/discovery/topics.ts";
 import { Bursts } from "../../src/devices/routes/bursts.ts";
 import { RoutedKeys } from "../../src/devices/routes/routed-keys.ts";
+import { MqttConnection } from "../../src/ganglion/mqtt/connection.ts";
 import { PendingChanges } from "../../src/ganglion/nats/bucket/pending-changes.ts";
 import { NextHop } from "../../src/plexus/calls/next-hop.ts";
 import { ReceiveWindow } from "../../src/protocol/epgm/receive-window.ts";
 import { HistoryBuffer } from "../../src/protocol/history/buffer.ts";
+import { costOf } from "../../src/protocol/requests/call-frame.ts";
+import { OutgoingCall, RequesterSession } from "../../src/protocol/requests/requester-session.ts";
 import { SessionCall } from "../../src/protocol/requests/session-call.ts";
+import { SubscriptionIndex } from "../../src/protocol/zmtp/subscription-index.ts";
 import { Subscriber } from "../../src/server/clients/message-feed.ts";
 import { Pool } from "../../src/server/console/history/pool.ts";
 import { EventFeed } from "../../src/server/http/event-feed.ts";
@@ -181,6 +188,34 @@ test("the recent events of a recorder", async () => {
   });
 });
 
+test("the messages that an MQTT broker has accepted or refused", async () => {
+  const replies = [];
+  const client = Object.assign(new EventEmitter(), {
+    options: {},
+    stream: new PassThrough(),
+    publish: (_topic, _payload, _options, reply) => replies.push(reply),
+  });
+  const connection = new MqttConnection({ connect: () => client }, {}, 60_000, { writable() {} });
+  client.emit("connect", {});
+  onTestFinished(() => void client.emit("close"));
+  await expectLastingRoom(mebibyte - 1, (count) => {
+    for (const each of [10, count - 10])
+      connection.publishConfirmed(topic, bytes(each), undefined, false, () => {});
+    const { isWritable } = connection;
+    for (const cause of [undefined, new Error("refused")]) replies.shift()(cause);
+    return isWritable;
+  });
+});
+
+test("the prefixes of all ZMTP subscribers together", { tags: "long" }, () => {
+  const index = new SubscriptionIndex();
+  const prefix = bytes(4 * mebibyte);
+  index.add("gone", bytes(10));
+  index.removeAll("gone");
+  for (let subscriber = 0; subscriber < 16; subscriber++) index.add(subscriber, prefix);
+  expect(index.match(prefix)).toHaveLength(16);
+});
+
 /** For the buffers that show their count. */
 async function expectDrained(countOf: () => number, drain: () => unknown) {
   expect(countOf()).toBeGreaterThan(0);
@@ -221,6 +256,20 @@ test("the unread parts of a streamed reply", async () => {
   await expectDrained(
     () => call.cost,
     () => call.credit(2),
+  );
+});
+
+test("the parts of a streamed reply that a requester buffers", async () => {
+  const address = { from: "a", to: "b", topic, session: 1 };
+  const session = new RequesterSession(address, { send() {}, isReachable: true }, 0);
+  const message = { bytes: bytes(10) };
+  const call = new OutgoingCall(message, 10_000, { part() {} });
+  session.receive({ kind: "welcome", address, token: 1, beat: 1 }, 0);
+  session.start(call, 0);
+  session.receive({ kind: "reply", address, id: call.id, part: 0, isLast: false, message }, 0);
+  await expectDrained(
+    () => call.bufferedCost,
+    () => session.consume(call, costOf(message)),
   );
 });
 

@@ -71,3 +71,16 @@ test("it remembers the last 1,000 withdrawals", () => {
   expect(cache.withdrawals).toHaveLength(1_000);
   expect(cache.withdrawals[0]).toEqual({ withdrawn: 2, change: 3 });
 });
+
+test("replaced and withdrawn values free all their bytes", () => {
+  const probe = shelfOf();
+  probe.keep("a", valueOf(0, 100));
+  const cache = shelfOf({ bytesMax: probe.byteCount });
+  for (const sequence of [0, 3]) {
+    expect(() => cache.keep("a", valueOf(sequence, 101))).toThrow(/bytes/i);
+    cache.keep("a", valueOf(sequence, 10));
+    cache.keep("a", valueOf(sequence + 1, 100));
+    cache.withdraw("a", sequence + 2);
+    expect(cache.byteCount).toBe(0);
+  }
+});

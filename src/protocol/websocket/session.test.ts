@@ -3,6 +3,7 @@ import { describe, expect, test } from "vitest";
 import { tries } from "../../../test/support/tries.ts";
 import { Random } from "../../testing/random.ts";
 import { PeerError } from "../../util/errors.ts";
+import { callKinds } from "../requests/call-kinds.ts";
 import { Session, type SessionMessage, windowBytes } from "./session.ts";
 
 const payloadBytesMax = 200_000;
@@ -233,4 +234,42 @@ test("a paused session rejects a peer that ignores the window", () => {
   expect(() => {
     for (const frame of sender.frames) receiver.session.receive(frame);
   }).toThrow("more messages than the window allows");
+});
+
+test("acknowledged messages free the whole window", () => {
+  const [sender, receiver] = [connectedEnd().session, connectedEnd().session];
+  const { overdraftBytes } = sender;
+  for (const sequence of [0, 1]) sender.send(messageOf(sequence, 100));
+  receiver.receive(sender.takeFrame());
+  expect(sender.overdraftBytes).toBeLessThan(overdraftBytes);
+  receiver.acknowledge();
+  sender.receive(receiver.takeFrame());
+  expect(sender.overdraftBytes).toBe(overdraftBytes);
+});
+
+test("a drained backlog holds as many requests as before", () => {
+  const sender = connectedEnd().session;
+  let deliveredCount = 0;
+  const receiver = new Session({
+    wrote() {},
+    deliver: () => false,
+    deliverControl: () => ++deliveredCount > 0,
+  });
+  receiver.connect(0, payloadBytesMax);
+  const request = new Uint8Array(700).fill(callKinds.request);
+  const sentCount = 3_000;
+  const heldCounts = [0, 1].map((sequence) => {
+    // The message pauses the receiver.
+    sender.send(messageOf(sequence, 1));
+    for (let count = 0; count < sentCount; count++) {
+      sender.sendControl(request);
+      receiver.receive(sender.takeFrame());
+    }
+    deliveredCount = 0;
+    receiver.resume();
+    return deliveredCount;
+  });
+  expect(heldCounts[0]).toBeGreaterThan(0);
+  expect(heldCounts[0]).toBeLessThan(sentCount);
+  expect(heldCounts[1]).toBe(heldCounts[0]);
 });
