@@ -226,6 +226,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
       closed: (reason) => this.#closed(link, reason),
     });
     this.#links.add(link);
+    this.pauses.watch(link);
     if (!this.#referenced) link.unref();
     if (this.#isShut) link.destroy();
     return link;
@@ -336,6 +337,8 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
   #closed(link: PairLink, reason: CloseReason): void {
     this.#links.delete(link);
     if (this.#inspectors.delete(link)) this.peersChanged();
+    if (this.pauses.ended(link) && link.mayReconnect && link.mayHaveLostMessages)
+      this.pauses.lost(link.remote);
     this.countLost(link);
     if (reason !== undefined) this.#failed(reason, link);
     this.#slot.remove(link);
@@ -396,9 +399,13 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
    * @throws {TransportError} (rejects) if the connection breaks before the peer has confirmed them,
    *   or if messages are queued and the pair failed to open. Also if, for `heartbeat.timeoutMs`, a
    *   non-plexo peer has neither answered nor read anything, or a slow local reactant has paused
-   *   reading.
+   *   reading, or if a pause of this process has cost a message since the last flush.
    */
-  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
+  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
+    return this.pauses.flush(() => this.#sent(signal));
+  }
+
+  async #sent(signal: AbortSignal | undefined): Promise<void> {
     const sent = unlessFailed(this.opening, this.#outbox.passed(signal));
     const confirmed = sent.then(() => this.#confirmed(signal));
     await withIdleTimeout(confirmed, () => this.#slot.active, this.silenceMsMax);
@@ -431,7 +438,7 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
 
   protected override isReady(_topic: string, receivers: number = 1 + this.watchers()): boolean {
     this.checkSends();
-    return this.receivers() >= receivers;
+    return this.pauses.probing() === undefined && this.receivers() >= receivers;
   }
 
   protected override async shut(endsMs: number): Promise<void> {

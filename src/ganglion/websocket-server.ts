@@ -387,13 +387,16 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     return this.receivers(topic) >= receivers;
   }
 
-  /** Does not wait for a client that is disconnected, or disconnects meanwhile. */
-  protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
-    await Promise.all(this.#sessions.connected.map((session) => session.flushed(signal)));
+  /** Waits for a disconnected client only if a pause of this process has disconnected it. */
+  protected override flushed(signal: AbortSignal | undefined): Promise<void> {
+    return this.#sessions.flushed(signal);
   }
 
   protected override async shut(endsMs: number): Promise<void> {
     await this.opening.settled();
+    const recovering = this.#sessions.recovering();
+    if (recovering !== undefined)
+      await closeWithin(endsMs, (over) => Promise.race([recovering, over]));
     this.#listener.close();
     this.#admission.close();
     await closeWithin(endsMs, async (lingerOver) => {

@@ -34,6 +34,7 @@ import { CountWaiters } from "../util/waiting/count-waiters.ts";
 import type { Wait } from "../util/waiting/wait.ts";
 import { ConnectionCalls } from "./control/connection-calls.ts";
 import { ConnectionControl } from "./control/connection-control.ts";
+import { PauseGuard } from "./pauses/pause-guard.ts";
 import { TransportGanglion, WireSynapse } from "./transport.ts";
 import { Dialer } from "./websocket/dialer.ts";
 import { coveredRenewalMs, HeartbeatCover } from "./websocket/heartbeat-cover.ts";
@@ -77,6 +78,16 @@ export class WebSocketGanglion extends TransportGanglion {
   #syncCount = 0;
   readonly #synced = new CountWaiters();
   readonly #cover = new HeartbeatCover(() => this.inEffect());
+  readonly #pauses = new PauseGuard<SessionLink>({
+    timeoutMs: () => 2 * (this.#welcome?.pingMs ?? Number.POSITIVE_INFINITY),
+    probe: (link) => link.probe(),
+    suspicionChanged: (_, isSuspect) => {
+      if (!isSuspect) this.#hasSentAfterPause = false;
+    },
+    probed: () => this.readinessChanged(),
+  });
+  /** True if a message is lost in case that the session has expired during a pause of this process. */
+  #hasSentAfterPause = false;
   readonly #unwatchPage: () => void;
 
   /** @throws {UsageError} if an option is invalid. */
@@ -228,6 +239,7 @@ export class WebSocketGanglion extends TransportGanglion {
     const link = this.#link;
     const hasGap = this.#welcome !== undefined && welcome.epoch !== this.#welcome.epoch;
     if (hasGap) {
+      if (this.#hasSentAfterPause) this.#pauses.lost(link.remote);
       link.reset();
       this.#droppedCount = 0;
     }
@@ -236,6 +248,8 @@ export class WebSocketGanglion extends TransportGanglion {
     }
     const isNew = welcome.epoch !== this.#welcome?.epoch;
     this.#welcome = welcome;
+    this.#hasSentAfterPause = false;
+    this.#pauses.watch(link);
     this.#control.name = welcome.client;
     link.peerId = welcome.server;
     link.nodeId = welcome.isNode ? welcome.server : undefined;
@@ -272,6 +286,7 @@ export class WebSocketGanglion extends TransportGanglion {
 
   #disconnected(status: Pick<ConnectionStatus, "state" | "error">): void {
     this.#earlyNotices = undefined;
+    this.#pauses.ended(this.#link);
     this.#link.disconnect();
     this.#cover.disconnected();
     this.#synced.reached(Number.POSITIVE_INFINITY);
@@ -399,6 +414,10 @@ export class WebSocketGanglion extends TransportGanglion {
   protected override offer(synapse: WireSynapse, impulse: Impulse, patience?: Patience): Wait {
     // The plexus announces that too, but only after it has loaded the code for state.
     if (synapse.neuron?.isKept === true) this.#control.serve(synapse.topic);
+    else {
+      this.#pauses.checkBeforeMessage();
+      this.#hasSentAfterPause ||= this.#pauses.isSuspect(this.#link);
+    }
     // Without a connection, the next one may bring other permissions.
     const refusal = this.#link.socket && this.#refusalOf(synapse.topic, "send");
     if (refusal === undefined) return this.#link.outbox.offer(synapse, impulse, patience);
@@ -416,15 +435,17 @@ export class WebSocketGanglion extends TransportGanglion {
 
   protected override isReady(_topic: string, receivers: number = 1): boolean {
     this.checkSends();
-    return this.receivers() >= receivers;
+    return this.#pauses.probing() === undefined && this.receivers() >= receivers;
   }
 
   protected override async flushed(signal: AbortSignal | undefined): Promise<void> {
     let isDone = false;
-    const flushed = this.#link.flushed(signal).finally(() => {
-      isDone = true;
-      this.readinessChanged();
-    });
+    const flushed = this.#pauses
+      .flush(() => this.#link.flushed(signal))
+      .finally(() => {
+        isDone = true;
+        this.readinessChanged();
+      });
     const refused = this.untilReady(() => isDone || this.#state === "refused");
     await Promise.race([flushed, refused.then(() => (isDone ? flushed : this.checkSends()))]);
   }

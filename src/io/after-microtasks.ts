@@ -4,3 +4,8 @@
 export function afterMicrotasks(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
+
+/** Calls `callback` when the send buffers of this event-loop tick are written. */
+export function atTickEnd(callback: () => void): void {
+  process.nextTick(callback);
+}

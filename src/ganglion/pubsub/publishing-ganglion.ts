@@ -46,13 +46,14 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
         limits: { subscriptionsMax, prefixBytesMax },
       },
       {
+        pauses: this.pauses,
         subscribersChanged: () => this.readinessChanged(),
         linksChanged: () => this.peersChanged(),
         nodeConnected: () => this.nodeConnected(),
         malformed: (cause, link) => this.malformed(cause, link),
         failed: (cause, place) => this.listenerFailed(cause, place),
         controlReceived: (message, link) => this.talked(message, link),
-        lost: (link) => this.countLost(link),
+        lost: (link, heldCount) => this.countLost(link, heldCount),
       },
     );
     this.#slow = new SlowSubscribers<Subscriber, PubSubSynapse>(
@@ -125,12 +126,12 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
 
   /**
    * Resolves when all subscribers have read all messages published so far. It does not wait for
-   * subscribers that disconnect meanwhile.
+   * subscribers that disconnect meanwhile, unless a pause of this process is the cause.
    * @throws {TransportError} (rejects) if a non-plexo subscriber has neither answered nor read
-   *   anything for `heartbeat.timeoutMs`.
+   *   anything for `heartbeat.timeoutMs`, or if such a pause has cost a message since the last flush.
    */
   protected override flushed(signal: AbortSignal | undefined): Promise<void> {
-    return this.publisher.flush(this.silenceMsMax, signal);
+    return this.pauses.flush(() => this.publisher.flush(this.silenceMsMax, signal));
   }
 
   /** Sends the copy of a request or reply to the subscribers other than `peers`. */
@@ -174,6 +175,8 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
 
   protected override isReady(topic: string, receivers: number = 1 + this.watchers(topic)): boolean {
     this.checkSends();
-    return this.receivers(topic) >= receivers;
+    if (this.pauses.probing() !== undefined) return false;
+    const all = this.#recipientsOf(topic);
+    return all.length >= receivers && !all.some((each) => this.publisher.isAbsent(each));
   }
 }

@@ -25,6 +25,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import { ConnectionCalls, type ConnectionCallsOwner } from "../control/connection-calls.ts";
 import { ConnectionControl, type ConnectionControlOwner } from "../control/connection-control.ts";
 import { checkCurve } from "../curve/option.ts";
+import { PauseGuard } from "../pauses/pause-guard.ts";
 import { TopicIndex } from "../topic-index.ts";
 import { TransportGanglion, type WireSynapse } from "../transport.ts";
 import { formatInstanceId } from "./instance-id.ts";
@@ -42,6 +43,14 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   protected readonly silenceMsMax: number;
   /** The unique id by which plexo peers know this ganglion. */
   protected readonly instanceId: string = new Origin().text;
+  /** @internal Watches the links on which this ganglion sends messages. */
+  protected readonly pauses: PauseGuard<WireLink> = new PauseGuard({
+    timeoutMs: () => this.silenceMsMax,
+    // Non-plexo peers have no timeout by default, and a PING can cost their unread messages.
+    probe: (link) => (link.isPlexoPeer ? link.probe() : Promise.resolve()),
+    suspicionChanged: (link, isSuspect) => link.setSuspect(isSuspect),
+    probed: () => this.readinessChanged(),
+  });
   #control: ConnectionControl | undefined;
   #calls: ConnectionCalls | undefined;
   #topics = this.#indexTopics();
@@ -187,9 +196,13 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
     }
   }
 
-  /** Counts the messages that a closed link may have lost: unconfirmed ones and late arrivals. */
-  protected countLost(link: WireLink): void {
-    const { unconfirmed, discardedCount, remote } = link;
+  /**
+   * Counts the messages that a closed link may have lost: unconfirmed ones and late arrivals.
+   * @param heldCount How many of the unconfirmed ones will be sent again.
+   */
+  protected countLost(link: WireLink, heldCount = 0): void {
+    const { discardedCount, remote } = link;
+    const unconfirmed = link.unconfirmed - heldCount;
     const message = `the connection to ${remote} ended; messages sent on it may not have arrived`;
     if (unconfirmed > 0 && link.hasMissedOnlyCopies)
       this.otherCounters.countDropped("closed", unconfirmed);
