@@ -633,11 +633,14 @@ test("a responder of a service gets the messages that were confirmed while it wa
   await expect.poll(() => runs).toEqual(numbers(3));
 });
 
-test("acknowledged messages free all their bytes of the send queue", async () => {
+test("acknowledged messages free all their bytes of the send window", async () => {
   const { open, plexusOf, countOf } = await openShop();
-  const queueBytesMax = 100;
-  const api = await plexusOf(open({}, { queueBytesMax }));
+  const sendHighWaterBytes = 100;
+  const api = await plexusOf(open({}, { sendHighWaterBytes }));
   // A leak of one byte for each message would block the last one.
-  for (let id = 0; id <= queueBytesMax; id++) await api.transmit(Order, id, { confirm: true });
-  expect(await countOf(Order)).toBe(queueBytesMax + 1);
+  for (let id = 0; id <= sendHighWaterBytes; id++) {
+    await api.transmit(Order, id);
+    await api.flush();
+  }
+  expect(await countOf(Order)).toBe(sendHighWaterBytes + 1);
 });
