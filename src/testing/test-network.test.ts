@@ -6,6 +6,8 @@ import {
   startThermostat,
   Temperature,
 } from "../../test/unit/testing-page/brewery.ts";
+import { jsonCodec } from "../codec/json.ts";
+import { Neuron } from "../core/neuron.ts";
 import { ClosedError, CodecError } from "../util/errors.ts";
 import { TestNetwork } from "./test-network.ts";
 
@@ -35,6 +37,28 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     [cellar, office] = [await network.join(), await network.join()];
   });
   afterEach(() => network.close().finally(() => vi.useRealTimers()));
+
+  test("durable values and withdrawals survive the restart of the program with that name", async () => {
+    const Target = new Neuron("Target", "dev.test", jsonCodec(), { keep: "tank", durable: true });
+    const cooler = await network.join({ name: "cooler" });
+    const replica = await network.join({ name: "cooler" });
+    for (const tank of ["A", "B"]) await cooler.transmit(Target, { tank, celsius: 7 });
+    cooler.withdraw(Target, "B");
+    const unnamed = await network.join();
+    await unnamed.transmit(Target, { tank: "C", celsius: 7 });
+    for (const plexus of [replica, cooler, unnamed]) await plexus.close();
+
+    await using otherNetwork = new TestNetwork();
+    expect((await otherNetwork.join({ name: "cooler" })).state(Target).get("A")).toBeUndefined();
+    const targets = (await network.join()).state(Target);
+    await network.settle();
+    expect(targets.get("A")).toBeUndefined();
+
+    await network.join({ name: "cooler" });
+    await network.settle();
+    expect(targets.entry("A")).toMatchObject({ value: { celsius: 7 }, isStale: false });
+    expect([targets.get("B"), targets.get("C")]).toEqual([undefined, undefined]);
+  });
 
   test("a job and its result arrive once for each topic and idempotency key", async () => {
     const [jobs, results] = [[], []];

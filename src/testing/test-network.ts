@@ -5,10 +5,12 @@ import type { AskOptions, Question } from "../core/question.ts";
 import type { Patience } from "../core/queue.ts";
 import { systemClock } from "../io/clock.ts";
 import { afterMicrotasks, areTimersFake, nextTask } from "../io/fake-timers.ts";
+import { checkPlexusOptions } from "../plexus/options.ts";
 import { Plexus, type PlexusOptions } from "../plexus/plexus.ts";
 import type { PlexusSynapse } from "../plexus/plexus-synapse.ts";
 import { ClosedError } from "../util/errors.ts";
 import type { Wait } from "../util/waiting/wait.ts";
+import { MemoryStores } from "./memory-stores.ts";
 
 /** The default of a NATS stream. */
 const duplicateWindowMs = 120_000;
@@ -28,6 +30,7 @@ const duplicateWindowMs = 120_000;
 export class TestNetwork implements AsyncDisposable {
   readonly #keys = new IdempotencyKeys();
   readonly #hub = new TestPlexus({ name: "test network" }, this.#keys);
+  readonly #stores = new MemoryStores();
   readonly #members: Plexus[] = [];
   /** The first failure since the last one was thrown. Later ones are often its consequences. */
   #failure: { readonly cause: unknown } | undefined;
@@ -42,13 +45,18 @@ export class TestNetwork implements AsyncDisposable {
 
   /**
    * Creates the plexus of one program, connected to all others of this network. Close it to
-   * simulate that the program exits.
+   * simulate that the program exits. Unless it has a `store` or `ganglia` of its own, its durable values
+   * stay in memory, and the next program that joins with the same `name` restores them.
    * @throws {ClosedError} (rejects) if the network is closed.
    * @throws {UsageError} (rejects) if an option is invalid.
    */
   async join(options: PlexusOptions = {}): Promise<Plexus> {
     if (this.#closing !== undefined) throw new ClosedError("the test network was closed");
-    const plexus = new TestPlexus(options, this.#keys);
+    checkPlexusOptions(options);
+    // A real transport may have a stream, which a local store would take precedence over.
+    const needsStore = options.store === undefined && (options.ganglia ?? []).length === 0;
+    const completed = needsStore ? { ...options, store: this.#stores.of(options.name) } : options;
+    const plexus = new TestPlexus(completed, this.#keys);
     this.#hub.infuse(plexus);
     this.#members.push(plexus);
     // An import takes real time, which a test with fake timers could not wait for.
