@@ -329,6 +329,7 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     const control = this.#controlPlane;
     // Legacy peers do not announce their subscriptions.
     if (control.hasLegacyPeers || control.hasActiveSubscriber(topic)) return true;
+    if (this.junction?.hasHandler?.(topic, this) === true) return true;
     if (this.junction?.isHeard(topic) ?? control.hasSubscriber(topic)) return true;
     // A sensor whose only subscriber is a logger is healthy, unless its type seems misspelt.
     if (control.isJoining || !control.hasSubscriber(topic)) return false;

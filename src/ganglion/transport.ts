@@ -81,6 +81,11 @@ export abstract class TransportGanglion<
     return this.#send(synapse, impulse, patience);
   }
 
+  /** @internal True if the message was transmitted on this transport, so that no plexus has seen it. */
+  protected isTransmittedHere({ label }: Impulse): boolean {
+    return label !== undefined && this.#origin.isOriginOf(label);
+  }
+
   override transduce(impulse: Impulse, patience?: Patience): Wait {
     if (impulse.staysInProcess) return undefined;
     const { neuron } = impulse;

@@ -98,7 +98,8 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
     const recipients = this.publisher.recipientsOf(synapse);
     if (recipients.length === 0) {
       // A kept message is not lost: late subscribers still get it.
-      if (synapse.neuron?.isKept !== true) synapse.countUnclaimed();
+      if (synapse.neuron?.isKept !== true && !this.#isReceivedElsewhere(impulse))
+        synapse.countUnclaimed();
       return undefined;
     }
     synapse.reportUnclaimed();
@@ -108,6 +109,16 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
     const wait = this.publisher.offer(recipients, synapse, impulse, patience);
     if (wait !== undefined) this.#slow.watch();
     return wait;
+  }
+
+  #isReceivedElsewhere(impulse: Impulse): boolean {
+    if (this.isTransmittedHere(impulse)) return false;
+    return this.isHandled(impulse) || this.junction?.hasRemoteReceiver?.(impulse, this) === true;
+  }
+
+  /** @internal Whether a handler of this process gets a message that the plexus offers. */
+  protected isHandled({ topic }: Impulse): boolean {
+    return this.junction?.hasHandler?.(topic, this) === true;
   }
 
   protected override topicsForgotten(): void {

@@ -1,5 +1,6 @@
 /** Cases for failures, which must be isolated, counted and reported. */
 import assert from "node:assert/strict";
+import { Plexus } from "../../plexus/plexus.ts";
 import { CodecError, UsageError } from "../../util/errors.ts";
 import { turn } from "../until.ts";
 import type { GanglionCase } from "./case.ts";
@@ -57,6 +58,23 @@ export const failureCases: readonly GanglionCase[] = [
       await world.settle();
       const { name: topic } = textNeuron;
       assertDropped(receiver, incidents, { reason: "unclaimed", count: 1, topic });
+    },
+  },
+  {
+    name: "a message that only a handler of the sender's plexus gets is not unclaimed there",
+    needs: ["external"],
+    async run(world) {
+      const { sender, receiver } = await twoPeers(world);
+      // A transport that brings all messages reports them at the receiver.
+      receiver.on("incident", () => {});
+      const plexus = new Plexus({ ganglia: [sender] });
+      const incidents = incidentsOf(plexus);
+      const got: number[] = [];
+      await plexus.react(countNeuron, (count) => void got.push(count)).ready;
+      await sendCounts(plexus, 3);
+      await world.settle();
+      assert.deepEqual([...new Set(got)], numbers(3));
+      assertDropped(plexus, incidents, { reason: "unclaimed", count: 0, topic: countNeuron.name });
     },
   },
   {

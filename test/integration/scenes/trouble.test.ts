@@ -37,7 +37,8 @@ describe.each(kinds)("a %s that is not capable of the neuron", (kind) => {
     expect(scene.heard).toEqual(["far ale"]);
     // A pair also carries messages that nobody wants. A publisher does not even get a subscription.
     expect(near.stats().dropped).toEqual(kind === "pair" ? { unclaimed: 1 } : {});
-    expect(other.stats().dropped).toEqual(kind === "pair" ? {} : { unclaimed: 1 });
+    // The sender's own handler has got the message.
+    expect(other.stats().dropped).toEqual({});
   });
 
   test("makes no bridge: the plexus subscribes to nothing that it could not forward", async () => {
