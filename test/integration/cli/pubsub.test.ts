@@ -144,6 +144,15 @@ describe("plexo send over pub/sub", () => {
     expect(second.got).toEqual(["2", "3"]);
   });
 
+  test("fails if one of two transports has no subscriber", async () => {
+    const ports = [await freePort(), await freePort()];
+    const { got } = makeReader(ports[0]);
+    const via = ports.flatMap((port) => ["--via", `pubsub://127.0.0.1:${port}`]);
+    const { exitCode, stderr } = await new TestShell().run("send", topic, "1", ...via);
+    expect([exitCode, got]).toEqual([1, ["1"]]);
+    expect(stderr).toContain("(1 unclaimed)");
+  });
+
   test("with --wait 0 reports how many messages reached nobody, even if a subscriber came later", async () => {
     const port = await freePort();
     const shell = new TestShell();
