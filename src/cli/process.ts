@@ -3,6 +3,7 @@ import { closeSync } from "node:fs";
 import { constants } from "node:os";
 import process from "node:process";
 import { isatty } from "node:tty";
+import { disableExitWarning } from "../io/exit-warning.ts";
 import { reportFailure } from "./failure.ts";
 import { isPrivateChild } from "./private-child.ts";
 import { run } from "./program.ts";
@@ -18,6 +19,7 @@ export function start(): void {
   // When a terminal closes, both the shell and the kernel may send this signal.
   process.on("SIGHUP", () => interrupt("SIGHUP"));
   tolerateClosedTerminal();
+  disableExitWarning();
 
   const { stdin, stdout, stderr, env } = process;
   const args = process.argv.slice(2);

@@ -215,6 +215,11 @@ export class CustomGanglion extends TransportGanglion<EnvelopeSynapse> {
     envelopes.checkPayload(byteCount);
   }
 
+  /** @internal */
+  protected override hasQueuedMessages(synapse: EnvelopeSynapse): boolean {
+    return super.hasQueuedMessages(synapse) || this.#sending === synapse;
+  }
+
   protected override offer(
     synapse: EnvelopeSynapse,
     impulse: Impulse,

@@ -311,6 +311,11 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#dataPlane.checkSize(synapse, byteCount);
   }
 
+  /** @internal */
+  protected override hasQueuedMessages(synapse: MulticastSynapse): boolean {
+    return synapse.hasUnsent;
+  }
+
   protected override offer(
     synapse: MulticastSynapse,
     impulse: Impulse,

@@ -175,6 +175,11 @@ export class PairGanglion extends SocketGanglion<PairSynapse> {
     return new PairSynapse(topic, neuron, this);
   }
 
+  /** @internal */
+  protected override hasBufferedBytes(): boolean {
+    return this.#slot.active?.hasBufferedBytes === true;
+  }
+
   protected override offer(
     synapse: PairSynapse,
     impulse: Impulse,

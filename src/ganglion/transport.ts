@@ -1,6 +1,7 @@
 /** The base class of all ganglia that reach other processes. */
 
 import type { CarrierHost } from "../core/call-carrier.ts";
+import type { FlushOptions } from "../core/ganglion.ts";
 import { type ArrivalMetadata, Impulse } from "../core/impulse.ts";
 import { type Label, Origin } from "../core/impulse-id.ts";
 import type { Neuron } from "../core/neuron.ts";
@@ -14,6 +15,7 @@ import { Utf8Writer } from "../util/text/utf8-writer.ts";
 import { joinWaits, type Wait } from "../util/waiting/wait.ts";
 import { GanglionBase } from "./base.ts";
 import { Opening } from "./opening.ts";
+import { UnsentMessages } from "./unsent-messages.ts";
 
 /** A transport's per-topic state, including the topic's bytes and whether the plexus subscribes. */
 export class WireSynapse extends Synapse {
@@ -23,6 +25,12 @@ export class WireSynapse extends Synapse {
    * The cached result of `Junction.entryOf`, which saves a lookup. Undefined until first needed.
    */
   entry: object | undefined;
+  /** @internal The part of `queueDepth` that waits to be sent. */
+  outboxDepth = 0;
+  /** @internal See `UnsentMessages`. */
+  mayBeBuffered = false;
+  /** @internal Undefined for control messages. */
+  unsent: UnsentMessages | undefined;
   #topicBytes: Uint8Array | undefined;
 
   /** The topic in UTF-8, encoded on first use because receiving does not need it. */
@@ -48,6 +56,13 @@ export abstract class TransportGanglion<
   protected readonly opening: Opening = new Opening(this);
   readonly #origin = new Origin();
   readonly #wantedByPlexus = new TopicSet();
+  readonly #unsent = new UnsentMessages({
+    queuedTopics: () =>
+      [...this.synapses.values()]
+        .filter((each) => this.hasQueuedMessages(each))
+        .map(({ topic }) => topic),
+    hasBufferedBytes: () => this.hasBufferedBytes(),
+  });
 
   /**
    * Resolves when the ganglion is open: it is listening or has started to connect, is connected to
@@ -75,6 +90,28 @@ export abstract class TransportGanglion<
 
   /** @throws {UsageError} if a payload of this size is too large for the transport. */
   protected checkSize(_synapse: S, _byteCount: number): void {}
+
+  /** @internal Whether messages of the topic wait to be sent. */
+  protected hasQueuedMessages(synapse: S): boolean {
+    return synapse.outboxDepth > 0;
+  }
+
+  /** @internal Whether a write buffer holds bytes that the operating system has not accepted yet. */
+  protected hasBufferedBytes(): boolean {
+    return false;
+  }
+
+  /** @internal */
+  override async flush(options?: FlushOptions): Promise<void> {
+    const succeeded = this.#unsent.beginFlush();
+    await super.flush(options);
+    succeeded();
+  }
+
+  /** @internal */
+  protected override closeFinished(): void {
+    this.#unsent.end();
+  }
 
   protected override conduct(synapse: S, impulse: Impulse, patience: Patience): Wait {
     impulse.label = this.#origin.label(synapse.sequence++);
@@ -119,7 +156,9 @@ export abstract class TransportGanglion<
     this.checkSize(synapse, byteCount);
     synapse.sent += 1;
     synapse.bytesSent += byteCount;
-    return this.offer(synapse, impulse, patience);
+    const wait = this.offer(synapse, impulse, patience);
+    this.#unsent.note(synapse);
+    return wait;
   }
 
   /**
@@ -252,6 +291,7 @@ export abstract class TransportGanglion<
     // Incoming messages carry the neuron, so that other transports can find their synapse by it.
     const synapse = this.makeWireSynapse(topic, neuron ?? this.junction?.neuronOf(topic));
     synapse.isWantedByPlexus = this.#wantedByPlexus.has(topic);
+    synapse.unsent = this.#unsent;
     return synapse;
   }
 

@@ -319,6 +319,11 @@ export class WebSocketServerGanglion<User = unknown> extends TransportGanglion<
     if (byteCount > bytesMax) throw tooLargeError(topic, byteCount, bytesMax);
   }
 
+  /** @internal */
+  protected override hasBufferedBytes(): boolean {
+    return this.#sessions.connected.some(({ link }) => link.hasBufferedBytes);
+  }
+
   protected override offer(
     synapse: ServerSynapse<User>,
     impulse: Impulse,

@@ -411,6 +411,11 @@ export class WebSocketGanglion extends TransportGanglion {
     if (error !== undefined) throw error;
   }
 
+  /** @internal */
+  protected override hasBufferedBytes(): boolean {
+    return this.#link.hasBufferedBytes;
+  }
+
   protected override offer(synapse: WireSynapse, impulse: Impulse, patience?: Patience): Wait {
     // The plexus announces that too, but only after it has loaded the code for state.
     if (synapse.neuron?.isKept === true) this.#control.serve(synapse.topic);

@@ -7,6 +7,12 @@ export interface WriteTarget {
   uncork(): void;
 }
 
+export interface CoalescedWrites {
+  /** Passes everything on at once. */
+  readonly writeNow: () => void;
+  readonly hasBufferedBytes: () => boolean;
+}
+
 const slabBytes = 64 * 1024;
 /** Longer chunks are not copied. A character takes up to three bytes. */
 const copiedLengthMax = 8 * 1024;
@@ -14,9 +20,8 @@ const copiedLengthMax = 8 * 1024;
 /**
  * Replaces `write` of a socket. It takes bytes or UTF-8 text, and no callback. It always returns
  * true, so the caller must limit what is in flight. Everything is passed on before the next I/O.
- * @returns A function that passes everything on at once.
  */
-export function coalesceWrites(socket: WriteTarget): () => void {
+export function coalesceWrites(socket: WriteTarget): CoalescedWrites {
   const write = socket.write.bind(socket);
   let slab = Buffer.alloc(0);
   let start = 0;
@@ -51,8 +56,9 @@ export function coalesceWrites(socket: WriteTarget): () => void {
     isDue = true;
     return true;
   };
-  return () => {
+  const writeNow = (): void => {
     flush();
     while (socket.writableCorked > 0) socket.uncork();
   };
+  return { writeNow, hasBufferedBytes: () => end > start };
 }

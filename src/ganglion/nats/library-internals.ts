@@ -6,6 +6,7 @@
  * - `unref` for the socket and the heartbeat timer: the process stays alive until the ganglion is
  *   closed.
  * - Telling a slow link from a silent one: a message that takes three heartbeats ends the connection.
+ * - Counting buffered bytes: the warning at exit misses long messages.
  * - Sending and reading raw bytes: short messages are slower.
  */
 import type { NatsConnection } from "@nats-io/transport-node";
@@ -29,7 +30,7 @@ interface SubscriptionInternals {
 interface ConnectionInternals {
   readonly protocol?: {
     readonly transport?: {
-      readonly socket?: Handle & { readonly bytesRead?: number };
+      readonly socket?: Handle & { readonly bytesRead?: number; readonly writableLength?: number };
       send?: (bytes: Uint8Array) => void;
       discard?(): void;
     };
@@ -38,6 +39,7 @@ interface ConnectionInternals {
     readonly subscriptions?: {
       get(subscription: number): SubscriptionInternals | undefined;
     };
+    readonly outbound?: { size?(): number };
     readonly connected?: boolean;
     flushPending?: () => void;
     sendCommand?(bytes: Uint8Array): void;
@@ -51,6 +53,12 @@ export function holdProcess(connection: NatsConnection, isReferenced: boolean): 
     if (isReferenced) handle?.ref();
     else handle?.unref();
   }
+}
+
+/** The bytes that the library and its socket have not passed to the operating system yet. */
+export function bufferedBytesOf(connection: NatsConnection): number {
+  const { protocol } = connection as unknown as ConnectionInternals;
+  return (protocol?.outbound?.size?.() ?? 0) + (protocol?.transport?.socket?.writableLength ?? 0);
 }
 
 /** Forgets the unanswered PINGs but one, if `isExcused` says so of the bytes received so far. */

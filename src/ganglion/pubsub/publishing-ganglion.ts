@@ -90,6 +90,12 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
     return new PubSubSynapse(topic, neuron, this);
   }
 
+  /** @internal */
+  protected override hasBufferedBytes(): boolean {
+    for (const { link } of this.publisher.subscribers) if (link.hasBufferedBytes) return true;
+    return false;
+  }
+
   protected override offer(
     synapse: PubSubSynapse,
     impulse: Impulse,

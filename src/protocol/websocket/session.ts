@@ -152,6 +152,11 @@ export class Session<M extends SessionMessage> {
     return isConnected && this.#unackedCost < windowBytes && this.bytesInFlight < windowBytes;
   }
 
+  /** True if `takeFrame` would return a frame. */
+  get hasFrame(): boolean {
+    return this.#connection?.writer !== undefined;
+  }
+
   get isFrameFull(): boolean {
     return (this.#connection?.writer?.length ?? 0) >= frameBytesFull;
   }
