@@ -200,6 +200,8 @@ const releaseStages = [
     "raspberry-pi": "the guide's brewery works on two hosts, through failures and a power cut",
     outages: "the log has each reading once and on time after link drops, kills and old clocks",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
+    interfaces:
+      "a multicast node returns to its peers after an outage, and awaits a named interface",
     mesh: "`mesh://` works behind firewalls and NAT, across VLANs and VPNs, and on Wi-Fi",
   }).map(([name, proves]) => ({
     name,

@@ -90,6 +90,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#sockets = new NodeSockets(epgmOptionsOf(options, network, port), {
       rejoin: () => this.#rejoin(),
       interfaceChanged: (cause) => this.#reporter.interfaceChanged(cause),
+      peerHosts: () => this.#controlPlane.peerHosts.take(),
+      awaitsInterface: (name, family) => this.#reporter.awaitsInterface(name, family),
       loopbackOnly: (others) => this.#reporter.loopbackOnly(others),
       failed: (cause) => this.#reporter.failed(cause),
     });
@@ -115,11 +117,14 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
     this.#loopbackCheck = new LoopbackCheck({
       traffic: () => this.#controlPlane.ownTraffic,
       neverReceived: () => {
-        if (this.interface !== undefined) this.#reporter.noLoopback(this.interface, port, network);
+        if (this.interface === undefined || this.#sockets.isAwaitingInterface) return;
+        this.#reporter.noLoopback(this.interface, port, network);
       },
       checked: () => {
         const silence = this.#controlPlane.silentPeers.take(this.interface?.address);
-        if (silence !== undefined) this.#reporter.fellSilent(silence);
+        if (silence === undefined) return;
+        this.#sockets.peersFellSilent(silence.hosts);
+        this.#reporter.fellSilent(silence, this.#sockets.hasLostLink);
       },
       stoppedReceiving: () => this.#sockets.stoppedReceiving(),
     });

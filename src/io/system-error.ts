@@ -107,7 +107,7 @@ const toSend: Meanings = {
   },
   ENETDOWN: { text: "the interface is down", blame: "here" },
   ENETUNREACH: {
-    text: "no route leads there; name another interface",
+    text: "no route leads there; check the link, or name another interface",
     blame: "here",
   },
   ENODEV: { text: "the interface has gone", blame: "here" },
@@ -191,12 +191,6 @@ const meaningsByPlatform: Readonly<Record<string, Partial<Record<Operation | "an
     join: {
       ENOBUFS: {
         text: "the system has no memory for another group; raise net.core.optmem_max, and see that net.ipv4.igmp_max_memberships is not 0",
-        blame: "here",
-      },
-    },
-    send: {
-      ENETUNREACH: {
-        text: "no route leads there; name another interface (the loopback interface has none for groups of IPv6)",
         blame: "here",
       },
     },

@@ -15,7 +15,7 @@ export interface MulticastOptions extends GanglionOptions {
   readonly port?: number | undefined;
   /**
    * The network interface, by name or address. Default: the one with a route to multicast groups,
-   * or loopback if there is none.
+   * or loopback if there is none. While a named interface is down, the node uses loopback.
    */
   readonly interface?: string | undefined;
   /** The TTL: how many routers a packet may pass, plus one. Default: 1, the local network only. */

@@ -68,6 +68,7 @@ const commands = {
   firstReplies: () => firstReplies,
   state: readState,
   askAll,
+  flush: () => mesh.flush().then(() => "flushed", String),
   peerCount: () => mesh.peerCount,
   arrived: ({ round }) => arrived[round] ?? {},
   hello: ({ round }) => plexus.transmit(Numbered, { round, from: name, index: 0 }),

@@ -14,6 +14,8 @@ async function change(
     {
       rejoin: () => rejoin(uplink),
       interfaceChanged: () => {},
+      peerHosts: () => [],
+      awaitsInterface: () => {},
       loopbackOnly: () => {},
       failed: (cause) => failures.push(cause),
     },
