@@ -1,6 +1,6 @@
 // @module-tag long
 /** Multicast on a host with two interfaces on different networks. Needs Linux and root. */
-import { expect, type TestContext, test } from "vitest";
+import { expect, type TestContext, test, vi } from "vitest";
 import { type Member, Site } from "../mesh/site.ts";
 
 const automatic = "multicast://";
@@ -26,7 +26,10 @@ async function receives(receiver: Member, ...senders: readonly Member[]): Promis
     return Object.keys(await receiver.call<object>("arrived", { round })).sort();
   };
   const names = senders.map(({ name }) => name).sort();
-  await expect.poll(arrived, { timeout: 45_000, interval: 250 }).toEqual(names);
+  await vi.waitFor(async () => expect(await arrived()).toEqual(names), {
+    timeout: 45_000,
+    interval: 250,
+  });
 }
 
 test.concurrent("programs that fell back together return, and later ones follow", async (context) => {
