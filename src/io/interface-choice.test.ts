@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
-import { InterfaceChoice, type PeerReach } from "./interface-choice.ts";
+import { pretendInterfaces } from "../../test/support/host-interfaces.ts";
+import { InterfaceChoice, type PeerReach, reachOf } from "./interface-choice.ts";
 import type { MulticastInterface } from "./multicast-interface.ts";
 
 function via(name: string): MulticastInterface {
@@ -63,7 +64,8 @@ test("a node that started during an outage moves when it is alone, and does not 
 });
 
 test.each([
-  [-1_000, "stay"],
+  [-10_000, "stay"],
+  [-1_000, "move eth0"],
   [6_000, "move eth0"],
   [60_000, "stay"],
 ])("a local peer falls silent %i ms after the link came up: %s", (silenceMs, result) => {
@@ -71,6 +73,16 @@ test.each([
   poll(choice, "wlan0", "local");
   choice.localPeerFellSilent(silenceMs);
   expect(poll(choice, "wlan0", "local")).toBe(result);
+});
+
+test.each([
+  [[], "none"],
+  [["192.0.2.1"], "local"],
+  [["192.0.2.1", "192.0.2.9"], "remote"],
+  [["198.51.100.9"], "none"],
+])("only peers on the interface's own network count: %j is %s", (hosts, reach) => {
+  pretendInterfaces({ wlan0: "192.0.2.1/24", eth0: "198.51.100.1/24" });
+  expect(reachOf(hosts, via("wlan0"), [])).toBe(reach);
 });
 
 test("peers on loopback do not draw a node back", () => {

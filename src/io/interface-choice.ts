@@ -5,7 +5,8 @@
  * because programs that fall back together are each other's peers on the substitute.
  */
 import { deviceOf } from "./host-interfaces.ts";
-import type { MulticastInterface } from "./multicast-interface.ts";
+import { InterfaceFilter } from "./interface-filter.ts";
+import { type MulticastInterface, namedInterface } from "./multicast-interface.ts";
 
 /** Where a node has peers: nowhere, only on its own host, or on another host. */
 export type PeerReach = "none" | "local" | "remote";
@@ -14,6 +15,9 @@ const ranks: Readonly<Record<PeerReach, number>> = { none: 0, local: 1, remote: 
 
 /** A local peer that falls silent this soon after another interface got the route has moved there. */
 const followMs = 15_000;
+
+/** A node that has just started may notice the route this much later than the silence. */
+const routeDelayMs = 4_000;
 
 export interface InterfaceFacts {
   readonly nowMs: number;
@@ -91,7 +95,7 @@ export class InterfaceChoice {
     if (preferred === undefined || preferred.internal) return undefined;
     if (peers === "remote" || isSameDevice(preferred, current)) return undefined;
     const silenceAfterMs = this.#localSilenceMs - this.#preferredSinceMs;
-    const hasPeerMoved = silenceAfterMs >= 0 && silenceAfterMs <= followMs;
+    const hasPeerMoved = silenceAfterMs >= -routeDelayMs && silenceAfterMs <= followMs;
     const isFree = this.#rankOf(current) < ranks.remote && (peers === "none" || hasPeerMoved);
     if (!isFree || !this.#expected.has(deviceOf(preferred.name)))
       return { action: "report", other: preferred };
@@ -103,6 +107,26 @@ export class InterfaceChoice {
   #rankOf({ name }: MulticastInterface): number {
     return this.#history.get(deviceOf(name)) ?? ranks.none;
   }
+}
+
+/**
+ * Classifies the peers whose heartbeats have arrived from `hosts`.
+ * @throws {TransportError} if the system cannot list its interfaces.
+ */
+export function reachOf(
+  hosts: readonly string[],
+  current: MulticastInterface,
+  available: readonly MulticastInterface[],
+): PeerReach {
+  const others = hosts.filter(
+    (host) => namedInterface(host, [current, ...available]) === undefined,
+  );
+  if (others.length > 0) {
+    // The sockets' own filter has a cache, so it briefly admits the network of a link that is back.
+    const filter = new InterfaceFilter(current);
+    if (others.some((host) => !filter.isElsewhere(host))) return "remote";
+  }
+  return others.length < hosts.length ? "local" : "none";
 }
 
 function isSameDevice(left: MulticastInterface, right: MulticastInterface): boolean {

@@ -1,7 +1,7 @@
 /** Owns the sockets of a multicast node, and reopens them when its network address changes. */
 
 import { systemClock } from "../../io/clock.ts";
-import { InterfaceChoice, type PeerReach } from "../../io/interface-choice.ts";
+import { InterfaceChoice, reachOf } from "../../io/interface-choice.ts";
 import { InterfaceWatch } from "../../io/interface-watch.ts";
 import {
   downDevices,
@@ -47,6 +47,8 @@ export class NodeSockets {
   #watch: InterfaceWatch | undefined;
   /** Undefined if the interface is named. */
   #choice: InterfaceChoice | undefined;
+  /** The host's interfaces at the last poll. */
+  #available: readonly MulticastInterface[] = [];
   #openedMs = 0;
   #changedMs = Number.NEGATIVE_INFINITY;
   #isReferenced = true;
@@ -109,7 +111,8 @@ export class NodeSockets {
       return this.#findStandby() ?? findMulticastInterface(given, group);
 
     const available = interfacesOf(family);
-    const peers = reachOf(hosts, [current, ...available]);
+    this.#available = available;
+    const peers = reachOf(hosts, current, available);
     this.#choice.observe(current, peers);
     const via = await findMulticastInterface(undefined, group, lastExternal);
     const nowMs = systemClock.nowMs();
@@ -140,8 +143,7 @@ export class NodeSockets {
 
   /** Records that peers on these hosts have fallen silent. A local one may have changed its interface. */
   peersFellSilent(hosts: readonly string[]): void {
-    const own = this.#node?.interface.address;
-    if (own !== undefined && hosts.includes(own))
+    if (hosts.some((host) => namedInterface(host, this.#available) !== undefined))
       this.#choice?.localPeerFellSilent(systemClock.nowMs());
   }
 
@@ -270,11 +272,6 @@ export function epgmOptionsOf(
   const family = network.includes(":") ? "IPv6" : "IPv4";
   const limits = { messageBytesMax, windowBytesMax, graceMs };
   return { port, interface: via, family, hops, bitsPerSecond, groupKey, ...limits };
-}
-
-function reachOf(hosts: readonly string[], own: readonly MulticastInterface[]): PeerReach {
-  if (hosts.length === 0) return "none";
-  return hosts.some((host) => namedInterface(host, own) === undefined) ? "remote" : "local";
 }
 
 function stayError(via: MulticastInterface, other: MulticastInterface): TransportError {

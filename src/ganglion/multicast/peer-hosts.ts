@@ -19,7 +19,7 @@ export class PeerHosts {
 
   /** Returns the hosts of the current peers, and of the peers that have left since the last call. */
   take(): string[] {
-    const hosts = [...this.#hosts.values()];
+    const hosts = [...new Set(this.#hosts.values())];
     for (const instanceId of this.#hosts.keys()) {
       if (!this.#isInView(instanceId)) this.#hosts.delete(instanceId);
     }

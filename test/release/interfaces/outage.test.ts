@@ -19,17 +19,22 @@ async function openSite(context: TestContext): Promise<Site> {
 }
 
 /** Resolves when a new message of each sender has arrived. */
-async function receives(receiver: Member, ...senders: readonly Member[]): Promise<void> {
+async function expectDelivery(receiver: Member, ...senders: readonly Member[]): Promise<void> {
   const round = ++roundCount;
   const arrived = async (): Promise<string[]> => {
     await Promise.all(senders.map((sender) => sender.call("hello", { round })));
     return Object.keys(await receiver.call<object>("arrived", { round })).sort();
   };
   const names = senders.map(({ name }) => name).sort();
-  await vi.waitFor(async () => expect(await arrived()).toEqual(names), {
-    timeout: 45_000,
-    interval: 250,
-  });
+  const incidents = (): string =>
+    senders.flatMap((each) => [each.name, ...each.incidents]).join("\n");
+  await vi.waitFor(
+    async () => expect(await arrived(), `incidents: ${incidents()}`).toEqual(names),
+    {
+      timeout: 45_000,
+      interval: 250,
+    },
+  );
 }
 
 test.concurrent("programs that fell back together return, and later ones follow", async (context) => {
@@ -37,13 +42,13 @@ test.concurrent("programs that fell back together return, and later ones follow"
   const logger = site.launch("cellar", automatic);
   const first = site.launch("relay", automatic, "first");
   const second = site.launch("relay", automatic, "second");
-  await receives(logger, first, second);
+  await expectDelivery(logger, first, second);
   await site.sh("relay", unplug);
   expect(await first.reports(/10\.77\.0\.1\b.* fallen silent/)).toContain("this node's interface");
   const later = ["third", "fourth"].map((name) => site.launch("relay", automatic, name));
-  await receives(first, second, ...later);
+  await expectDelivery(first, second, ...later);
   await site.sh("relay", plugIn);
-  await receives(logger, first, second, ...later);
+  await expectDelivery(logger, first, second, ...later);
 });
 
 test.concurrent("a lone program that starts during an outage moves to the preferred interface", async (context) => {
@@ -52,7 +57,7 @@ test.concurrent("a lone program that starts during an outage moves to the prefer
   const logger = site.launch("cellar", automatic);
   const sensor = await site.start("relay", automatic);
   await site.sh("relay", plugIn);
-  await receives(logger, sensor);
+  await expectDelivery(logger, sensor);
 });
 
 test.concurrent("a peer on another host holds a node on the substitute until it ends", async (context) => {
@@ -60,14 +65,15 @@ test.concurrent("a peer on another host holds a node on the substitute until it 
   const logger = site.launch("cellar", automatic);
   const office = site.launch("office", automatic);
   const sensor = site.launch("relay", automatic);
-  await receives(logger, sensor);
+  await expectDelivery(logger, sensor);
+  await expectDelivery(sensor, logger);
   await site.sh("relay", unplug);
-  await receives(office, sensor);
+  await expectDelivery(office, sensor);
   await site.sh("relay", plugIn);
   await sensor.reports(/stays on eth1 .* may use eth0/);
-  await receives(office, sensor);
+  await expectDelivery(office, sensor);
   await office[Symbol.asyncDispose]();
-  await receives(logger, sensor);
+  await expectDelivery(logger, sensor);
 });
 
 test.concurrent("a named interface is awaited, and local programs work meanwhile", async (context) => {
@@ -78,10 +84,10 @@ test.concurrent("a named interface is awaited, and local programs work meanwhile
   const thermostat = site.launch("relay", named, "thermostat");
   for (const incident of [/^loopback-only: the interface eth0 has no link/, /eth0 .* has gone/]) {
     await sensor.reports(incident);
-    await receives(thermostat, sensor);
+    await expectDelivery(thermostat, sensor);
     expect(await sensor.call("flush")).toContain("has reached no other machine");
     await site.sh("relay", plugIn);
-    await receives(logger, sensor, thermostat);
+    await expectDelivery(logger, sensor, thermostat);
     expect(await sensor.call("flush")).toBe("flushed");
     await site.sh("relay", unplug);
   }
@@ -94,5 +100,5 @@ test.concurrent("a mesh awaits a named interface too", async (context) => {
   const sensor = site.launch("relay", "mesh://?interface=eth0");
   await sensor.reports(/^loopback-only: the interface eth0/);
   await site.sh("relay", plugIn);
-  await receives(logger, sensor);
+  await expectDelivery(logger, sensor);
 });
