@@ -44,6 +44,12 @@ export class AbsentSubscribers {
     return this.#absences.has(subscriber);
   }
 
+  holds(synapse: PubSubSynapse): boolean {
+    return [...this.#absences.values()].some(
+      ({ successor, held }) => !successor && held.all.some((each) => each.synapse === synapse),
+    );
+  }
+
   /** @param held The messages that were sent on the old connection after the pause. */
   add(subscriber: Subscriber, held: HeldMessages): void {
     const expected = new ExpectedReturn(() => this.#giveUp(subscriber, absence));

@@ -91,6 +91,11 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   /** @internal */
+  protected override hasQueuedMessages(synapse: PubSubSynapse): boolean {
+    return super.hasQueuedMessages(synapse) || this.publisher.holdsForAbsent(synapse);
+  }
+
+  /** @internal */
   protected override hasBufferedBytes(): boolean {
     for (const { link } of this.publisher.subscribers) if (link.hasBufferedBytes) return true;
     return false;
