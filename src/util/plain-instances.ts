@@ -7,8 +7,6 @@ export const instances: {
    * program may send them on, in any message.
    */
   readonly restored: WeakSet<object>;
-  /** The prototypes of all restored instances. */
-  readonly prototypes: WeakSet<object>;
   /** The instance that the neuron of its class is encoding. */
   sent: unknown;
   /** A codec refuses an instance that `mayBeCopy`, unless a neuron tries again with "accepted". */
@@ -17,11 +15,13 @@ export const instances: {
   plainValue: unknown;
 } = shareState("instances", {
   restored: new WeakSet(),
-  prototypes: new WeakSet(),
   sent: undefined,
   copies: undefined,
   plainValue: undefined,
 });
+
+/** The prototypes of all restored instances. Not in `instances`, which a copy of 0.7.0 creates without it. */
+export const restoredPrototypes: WeakSet<object> = shareState("prototypes", new WeakSet());
 
 export function isPlainInstance(value: object): boolean {
   if (isRestored(value)) return true;
@@ -39,9 +39,7 @@ export function isRestored(value: object): boolean {
 
 /** Whether this looks like a copy or proxy of a received value. A new instance of its class does too. */
 export function mayBeCopy(value: object): boolean {
-  return (
-    instances.prototypes.has(Object.getPrototypeOf(value) as object) && hasOnlySentFields(value)
-  );
+  return restoredPrototypes.has(Object.getPrototypeOf(value) as object) && hasOnlySentFields(value);
 }
 
 /** A getter may read a symbol or a non-enumerable field, which no codec sends. */
