@@ -6,10 +6,16 @@ import { setImmediate as nextTick } from "node:timers/promises";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
-import { lastPayloadsLengthMax, stateBytesMax } from "../../src/devices/discovery/limits.ts";
+import {
+  descriptionsLengthMax,
+  lastPayloadsLengthMax,
+  stateBytesMax,
+} from "../../src/devices/discovery/limits.ts";
+import { Registry } from "../../src/devices/discovery/registry.ts";
 import { Topics } from "../../src/devices/discovery/topics.ts";
 import { Bursts } from "../../src/devices/routes/bursts.ts";
 import { RoutedKeys } from "../../src/devices/routes/routed-keys.ts";
+import { SendWindow } from "../../src/ganglion/brokered/send-window.ts";
 import { MqttConnection } from "../../src/ganglion/mqtt/connection.ts";
 import { PendingChanges } from "../../src/ganglion/nats/bucket/pending-changes.ts";
 import { NextHop } from "../../src/plexus/calls/next-hop.ts";
@@ -17,6 +23,7 @@ import { ReceiveWindow } from "../../src/protocol/epgm/receive-window.ts";
 import { HistoryBuffer } from "../../src/protocol/history/buffer.ts";
 import { costOf } from "../../src/protocol/requests/call-frame.ts";
 import { OutgoingCall, RequesterSession } from "../../src/protocol/requests/requester-session.ts";
+import { ResponderSession } from "../../src/protocol/requests/responder-session.ts";
 import { SessionCall } from "../../src/protocol/requests/session-call.ts";
 import { SubscriptionIndex } from "../../src/protocol/zmtp/subscription-index.ts";
 import { Subscriber } from "../../src/server/clients/message-feed.ts";
@@ -26,6 +33,7 @@ import { ValueTable } from "../../src/store/value-table.ts";
 import { EventQueue } from "../../src/tools/monitor/event-queue.ts";
 import { WriteQueue } from "../../src/tools/record/file/write-queue.ts";
 import { Moment } from "../../src/tools/record/moment.ts";
+import { withTypesFirst } from "../../src/tools/record/play/types-first.ts";
 import { RecentEvents } from "../../src/tools/record/recorder/recent-events.ts";
 import { HeldActions } from "../../src/util/waiting/held-actions.ts";
 
@@ -216,6 +224,58 @@ test("the prefixes of all ZMTP subscribers together", { tags: "long" }, () => {
   expect(index.match(prefix)).toHaveLength(16);
 });
 
+test.each(["flushed", "reset"])("the send window of a broker, after %s", async (method) => {
+  const window = new SendWindow(
+    100,
+    () => Promise.resolve(),
+    () => {},
+  );
+  await expectLastingRoom(100 - 1, async (count) => {
+    for (const each of [count - 10, 10]) window.add(each);
+    const { hasRoom } = window;
+    const drained = window[method]();
+    expect(window.hasRoom).toBe(hasRoom || method === "reset");
+    await drained;
+    return hasRoom;
+  });
+});
+
+test("the look-ahead of play", async () => {
+  const events = [0, 1, 0, 1].flatMap((excess, round) => [
+    { ...messageOf(32 * mebibyte + excess), timeMs: round * 10_000 },
+    { kind: "type" },
+  ]);
+  const played = [];
+  for await (const event of withTypesFirst(events)) played.push(events.indexOf(event));
+  // A description overtakes only a message that fits.
+  expect(played).toEqual([1, 0, 2, 3, 5, 4, 6, 7]);
+});
+
+test("the descriptions of discovered entities, also replaced ones", { tags: "long" }, () => {
+  const broker = { subscribe: () => ({ close() {} }) };
+  const host = { broker, sender: { transmit() {}, withdraw() {} }, dropped() {} };
+  const registry = new Registry(host, "homeassistant", Infinity);
+  onTestFinished(() => registry.close());
+  const pathOf = (index: number) => `select/${10_000 + index}`;
+  const options = Array.from({ length: 100 }, (_, index) => `${index}`.padEnd(200, "x"));
+  const configure = (index: number, fields: object) => {
+    registry.configure(pathOf(index), JSON.stringify({ command_topic: "set", ...fields }));
+    const { description, device } = registry.get(pathOf(index)).definition;
+    return JSON.stringify([description, device]).length;
+  };
+  for (let round = 0; round < 2; round++) {
+    let [count, room] = [0, descriptionsLengthMax];
+    while (room > 30_000) room -= configure(count++, { options });
+    const small = { name: "x", options: ["on"] };
+    const smallLength = configure(count, small);
+    while (room >= smallLength) room -= configure(count++, small);
+    const growthOfLast = (growth: number) =>
+      configure(count - 1, { ...small, name: "x".repeat(1 + growth) }) - smallLength;
+    expect([room + 1, room].map(growthOfLast)).toEqual([0, room]);
+    while (count > 0) registry.configure(pathOf(--count), "");
+  }
+});
+
 /** For the buffers that show their count. */
 async function expectDrained(countOf: () => number, drain: () => unknown) {
   expect(countOf()).toBeGreaterThan(0);
@@ -313,4 +373,27 @@ test("the state that a recording repeats", async () => {
       expect(moment.events(0)).toEqual([]);
     },
   );
+});
+
+test.each([
+  { kind: "cancel", id: 0 },
+  { kind: "hello", sentMs: 0, endedBelow: 1 },
+  { kind: "check", fromId: 0, belowId: 1, calls: [] },
+  { kind: "bye" },
+])("the outcomes that a responder keeps, after $kind", async (frame) => {
+  const reply = { bytes: bytes(10) };
+  const budget = { freeCost: costOf(reply) + 100, freeIdCount: 0 };
+  const queue = { add: (call) => calls.push(call), cancel() {}, unblocked() {} };
+  const calls = [];
+  await expectLastingRoom(100, (count) => {
+    const session = new ResponderSession({ channel: { send() {} }, queue, budget });
+    const message = { bytes: bytes(count) };
+    session.receive({ kind: "request", id: 0, message, sentMs: 0, timeoutMs: 1_000 }, 0);
+    const call = calls.pop();
+    call.reply(reply, false);
+    session.completed(call);
+    const isKept = call.reservedCost > 0;
+    session.receive(frame, 0);
+    return isKept;
+  });
 });

@@ -143,3 +143,45 @@ test("the senders of stored messages count towards the budget", () => {
     send(index, { celsius: 1 }, { key: "A", sender: `run ${index}` });
   expect(queries.status({}).thinning.join()).toContain("The oldest messages");
 });
+
+test("events keep their fields, also when they move to the start of a span", () => {
+  const { history } = openHistory();
+  const schema = jsonSchemaOf({ type: "number" });
+  const about = { topic, sender: "a", timeMs: startMs };
+  const program = {
+    kind: "program",
+    timeMs: startMs,
+    id: "a",
+    name: "probe",
+    host: "pi",
+    status: "running",
+  };
+  const type = { ...about, kind: "type", schema, kept: keptByTank };
+  const value = {
+    ...about,
+    kind: "message",
+    role: "message",
+    key: "A",
+    payload: Uint8Array.of(52),
+    schema,
+    sequence: 7,
+    sentAtMs: startMs - 5,
+    ageMs: 3,
+  };
+  const status = {
+    ...about,
+    kind: "status",
+    key: "A",
+    status: "silent",
+    timeMs: startMs + 20,
+    sinceMs: startMs + 10,
+  };
+  const events = [program, type, value, status];
+  for (const event of events) history.add(event);
+  const timeMs = startMs + 30;
+  expect([...history.events(startMs, timeMs)]).toEqual(events);
+  const snapshot = { ...value, role: "snapshot", ageMs: undefined };
+  expect([...history.events(timeMs, timeMs)]).toEqual(
+    [program, type, snapshot, status].map((event) => ({ ...event, timeMs })),
+  );
+});

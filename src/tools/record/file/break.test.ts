@@ -15,3 +15,17 @@ test("a value that ends in a break is superseded only if a new sender has its ke
     ["C", false],
   ]);
 });
+
+test("values are stale from the start of a break, and end with their program at its end", () => {
+  const value = kept("A", "old");
+  const program = { kind: "program", timeMs: startMs, id: "old", name: "probe", host: "pi" };
+  const lastMs = startMs - 1_000;
+  const change = new Change([{ ...program, status: "running" }, value], lastMs);
+  change.continueWith(kept("A", "restarted"));
+  const about = { kind: "status", topic: value.topic, key: "A", sender: "old" };
+  expect(change.events).toEqual([
+    { ...about, status: "connection-lost", timeMs: lastMs, sinceMs: lastMs },
+    { ...about, status: "withdrawn", timeMs: startMs, isSuperseded: true },
+    { ...program, status: "closed" },
+  ]);
+});

@@ -285,3 +285,21 @@ test("the numbers of one key decide, also behind another key's backlog", async (
   ]);
   expect(await shown(path)).toEqual([0, "1 at 10", "3 at 10", "2 at 50"]);
 });
+
+test("a moved reading loses only its lateness, and its program is backdated", async () => {
+  const path = await logOf([
+    live(0, { sender: "b" }),
+    running(9),
+    fetched(3, 10, { sentAtMs: at(2) }),
+  ]);
+  const [first, program, late] = await eventsOf(path);
+  expect(late).toMatchObject({ ageMs: 7_000, isFetched: true, sentAtMs: at(2) });
+  expect(await eventsOf(path, { bySendTime: true })).toEqual([
+    first,
+    { ...program, timeMs: at(3), isBackdated: true },
+    { ...late, timeMs: at(3), ageMs: undefined, isFetched: undefined },
+    program,
+    // A fetched reading is no part of the recorded state, with which the recording ends.
+    status(10, "withdrawn"),
+  ]);
+});
