@@ -23,6 +23,8 @@ export interface PauseGuardOwner<Link> {
   probed?(): void;
 }
 
+export const pauseRemedy = "await flush() before long synchronous work, and ready() after it";
+
 /** A peer may have the default timeout, even if this process has a longer one. */
 const timeoutMsMax = 10_000;
 /** The peer's timeout may have begun a heartbeat before the pause. */
@@ -96,7 +98,7 @@ export class PauseGuard<Link> {
   lost(remote: string): void {
     this.#lastLoss = this.#unreportedLoss = new TransportError(
       `the connection to ${remote} ended while this process was blocked or paused, so messages since ` +
-        "the last flush may be lost; await flush() before long synchronous work, and ready() after it",
+        `the last flush may be lost; ${pauseRemedy}`,
       { details: { remote } },
     );
   }
@@ -161,8 +163,8 @@ export class PauseGuard<Link> {
         this.#owner.suspicionChanged?.(link, false);
     });
     const timeout = makeLatch();
+    // It keeps the process alive even after `unref`, because `ready` may be waiting for it.
     const timer = systemClock.startTimer(probingMsMax, timeout.open);
-    timer.unref();
     await Promise.race([Promise.allSettled(probes), timeout.opened]);
     timer.cancel();
     if (pauseNumber !== this.#pauseCount) return;

@@ -14,6 +14,8 @@ import type { PubSubSynapse, Subscriber } from "./synapse.ts";
 interface AbsenceOwner {
   /** The old subscriptions are no longer needed. */
   forget(subscriber: Subscriber): void;
+  /** A subscriber has not returned at once. */
+  late(): void;
   /** A subscriber has returned, and lacks a message. */
   lost(remote: string): void;
 }
@@ -40,8 +42,9 @@ export class AbsentSubscribers {
     return this.#absences.size === 0;
   }
 
-  has(subscriber: Subscriber): boolean {
-    return this.#absences.has(subscriber);
+  /** Undefined for a subscriber that is present. */
+  returnOf(subscriber: Subscriber): ExpectedReturn | undefined {
+    return this.#absences.get(subscriber)?.expected;
   }
 
   holds(synapse: PubSubSynapse): boolean {
@@ -52,7 +55,10 @@ export class AbsentSubscribers {
 
   /** @param held The messages that were sent on the old connection after the pause. */
   add(subscriber: Subscriber, held: HeldMessages): void {
-    const expected = new ExpectedReturn(() => this.#giveUp(subscriber, absence));
+    const expected = new ExpectedReturn({
+      late: () => this.#owner.late(),
+      missed: () => this.#giveUp(subscriber, absence),
+    });
     const absence: Absence = { held, expected, hasLoss: subscriber.link.mayHaveLostMessages };
     this.#absences.set(subscriber, absence);
     const carry = (synapse: PubSubSynapse, impulse: Impulse): void => {

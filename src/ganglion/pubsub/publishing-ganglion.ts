@@ -182,11 +182,15 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
   }
 
   protected override receivers(topic: string): number {
-    return this.#recipientsOf(topic).length;
+    return this.#connectedRecipientsOf(topic).length;
   }
 
   protected override watchers(topic: string): number {
-    return this.#recipientsOf(topic).filter(({ link }) => link.isWatcher).length;
+    return this.#connectedRecipientsOf(topic).filter(({ link }) => link.isWatcher).length;
+  }
+
+  #connectedRecipientsOf(topic: string): readonly Subscriber[] {
+    return this.#recipientsOf(topic).filter((each) => this.publisher.returnOf(each) === undefined);
   }
 
   #recipientsOf(topic: string): readonly Subscriber[] {
@@ -198,7 +202,9 @@ export abstract class PublishingGanglion extends SocketGanglion<PubSubSynapse> {
   protected override isReady(topic: string, receivers: number = 1 + this.watchers(topic)): boolean {
     this.checkSends();
     if (this.pauses.probing() !== undefined) return false;
-    const all = this.#recipientsOf(topic);
-    return all.length >= receivers && !all.some((each) => this.publisher.isAbsent(each));
+    // A burst could exceed what is held for a subscriber that returns a moment after the others.
+    if (this.#recipientsOf(topic).some((each) => this.publisher.returnOf(each)?.isImminent))
+      return false;
+    return this.receivers(topic) >= receivers;
   }
 }

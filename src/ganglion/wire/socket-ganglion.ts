@@ -25,7 +25,7 @@ import type { Wait } from "../../util/waiting/wait.ts";
 import { ConnectionCalls, type ConnectionCallsOwner } from "../control/connection-calls.ts";
 import { ConnectionControl, type ConnectionControlOwner } from "../control/connection-control.ts";
 import { checkCurve } from "../curve/option.ts";
-import { PauseGuard } from "../pauses/pause-guard.ts";
+import { PauseGuard, pauseRemedy } from "../pauses/pause-guard.ts";
 import { TopicIndex } from "../topic-index.ts";
 import { TransportGanglion, type WireSynapse } from "../transport.ts";
 import { formatInstanceId } from "./instance-id.ts";
@@ -203,7 +203,8 @@ export abstract class SocketGanglion<S extends WireSynapse> extends TransportGan
   protected countLost(link: WireLink, heldCount = 0): void {
     const { discardedCount, remote } = link;
     const unconfirmed = link.unconfirmed - heldCount;
-    const message = `the connection to ${remote} ended; messages sent on it may not have arrived`;
+    const hint = link.isSuspect ? `; this process was blocked or paused, so ${pauseRemedy}` : "";
+    const message = `the connection to ${remote} ended; messages sent on it may not have arrived${hint}`;
     if (unconfirmed > 0 && link.hasMissedOnlyCopies)
       this.otherCounters.countDropped("closed", unconfirmed);
     else this.#dropped("unconfirmed", unconfirmed, message, link);
