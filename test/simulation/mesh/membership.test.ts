@@ -398,3 +398,23 @@ test("long-lost peers leave dials and room in the table for a new one", () => {
   ]);
   expect(ids.filter((id) => membership.endedSessionOf(id) > 0)).toHaveLength(peersMax - 1);
 });
+
+test.each(["beacon", "list"])("a lost peer that returns in a %s gets time to connect", (sign) => {
+  const options = { id: "a", name: "", port: 5600, seeds: [], hasBeacons: true, scope: "" };
+  const membership = new Membership({ ...options, refusalOf: () => undefined }, 0);
+  const at = { host: "10.0.0.2", port: 5600 };
+  const problemsAt = (nowMs: number): string[] => {
+    membership.wake(nowMs);
+    return membership.drain().flatMap((each) => (each.kind === "problem" ? each.problem.code : []));
+  };
+  membership.connected("b", 1, at, 0);
+  membership.connected("c", 2, { ...at, host: "10.0.0.3" }, 0);
+  membership.disconnected("b", 1, false, 1_000);
+  expect(problemsAt(19_000)).toEqual([]);
+
+  const beacon = { ...membership.beaconOf("beacon"), id: "b", mismatch: undefined };
+  const gossip = { isSettled: true, scope: "", peers: new Map([["b", at]]) };
+  if (sign === "beacon") membership.receive({ beacon, from: at }, 20_000);
+  else membership.gossipReceived("c", gossip, 20_000);
+  expect([20_000, 24_999, 25_000].map(problemsAt)).toEqual([[], [], ["unreachable"]]);
+});
