@@ -5,9 +5,15 @@ import { DurableValues } from "../store/durable-values.ts";
 import type { ValueLog } from "../store/value-log.ts";
 import { ValueTable } from "../store/value-table.ts";
 
+/** What the programs of one name have stored. The last write of each key wins. */
+interface SharedValues {
+  readonly table: ValueTable;
+  /** The closed programs that none has replaced yet. */
+  closedCount: number;
+}
+
 export class MemoryStores {
-  /** The values that closed programs have left, by name. Replicas share a name, but not a store. */
-  readonly #left = new Map<string, ValueTable[]>();
+  readonly #byName = new Map<string | undefined, SharedValues>();
 
   /** A store that continues that of a closed program with this name, if there is one. */
   of(name: string | undefined): Store {
@@ -16,17 +22,26 @@ export class MemoryStores {
   }
 
   #openLog(name: string | undefined, path: string): ValueLog {
-    const left = name === undefined ? [] : (this.#left.get(name) ?? []);
-    if (name !== undefined) this.#left.set(name, left);
-    const table = left.shift() ?? new ValueTable();
+    const shared = this.#byName.get(name) ?? { table: new ValueTable(), closedCount: 0 };
+    if (name !== undefined) this.#byName.set(name, shared);
+    const table = new ValueTable();
+    // An additional replica starts empty, or it would publish the values of the running ones.
+    if (shared.closedCount > 0) {
+      shared.closedCount -= 1;
+      for (const value of shared.table.values()) table.apply(value);
+    }
+    const apply: ValueTable["apply"] = (change) => {
+      table.apply(change);
+      shared.table.apply(change);
+    };
     return {
       path,
       topics: table.topics,
-      put: async (value) => table.apply(value),
-      delete: async (topic, key) => table.apply({ topic, key }),
+      put: async (value) => apply(value),
+      delete: async (topic, key) => apply({ topic, key }),
       flush: async () => {},
       close: async () => {
-        if (table.topics.size > 0) left.push(table);
+        shared.closedCount += 1;
       },
     };
   }

@@ -60,6 +60,21 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     expect([targets.get("B"), targets.get("C")]).toEqual([undefined, undefined]);
   });
 
+  test("a restart restores the last write of the programs that share a name", async () => {
+    const Target = new Neuron("Target", "dev.test", jsonCodec(), { keep: "tank", durable: true });
+    const join = () => network.join({ name: "cooler" });
+    const [first, second] = [await join(), await join()];
+    await first.transmit(Target, { tank: "A", celsius: 1 });
+    await second.transmit(Target, { tank: "A", celsius: 2 });
+    for (const plexus of [first, second]) await plexus.close();
+
+    const restarted = await join();
+    expect(restarted.state(Target).get("A")).toMatchObject({ celsius: 2 });
+    restarted.withdraw(Target, "A");
+    await restarted.close();
+    expect((await join()).state(Target).entry("A")).toBeUndefined();
+  });
+
   test("a job and its result arrive once for each topic and idempotency key", async () => {
     const [jobs, results] = [[], []];
     cellar.react(Temperature, ({ tank }) => {
