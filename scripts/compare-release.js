@@ -10,9 +10,14 @@ import process from "node:process";
 const lastRelease = { version: "0.7.0", commit: "05e4eeb2" };
 
 const [program = "", ...args] = process.argv.slice(2);
+const usage = "usage: node scripts/compare-release.js PROGRAM [ARGUMENT...]";
+if (program === "--help" || program === "-h") {
+  console.log(usage);
+  process.exit(0);
+}
 if (!statSync(program, { throwIfNoEntry: false })?.isFile()) {
   if (program !== "") console.error(`${program} is not a file`);
-  console.error("usage: node scripts/compare-release.js PROGRAM [ARGUMENT...]");
+  console.error(usage);
   process.exit(2);
 }
 execFileSync(process.execPath, ["scripts/build.js", "--if-stale"], { stdio: "inherit" });
@@ -26,13 +31,17 @@ installRelease(join(folder, "release"));
 const before = run("release");
 const after = run("checkout");
 if (before.result === after.result) {
-  console.log(`${after.result}\nThe results of ${lastRelease.version} and the checkout are equal.`);
+  const verdict = after.ok
+    ? `The results of ${lastRelease.version} and the checkout are equal.`
+    : `The program failed on both ${lastRelease.version} and the checkout, with the same output.`;
+  console.log(`${after.result}\n${verdict}`);
   process.exitCode = after.ok ? 0 : 1;
 } else {
   const diff = ["--no-pager", "diff", "--no-index", "--text", "release.txt", "checkout.txt"];
   const { error } = spawnSync("git", diff, { cwd: folder, stdio: "inherit" });
   if (error !== undefined) throw error;
   console.log(`\nThe results of ${lastRelease.version} (-) and the checkout (+) differ.`);
+  if (!before.ok && !after.ok) console.log("The program failed on both.");
   process.exitCode = 1;
 }
 
