@@ -206,7 +206,8 @@ export class MulticastGanglion extends TransportGanglion<MulticastSynapse> {
   }
 
   #nameInterface({ interface: via }: EpgmNode): void {
-    this.rename(`${this.name.split("?")[0]}?interface=${via.name}`);
+    const name = this.#sockets.awaitedInterface ?? via.name;
+    this.rename(`${this.name.split("?")[0]}?interface=${name}`);
   }
 
   /** Rejoins all groups on new sockets, after the network address has changed. */

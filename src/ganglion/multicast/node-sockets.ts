@@ -70,6 +70,11 @@ export class NodeSockets {
     return this.#node !== undefined && this.#isStandby(this.#node.interface);
   }
 
+  /** The named interface, while loopback substitutes for it. */
+  get awaitedInterface(): string | undefined {
+    return this.isAwaitingInterface ? this.#options.interface : undefined;
+  }
+
   /** Whether the interface is down, or has just changed. */
   get hasLostLink(): boolean {
     if (systemClock.nowMs() < this.#changedMs + changeExplainsMs) return true;
