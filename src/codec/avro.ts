@@ -12,6 +12,7 @@
 import { checkChoice } from "../util/checks/choice.ts";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { CodecError, UsageError } from "../util/errors.ts";
+import { markStateless } from "../util/stateless-codecs.ts";
 import { reasonOf } from "../util/text/failure-reason.ts";
 import { AvroReader } from "./avro/avro-reader.ts";
 import { AvroWriter } from "./avro/avro-writer.ts";
@@ -109,7 +110,7 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
     }
   });
 
-  return {
+  return markStateless({
     name: "avro",
 
     encode(value) {
@@ -146,7 +147,7 @@ export function avroCodec<T = unknown>(schema: AvroSchema, options: AvroOptions 
         };
       },
     },
-  };
+  });
 }
 
 function typeOf(avsc: Avsc, schema: AvroSchema): AvroType {

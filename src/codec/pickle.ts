@@ -9,6 +9,7 @@
  * docs/binary-formats.md lists the matching types.
  */
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
+import { markStateless } from "../util/stateless-codecs.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
 import { namesIn } from "./pickle/class-names.ts";
@@ -72,7 +73,7 @@ export function pickleCodec(shape: Shape = "any", options: PickleOptions = {}): 
       .filter((structure): structure is ClassShape => structure.kind === "class")
       .map((structure) => [structure.type.prototype, structure]),
   );
-  return {
+  return markStateless({
     name: "pickle",
     encode(value) {
       const output = idle ?? new Output();
@@ -93,5 +94,5 @@ export function pickleCodec(shape: Shape = "any", options: PickleOptions = {}): 
     get schema() {
       return schemaOfShape(shape, "Python");
     },
-  };
+  });
 }

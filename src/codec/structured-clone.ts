@@ -10,6 +10,7 @@
 import { deserialize, serialize } from "node:v8";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { CodecError, UsageError } from "../util/errors.ts";
+import { markStateless } from "../util/stateless-codecs.ts";
 import { reasonOf } from "../util/text/failure-reason.ts";
 import type { Codec } from "./codec.ts";
 import { type DepthOptions, depthMaxOf } from "./data/depth.ts";
@@ -55,7 +56,7 @@ export function structuredCloneCodec(
   checkShape(shape, "the shape given to structuredCloneCodec");
   checkOptions("structuredCloneCodec", options, optionTable);
   const depthMax = depthMaxOf(options);
-  return {
+  return markStateless({
     name: "structured-clone",
     encode(value) {
       const trail = new ShapePath("value", depthMax);
@@ -79,7 +80,7 @@ export function structuredCloneCodec(
     get schema() {
       return schemaOfShape(shape, "JavaScript");
     },
-  };
+  });
 }
 
 function write(converted: () => unknown): Uint8Array {

@@ -14,6 +14,8 @@ import {
   structuredCloneCodec,
   tupleOf,
 } from "../codec/structured-clone.ts";
+import { instances } from "../util/plain-instances.ts";
+import { markStateless } from "../util/stateless-codecs.ts";
 import { checkClasses } from "./class-losses.ts";
 import { decodeValue, encodeValue } from "./class-values.ts";
 import { Namespace } from "./namespace.ts";
@@ -39,6 +41,7 @@ async function lossesOf(codec: Codec<unknown>, ...values: unknown[]): Promise<un
 }
 
 const anyJson = jsonCodec(z.unknown());
+const sendsNothing = { ...anyJson, encode: () => anyJson.encode({}) };
 const ownCodec: Codec<unknown> = {
   name: "own",
   encode: (value) => new TextEncoder().encode(JSON.stringify(value, ["causes"])),
@@ -56,7 +59,6 @@ describe.each<Codec<unknown>>([
     name: "Alarm",
     fields: [{ name: "causes", type: { type: "array", items: "Alarm" } }],
   }),
-  ownCodec,
 ])("$name", (codec) => {
   test("reports a subclass once", async () => {
     expect(await lossesOf(codec, new Alarm(), new Fire(), new Fire())).toEqual(["Fire"]);
@@ -90,6 +92,7 @@ test("instances that a shape restores are not reported, and are compared only on
   const value = [new Set([new Fire()]), new Map([["a", new Fire()]])];
   for (const codec of [structuredCloneCodec(shape), pickleCodec(shape)]) {
     const decode = vi.spyOn(codec, "decode");
+    markStateless(codec);
     expect(await lossesOf(codec, value, value)).toEqual([]);
     expect(decode).toHaveBeenCalledOnce();
   }
@@ -114,7 +117,7 @@ test("parts that are not sent are neither reported nor refused", async () => {
       throw new Error("not loaded");
     },
   };
-  expect(await lossesOf(ownCodec, value)).toEqual([]);
+  expect(await lossesOf(sendsNothing, value)).toEqual([]);
 });
 
 describe.each(["dev", new Namespace("dev")])(
@@ -145,3 +148,66 @@ describe.each(["dev", new Namespace("dev")])(
     });
   },
 );
+
+test("a default never replaces a getter, even after an instance was received", () => {
+  class Tank {
+    celsius = 30;
+    get warm(): boolean {
+      return this.celsius > 20;
+    }
+  }
+  decodeValue(new Neuron<unknown>(Tank, "dev", anyJson), anyJson.encode({}));
+  const tank = z.object({ celsius: z.number(), warm: z.boolean().default(false) });
+  const neuron = new Neuron<unknown>(
+    "Report",
+    "dev",
+    jsonCodec(z.union([tank, z.object({ tank })])),
+  );
+  for (const value of [new Tank(), { tank: new Tank() }])
+    expect(() => encodeValue(neuron, value)).toThrow("warm is inherited");
+});
+
+test("a sender never calls a program's own decode", async () => {
+  const decode = vi.fn<() => unknown>();
+  const own = { ...ownCodec, decode };
+  for (const codec of [own, compressedCodec(own), { ...anyJson, decode }])
+    await lossesOf(codec, new Fire());
+  expect(decode).not.toHaveBeenCalled();
+});
+
+test("the search stops early in a large collection that is not sent", async () => {
+  const cache = new Set(Array.from({ length: 5000 }, (_, index) => index));
+  const values = cache.values();
+  cache.values = cache[Symbol.iterator] = () => values;
+  await lossesOf(sendsNothing, { cache });
+  expect([...values].length).toBeGreaterThan(3000);
+});
+
+test("dates and bytes cause no search", () => {
+  const value = [new Date(), Uint8Array.of(1)];
+  msgpackCodec(z.unknown()).encode(value);
+  expect(instances.plainValue).toBe(value);
+});
+
+test("an unrelated class is reported only if it has or inherits methods", async () => {
+  class Data {
+    litres = 1;
+  }
+  class Vessel extends Data {
+    drain(): void {
+      this.litres = 0;
+    }
+  }
+  class Keg extends Vessel {}
+  expect(await lossesOf(anyJson, [new Data(), new Keg()])).toEqual(["Keg"]);
+});
+
+test("the incident says how to keep the class", async () => {
+  const neuron = new Neuron<unknown>(Alarm, "dev", anyJson);
+  const advice = await new Promise((resolve) => {
+    checkClasses(neuron, new Fire(), anyJson.encode({}), {
+      report: ({ message }) => resolve(message),
+    });
+  });
+  expect(advice).toMatch(/own neuron.*z\.codec or a shape/);
+});

@@ -1,9 +1,18 @@
 /**
- * Finds the instances in a sent value that receivers get without their class. It works with any codec,
- * because it decodes the payload and compares. It does so only for a class that is new in its field.
+ * Finds the instances in a sent value that receivers get without their class. It decodes the payload
+ * and compares, but only with plexo's codecs, and only for a class that is new in its field.
  */
 import { instances, isObjectPrototype } from "../util/plain-instances.ts";
-import { type Coding, decodeValue, type Reporter, reportLostClass } from "./class-values.ts";
+import { isStateless } from "../util/stateless-codecs.ts";
+import {
+  type Coding,
+  chainOf,
+  decodeValue,
+  isCollection,
+  isObject,
+  type Reporter,
+  reportLostClass,
+} from "./class-values.ts";
 
 interface Class {
   readonly name: string;
@@ -12,7 +21,7 @@ interface Class {
 
 /** What earlier messages have shown about a class. */
 interface Findings {
-  /** True if the class is built in, or its loss has been reported. */
+  /** True if the class is built in or only data, or its loss has been reported. */
   isSettled: boolean;
   /** The fields in which the class was compared, and whether an object arrived there. */
   readonly fields: Map<string, boolean>;
@@ -34,7 +43,8 @@ export function checkClasses<T>(
 ): void {
   const isPlain = instances.plainValue === value;
   instances.plainValue = undefined;
-  if (isPlain || !isObject(value) || isFlat(value, neuron.type)) return;
+  if (isPlain || !isObject(value) || isFlat(value, neuron.type) || !isStateless(neuron.codec))
+    return;
   if (!searchValue(neuron, value, bytes, false).needsComparison) return;
   for (const loss of searchValue(neuron, value, bytes, true).losses)
     reportLostClass(neuron.name, loss, reporter);
@@ -59,7 +69,7 @@ function searchValue<T>(
   bytes: Uint8Array,
   compares: boolean,
 ): ClassLossSearch {
-  const search = new ClassLossSearch(neuron.classValues ?? neuron.codec, bytes.length, compares);
+  const search = new ClassLossSearch(neuron, bytes.length, compares);
   let received: unknown;
   try {
     // A copy, because a codec may decode in place.
@@ -84,15 +94,17 @@ class ClassLossSearch {
   /** The newly lost classes, such as `Tank in "tanks"`. */
   readonly losses: string[] = [];
   readonly #decoder: object;
+  readonly #neuronClass: object | undefined;
   readonly #compares: boolean;
-  #objectsLeft: number;
+  #partsLeft: number;
   #seen: Set<object> | undefined;
 
   /** @param byteCount Of the payload. It limits the search, because a value may refer to much that is not sent. */
-  constructor(decoder: object, byteCount: number, compares: boolean) {
-    this.#decoder = decoder;
+  constructor(neuron: Coding<unknown>, byteCount: number, compares: boolean) {
+    this.#decoder = neuron.classValues ?? neuron.codec;
+    this.#neuronClass = neuron.type;
     this.#compares = compares;
-    this.#objectsLeft = 1000 + 8 * byteCount;
+    this.#partsLeft = 1000 + 8 * byteCount;
   }
 
   /** @param field The nearest property that holds `sent`; empty at the root. */
@@ -106,23 +118,33 @@ class ClassLossSearch {
 
   visitParts(sent: object, received: unknown, field: string, depth: number): void {
     if (depth === cycleDepth) this.#seen ??= new Set();
-    if (this.#seen?.has(sent) || this.#objectsLeft === 0) return;
+    if (this.#seen?.has(sent)) return;
     this.#seen?.add(sent);
-    this.#objectsLeft -= 1;
-    const elements = elementsOf(sent);
-    if (elements !== undefined) {
-      const others = elementsOf(received);
-      for (let index = 0; index < elements.length; index += 1) {
-        const element = elements[index];
-        if (isObject(element)) this.visit(element, others?.[index], field, depth + 1);
-      }
+    if (Array.isArray(sent) || isCollection(sent)) {
+      const others = Array.isArray(received) || isCollection(received) ? received : undefined;
+      if (sent instanceof Map) this.#visitElements(sent.keys(), others?.keys(), field, depth);
+      this.#visitElements(sent.values(), others?.values(), field, depth);
       return;
     }
     // "as": any key can be read from a value.
     const others = received as Record<string, unknown> | undefined;
     for (const key in sent) {
+      if (--this.#partsLeft < 0) return;
       const part = (sent as Record<string, unknown>)[key];
       if (isObject(part)) this.visit(part, others?.[key], key, depth + 1);
+    }
+  }
+
+  #visitElements(
+    sent: Iterable<unknown>,
+    received: Iterator<unknown> | undefined,
+    field: string,
+    depth: number,
+  ): void {
+    for (const element of sent) {
+      if (--this.#partsLeft < 0) return;
+      const other: unknown = received?.next().value;
+      if (isObject(element)) this.visit(element, other, field, depth + 1);
     }
   }
 
@@ -153,7 +175,11 @@ class ClassLossSearch {
     if (classes === undefined) findingsByDecoder.set(this.#decoder, (classes = new WeakMap()));
     let findings = classes.get(type);
     if (findings === undefined) {
-      const isSettled = Function.prototype.toString.call(type).includes("[native code]");
+      const isOnlyData = chainOf(type.prototype).every(
+        (link) => Reflect.ownKeys(link).length === 1 && link.constructor !== this.#neuronClass,
+      );
+      const isSettled =
+        isOnlyData || Function.prototype.toString.call(type).includes("[native code]");
       classes.set(type, (findings = { isSettled, fields: new Map() }));
     }
     return findings;
@@ -163,13 +189,4 @@ class ClassLossSearch {
 function classOf(value: object): Class | undefined {
   // The first test is faster, but a field may have the name `constructor`.
   return value.constructor === Object ? Object : Reflect.getPrototypeOf(value)?.constructor;
-}
-
-function isObject(value: unknown): value is object {
-  return typeof value === "object" && value !== null;
-}
-
-function elementsOf(value: unknown): readonly unknown[] | undefined {
-  if (Array.isArray(value)) return value as unknown[];
-  return value instanceof Map || value instanceof Set ? [...value] : undefined;
 }

@@ -2,6 +2,7 @@
 
 import { looksPacked } from "../../protocol/capnp/detect-packed.ts";
 import { type CodecError, PlexoError, UsageError } from "../../util/errors.ts";
+import { markStateless } from "../../util/stateless-codecs.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Codec } from "../codec.ts";
 import { validationError } from "../data/validation-error.ts";
@@ -29,7 +30,7 @@ export function layoutCodec(
       throw looksPacked(bytes) ? packedError(cause) : place.error("payload", cause);
     }
   });
-  return {
+  return markStateless({
     name: "capnp",
     schema: new CapnpSchema(layout, tap),
 
@@ -44,7 +45,7 @@ export function layoutCodec(
     },
 
     decode: tap.decode,
-  };
+  });
 }
 
 /** @throws {UsageError} if the definition cannot be parsed. */

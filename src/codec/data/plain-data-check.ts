@@ -116,7 +116,8 @@ export class PlainDataCheck {
   #faultInFields(object: object, levelsLeft: number): Fault | undefined {
     const prototype = Reflect.getPrototypeOf(object);
     if (prototype !== Object.prototype && prototype !== null) {
-      this.#hasInstance = true;
+      if (prototype !== Date.prototype && prototype !== Uint8Array.prototype)
+        this.#hasInstance = true;
       if (this.#format.isValue?.(object)) return faultFor(this.#format.faultInValue?.(object));
       const found = this.#faultInInstance(object, prototype);
       if (found !== undefined) return found;
