@@ -2,6 +2,7 @@
 import type { NetworkType } from "plexo/network";
 import { generateTypes } from "plexo/schemas";
 import { networkTypesOf } from "../../server/catalog/declared-types.ts";
+import { inAscii } from "../../util/text/one-line.ts";
 import { reportNothingFound, type ViewOptions, withNetworkView } from "../connect/network-view.ts";
 import { typesIn } from "../input/types-module.ts";
 import { LineOutput } from "../output/line-output.ts";
@@ -43,17 +44,20 @@ async function print(
   shell: Shell,
 ): Promise<number> {
   const output = new LineOutput(shell.stdout);
+  // Windows PowerShell decodes redirected output by a legacy code page. The escapes are also valid
+  // in the generated identifiers, which have no characters beyond U+FFFF.
+  const write = (text: string): void => void output.write(inAscii(text));
   const onUnreadable = (topic: string, reason: string): void =>
     report(shell, `${topic} is not typed, because its schema cannot be read: ${reason}`);
   const onConflict = (topic: string, reason: string): void =>
     report(shell, `${topic} has several versions, and none reads all the others: ${reason}`);
   if (options.format === "openapi") {
     const { generateOpenApi } = await import("plexo/http");
-    void output.write(JSON.stringify(await generateOpenApi(found), undefined, 2));
+    write(JSON.stringify(await generateOpenApi(found), undefined, 2));
   } else if (options.format === "json-schema") {
     const { generateJsonSchema } = await import("plexo/http");
-    void output.write(await generateJsonSchema(found, { onUnreadable, onConflict }));
-  } else void output.write((await generateTypes(found, { onUnreadable, onConflict })).trimEnd());
+    write(await generateJsonSchema(found, { onUnreadable, onConflict }));
+  } else write((await generateTypes(found, { onUnreadable, onConflict })).trimEnd());
   await output.finish();
   return exitCodes.done;
 }

@@ -7,11 +7,11 @@ import { type SharedType, sharedTypesMember } from "../../codec/json-schema/shar
 import { memberOf } from "../../codec/json-schema/subschema.ts";
 import { JsonCheck, matchNow } from "../../tools/json-check.ts";
 import { isObject } from "../../util/checks/is-object.ts";
+import { decodeFileText } from "../../util/text/file-text.ts";
 
 /** @returns The neurons by their topics, and `questions`. @throws {Error} (rejects) */
 export async function readTypes(path: string): Promise<object> {
-  // The decoder removes a byte order mark.
-  const file: unknown = JSON.parse(new TextDecoder().decode(await readFile(path)));
+  const file: unknown = JSON.parse(decodeFileText(await readFile(path)));
   const types = memberOf(file, sharedTypesMember);
   if (!Array.isArray(types) || !types.every(isSharedType)) {
     throw new Error(

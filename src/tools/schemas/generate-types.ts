@@ -44,7 +44,8 @@ export interface GenerateTypesOptions {
 
 /**
  * Returns the source of a TypeScript module with a type and a neuron for each topic, and a
- * question for each request type, as `plexo types` prints it. The order of `types` does not affect the result.
+ * question for each request type. `plexo types` prints it with escapes for characters outside ASCII.
+ * The order of `types` does not affect the result.
  *
  * ```ts
  * const source = await generateTypes(network.matching("dev.brewery.>"));

@@ -1,4 +1,4 @@
-/** Escapes untrusted text so that it prints safely on one terminal line. */
+/** Escapes text so that it prints safely on one terminal line, or in any code page. */
 
 /**
  * Control characters, which begin escape sequences; line ends; and invisible characters, some of which
@@ -12,6 +12,11 @@ const unsafeCharacters = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
  */
 export function onOneLine(text: string): string {
   return text.replace(unsafeCharacters, escaped);
+}
+
+/** Replaces each character outside ASCII with its JSON escape: `°` becomes `\u00b0`. */
+export function inAscii(text: string): string {
+  return text.replace(/\P{ASCII}/gu, escaped);
 }
 
 /** Escapes like JSON: a character beyond U+FFFF becomes two code units. */

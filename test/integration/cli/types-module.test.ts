@@ -2,6 +2,7 @@
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { transform } from "esbuild";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { TestShell } from "../../support/cli/shell.ts";
 import { Pour, Temperature } from "../http/site.ts";
@@ -38,4 +39,38 @@ test.each([
   [["bridge", "ws://127.0.0.1:0?bind", "ws://localhost:0?bind"], 2, "for an HTTP gateway"],
 ])("%j fails", async (args, exitCode, text) => {
   expect(await run(...args)).toMatchObject({ exitCode, stderr: expect.stringContaining(text) });
+});
+
+const property = { type: "string", unit: "°C", description: "süß 🍺", pattern: "^\\\\é[🍺-🍻]$" };
+const schema = { type: "object", properties: { größe𠀀: property } };
+const sharedText = JSON.stringify({ "x-plexo-types": [{ topic: "dev.küche.Größe.json", schema }] });
+const utf16 = (text: string) => Buffer.from(`\ufeff${text}`, "utf16le");
+
+async function typesOf(content: string | Buffer, format: string, name = "types.json") {
+  await writeFile(join(folder, name), content);
+  return new TestShell().run("types", "--types", join(folder, name), "--format", format);
+}
+
+test.each(["typescript", "openapi", "json-schema"])("%s is written in ASCII", async (format) => {
+  const { stdout } = await typesOf(sharedText, format);
+  expect(stdout).toMatch(/^\p{ASCII}+$/u);
+  const loader = format === "typescript" ? "ts" : "json";
+  const { code } = await transform(stdout, { loader, charset: "utf8" });
+  for (const text of ["Größe", "größe𠀀", '"°C"', JSON.stringify(property.pattern)])
+    expect(code).toContain(text);
+});
+
+test.each([
+  ["UTF-8", (text: string) => `\ufeff${text}`],
+  ["UTF-16LE", utf16],
+  ["UTF-16BE", (text: string) => utf16(text).swap16()],
+])("a file in %s with a byte order mark keeps its schema", async (_, encode) => {
+  const written = await typesOf(sharedText, "json-schema");
+  const { stdout } = await typesOf(encode(written.stdout), "json-schema");
+  expect(JSON.parse(stdout)["x-plexo-types"][0].schema).toEqual(schema);
+});
+
+test("the error for a module in UTF-16 names the remedy", async () => {
+  const { stderr } = await typesOf(utf16("export {};"), "typescript", "wide.mjs");
+  expect(stderr).toContain("save the file as UTF-8");
 });

@@ -21,7 +21,7 @@ const commands = page.match(/^(?:python|npx|datamodel-codegen) .*/gm);
 const valuesOf = (name) => cases[name].slice(1);
 const plexo = (...args) => new TestShell().run(...args);
 /** Changes every unit. */
-const imperial = (text) => text.replaceAll("°C", "°F").replace(/"(?:m|%)"/g, '"ft"');
+const imperial = (text) => text.replace(/(°|\\u00b0)C/g, "$1F").replace(/"(?:m|%)"/g, '"ft"');
 
 let folder;
 let env;
@@ -168,7 +168,7 @@ test("the recipes run as printed, and an outdated model is refused", {
   for (const [, code, name] of page.matchAll(/^```\w+\n((?:#|\/\/) ([\w.]+).*?)^```/gms))
     writeFileSync(join(cwd, name), code);
   for (const line of commands) await runLine(line, cwd);
-  expect(readFileSync(join(cwd, "brewery.ts"), "utf8")).toContain('unit: "°C"');
+  expect(readFileSync(join(cwd, "brewery.ts"), "utf8")).toContain('unit: "\\u00b0C"');
   expect(await runLine("python sensor.py", cwd)).toBe("A\n");
 
   const types = join(cwd, "types.json");

@@ -19,7 +19,7 @@ def write_types(path: str | Path, *types: Neuron[Any] | Question[Any, Any]) -> N
             entries.append(_entry_of(each.answered))
         else:
             entries.append(_entry_of(each))
-    text = json.dumps({_MEMBER: entries}, ensure_ascii=False, indent=2)
+    text = json.dumps({_MEMBER: entries}, indent=2)
     Path(path).write_text(f"{text}\n", encoding="utf-8")
 
 
@@ -83,6 +83,7 @@ def _entry_of(neuron: Neuron[Any], **more: str | None) -> dict[str, object]:
 
 
 def _entry_for(path: str | Path, model: type[Any]) -> dict[str, Any]:
+    # Given bytes, the parser detects UTF-16 and a byte order mark.
     file = json.loads(Path(path).read_bytes())
     entries: list[dict[str, Any]] = file.get(_MEMBER, []) if isinstance(file, dict) else []
     by_model = {_folded(entry["model"]): entry for entry in entries if "model" in entry}

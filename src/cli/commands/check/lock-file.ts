@@ -4,6 +4,7 @@ import { StoreError } from "plexo";
 import { Staging } from "../../../io/staging.ts";
 import { isObject } from "../../../util/checks/is-object.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
+import { decodeFileText } from "../../../util/text/file-text.ts";
 import type { Definition } from "./definition.ts";
 
 const format = 1;
@@ -22,8 +23,7 @@ export interface Recorded extends Definition {
 /** @returns Undefined if there is no such file. @throws {StoreError} (rejects) */
 export async function readLock(path: string): Promise<readonly Recorded[] | undefined> {
   try {
-    // The decoder removes a byte order mark.
-    return parse(new TextDecoder().decode(await readFile(path)));
+    return parse(decodeFileText(await readFile(path)));
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     const hint = cause instanceof SyntaxError ? "; it is damaged, so restore it" : "";
