@@ -7,6 +7,7 @@ import { isSameSecret, type UpgradeRequest } from "../../io/websocket-listener.t
 import {
   clientNoticeShape,
   closeCodes,
+  expiredLoginReason,
   type Hello,
   helloShape,
   readJson,
@@ -118,7 +119,7 @@ export async function grantFor<User>(
   if (!permissions) return "not authorized";
   if (typeof permissions === "object") {
     const grant = new Grant<User>(permissions, true);
-    return grant.hasExpired ? "the login has expired" : grant;
+    return grant.hasExpired ? expiredLoginReason : grant;
   }
   throw new TypeError(
     "authorize must return permissions such as { receive: [Temperature] }, or false",

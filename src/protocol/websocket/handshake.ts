@@ -14,13 +14,16 @@ export const closeCodes = {
   serverError: 1011,
   /** The peer has violated the protocol. */
   malformed: 4400,
-  /** The client may not connect. It does not retry. */
+  /** The client may not connect. It does not retry, except after `expiredLoginReason`. */
   refused: 4403,
   /** The connection is given up, but not the session. */
   dropped: 4408,
   /** A limit on connections or on the rate was reached. The client retries. */
   busy: 4429,
 } as const;
+
+/** The close reason that tells an expired login from other refusals. Clients compare the text. */
+export const expiredLoginReason = "the login has expired";
 
 /** What a client says about itself, in its hello and whenever it changes. */
 export interface ClientNotice {

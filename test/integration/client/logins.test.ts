@@ -103,3 +103,33 @@ test("an event stream ends at the expiry, and its token gets 401", async () => {
   expect(await stream.text()).not.toContain("event: message");
   expect([stream.status, (await open()).status]).toEqual([200, 401]);
 });
+
+/** Like a cache that notices the expiry late. */
+function makeLateToken() {
+  const expired = ["1", "1"];
+  return () => expired.pop() ?? `${Date.now() + hourMs}`;
+}
+
+test("a token function is retried after an expired login, but not after other refusals", async () => {
+  const { authorize } = makeLogins();
+  const site = await serve({ authorize: (_, token) => token !== "banned" && authorize(_, token) });
+  const url = `ws://127.0.0.1:${site.address.port}`;
+  const clients = [makeLateToken(), () => "banned"].map((token) => connect(url, { token }));
+  for (const client of clients) {
+    client.on("incident", () => {});
+    onTestFinished(() => client.close());
+  }
+  const states = () => clients.map(({ status }) => status.getSnapshot().state);
+  await expect.poll(states).toEqual(["connected", "refused"]);
+  site.clients.clients[0].refuse("the login has expired");
+  await expect.poll(states).toEqual(["refused", "refused"]);
+});
+
+test("a plexus retries its token function after an expired login", async () => {
+  const { tokens, authorize } = makeLogins();
+  const pages = new WebSocketServerGanglion({ bind: { host: "127.0.0.1", port: 0 }, authorize });
+  quietPlexus({ ganglia: [pages] });
+  await pages.opened;
+  quietPlexus({ ganglia: [new WebSocketGanglion({ url: pages.url, token: makeLateToken() })] });
+  await expect.poll(() => [tokens.length, pages.clients.length]).toEqual([3, 1]);
+});
