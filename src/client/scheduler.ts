@@ -30,7 +30,6 @@ export class Scheduler {
   readonly #requests = new Set<{ readonly task: Task; isHeld: boolean }>();
   #backlogBytes = 0;
   #sliceEndMs: number | undefined;
-  #wasRequest = false;
   isRunning = false;
 
   /** @param paused Called when `isRunning` turns false. */
@@ -44,30 +43,33 @@ export class Scheduler {
     this.#arrivals.push({ task, byteCount });
     this.#backlogBytes += byteCount;
     // Backpressure: the socket is not read meanwhile.
-    while (this.#backlogBytes > backlogBytesMax) this.#takeArrival()?.();
+    while (this.#backlogBytes > backlogBytesMax) this.#take()?.();
     this.#start();
   }
 
-  /** Adds a task for a message that has already waited, ahead of later arrivals. */
+  /** Adds a task for a message or a state change that has already waited, ahead of later arrivals. */
   resume(task: Task): void {
     this.#resumed.push(task);
     this.#start();
   }
 
   /**
-   * Requests alternate with other tasks, so that neither starves.
-   * @param isHeld If true, this request and all later ones wait until it is released or removed.
+   * Adds a request in order of arrival.
+   * @param isHeld If true, this request and all later requests wait until it is released or removed.
    */
-  addRequest(task: Task, isHeld: boolean): ScheduledRequest {
+  addRequest(task: Task, isHeld: boolean, payloadBytes?: number): ScheduledRequest {
     const request = { task, isHeld };
-    this.#requests.add(request);
-    this.#start();
+    let isRemoved = false;
+    this.add(() => {
+      if (!isRemoved) this.#requests.add(request);
+    }, payloadBytes);
     return {
       release: () => {
         request.isHeld = false;
         this.#start();
       },
       remove: () => {
+        isRemoved = true;
         // Deferred, because the next request may be removed with this one.
         if (this.#requests.delete(request)) queueMicrotask(() => this.#start());
       },
@@ -130,8 +132,7 @@ export class Scheduler {
   }
 
   #take(): Task | undefined {
-    this.#wasRequest = !this.#wasRequest && this.#canStartRequest;
-    if (!this.#wasRequest) return this.#resumed.shift() ?? this.#takeArrival();
+    if (!this.#canStartRequest) return this.#resumed.shift() ?? this.#takeArrival();
     const [oldest] = this.#requests;
     if (oldest) this.#requests.delete(oldest);
     return oldest?.task;

@@ -21,18 +21,58 @@ def kind(request):
     return as_async if request.param == "async" else lambda handler: handler
 
 
-async def test_requests_and_replies_overtake_a_backlog(client, blocking, types, kind):
+async def test_requests_and_states_follow_a_backlog(client, types):
     seen = []
-    subscription = client.react(types.count, kind(lambda n: seen.append(n) or time.sleep(0.1)))
-    await client.answer(types.cool, lambda _: "on").ready()
-    await subscription.ready()
-    for count in range(300):
-        blocking.transmit(types.count, count)
-    blocking.flush()
+    state = client.state(types.heat)
+    client.react(types.count, lambda _: seen.append(state.fresh("A")) or time.sleep(0.01))
+    await client.answer(types.cool, lambda _: "on" if len(seen) == 20 else "off").ready()
+    await state.ready()
+    for count in range(20):
+        await client.transmit(types.count, count)
+    await client.transmit(types.heat, A)
     assert await client.ask(types.cool, A) == "on"
-    subscription.close()
-    assert 0 < len(seen) < 300
-    assert seen == list(range(len(seen)))
+    assert seen == [None] * 20
+
+
+async def test_a_waiting_reply_and_entry_survive_a_disconnect(remote, link, blocking, types):
+    seen = []
+
+    def handle(count):
+        seen.append(count)
+        if remote.is_connected:
+            time.sleep(0.02)
+
+    blocking.answer(types.cool, lambda _: "on").ready()
+    state = remote.state(types.heat)
+    remote.react(types.count, handle)
+    await state.ready()
+    for count in range(1000):
+        await remote.transmit(types.count, count)
+    await remote.transmit(types.heat, A)
+    receivers = remote._channel.receivers
+    reply = asyncio.create_task(remote.ask(types.cool, A, timeout_ms=60_000))
+    await asyncio.sleep(0)
+    request_id = max(receivers)
+    await until(lambda: request_id not in receivers)
+    link.cut()
+    assert await reply == "on"
+    assert len(seen) == 1000
+    assert state.entry("A").stale == "connection-lost"
+
+
+async def test_a_handler_does_not_wait_for_itself(client, types):
+    replies = []
+
+    async def handle(_):
+        await client.state(types.heat).ready()
+        await client.flush()
+        replies.append(await client.ask(types.cool, A))
+
+    client.answer(types.cool, lambda _: "on")
+    await client.react(types.count, handle).ready()
+    for count in range(3):
+        await client.transmit(types.count, count)
+    await until(lambda: replies == ["on"] * 3)
 
 
 async def test_a_reply_leaves_before_the_next_handler(client, blocking, types, kind):

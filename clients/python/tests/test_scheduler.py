@@ -1,4 +1,4 @@
-"""The order in which requests start."""
+"""The order in which requests and other lines start."""
 
 import asyncio
 
@@ -21,3 +21,15 @@ async def test_no_request_overtakes_a_held_one():
     gates[4].set_result(None)
     await scheduler.finished()
     assert started == [0, 2, 3, 4]
+
+
+async def test_a_full_backlog_runs_its_oldest_lines():
+    scheduler = Scheduler(asyncio.ensure_future)
+    started = []
+    scheduler.add_message(started.append, 0)
+    scheduler.run_in_order(lambda: started.append(1), 40 * 2**20)
+    assert started == []
+    scheduler.run_in_order(lambda: started.append(2), 40 * 2**20)
+    assert started == [0, 1]
+    await scheduler.finished()
+    assert started == [0, 1, 2]

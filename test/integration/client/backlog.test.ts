@@ -122,3 +122,38 @@ test("late requests wait for their confirmations, and no request overtakes them"
   socket.send('{"op":"start","call":5}');
   await expect.poll(() => handled).toEqual([1, 3, 4, 5, 6]);
 });
+
+test.each([
+  ["reply", "stays"],
+  ["error", "stays"],
+  ["reply", "ends"],
+])("an entry, a request and the %s follow a backlog if the connection %s", async (op, fate) => {
+  const { client, socket } = await connectToScript();
+  const ids = new Map<unknown, unknown>();
+  socket.on("message", (frame: Buffer) =>
+    readLines(String(frame), (header) => ids.set(header["op"], header["id"])),
+  );
+  const seen: unknown[] = [];
+  const state = client.state(Temperature);
+  state.on("change", () => void seen.push(state.entry("A")?.stale?.reason ?? "fresh"));
+  client.react(Temperature, () => {
+    if (seen.push(state.get("A")) === 2 && fate === "ends") client.reconnect();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
+  });
+  client.answer(SetTarget, () => `${seen.push("request")}`);
+  const reply = client.ask(SetTarget, { tank: "A", celsius: 1 }, { timeoutMs: 60_000 });
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  await expect.poll(() => ids.has("ask")).toBe(true);
+  const line = (command: string, header: object, payload = '{"tank":"A","celsius":1}'): string =>
+    `${JSON.stringify({ ...header, id: ids.get(command) })}\t${payload}`;
+  const lines = [
+    ...numbers.map(() => line("subscribe", { op: "message" })),
+    line("state", { op: "entry", key: "A" }),
+    line("answer", { op: "request", call: 1 }),
+    line("ask", { op, code: "answer", message: "jammed" }, '"reply"'),
+  ];
+  socket.send(lines.join("\n"));
+  expect(await reply.catch(() => "error")).toBe(op);
+  const later = fate === "ends" ? ["connection-lost"] : ["fresh", "request"];
+  expect(seen).toEqual([...numbers.map(() => undefined), ...later]);
+});

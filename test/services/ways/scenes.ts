@@ -47,6 +47,24 @@ async function sendAlternating(
   }
 }
 
+/** A handler awaits a reply that follows another message for that handler. */
+async function askInHandler({ expect, plexus, start, probe }: Site): Promise<void> {
+  const driver = await start();
+  const replies: Reading[] = [];
+  const responder = plexus.answer(Cool, async (request) => {
+    if (request.tank === a.tank) await plexus.transmit(Heat, b);
+    return request;
+  });
+  await responder.ready;
+  await driver.react(Heat, async (reading) => {
+    replies.push(await driver.ask(reading, patient.timeoutMs));
+  });
+  await probe(driver);
+  await plexus.transmit(Heat, a);
+  await expect.poll(() => replies).toEqual([a, b]);
+  responder.unsubscribe();
+}
+
 const messages: Scene<WayName, Site>[] = [
   {
     promise: "Messages arrive once and in order",
@@ -95,6 +113,38 @@ const messages: Scene<WayName, Site>[] = [
           await sendAlternating(driver, series);
           await expect.poll(() => received.slice(2)).toEqual(series);
         },
+      },
+    ],
+  },
+  {
+    promise: "A reply follows earlier messages",
+    async run(site) {
+      const { expect, plexus, start, probe } = site;
+      const responder = plexus.answer(Cool, async (request) => {
+        for (const reading of series) await plexus.transmit(Sample, reading);
+        return request;
+      });
+      await responder.ready;
+      const driver = await start();
+      const handled: Reading[] = [];
+      await driver.react(Sample, (reading) => {
+        // Together, the calls block for several of a client's time slices.
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+        handled.push(reading);
+      });
+      await probe(driver);
+      await driver.ask(a, patient.timeoutMs);
+      expect(handled).toEqual(series);
+      responder.unsubscribe();
+      await driver.close();
+      await askInHandler(site);
+    },
+    lacks: [
+      {
+        // Each handler of a blocking client has its own thread.
+        ways: ["Python, `ws://`", "Python, `mesh://`"],
+        instead: "with asyncio",
+        run: askInHandler,
       },
     ],
   },

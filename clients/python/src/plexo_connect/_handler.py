@@ -1,5 +1,6 @@
 """The arguments of a handler."""
 
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from inspect import signature
@@ -9,6 +10,13 @@ from ._lines import Header, now_ms
 from .types import T
 
 Result = TypeVar("Result")
+
+_SIGNATURE_OPTIONS: dict[str, Any] = {"follow_wrapped": False}
+if sys.version_info >= (3, 14):
+    from annotationlib import Format
+
+    # An annotation may name a class that only the type checker imports.
+    _SIGNATURE_OPTIONS["annotation_format"] = Format.STRING
 
 
 class _WithDeadline:
@@ -43,7 +51,7 @@ def has_expired(metadata: Metadata) -> bool:
 def takes_metadata(handler: Callable[..., Any]) -> bool:
     """An optional parameter does not count, as in `print` or `lambda value, tank=tank: …`."""
     try:
-        parameters = signature(handler, follow_wrapped=False).parameters.values()
+        parameters = signature(handler, **_SIGNATURE_OPTIONS).parameters.values()
     except ValueError:  # Some built-in functions have no signature.
         return False
     positional = [each for each in parameters if each.kind <= each.POSITIONAL_OR_KEYWORD]
