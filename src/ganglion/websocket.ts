@@ -20,6 +20,7 @@ import { decodeFields } from "../protocol/compact/fields.ts";
 import {
   type ClientNotice,
   closeCodes,
+  expiredLoginReason,
   type Hello,
   readJson,
   type ServerNotice,
@@ -278,7 +279,9 @@ export class WebSocketGanglion extends TransportGanglion {
     this.#disconnected({ state: isFinal ? "refused" : retrying, error });
     if (this.isClosing || isAwaited || error.message === before.error?.message) return;
     if (before.state !== "connected" || isFinal) {
-      this.#reportFailure("connection-failed", isFinal ? "not retrying" : "retrying", error);
+      const isExpired = error.details["reason"] === expiredLoginReason;
+      const outlook = isExpired ? "a new token is needed" : "not retrying";
+      this.#reportFailure("connection-failed", isFinal ? outlook : "retrying", error);
     } else if (code !== closeCodes.goingAway) {
       this.report({ kind: "connection-lost", ganglion: this.name, message: error.message });
     }

@@ -125,6 +125,19 @@ test("a token function is retried after an expired login, but not after other re
   await expect.poll(states).toEqual(["refused", "refused"]);
 });
 
+test("the status is refused until the token function has a valid token", async () => {
+  const { tokens, authorize } = makeLogins();
+  const site = await serve({ authorize });
+  let token = "1";
+  const client = connect(`ws://127.0.0.1:${site.address.port}`, { token: () => token });
+  client.on("incident", () => {});
+  onTestFinished(() => client.close());
+  await expect.poll(() => tokens.length).toBeGreaterThan(1);
+  expect(client.status.getSnapshot().state).toBe("refused");
+  token = `${Date.now() + hourMs}`;
+  await expect.poll(() => client.status.getSnapshot().state).toBe("connected");
+});
+
 test("a plexus retries its token function after an expired login", async () => {
   const { tokens, authorize } = makeLogins();
   const pages = new WebSocketServerGanglion({ bind: { host: "127.0.0.1", port: 0 }, authorize });
