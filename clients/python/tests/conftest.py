@@ -47,6 +47,8 @@ async def remote(link):
 @pytest.fixture
 def child_pid(tmp_path_factory, tmp_path, monkeypatch):
     """Put plexo on the PATH, and return a function for the id of its latest process."""
+    if os.name != "posix":
+        pytest.skip("needs sh")
     folder = tmp_path_factory.mktemp("bin")
     (folder / "plexo").write_text(f'#!/bin/sh\necho $$ > "{folder}/pid"\nexec node "{MAIN}" "$@"\n')
     (folder / "plexo").chmod(0o700)

@@ -1,6 +1,8 @@
 """A real server, and a link to it that a test can disturb."""
 
 import asyncio
+import os
+import socket
 import subprocess
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
@@ -8,11 +10,20 @@ from secrets import token_hex
 from types import SimpleNamespace
 from urllib.parse import urlsplit
 
+import pytest
+
 ROOT = Path(__file__).resolve().parents[3]
 MAIN = ROOT / "dist/cli/main.js"
 IS_SERVER_0_6 = ROOT.parent.name == "plexo-6398ae39"
 TOKEN = token_hex(16)
 READ_TOKEN = token_hex(16)
+
+needs_posix = pytest.mark.skipif(os.name != "posix", reason="needs fork, signals or sh")
+
+
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
 
 
 async def until(condition):
@@ -23,12 +34,12 @@ async def until(condition):
 
 
 @contextmanager
-def serve(folder):
+def serve(folder, port=0, via=None):
     for name, token in {"admin.token": TOKEN, "read.token": READ_TOKEN}.items():
         (folder / name).touch(0o600)
         (folder / name).write_text(token)
     mesh = f"mesh://test-{token_hex(4)}?interface=127.0.0.1"
-    command = ["node", MAIN, "serve", mesh, "--port=0"]
+    command = ["node", MAIN, "serve", via or mesh, f"--port={port}"]
     command += ["--token-file=admin.token", "--read-token-file=read.token"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
         try:

@@ -9,7 +9,7 @@ from threading import Barrier, Event
 
 import pytest
 from brewery import A, B
-from support import IS_SERVER_0_6, TOKEN
+from support import IS_SERVER_0_6, TOKEN, needs_posix
 
 from plexo_connect import AnswerError, Neuron, NoAnswerError, TransportError, connect_blocking
 
@@ -139,6 +139,7 @@ def test_a_handler_can_close_its_client_and_still_reply(server, blocking, types)
             time.sleep(0.01)
 
 
+@needs_posix
 def test_a_forked_child_gets_an_error_and_the_parent_flushes_at_exit(server, blocking, types):
     program = f"""
 import os, sys

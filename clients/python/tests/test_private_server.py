@@ -1,6 +1,8 @@
 """The child process for URLs other than ws://."""
 
+import asyncio
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -8,7 +10,7 @@ import time
 
 import pytest
 from brewery import A, Reading
-from support import until
+from support import MAIN, until
 
 from plexo_connect import Neuron, RefusedError, TransportError, connect
 
@@ -94,3 +96,36 @@ def test_a_missing_command_says_what_to_install(server, tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(TransportError, match="Install Node"):
         connect(server.mesh)
+
+
+def install_batch_file(shim, text, monkeypatch):
+    """Let the client find it as on Windows."""
+    shim.parent.mkdir(exist_ok=True)
+    shim.write_text(text)
+    which = shutil.which
+    monkeypatch.setattr(
+        shutil, "which", lambda name, path=None: shim if name == "plexo" else which(name, path=path)
+    )
+
+
+@pytest.mark.parametrize(
+    ("folder", "modules"), [("node_modules/.bin", ".."), (".", "node_modules")]
+)
+async def test_the_whole_url_arrives_without_a_shell_or_the_loops_subprocesses(
+    server, tmp_path, monkeypatch, folder, modules
+):
+    script = tmp_path / "node_modules/plexo/dist/cli/main.js"
+    script.parent.mkdir(parents=True)
+    script.write_text(f'import("{MAIN.as_uri()}");')
+    text = rf'"%_prog%" "%dp0%\{modules}\plexo\dist\cli\main.js" %*'
+    install_batch_file(tmp_path / folder / "plexo.CMD", text, monkeypatch)
+    monkeypatch.delattr(asyncio.BaseEventLoop, "subprocess_exec")
+    with pytest.raises(TransportError, match=r"absent\.key"):
+        await connect(f"{server.mesh}&key=absent.key")
+
+
+def test_an_unknown_batch_file_gets_no_url_that_it_would_cut(server, tmp_path, monkeypatch):
+    install_batch_file(tmp_path / "plexo.cmd", "other %*", monkeypatch)
+    connect(server.mesh)
+    with pytest.raises(TransportError, match="is a batch file"):
+        connect(f"{server.mesh}&key=net.key")

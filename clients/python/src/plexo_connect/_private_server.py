@@ -4,20 +4,29 @@ import asyncio
 import os
 import re
 import shutil
-from asyncio.subprocess import PIPE, Process
+import subprocess
+import sys
 from collections import deque
 from contextlib import AsyncExitStack, closing, suppress
-from http.client import HTTPConnection, HTTPException
 from io import FileIO
 from pathlib import Path
+from subprocess import PIPE, Popen
+from typing import IO
 from weakref import WeakSet
 
 from ._channel import logger
+from ._system_calls import read_chunk
 from .errors import TransportError
 
 _START_SECONDS_MAX = 60
 _STOP_SECONDS_MAX = 10
+_HEALTH_SECONDS_MAX = 5
 _HEALTH_TRIES = 30
+
+if sys.platform == "win32":
+    _NEW_PROCESS_GROUP = subprocess.CREATE_NEW_PROCESS_GROUP
+else:
+    _NEW_PROCESS_GROUP = 0
 
 # A server ends when its standard input closes, which the system also does for a killed parent.
 _lifelines: WeakSet[FileIO] = WeakSet()
@@ -36,10 +45,10 @@ class PrivateServer:
     """Listens on loopback, with a new token that it prints into a pipe."""
 
     def __init__(self, url: str, name: str) -> None:
-        self._command = [_find_command(), "serve", "--port=0", "--history-mb=1"]
-        self._command += [f"--name={name}", "--", url]
+        arguments = ["serve", "--port=0", "--history-mb=1", f"--name={name}", "--", url]
+        self._command = _command_line(arguments)
         self._cleanup = AsyncExitStack()
-        self._process: Process | None = None
+        self._process: Popen[bytes] | None = None
         self._port = 0
         self._token = ""
         self._last_output: deque[str] = deque(maxlen=10)
@@ -47,7 +56,7 @@ class PrivateServer:
     async def start(self) -> None:
         try:
             async with asyncio.timeout(_START_SECONDS_MAX):
-                first_line = await self._spawn()
+                first_line = await _read_line(self._spawn())
         except OSError as error:
             await self.stop()
             raise TransportError(f"plexo serve cannot start: {error!r}") from error
@@ -59,12 +68,12 @@ class PrivateServer:
 
     async def login(self) -> tuple[str, str]:
         """Return the URL and the token, after restarting the server if it has ended."""
-        if self._process is None or self._process.returncode is not None:
+        if self._process is None or self._process.poll() is not None:
             await self.stop()
             await self.start()
         # Until the transport is open, the server would confirm messages that may never leave it.
         for _ in range(_HEALTH_TRIES):
-            if await asyncio.to_thread(self._is_healthy):
+            if await self._is_healthy():
                 return f"ws://127.0.0.1:{self._port}", self._token
             await asyncio.sleep(0.1)
         raise TransportError(" ".join(["the transport is not open.", *self._last_output]))
@@ -77,57 +86,114 @@ class PrivateServer:
             return None
         return " ".join([f"plexo serve has ended with {process.returncode}.", *self._last_output])
 
-    async def _spawn(self) -> str:
+    def _spawn(self) -> IO[bytes]:
+        """Return the standard output. Not every event loop has asyncio's subprocesses."""
         self._last_output.clear()
         read_end, write_end = os.pipe()
         lifeline = self._cleanup.enter_context(FileIO(write_end, "w"))
         _lifelines.add(lifeline)
         with FileIO(read_end) as stdin:
-            process = self._process = await asyncio.create_subprocess_exec(
-                *self._command,
+            process = self._process = Popen(
+                self._command,
+                bufsize=0,
                 stdin=stdin,
                 stdout=PIPE,
                 stderr=PIPE,
                 env={**os.environ, "PLEXO_PRIVATE_CHILD": "1"},
                 # After Ctrl-C, the program still needs its server for its last messages.
                 start_new_session=True,
+                creationflags=_NEW_PROCESS_GROUP,
             )
         assert process.stdout is not None
         assert process.stderr is not None
+        self._cleanup.enter_context(process.stdout)
+        self._cleanup.enter_context(process.stderr)
         relay = asyncio.create_task(self._relay(process.stderr))
         self._cleanup.push_async_callback(_end, process, lifeline, relay)
-        return (await process.stdout.readline()).decode(errors="replace")
+        return process.stdout
 
-    async def _relay(self, output: asyncio.StreamReader) -> None:
-        while chunk := await output.read(4096):
+    async def _relay(self, output: IO[bytes]) -> None:
+        while chunk := await read_chunk(output):
             text = chunk.decode(errors="replace").strip()
             self._last_output.append(text)
             logger.warning("%s", text)
 
-    def _is_healthy(self) -> bool:
-        with closing(HTTPConnection("127.0.0.1", self._port, timeout=5)) as http:
-            try:
-                http.request("GET", "/health", headers={"Authorization": f"Bearer {self._token}"})
-                with http.getresponse() as response:
-                    return response.status == 200
-            except (OSError, HTTPException):
-                return False
+    async def _is_healthy(self) -> bool:
+        request = (
+            "GET /health HTTP/1.0\r\n"
+            f"Host: 127.0.0.1:{self._port}\r\n"
+            f"Authorization: Bearer {self._token}\r\n\r\n"
+        )
+        try:
+            async with asyncio.timeout(_HEALTH_SECONDS_MAX):
+                reader, writer = await asyncio.open_connection("127.0.0.1", self._port)
+                with closing(writer):
+                    writer.write(request.encode())
+                    return (await reader.readline()).startswith(b"HTTP/1.1 200 ")
+        except OSError:
+            return False
 
 
-async def _end(process: Process, lifeline: FileIO, relay: asyncio.Task[None]) -> None:
+async def _read_line(output: IO[bytes]) -> str:
+    line = b""
+    while b"\n" not in line and (chunk := await read_chunk(output)):
+        line += chunk
+    return line.decode(errors="replace")
+
+
+async def _end(process: Popen[bytes], lifeline: FileIO, relay: asyncio.Task[None]) -> None:
     lifeline.close()
     try:
         with suppress(TimeoutError):
             async with asyncio.timeout(_STOP_SECONDS_MAX):
                 await relay
-                await process.wait()
+                await _wait_for_exit(process)
     finally:
-        if process.returncode is None:
+        if process.poll() is None:
             process.kill()
-            await process.wait()
+            await _wait_for_exit(process)
 
 
-def _find_command() -> str:
+async def _wait_for_exit(process: Popen[bytes]) -> None:
+    while True:
+        if process.poll() is not None:
+            return
+        await asyncio.sleep(0.005)
+
+
+def _command_line(arguments: list[str]) -> list[str]:
+    """Bypass npm's shim. On Windows it is a batch file, and cmd.exe ends a URL at its first `&`."""
+    command = _find_command()
+    node = shutil.which("node", path=command.parent) or shutil.which("node")
+    script = _script_behind(command)
+    program = [os.path.abspath(node), str(script)] if node and script else [str(command)]
+    if _is_batch_file(Path(program[0])) and re.search(r'[&|<>^"\r\n]', "".join(arguments)):
+        raise TransportError(
+            f"{program[0]} is a batch file, so cmd.exe would change this URL or name. "
+            "Install the npm package plexo in the working directory, and put node.exe on the PATH"
+        )
+    return [*program, *arguments]
+
+
+def _script_behind(command: Path) -> Path | None:
+    if command.parent.name == ".bin":
+        script = command.parent.parent / "plexo/dist/cli/main.js"
+    elif _is_batch_file(command):
+        # The shim of a global installation names the script relative to its own folder.
+        named = re.search(r'"%~?dp0%?\\([^"]+\\main\.js)"', command.read_text(errors="replace"))
+        if named is None:
+            return None
+        script = command.parent.joinpath(*named[1].split("\\"))
+    else:
+        return None
+    return script if script.is_file() else None
+
+
+def _is_batch_file(command: Path) -> bool:
+    return command.suffix.lower() in (".cmd", ".bat")
+
+
+def _find_command() -> Path:
     """Prefer the project's own installation, as npx does."""
     command = shutil.which("plexo", path=Path("node_modules", ".bin")) or shutil.which("plexo")
     if command is None:
@@ -136,4 +202,4 @@ def _find_command() -> str:
             "PATH. Install Node and the npm package plexo (see plexo's docs/install.md), "
             "or connect to a running plexo serve with ws://HOST:5590"
         )
-    return os.path.abspath(command)
+    return Path(command).absolute()
