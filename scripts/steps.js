@@ -160,6 +160,12 @@ const releaseStages = [
     minutesMax: 40,
   },
   {
+    name: "pythons",
+    proves: "the Python client works on the oldest and newest Python, with old and new libraries",
+    command: "node scripts/test-pythons.js",
+    minutesMax: 20,
+  },
+  {
     name: "runtimes",
     proves: "all transports without a broker work in Bun and Deno",
     command: "node scripts/test-runtimes.js",

@@ -3,10 +3,11 @@
  * Then tests each released client with the current server, and the current client with each released server.
  * It needs Python 3.11 or later. The variable PYTHON names another command than python3.
  */
-import { execFile, execFileSync, spawnSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, symlinkSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
+import { checkWithPython } from "./python-check.js";
 import { finishWith } from "./reports.js";
 
 const basePython = process.env["PYTHON"] ?? "python3";
@@ -28,12 +29,22 @@ execFileSync(
 );
 
 const cases = [];
-for (const command of checks) cases.push(await check(command, command));
+for (const command of checks) cases.push(await checkWithPython(python, command, command));
 for (const [version, commit] of Object.entries(releases)) {
   // These tests often wait, so both directions run at once. Each has its own folder and server.
   const directions = await Promise.all([
-    check(`client of ${version}, current server`, acrossVersions, withReleasedClient(commit)),
-    check(`current client, server of ${version}`, acrossVersions, withReleasedServer(commit)),
+    checkWithPython(
+      python,
+      `client of ${version}, current server`,
+      acrossVersions,
+      withReleasedClient(commit),
+    ),
+    checkWithPython(
+      python,
+      `current client, server of ${version}`,
+      acrossVersions,
+      withReleasedServer(commit),
+    ),
   ]);
   cases.push(...directions);
 }
@@ -49,24 +60,6 @@ async function installVenvIfMissing() {
   );
   const debian = /** @type {typeof import("../test/support/set-up/debian.ts")} */ (built);
   if (await debian.mayInstallFromDebian()) await debian.installFromDebian(["python3-venv"]);
-}
-
-/**
- * Prints the output at the end, so that concurrent checks do not mix theirs.
- * @param {string} name
- * @param {string} command A Python module and its arguments.
- * @param {{ cwd: string, env?: NodeJS.ProcessEnv }} [options]
- * @returns {Promise<import("./reports.js").Case>}
- */
-function check(name, command, options = { cwd: inPackage.cwd }) {
-  const args = ["-m", ...command.split(" ")];
-  return new Promise((finish) => {
-    execFile(python, args, { ...options, maxBuffer: 64 * 2 ** 20 }, (error, stdout, stderr) => {
-      console.log(`\n=== ${name}\n${stdout}${stderr}`.trimEnd());
-      const ok = error === null;
-      finish({ name, ok, detail: ok ? "" : `it ended with ${error.code ?? error.signal}` });
-    });
-  });
 }
 
 /**

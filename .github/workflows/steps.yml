@@ -66,7 +66,7 @@ jobs:
         with:
           go-version-file: test/release/clients/go/go.mod
           cache: false
-      - if: matrix.step == 'home-assistant'
+      - if: matrix.step == 'home-assistant' || matrix.step == 'pythons'
         uses: astral-sh/setup-uv@v7
       # The step `cit` proves the installation itself.
       - if: matrix.step != 'cit'

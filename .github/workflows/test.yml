@@ -1,4 +1,4 @@
-# Each step of .ci/run in its own job, and the README's commands and the integration tests on each system.
+# Each step of .ci/run in its own job, and the README's commands, the integration tests and the Python client on each system.
 name: test
 
 on:
@@ -47,3 +47,14 @@ jobs:
       - run: npm run demo
       - run: npm cit
       - run: npm run test:integration
+      # On Linux, the step `python` tests the client.
+      - if: runner.os != 'Linux' && matrix.node == 24
+        uses: actions/setup-python@v6
+        with:
+          python-version: "3.14"
+      - if: runner.os != 'Linux' && matrix.node == 24
+        working-directory: clients/python
+        shell: bash
+        run: |
+          python -m pip install -r tests/requirements.txt .
+          python -m pytest -q

@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import process from "node:process";
+import { obtainPython } from "../../../scripts/obtain-python.js";
 
 const pythonVersion = "3.14";
 const packages = [
@@ -36,20 +37,6 @@ function run(file, args) {
   if (status !== 0) fail(`The installation has failed: ${file} ${args.join(" ")} failed`);
 }
 
-/** Returns the uv to use, and its argument for Python. */
-function obtainUv() {
-  if (works("micromamba", ["--version"])) {
-    const prefix = `${folder}/python`;
-    const wanted = [`python=${pythonVersion}`, "uv"];
-    run("micromamba", ["create", "-q", "-y", "-p", prefix, "-c", "conda-forge", ...wanted]);
-    return { uv: `${prefix}/bin/uv`, python: `${prefix}/bin/python` };
-  }
-  if (works("uv", ["--version"])) return { uv: "uv", python: pythonVersion };
-  return fail(
-    `Home Assistant needs Python ${pythonVersion}; install micromamba or uv, which can get it`,
-  );
-}
-
 function install() {
   const stamp = `${folder}/installed.txt`;
   const wanted = [pythonVersion, ...packages].join("\n");
@@ -57,7 +44,7 @@ function install() {
   console.log(`installing Home Assistant into ${folder}, once (about 1 GB)`);
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
-  const { uv, python } = obtainUv();
+  const { uv, python } = obtainPython(`${folder}/python`, pythonVersion);
   run(uv, ["venv", "-q", "-p", python, `${folder}/venv`]);
   run(uv, ["pip", "install", "-q", "-p", `${folder}/venv/bin/python`, ...packages]);
   writeFileSync(stamp, wanted);
