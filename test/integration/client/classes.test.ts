@@ -1,7 +1,7 @@
 import { Neuron, Question } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import * as z from "zod";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { namespace } from "../../support/neurons.ts";
@@ -88,3 +88,11 @@ test.each(["plexus", "client"])(
     expect(lost).toEqual(["Kept", "Request", "Reply"]);
   },
 );
+
+test("a client that sends a subclass does not call the decode of a user's codec", async () => {
+  const decode = vi.fn(() => new Box());
+  const Boxes = new Neuron(Box, namespace, { name: "own", encode: () => Uint8Array.of(1), decode });
+  const { client } = await visit(await serve());
+  await client.transmit(Boxes, new Crate());
+  expect(decode).not.toHaveBeenCalled();
+});
