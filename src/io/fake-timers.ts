@@ -1,7 +1,7 @@
 /** Waits that also end while a user's test has installed fake timers. */
 import { startTask } from "./immediate.ts";
 
-const { setTimeout: realSetTimeout } = globalThis;
+const realSetTimeout = globalThis.setTimeout;
 
 export function areTimersFake(): boolean {
   // `clock` marks the fake timers of vitest, Jest and Sinon, even if they preceded this module.

@@ -58,24 +58,13 @@ const scope = globalThis as unknown as Partial<PageEvents> & {
   readonly process?: { readonly versions?: Readonly<Record<string, string | undefined>> };
 };
 
-/**
- * Node prefers the package `ws`, which can let the process exit and explains its failures.
- * @throws {UsageError} (rejects) if the runtime has no WebSocket, or does not support the options.
- */
-export async function loadOpenSocket(
-  options: NodeSocketOptions,
-  loadInNode: () => Promise<OpenSocket>,
-): Promise<OpenSocket> {
-  const { node, bun, deno } = scope.process?.versions ?? {};
-  const hasOptions = options.headers !== undefined || options.ca !== undefined;
-  if (node !== undefined && bun === undefined && deno === undefined) {
-    try {
-      return await loadInNode();
-    } catch (cause) {
-      if (scope.WebSocket === undefined || hasOptions) throw cause;
-    }
-  }
-  if (hasOptions) throw new UsageError("the options headers and ca work only in Node");
+export function needsNode(options: NodeSocketOptions): boolean {
+  return options.headers !== undefined || options.ca !== undefined;
+}
+
+/** @throws {UsageError} if the runtime has no WebSocket, or the options need the package `ws`. */
+export function standardOpenSocket(options: NodeSocketOptions): OpenSocket {
+  if (needsNode(options)) throw new UsageError("the options headers and ca work only in Node");
   const { WebSocket: Socket } = scope;
   if (Socket === undefined) throw new UsageError("this runtime has no WebSocket");
   return (url, protocol, events) => adapt(new Socket(url, protocol), events);

@@ -1,7 +1,7 @@
 /** A byte array whose parts can be read and written without allocating a view for each. */
 // Cached: looking the method up on each array costs a quarter of the time of a short copy.
 // oxlint-disable-next-line typescript/unbound-method
-const { set } = Uint8Array.prototype;
+const set = Uint8Array.prototype.set;
 
 export class Chunk {
   readonly bytes: Uint8Array;

@@ -3,24 +3,7 @@ import { PeerError } from "../../util/errors.ts";
 
 export const subprotocol = "plexo.v1";
 
-export const closeCodes = {
-  /** The client has closed, and will not resume. */
-  normal: 1000,
-  /** The server closes, or the browser has left the page. */
-  goingAway: 1001,
-  /** A frame was invalid or too large. */
-  protocolError: 1002,
-  /** The server has failed. The client retries. */
-  serverError: 1011,
-  /** The peer has violated the protocol. */
-  malformed: 4400,
-  /** The client may not connect. It does not retry, except after `expiredLoginReason`. */
-  refused: 4403,
-  /** The connection is given up, but not the session. */
-  dropped: 4408,
-  /** A limit on connections or on the rate was reached. The client retries. */
-  busy: 4429,
-} as const;
+export * as closeCodes from "./close-codes.ts";
 
 /** The close reason that tells an expired login from other refusals. Clients compare the text. */
 export const expiredLoginReason = "the login has expired";
