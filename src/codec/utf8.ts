@@ -1,4 +1,6 @@
 /** Encodes and decodes UTF-8. */
+
+import { decodeUtf8 } from "../protocol/utf8.ts";
 import { CodecError } from "../util/errors.ts";
 import { Utf8Writer } from "../util/text/utf8-writer.ts";
 
@@ -9,7 +11,6 @@ import { Utf8Writer } from "../util/text/utf8-writer.ts";
 export const utf8Writer: Utf8Writer = new Utf8Writer();
 
 const decoderOmittingBom = new TextDecoder("utf-8", { fatal: true });
-const decoderKeepingBom = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * Returns the text of `bytes`. One shared decoder is as fast as `node:buffer` (65 to 4000 bytes, Node
@@ -20,7 +21,7 @@ const decoderKeepingBom = new TextDecoder("utf-8", { fatal: true, ignoreBOM: tru
  */
 export function readUtf8(bytes: Uint8Array, bom: "keep" | "omit"): string {
   try {
-    return (bom === "keep" ? decoderKeepingBom : decoderOmittingBom).decode(bytes);
+    return bom === "keep" ? decodeUtf8(bytes) : decoderOmittingBom.decode(bytes);
   } catch (cause) {
     throw new CodecError(`payload of ${bytes.length} bytes is not UTF-8 text`, {
       cause,
