@@ -54,7 +54,7 @@ export class BackOff {
     const waitMs = this.#nextMs;
     this.#lastMs = waitMs;
     this.#nextMs = Math.min(this.#maxMs, waitMs * 2);
-    return this.#jitter(waitMs);
+    return (waitMs / 2) * (1 + this.#random() / 2 ** 32);
   }
 
   /** The delay after a failure that is likely to persist. */
@@ -70,9 +70,5 @@ export class BackOff {
    */
   worked(lastedMs: number): void {
     if (lastedMs >= this.#lastMs) this.#nextMs = this.#minMs;
-  }
-
-  #jitter(waitMs: number): number {
-    return (waitMs / 2) * (1 + this.#random() / 2 ** 32);
   }
 }

@@ -2,16 +2,12 @@
 import type { Keywords } from "./subschema.ts";
 import type { ValueType, Variant } from "./variants.ts";
 
-interface CountLimit {
-  readonly least: string;
-  readonly most: string;
-  readonly of: string;
-}
+type CountLimit = readonly [least: string, most: string, unit: string];
 
 const countLimits: Readonly<Partial<Record<ValueType, CountLimit>>> = {
-  string: { least: "minLength", most: "maxLength", of: "characters" },
-  array: { least: "minItems", most: "maxItems", of: "elements" },
-  object: { least: "minProperties", most: "maxProperties", of: "properties" },
+  string: ["minLength", "maxLength", "characters"],
+  array: ["minItems", "maxItems", "elements"],
+  object: ["minProperties", "maxProperties", "properties"],
 };
 
 /** Why a value of this variant may be too small or too large for `reader`. */
@@ -26,19 +22,19 @@ export function limitObstacles(reader: Keywords, variant: Variant): readonly str
 function countObstacles(
   reader: Keywords,
   variant: Variant,
-  { least, most, of }: CountLimit,
+  [least, most, unit]: CountLimit,
 ): string[] {
   const obstacles: string[] = [];
   const readerLeast = numberIn(reader, least) ?? 0;
   const writerLeast = Math.max(0, ...numbersIn(variant, least));
   if (writerLeast < readerLeast) {
-    obstacles.push(`the reader takes at least ${readerLeast} ${of}, there may be ${writerLeast}`);
+    obstacles.push(`the reader takes at least ${readerLeast} ${unit}, there may be ${writerLeast}`);
   }
   const readerMost = numberIn(reader, most) ?? Number.POSITIVE_INFINITY;
   const writerMost = Math.min(...numbersIn(variant, most));
   if (writerMost > readerMost) {
     const sent = writerMost === Number.POSITIVE_INFINITY ? "more" : writerMost;
-    obstacles.push(`the reader takes at most ${readerMost} ${of}, there may be ${sent}`);
+    obstacles.push(`the reader takes at most ${readerMost} ${unit}, there may be ${sent}`);
   }
   return obstacles;
 }
@@ -76,7 +72,7 @@ interface Bound {
 }
 
 function lowest(parts: readonly Keywords[], type: ValueType): Bound {
-  let bound: Bound = { value: Number.NEGATIVE_INFINITY, isOpen: false };
+  let bound: Bound = { value: -Infinity, isOpen: false };
   for (const part of parts) {
     for (const [keyword, isOpen] of [
       ["minimum", false],

@@ -66,8 +66,8 @@ function unescaped(step: string): string {
 function percentDecoded(step: string): string {
   try {
     return decodeURIComponent(step);
-  } catch (error) {
-    if (error instanceof URIError) return step;
-    throw error;
+  } catch {
+    // The percent sign is part of the name.
+    return step;
   }
 }

@@ -21,7 +21,8 @@ export function inAscii(text: string): string {
 
 /** Escapes like JSON: a character beyond U+FFFF becomes two code units. */
 function escaped(character: string): string {
-  return Array.from({ length: character.length }, (_, index) => {
-    return `\\u${character.charCodeAt(index).toString(16).padStart(4, "0")}`;
-  }).join("");
+  return character
+    .split("")
+    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
+    .join("");
 }
