@@ -1,10 +1,12 @@
 /** What a node does for its subscribers: seen by subscribers that are bare ends of a connection. */
+
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { stringCodec } from "../../../../src/codec/string.ts";
 import { DuplicateWindowPool } from "../../../../src/core/impulse-id.ts";
 import { Namespace } from "../../../../src/core/namespace.ts";
 import { Neuron } from "../../../../src/core/neuron.ts";
 import { topicBytesMax } from "../../../../src/core/topic.ts";
+import { PauseGuard } from "../../../../src/ganglion/pauses/pause-guard.ts";
 import { Publisher } from "../../../../src/ganglion/pubsub/publisher.ts";
 import { PubSubSynapse } from "../../../../src/ganglion/pubsub/synapse.ts";
 import { PubSubGanglion } from "../../../../src/ganglion/pubsub.ts";
@@ -328,7 +330,8 @@ describe("recipientsOf", () => {
       queueBytesTotalMax: 1,
       limits: {},
     } as const;
-    const publisher = new Publisher(options, owner);
+    const pauses = new PauseGuard({ timeoutMs: () => 10_000, probe: async () => {} });
+    const publisher = new Publisher(options, { ...owner, pauses });
     const address = await publisher.open(anyPort, { socketType: "PUB" });
     nodes.keep({ close: () => publisher.close(0, Promise.resolve()) });
     const [idle, used] = [
