@@ -25,7 +25,8 @@ export interface WebSocketOptions extends GanglionOptions, BackOffOptions, NodeS
 export interface ConnectionStatus {
   /**
    * `connecting` until the first connection, `reconnecting` after it has ended. With `refused`, the
-   * client waits for `reconnect()`.
+   * client waits for `reconnect()`. If the login has expired and `token` is a function, it also
+   * retries by itself, and stays `refused` meanwhile.
    */
   readonly state: "connecting" | "connected" | "reconnecting" | "refused" | "closed";
   /** When `state` last changed, in milliseconds since 1970. */
