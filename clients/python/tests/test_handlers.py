@@ -60,6 +60,25 @@ async def test_a_waiting_reply_and_entry_survive_a_disconnect(remote, link, bloc
     assert state.entry("A").stale == "connection-lost"
 
 
+@pytest.mark.parametrize("earlier", [[], [1, 2]])
+async def test_a_later_message_does_not_overtake_a_reply(client, types, earlier):
+    seen = []
+    subscription = client.react(types.count, seen.append)
+    await subscription.ready()
+
+    def receive_one_frame():
+        receivers = client._channel.receivers
+        for count in earlier:
+            subscription._receive({"op": "message"}, b"%d" % count)
+        receivers[max(receivers)]._receive({"op": "reply"}, b'"on"')
+        subscription._receive({"op": "message"}, b"3")
+
+    asyncio.get_running_loop().call_soon(receive_one_frame)
+    seen.append(await client.ask(types.cool, A))
+    await until(lambda: 3 in seen)
+    assert seen == [*earlier, "on", 3]
+
+
 async def test_a_handler_does_not_wait_for_itself(client, types):
     replies = []
 

@@ -157,3 +157,29 @@ test.each([
   const later = fate === "ends" ? ["connection-lost"] : ["fresh", "request"];
   expect(seen).toEqual([...numbers.map(() => undefined), ...later]);
 });
+
+test.each(["reply", "error"])("a later message does not overtake a waiting %s", async (op) => {
+  const { client, socket } = await connectToScript();
+  const ids = new Map<unknown, unknown>();
+  socket.on("message", (frame: Buffer) =>
+    readLines(String(frame), (header) => ids.set(header["op"], header["id"])),
+  );
+  const seen: unknown[] = [];
+  client.react(Temperature, ({ celsius }) => {
+    seen.push(celsius);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12);
+  });
+  const reply = client.ask(SetTarget, { tank: "A", celsius: 1 }, { timeoutMs: 60_000 });
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  await expect.poll(() => ids.has("ask")).toBe(true);
+  const message = JSON.stringify({ op: "message", id: ids.get("subscribe") });
+  const lines = [
+    `${message}\t{"tank":"A","celsius":1}`,
+    `${JSON.stringify({ op, id: ids.get("ask"), code: "answer", message: "jammed" })}\t"reply"`,
+    `${message}\t{"tank":"A","celsius":2}`,
+  ];
+  socket.send(lines.join("\n"));
+  seen.push(await reply.catch(() => "error"));
+  await expect.poll(() => seen.length).toBe(3);
+  expect(seen).toEqual([1, op, 2]);
+});
