@@ -1,12 +1,13 @@
 /** The server is scripted, so that a whole backlog arrives in one frame. */
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
+import { Neuron } from "plexo";
 import { type Client, connect } from "plexo/client";
 import { expect, onTestFinished, test } from "vitest";
 import { type WebSocket, WebSocketServer } from "ws";
 import { readLines } from "../../../src/protocol/client/lines.ts";
 import { countTo } from "../websocket/site.ts";
-import { type Reading, SetTarget, Temperature } from "./site.ts";
+import { type Reading, SetTarget, Temperature, Tick } from "./site.ts";
 
 type Work = (reading: Reading | undefined) => string;
 const numbers = countTo(10);
@@ -182,4 +183,26 @@ test.each(["reply", "error"])("a later message does not overtake a waiting %s", 
   seen.push(await reply.catch(() => "error"));
   await expect.poll(() => seen.length).toBe(3);
   expect(seen).toEqual([1, op, 2]);
+});
+
+test("a state has a durable value when its transmit resolves, even behind a backlog", async () => {
+  const { client, socket } = await connectToScript();
+  const ids = new Map<unknown, unknown>();
+  socket.on("message", (frame: Buffer) =>
+    readLines(String(frame), (header) => ids.set(header["op"], header["id"])),
+  );
+  const Target = new Neuron("Target", Tick.namespace, Tick.codec, { keep: true, durable: true });
+  const state = client.state(Target);
+  client.react(Tick, () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 12));
+  const stored = client.transmit(Target, 7);
+  socket.send('{"op":"welcome","seq":0,"messageBytesMax":1024}');
+  await expect.poll(() => ids.has("publish")).toBe(true);
+  const lines = [
+    `${JSON.stringify({ op: "message", id: ids.get("subscribe") })}\t1`,
+    `${JSON.stringify({ op: "entry", id: ids.get("state"), key: "" })}\t7`,
+    '{"op":"ack","seq":1}',
+  ];
+  socket.send(lines.join("\n"));
+  await stored;
+  expect(state.get()).toBe(7);
 });
