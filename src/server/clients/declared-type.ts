@@ -36,7 +36,7 @@ export function typeOf(declared: Declared, serial: number): DeclaredType {
 }
 
 /** @throws {Refusal} unless the type has `keep`. */
-export function keepOf({ topic, keep }: DeclaredType): true | string {
+export function keepOf({ topic, keep }: Declared): true | string {
   if (keep !== undefined) return keep;
   throw new Refusal("invalid", `${topic} is declared without keep`, "type");
 }

@@ -1,6 +1,8 @@
 /** Passes the durable values of clients to the server's store, where they outlive their clients. */
 
 import { randomBytes } from "node:crypto";
+import type { Neuron } from "../../core/neuron.ts";
+import type { Plexus } from "../../plexus/plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import {
   type DurableChange,
@@ -9,7 +11,7 @@ import {
 } from "../store/durable-changes.ts";
 import { SentStore } from "../store/sent-store.ts";
 import { type Access, checkKey } from "./access.ts";
-import type { Value } from "./declared-type.ts";
+import type { Declared, Value } from "./declared-type.ts";
 import type { Hub } from "./hub.ts";
 import type { Session } from "./sessions.ts";
 
@@ -44,7 +46,12 @@ export async function deleteValue(
   // The server's type may have keys although the client's has none.
   const key = withdrawal.type.keep === true ? undefined : change.key;
   await hub.catalog.delete({ ...change, key });
-  const state = hub.replicaOf({ type: withdrawal.type, keyReader: undefined })?.open(undefined);
+  checkDeletion(hub, withdrawal.type, change);
+}
+
+/** Reports a value that remains after a deletion; see `reportRemainingValue`. */
+export function checkDeletion(hub: Hub, type: Declared, change: DurableChange): void {
+  const state = hub.replicaOf({ type, keyReader: undefined })?.open(undefined);
   // It rejects only when the server closes.
   void state?.ready
     .then(() => reportRemainingValue(hub.plexus, change, state.source))
@@ -63,7 +70,7 @@ function prepare(
   const { topic } = type;
   const isEmbedded = SentStore.of(plexus) === undefined;
   const declared = declarations.get(topic)?.neuron;
-  if (isEmbedded && declared?.isDurable) plexus.internals.host.synapseOf(declared);
+  if (isEmbedded && declared?.isDurable) useDeclared(plexus, declared);
   const problem =
     isEmbedded && !declared?.isDurable
       ? "it is not a durable neuron in the server's types"
@@ -76,4 +83,9 @@ function prepare(
   const staleAfterMs = declared?.staleAfterMs ?? type.staleAfterMs;
   const client = { session: name, seq, sentMs };
   return { topic, hasKeys, key: hasKeys ? key : undefined, staleAfterMs, client };
+}
+
+/** Makes the plexus store a topic by its neuron in `types`, which the program may not have used yet. */
+export function useDeclared(plexus: Plexus, declared: Neuron): void {
+  plexus.internals.host.synapseOf(declared);
 }

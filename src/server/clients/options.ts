@@ -19,7 +19,7 @@ export interface ClientServerOptions<User = unknown>
     Pick<HttpGatewayOptions, "topics" | "ignored"> {
   /** An HTTP server. The client server handles its upgrades at `path`, and never closes it. */
   readonly server: HttpServer;
-  /** The neurons and questions by whose key fields it enforces permissions with keys. */
+  /** The neurons and questions by whose key fields it enforces permissions with keys. It stores only the durable neurons that are listed here. */
   readonly types?: HttpGatewayOptions["types"];
   /** How many lines a second it reads from one client. Default: 10,000, and no limit for a trusted client. */
   readonly messagesPerSecondMax?: number | undefined;

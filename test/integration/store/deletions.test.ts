@@ -31,6 +31,13 @@ const writers = {
       await expect.poll(() => incidents.shift()?.message).toContain(failure);
     };
   },
+  async "a server's code"(plexus: Plexus) {
+    const { clients } = await serve({ types: [Limit] }, plexus);
+    await clients.transmit(Limit, value);
+    return async () => {
+      await expect(clients.withdraw(Limit, "A")).rejects.toThrow(failure);
+    };
+  },
   async "an HTTP client"(plexus: Plexus) {
     const server = await serveHttp(plexus, "http://127.0.0.1:0?bind", { types: [Limit] });
     onTestFinished(() => server.close());

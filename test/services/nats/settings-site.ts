@@ -81,11 +81,12 @@ export async function startReplica(
   const server = createServer().listen(0, "127.0.0.1");
   onTestFinished(() => void server.close());
   await once(server, "listening");
-  void new library.ClientServer(program.plexus, { server, types, ...clients });
+  const clientServer = new library.ClientServer(program.plexus, { server, types, ...clients });
   const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
   const page = pageOf(`ws://${address}`);
   return {
     ...program,
+    clientServer,
     page,
     server,
     url: `ws://${address}`,

@@ -3,6 +3,7 @@ import { expectTypeOf, test } from "vitest";
 import type { Client } from "../../../src/client/index.ts";
 import type { WebSocketGanglion } from "../../../src/ganglion/websocket.ts";
 import type { Neuron, Plexus, Question, State } from "../../../src/index.ts";
+import type { ClientServer } from "../../../src/server/clients/index.ts";
 
 interface Reading {
   readonly tank: string;
@@ -58,4 +59,17 @@ test("wrong values and unsupported options do not compile", () => {
       client.state(neuron, { keys: [1] });
     }),
   ).toBeFunction();
+});
+
+test("a client server takes only values of the neuron's type", () => {
+  expectTypeOf(async (server: ClientServer, neuron: Neuron<Reading>) => {
+    expectTypeOf(server.transmit(neuron, { tank: "A", celsius: 1 })).toEqualTypeOf<Promise<void>>();
+    expectTypeOf(server.withdraw(neuron, "A")).toEqualTypeOf<Promise<boolean>>();
+    // @ts-expect-error A field is missing.
+    await server.transmit(neuron, { tank: "A" });
+    // @ts-expect-error A field has another type.
+    await server.transmit(neuron, { tank: "A", celsius: "1" });
+    // @ts-expect-error A key is a string.
+    await server.withdraw(neuron, 1);
+  }).toBeFunction();
 });

@@ -1,0 +1,29 @@
+/** A server's own code writes settings that replicas share. */
+import { expect, test } from "vitest";
+import { expectAll, startReplica, startStream, Target } from "./settings-site.ts";
+
+test("another replica can delete a setting, and a deploy leaves the others fresh", async () => {
+  const { url } = await startStream();
+  const [one, two] = [await startReplica(url), await startReplica(url)];
+  for (const tank of ["A", "B"]) await one.clientServer.transmit(Target, { tank, degrees: 12 });
+  expect(await two.clientServer.withdraw(Target, "B")).toBe(true);
+  await expectAll([one.page.state(Target), two.page.state(Target)], { A: 12 });
+
+  // Closing waits for a write that has begun.
+  const writing = one.clientServer.transmit(Target, { tank: "C", degrees: 4 });
+  await Promise.all([writing, one.plexus.close(), two.plexus.close()]);
+  await expectAll([(await startReplica(url)).page.state(Target)], { A: 12, C: 4 });
+  expect([...one.incidents, ...two.incidents]).toEqual([]);
+});
+
+test("a server's plexus.transmit causes one incident, and its values stay its own", async () => {
+  const { url } = await startStream();
+  const [one, two] = [await startReplica(url), await startReplica(url)];
+  for (const tank of ["A", "B"]) await one.plexus.transmit(one.type, { tank, degrees: 12 });
+  await expectAll([two.page.state(Target)], { A: 12, B: 12 });
+  expect(one.incidents).toEqual([expect.stringContaining("use transmit of the ClientServer")]);
+  expect(two.incidents).toEqual([]);
+
+  await two.clientServer.withdraw(Target, "A");
+  await expect.poll(() => two.incidents.join()).toContain("must itself withdraw");
+});
