@@ -83,6 +83,7 @@ async def test_the_thermostat(server, client, link, monkeypatch):
             await output("cooler True")
             assert await panel.ask(brewery["Dose"], 0.1) == 0.1
             await output("pump False")
+        await client.withdraw(brewery["SetPoint"], "A")
         await output("cooler False")
         await client.transmit(brewery["SetPoint"], wanted)
         await output("cooler True")

@@ -40,6 +40,7 @@ const assumed: Readonly<Record<string, string>> = {
     }`,
   "test/docs/types.ts": `
     import type { Neuron, Question } from "plexo";
+    export declare const SetPoint: Neuron<Reading>;
     export declare const SetTarget: Question<Reading, Reading>;
     export declare const Temperature: Neuron<{ tank: string; celsius: number }>;`,
   "test/docs/released/types.ts": `export * from "../types.js";`,
