@@ -23,6 +23,7 @@ const runs = [
   "websocket",
   "devices",
   "kept-types",
+  "settings",
   "python-client",
   "console",
   "record",

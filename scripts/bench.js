@@ -46,6 +46,7 @@ const others = {
     about: "plexo serve --log beside a program with 100 and 1,000 kept types",
     needsRivals: true,
   },
+  settings: { about: "a page saves 100 and 1,000 settings, with 40 ms to NATS and back" },
   "python-client": { about: "plexo_connect beside nats-py and pyplexo, all with pydantic" },
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
@@ -82,7 +83,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       workers, validated, websocket, devices, kept-types, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

@@ -10,6 +10,7 @@ import { meshTables } from "../mesh/table.ts";
 import { pythonClientTitle } from "../python-client/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
+import { settingsTitle } from "../settings/measure.ts";
 import { validatedTable } from "../validated/table.ts";
 import { npmVersion } from "../versions.ts";
 import { clientsTable, webSocketTable } from "../websocket/table.ts";
@@ -113,6 +114,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
     clients: clientsTable(read),
     devices: read.text(devicesTitle),
     "kept-types": read.text(keptTypesTitle),
+    settings: read.text(settingsTitle),
     websocket: webSocketTable(read),
     console: consoleTables(read),
     fleet: ["Fleet", "Fleet: restart", "Fleet: restart-mqtt"]

@@ -55,7 +55,8 @@ export function problemOf(error: unknown): Problem | undefined {
     return new Problem(status, reason, message);
   }
   if (error instanceof StoreError) return new Problem(502, "unstored", error.message);
-  if (error instanceof ClosedError) return new Problem(502, "gone", "the gateway has closed");
+  if (error instanceof ClosedError)
+    return new Problem(502, "gone", "the gateway has closed; the request may still take effect");
   if (error instanceof TransportError) return new Problem(502, "gone", error.message);
   return error instanceof PlexoError ? new Problem(400, "refused", error.message) : undefined;
 }

@@ -43,6 +43,10 @@ function pathOf(logPath: string): string {
 
 function isSession(value: unknown): value is Session {
   if (!isObject(value)) return false;
-  const { id, seq, refusals } = value;
-  return typeof id === "string" && isId(seq) && Array.isArray(refusals) && refusals.every(isObject);
+  const { id, seq, publishedSeq, refusals } = value;
+  // `seq` is still 0 if the first change is a stalled save.
+  const hasPublished = isId(seq) || (seq === 0 && isId(publishedSeq));
+  return (
+    typeof id === "string" && hasPublished && Array.isArray(refusals) && refusals.every(isObject)
+  );
 }
