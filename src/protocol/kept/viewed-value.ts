@@ -88,7 +88,7 @@ export interface Doubts {
   readonly own?: ViewedStaleness | undefined;
   /** Set for good if its schema gives it another meaning, and as `delayed` while that is expected. */
   readonly mismatch?: ViewedStaleness | undefined;
-  /** Set while a later change by its sender does not arrive, or a bucket may have one. */
+  /** Set while a later change by its sender does not arrive. */
   readonly missed?: ViewedStaleness | undefined;
   /** True if a later durable value has gone without a withdrawal. */
   readonly isOutdated?: boolean | undefined;

@@ -50,14 +50,13 @@ test.each([
 
   const { plexus, type } = await start(await delayedUrlOf(nats, 100), { store });
   const own = plexus.state(type);
-  expect(own.entry("A")).toMatchObject({ value: { degrees: 12 }, stale: { reason: "delayed" } });
-  const [freshKeys, handled] = [[], []];
-  own.on("change", ({ key }) => void (own.entry(key)?.isStale === false && freshKeys.push(key)));
+  expect(own.entry("A")).toMatchObject({ value: { degrees: 12 }, isStale: false });
+  const handled = [];
   plexus.react(type, ({ tank }) => void handled.push(tank), { kept: true });
   await own.ready;
   expect([...own.entries()]).toMatchObject([{ key: "B", isStale: false }]);
   await expectAll([state], { B: 12 });
-  expect([[...changedKeys], freshKeys, handled]).toEqual([["B"], ["B"], ["B"]]);
+  expect([[...changedKeys], handled]).toEqual([["B"], ["B"]]);
 });
 
 test("a restarted gateway does not revive a deleted value, if the bucket takes seconds", async () => {
