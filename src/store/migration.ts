@@ -33,7 +33,10 @@ export function planMigration(
   seen: SeenMetadata,
   checks: ReadonlyMap<string | undefined, SchemaCheck>,
 ): Migration {
-  const { hasKeys, staleAfterMs } = neuron;
+  const { hasKeys } = neuron;
+  // A server stores the values of many writers, and each keeps its own limit.
+  const limitOf = (storedMs: number | undefined): number | undefined =>
+    neuron.codec.isRaw ? storedMs : neuron.staleAfterMs;
   const { misfits, arrivals, departed } = checkPayloads(neuron, values, checks);
   const presentId = schemaIdOf(neuron);
   const moves: Migration["moves"][number][] = [];
@@ -41,6 +44,7 @@ export function planMigration(
     const before = decodeFields(from.fields);
     // A value that fits and has no id is taken to have the present schema, so that a later change shows.
     const { schemaId = presentId } = before;
+    const staleAfterMs = limitOf(before.staleAfterMs);
     const isSame = before.staleAfterMs === staleAfterMs && before.schemaId === schemaId;
     if (key === from.key && isSame) return;
     const sentKey = hasKeys && before.key !== undefined ? key : undefined;
@@ -59,7 +63,7 @@ export function planMigration(
     if (older.length > 0) shadowed.set(key, older);
   }
   const lacksIds = presentId !== undefined && seen.schemaIds.has(undefined);
-  if (lacksIds || [...seen.staleAfterMs].some((each) => each !== staleAfterMs)) {
+  if (lacksIds || [...seen.staleAfterMs].some((each) => each !== limitOf(each))) {
     for (const [key, value] of values) {
       if (!departed.has(value) && !arrivals.has(key)) update(value, key);
     }

@@ -16,6 +16,17 @@ export interface Declaration {
 /** The `node` of the listener that stands for a declaration. It is no program, and receives nothing. */
 export const declaredNode = "declared";
 
+export const idleListener: TypeListener = {
+  node: declaredNode,
+  schema: undefined,
+  answerTopic: undefined,
+  reactantCount: 0,
+  deliveredCount: 0,
+  waitingCount: 0,
+  busyMs: undefined,
+  withheldFrom: [],
+};
+
 /**
  * @returns The declarations by topic.
  * @throws {UsageError} if an element is no type, or a topic has two definitions.
@@ -75,18 +86,13 @@ export function networkTypeOf(declaration: Declaration, used?: NetworkType): Net
 export function listenerOf({ neuron, question }: Declaration): TypeListener {
   const { isKept, hasKeys, keyField, isDurable, staleAfterMs } = neuron;
   return {
-    node: declaredNode,
+    ...idleListener,
     schema: identityOf(neuron.codec).schema,
     kept: isKept && { hasKeys, keyField, isDurable, staleAfterMs, keyCount: 0 },
     answerTopic: question?.answered.name,
     requestKeyField: question?.keyField,
     answerSchema: question && identityOf(question.answered.codec).schema,
     failureSchema: question?.failure && identityOf(question.failure).schema,
-    reactantCount: 0,
-    deliveredCount: 0,
-    waitingCount: 0,
-    busyMs: undefined,
-    withheldFrom: [],
   };
 }
 

@@ -30,7 +30,9 @@ export async function storeValue(
 ): Promise<void> {
   const { payload, type } = value;
   const change = prepare(hub, value, session, seq);
-  await hub.catalog.store({ ...change, payload, schema: type.schema }, (key) =>
+  const ownField = type.keep === true ? undefined : type.keep;
+  const keyField = access.keyReader === undefined ? ownField : access.keyReader.field;
+  await hub.catalog.store({ ...change, payload, keyField, schema: type.schema }, (key) =>
     checkKey(access, key, "key"),
   );
 }

@@ -66,7 +66,7 @@ async function send(
   const { key } = encoded;
   // A kept value needs no receiver yet.
   if (type.kept === undefined) {
-    if (network.type(topic) === undefined) throw notDescribed(topic);
+    if (catalog.withFollowers(topic, network.type(topic)) === undefined) throw notDescribed(topic);
     await awaitReceiver(plexus, topic);
   } else if (!type.keeps(key)) {
     throw new Error(`nothing was sent: a value of ${topic} needs a key`);

@@ -7,6 +7,11 @@ import { RunningCommand, type StartOptions } from "../cli/command.ts";
 import { endWithUs } from "../end-with-us.ts";
 import { consoleAt } from "./running-console.ts";
 
+interface ServeOptions extends StartOptions {
+  /** The command's file in another release. */
+  readonly main?: string;
+}
+
 /** @returns The path of a name in a new folder. */
 export function makeFolder(): (name: string) => string {
   const folder = mkdtempSync(join(tmpdir(), "plexo-serve-"));
@@ -14,10 +19,10 @@ export function makeFolder(): (name: string) => string {
   return (name) => join(folder, name);
 }
 
-export function spawnServe(args: readonly string[], options: StartOptions = {}): RunningCommand {
+export function spawnServe(args: readonly string[], options: ServeOptions = {}): RunningCommand {
   const port = args.includes("--port") ? [] : ["--port", "0"];
   const command = new RunningCommand(
-    [resolve("dist/cli/main.js"), "serve", ...port, ...args],
+    [options.main ?? resolve("dist/cli/main.js"), "serve", ...port, ...args],
     options,
   );
   endWithUs(command.child);
@@ -28,7 +33,7 @@ export function spawnServe(args: readonly string[], options: StartOptions = {}):
   return command;
 }
 
-export async function startServe(args: readonly string[], options: StartOptions = {}) {
+export async function startServe(args: readonly string[], options: ServeOptions = {}) {
   const command = spawnServe(args, options);
   await Promise.race([command.stdout.hasLines(1), command.exitCode]);
   const [printed] = command.stdout.lines;

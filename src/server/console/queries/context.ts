@@ -95,6 +95,11 @@ export class Context {
         if (stays && !found.has(topic)) found.set(topic, { topic, past, live: undefined });
       }
     }
+    for (const topic of this.catalog?.followedTopics ?? []) {
+      const { past = types.get(topic), live: announced } = found.get(topic) ?? {};
+      const live = this.#withFollowers(topic, announced);
+      if (live !== undefined) found.set(topic, { topic, past, live });
+    }
     return [...found.values()];
   }
 
@@ -110,8 +115,17 @@ export class Context {
   }
 
   typeOf(topic: string): KnownType | undefined {
-    const [past, live] = [this.pastOf(topic), this.network?.type(topic)];
+    const [past, live] = [
+      this.pastOf(topic),
+      this.#withFollowers(topic, this.network?.type(topic)),
+    ];
     return past === undefined && live === undefined ? undefined : { topic, past, live };
+  }
+
+  /** Followers are no programs of the network, so they are not among its listeners. */
+  #withFollowers(topic: string, announced: NetworkType | undefined): NetworkType | undefined {
+    const type = this.network && this.catalog?.withFollowers(topic, announced);
+    return type ? { ...type, listeners: announced?.listeners ?? [] } : announced;
   }
 
   nameOf(id: string | undefined): string | undefined {
