@@ -45,6 +45,8 @@ async function check({ topic, json }: Input<"check">, catalog: Catalog): Promise
     await catalog.check(await typeOf(topic, catalog), json);
     return [];
   } catch (error) {
+    // The form gives its key only when it sends.
+    if (error instanceof Rejection && error.code === "malformed") return [];
     if (!(error instanceof Rejection) || error.code !== "invalid") throw error;
     return error.errors ?? [{ pointer: "", detail: error.message }];
   }

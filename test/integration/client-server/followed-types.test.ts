@@ -66,6 +66,9 @@ test("a durable post with an unknown key is refused, and each value keeps its ti
     key: "a",
   });
   const value = { tank: "B", value: 2 };
+  const draft = { topic: Celsius.name, json: JSON.stringify(value) };
+  expect(await first.call("check", draft)).toEqual([]);
+  await expect(first.call("send", { ...draft, key: "" })).rejects.toThrow("needs a key");
   for (const query of ["", "?key="])
     expect(await first.json(topics + query, value)).toMatchObject({ status: 400 });
   await page.roundTrip();
