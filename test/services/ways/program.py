@@ -43,6 +43,7 @@ declare("Sample")
 declare("Hourly", keep="tank", stale_after_ms=3_600_000)
 declare("Brief", keep="tank", stale_after_ms=5_000)
 declare("Setting", keep="tank", durable=True)
+declare("Limit", keep="tank", durable=True)
 Heat = declare("Heat", keep="tank")
 Cool = Question(declare("Cool"), declare("Cooled"))
 questions = {Cool.asked.topic: Cool}
@@ -86,9 +87,12 @@ def show(entry):
 
 class Program:
     def connect(self, url, token, sleeps):
-        self.client = connect_blocking(
-            url, name="device", token=token, sleeps=sleeps, close_timeout_ms=60_000
+        # Release 0.6 has no `sleeps`, and connects only as a context manager.
+        options = {"sleeps": True} if sleeps else {}
+        self.context = connect_blocking(
+            url, name="device", token=token, close_timeout_ms=60_000, **options
         )
+        self.client = self.context.__enter__()
         self.heat = None
 
     def transmit(self, topic, readings):

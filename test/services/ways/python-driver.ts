@@ -31,11 +31,15 @@ export async function setUpPython(): Promise<() => void> {
   return () => built.remove();
 }
 
-export async function startPython({ url, token, sleeps, defer }: DriverOptions): Promise<Driver> {
+/** @param clientEnv Selects the sources of the client. */
+export async function startPython(
+  { url, token, sleeps, defer }: Omit<DriverOptions, "newStore">,
+  clientEnv: typeof pythonClientEnv = pythonClientEnv,
+): Promise<Driver> {
   const child = spawn(python, ["test/services/ways/program.py"], {
     env: {
       ...process.env,
-      ...pythonClientEnv,
+      ...clientEnv,
       PATH: `${commandFolder}${delimiter}${process.env["PATH"]}`,
     },
   });

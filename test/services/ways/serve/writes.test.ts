@@ -1,19 +1,11 @@
 /** Every write, by every way in and in every format, with one `plexo serve`. */
-import { afterAll, beforeAll, describe, test } from "vitest";
+import { beforeAll, describe, test } from "vitest";
+import { deferToEnd } from "../defer-to-end.ts";
 import { setUpPython } from "../python-driver.ts";
 import { cellOf, testTable } from "../table.ts";
 import { scenes } from "./scenes.ts";
 import { openSite, type Site } from "./site.ts";
 import { familiesFor, type Writer, writers } from "./writers.ts";
-
-/** @returns A function that registers a clean-up for the end of the current suite. */
-function deferToEnd(): Site["defer"] {
-  const cleanUps: (() => unknown)[] = [];
-  afterAll(async () => {
-    for (const cleanUp of cleanUps) await cleanUp();
-  });
-  return (cleanUp) => void cleanUps.unshift(cleanUp);
-}
 
 let site: Site;
 let keyCount = 0;
