@@ -24,6 +24,11 @@ function siteWritersOf({ writers }: Site): Writer[] {
   return writers.filter(({ name }) => name !== "plexus");
 }
 
+/** A server of 0.6 publishes only the values of its file again. */
+function restoresValues({ servers, storage }: Plan): boolean {
+  return servers.name !== "0.6" || storage !== "bucket";
+}
+
 export const scenes: readonly Scene[] = [
   {
     promise: "A save runs each handler once",
@@ -36,8 +41,8 @@ export const scenes: readonly Scene[] = [
       await keys.delete();
       await keys.set(20);
       await keys.expect("handled", [...values, 20]);
-      // Under load, another replica's copy can overtake a message.
-      if (site.replicas.length > 1) return;
+      // Under load, a snapshot or another replica's copy can overtake a stream's message.
+      if (site.nats !== undefined) return;
       await keys.expect("handledKept", [...values, 20], [plexus]);
     },
   },
@@ -56,6 +61,7 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A setting returns when its override ends",
+    // A server of 0.7 deletes the setting together with the override's value in the bucket.
     holds: ({ servers, storage }) => servers.name !== "0.7" || storage === "file",
     async run({ site, newKeys }) {
       const keys = newKeys();
@@ -84,6 +90,7 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A setting survives a crash of its servers",
+    holds: restoresValues,
     async run({ site, newKeys }) {
       const [kept, deleted] = [newKeys(), newKeys()];
       await deleted.set(20);
@@ -135,6 +142,7 @@ export const scenes: readonly Scene[] = [
   {
     // It comes last, because it upgrades the servers of a release.
     promise: "A deploy changes no setting",
+    holds: restoresValues,
     async run({ site, newKeys }) {
       const [kept, deleted] = [newKeys(), newKeys()];
       const [plexus] = site.devices;

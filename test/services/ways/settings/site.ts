@@ -134,7 +134,9 @@ export class Site {
   async #addWriters(): Promise<void> {
     const { server, servers } = this.plan;
     const [replica] = this.replicas;
-    this.writers.push(httpWriter("HTTP", replica, "topics", "state"));
+    // In 0.6, only `plexo serve` deletes a setting by HTTP.
+    if (server === "plexo serve" || servers.name !== "0.6")
+      this.writers.push(httpWriter("HTTP", replica, "topics", "state"));
     if (server === "plexo serve") this.writers.push(consoleWriter(replica));
     else if (servers.name === "current")
       this.writers.push(httpWriter("code", replica, "code", "code"));
