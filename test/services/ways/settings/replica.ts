@@ -56,7 +56,8 @@ export class Replica {
   async request(method: string, path: string, body?: object): Promise<string> {
     const response = await fetch(this.origin + path, {
       method,
-      headers: { authorization: `Bearer ${token}` },
+      // On a busy machine, the server may close an idle connection just as it is reused.
+      headers: { authorization: `Bearer ${token}`, connection: "close" },
       body: JSON.stringify(body),
     });
     const text = await response.text();

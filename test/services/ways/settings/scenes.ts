@@ -126,8 +126,8 @@ export const scenes: readonly Scene[] = [
           keys.send(28).map((save) => save.then(() => "saved", String)),
         );
         // The HTTP gateway of a user's own server also waits for the network.
-        const mayTakeEffect = outcomes.filter((outcome) => /^saved$|may still/.test(outcome));
-        expect(mayTakeEffect).toEqual(hasFile ? outcomes : []);
+        const expected = hasFile ? /^saved$|504.*may still/ : /Error/;
+        for (const outcome of outcomes) expect(outcome).toMatch(expected);
         await keys.expect("handled", hasFile ? [20, 28] : [20], [neighbour]);
       } finally {
         await site.nats.restart();

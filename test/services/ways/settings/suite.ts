@@ -30,8 +30,8 @@ export function testSite(plan: Plan): void {
 
     for (const { promise, holds, run } of scenes) {
       if (holds?.(plan) === false) continue;
-      // oxlint-disable-next-line vitest/expect-expect -- The scene has the assertions.
-      test(`${promise}`, { concurrent: false }, async ({ expect, onTestFailed }) => {
+      // oxlint-disable-next-line vitest/expect-expect, vitest/valid-title -- The scene has the title and the assertions.
+      test(promise, { concurrent: false }, async ({ expect, onTestFailed }) => {
         const { writers, devices, replicas } = site;
         onTestFailed(() => console.error(replicas.map(({ log }) => log).join("\n")));
         const all = { type: site.types.Setting, writers, devices };

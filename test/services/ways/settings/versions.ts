@@ -39,7 +39,7 @@ export async function unpack(
     name,
     command: released.file("cli/main"),
     programs,
-    library: await released.load("programs/library"),
+    library: (await released.load("programs/library")) as typeof library,
     pythonEnv: { PYTHONPATH: join(programs, "clients/python/src") },
   };
 }
