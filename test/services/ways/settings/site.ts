@@ -2,7 +2,6 @@
 import type { Plexus } from "plexo";
 import type { Client } from "plexo/client";
 import { vi } from "vitest";
-import { consoleAt } from "../../../support/console/running-console.ts";
 import { freePort } from "../../../support/free-port.ts";
 import { ownMesh } from "../../../support/mesh-world.ts";
 import { NatsServer } from "../../../support/nats-server.ts";
@@ -194,8 +193,12 @@ function httpWriter(
   };
 }
 
-function consoleWriter({ origin }: Replica): Writer {
-  const { call } = consoleAt(`${origin}/#token=${token}`, undefined);
+function consoleWriter(replica: Replica): Writer {
+  async function call(name: string, input: object): Promise<void> {
+    const text = await replica.request("POST", "/api", [{ name, input }]);
+    const [{ error }] = JSON.parse(text) as [{ error?: string }];
+    if (error !== undefined) throw new Error(error);
+  }
   return {
     name: "console",
     set: ({ name: topic }, reading) => call("send", { topic, json: JSON.stringify(reading) }),
