@@ -57,7 +57,7 @@ export class Keys {
         }),
       );
     await this.#expect
-      .poll(differences, { timeout: 15000, interval: 10, message: `${aspect} ${text}` })
+      .poll(differences, { interval: 10, message: `${aspect} ${text}` })
       .toEqual([]);
   }
 }
