@@ -75,8 +75,9 @@ export const scenes: readonly Scene[] = [
   },
   {
     promise: "A setting needs no publisher",
+    // The console of 0.6 does not find the key of a first value.
     holds: ({ servers, clients, hasTypes }) =>
-      hasTypes || (servers === current && clients === current),
+      hasTypes ? servers.name !== "0.6" : servers === current && clients === current,
     async run({ site, newKeys }) {
       const type = site.types.Limit;
       const writers = siteWritersOf(site);
