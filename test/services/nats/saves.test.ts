@@ -3,6 +3,8 @@ import { Neuron, Question, stringCodec } from "plexo";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { BucketStore } from "../../../src/ganglion/nats/bucket/store.ts";
 import { systemClock } from "../../../src/io/clock.ts";
+import { Saves } from "../../../src/server/clients/saves.ts";
+import { Records } from "../../../src/server/store/records.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { paceClock } from "../../support/paced-clock.ts";
 import { Relay } from "../../support/relay.ts";
@@ -12,10 +14,12 @@ import {
   expectAll,
   pageOf,
   patiently,
+  released,
   startProgram,
   startReplica,
   startStream,
   Target,
+  targetIn,
   topic,
 } from "./settings-site.ts";
 
@@ -120,6 +124,59 @@ test.each(["the same", "another"])(
     await expect.poll(() => seen).toEqual(["ahead", 12, "last"]);
   },
 );
+
+test("a message of a 0.7 client waits for a stalled save, and arrives once on another replica", async () => {
+  const library = await released("05e4eeb2", "client/index");
+  const { url } = await startStream();
+  const [first, next] = [
+    await startReplica(url, { clients }),
+    await startReplica(url, { clients }),
+  ];
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  relay.target = { host: "127.0.0.1", port: Number(new URL(first.url).port) };
+  const page = library.connect(`ws://127.0.0.1:${relay.address.port}`);
+  page.on("incident", () => {});
+  onTestFinished(() => page.close({ lingerMs: 0 }));
+  const textType = (name: string) => new library.Neuron(name, "dev.brewery", library.stringCodec);
+  const note = textType("Note");
+  const seen = [];
+  await next.plexus.react(Note, (text) => void seen.push(text)).ready;
+  await next.plexus.react(Target, ({ degrees }) => void seen.push(degrees)).ready;
+  first.plexus.answer(Check, (text) => text);
+  await page.transmit(note, "first");
+  const { resume } = stallNextSave();
+  const saving = page.transmit(targetIn(library), { tank: "A", degrees: 12 }, patiently);
+  // A request still overtakes the save.
+  await page.ask(new library.Question(textType("Check"), textType("Checked")), "", patiently);
+  const lines = vi.spyOn(Saves.prototype, "waitBefore");
+  onTestFinished(() => lines.mockRestore());
+  await page.transmit(note, "behind");
+  await expect.poll(() => lines.mock.calls.map(([{ op }]) => op)).toContain("publish");
+  relay.target = { host: "127.0.0.1", port: Number(new URL(next.url).port) };
+  relay.cut();
+  await saving;
+  await page.transmit(note, "last");
+  await expect.poll(() => seen).toEqual(["first", 12, "behind", "last"]);
+  resume();
+});
+
+// Otherwise another replica publishes its copy of the value after the deletion.
+test("a deletion waits for the save of its own key, and for no other", async () => {
+  const { page, set } = await startReplica((await startStream()).url);
+  await set("B", 1);
+  const refreshes = vi.spyOn(Records.prototype, "refresh");
+  const clock = vi.spyOn(systemClock, "nowMs").mockReturnValue(systemClock.nowMs());
+  onTestFinished(() => void vi.restoreAllMocks());
+  const keys = () => refreshes.mock.calls.map(([key]) => key).join("");
+  const { resume } = stallNextSave();
+  void set("A", 1);
+  for (const tank of ["B", "A"]) page.withdraw(Target, tank);
+  await expect.poll(keys).toBe("AB");
+  clock.mockRestore();
+  resume();
+  await expect.poll(keys).toBe("ABA");
+});
 
 test("without NATS, a failed save changes nothing, and a deletion waits", async () => {
   const { nats, url } = await startStream();
