@@ -11,6 +11,8 @@ import type { CachedValue } from "../../protocol/kept/topic-cache.ts";
 /** A name that fits into a header: it is short, and has no lone surrogate. */
 const storable = /^\P{Surrogate}{1,256}$/u;
 
+const inferredFromMax = 100;
+
 export class StoredKeyField {
   /** `computedKeys` if `keep` was a function. */
   name: string | undefined;
@@ -60,6 +62,27 @@ export class StoredKeyField {
       // The schema may have a default for the writer's field.
       return this.name;
     }
+  }
+
+  /** For a store of plexo 0.7, which names no field: the only one that holds the key in the stored values. */
+  infer(decode: (payload: Uint8Array) => unknown): string | undefined {
+    if (this.name !== undefined) return undefined;
+    let fields: string[] | undefined;
+    let count = 0;
+    for (const [key, { payload }] of this.#cache.topics.get(this.#topic)?.byKey ?? []) {
+      if (key === "") continue;
+      if (++count > inferredFromMax) break;
+      try {
+        const matches = Object.entries(decode(payload) ?? {})
+          .filter(([, member]) => typeof member !== "object" && String(member) === key)
+          .map(([field]) => field);
+        fields = matches.filter((field) => fields?.includes(field) ?? true);
+      } catch {
+        // A value of another schema cannot confirm a field.
+        return undefined;
+      }
+    }
+    return fields?.length === 1 ? fields[0] : undefined;
   }
 
   /** Leaves out the empty key, which the console of plexo 0.7 gave to values of other keys. */

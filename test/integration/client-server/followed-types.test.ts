@@ -42,6 +42,15 @@ test("a follower that may write declares a setting, and the store remembers its 
   expect(await second.json(`${topics}?key=`, { tank: "", value: 6 })).toMatchObject({ key: "" });
 });
 
+test("a post can give the key of a setting instead of its stored key field", async () => {
+  const served = await start(makeFolder());
+  const page = await served.connect();
+  await page.publish(page.declare(Celsius, { ...durable, schema: undefined }), reading("A", 1));
+  await expect.poll(() => served.json(topics, { tank: "B", value: 2 })).toMatchObject({ key: "B" });
+  expect(await served.json(`${topics}?key=C`, { value: 3 })).toMatchObject({ key: "C" });
+  expect(await served.json(topics, { value: 4 })).toMatchObject({ status: 400 });
+});
+
 test("a publisher overrules a follower, also after it has gone", async () => {
   const served = await start(makeFolder());
   const follower = await served.connect();

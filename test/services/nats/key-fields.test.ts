@@ -58,8 +58,9 @@ test("a store of 0.7 opens whole, its empty key can be deleted, and 0.7 opens it
   const served = await startServe(args);
   const stored = { key: "A", value: { value: 12 }, isStale: false };
   await expect.poll(() => served.json(state)).toMatchObject({ entries: [{ key: "" }, stored] });
+  await expect.poll(() => post(served, "B")).toMatchObject({ key: "B" });
   const mistaken = await follow(served, "value");
-  expect(await post(served, "B")).toMatchObject({ status: 400 });
+  expect(await post(served, "B")).toMatchObject({ key: "B" });
   mistaken.wire.socket.close();
   await follow(served);
   await expect.poll(() => post(served, "B")).toMatchObject({ key: "B" });
