@@ -4,16 +4,12 @@
  */
 import { failureIncident } from "../../core/incident.ts";
 import type { ServerEntry } from "../../core/server-store.ts";
-import { systemClock } from "../../io/clock.ts";
 import type { PlexusHost } from "../../plexus/host.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { StoreError } from "../../util/errors.ts";
 
 /** The oldest are forgotten. Only the marker itself can then show that it ends an override. */
 const keysMax = 200_000;
-/** How long the server that has written a record may take to write it again. */
-const returnMsMax = 5_000;
-const remedy = "give that server a file store, and keep it through deploys";
 
 export class Overrides {
   readonly #host: PlexusHost;
@@ -22,8 +18,6 @@ export class Overrides {
   readonly #states = new Map<string, "open" | number>();
   /** The keys whose own value a state has seen replaced, by a program or by a record that is on its way. */
   readonly #replaced = new Set<string>();
-  /** The keys whose copy this server has dropped for an override, until their next record. */
-  readonly #dropped = new Set<string>();
   #hasWarned = false;
 
   constructor(host: PlexusHost, topic: string) {
@@ -38,10 +32,7 @@ export class Overrides {
    */
   observe(key: string, { impulse, writer, version, withdrawsOwn }: ServerEntry): boolean {
     const wasReplaced = this.#replaced.delete(key);
-    if (writer !== undefined) {
-      this.#dropped.delete(key);
-      return false;
-    }
+    if (writer !== undefined) return false;
     if (impulse !== undefined) {
       evictOldest(this.#states.set(key, "open"), keysMax);
       return false;
@@ -49,16 +40,11 @@ export class Overrides {
     const state = this.#states.get(key);
     if (!withdrawsOwn && !wasReplaced && state !== "open" && state !== version) return false;
     evictOldest(this.#states.set(key, version), keysMax);
-    if (this.#dropped.has(key)) this.#expectRecord(key, version);
     return true;
   }
 
   noteReplaced(key: string): void {
     evictOldest(this.#replaced.add(key), keysMax);
-  }
-
-  noteDroppedCopy(key: string): void {
-    evictOldest(this.#dropped.add(key), keysMax);
   }
 
   /** Warns once, in advance: a server that starts during the override cannot know of the record. */
@@ -68,7 +54,7 @@ export class Overrides {
     this.#report(
       key,
       "is overridden, and no longer in the bucket",
-      `it returns only if the server that has written it still has it; ${remedy}`,
+      "it is lost if all servers restart before the override ends; to prevent that, give each server a file store",
     );
   }
 
@@ -78,18 +64,6 @@ export class Overrides {
       "was deleted in the bucket",
       "a program without a known value of that key has withdrawn it; delete settings through a server",
     );
-  }
-
-  #expectRecord(key: string, markerVersion: number): void {
-    const check = (): void => {
-      if (this.#states.get(key) !== markerVersion || !this.#dropped.delete(key)) return;
-      this.#report(
-        key,
-        "has not returned after an override",
-        `only the server that has written it can restore it; ${remedy}`,
-      );
-    };
-    systemClock.startTimer(returnMsMax, check).unref();
   }
 
   #report(key: string, what: string, why: string): void {
