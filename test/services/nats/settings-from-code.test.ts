@@ -1,6 +1,6 @@
 /** A server's own code writes settings that replicas share. */
 import { expect, test } from "vitest";
-import { expectAll, startReplica, startStream, Target } from "./settings-site.ts";
+import { expectAll, startProgram, startReplica, startStream, Target } from "./settings-site.ts";
 
 test("another replica can delete a setting, and a deploy leaves the others fresh", async () => {
   const { url } = await startStream();
@@ -24,6 +24,16 @@ test("a server's plexus.transmit causes one incident, and its values stay its ow
   expect(one.incidents).toEqual([expect.stringContaining("use transmit of the ClientServer")]);
   expect(two.incidents).toEqual([]);
 
-  await two.clientServer.withdraw(Target, "A");
-  await expect.poll(() => two.incidents.join()).toContain("must itself withdraw");
+  await one.plexus.close();
+  const stale = [12, expect.any(String)];
+  await expectAll([two.page.state(Target)], { A: stale, B: stale });
+});
+
+test("a deletion that leaves a program's own value causes an incident", async () => {
+  const { url } = await startStream();
+  const [replica, program] = [await startReplica(url), await startProgram(url)];
+  await program.plexus.transmit(program.type, { tank: "A", degrees: 12 });
+  await expectAll([replica.page.state(Target)], { A: 12 });
+  await replica.clientServer.withdraw(Target, "A");
+  await expect.poll(() => replica.incidents.join()).toContain("must itself withdraw");
 });
