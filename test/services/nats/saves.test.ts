@@ -64,10 +64,15 @@ test("each save runs a handler once, and is never stale", async () => {
   const writer = await startReplica(await delayedUrlOf(nats, 5));
   await startReplica(url);
   const { plexus } = await startProgram(url);
-  const [handled, staleKeys] = [[], []];
+  const [handled, handledKept, staleKeys] = [[], [], []];
   const state = plexus.state(Target);
   state.on("change", ({ key, isStale }) => void (isStale && staleKeys.push(key)));
-  await plexus.react(Target, ({ degrees }) => void handled.push(degrees), { kept: true }).ready;
+  await plexus.react(Target, ({ degrees }) => void handled.push(degrees)).ready;
+  await plexus.react(
+    Target,
+    ({ tank, degrees }) => void (tank === "A" && handledKept.push(degrees)),
+    { kept: true },
+  ).ready;
   await state.ready;
   const values = Array.from({ length: 20 }, (_, index) => index);
   for (const degrees of values.slice(0, 10)) await writer.set("A", degrees);
@@ -75,6 +80,9 @@ test("each save runs a handler once, and is never stale", async () => {
   await writer.set("B", 20);
   await expect.poll(() => state.all("B")).toHaveLength(2);
   await expect.poll(() => handled).toEqual([...values, 20]);
+  // A snapshot can overtake the stream's messages, which this handler then skips.
+  await expect.poll(() => handledKept.at(-1)).toBe(19);
+  expect(handledKept).toEqual(values.filter((degrees) => handledKept.includes(degrees)));
   expect(staleKeys).toEqual([]);
 });
 

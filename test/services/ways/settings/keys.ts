@@ -42,6 +42,15 @@ export class Keys {
     await this.expect("shown", remaining);
   }
 
+  /** Expects the handler with `kept: true` to get strictly increasing values, up to the last. */
+  async expectKeptToRiseTo(last: number, device: Device): Promise<void> {
+    for (const [key] of this.#owners) {
+      await this.#expect.poll(() => device.handledKept(key).at(-1), { message: key }).toBe(last);
+      const values = device.handledKept(key);
+      this.#expect(values, key).toEqual([...new Set(values)].sort((a, b) => a - b));
+    }
+  }
+
   /** Waits until each device gives this result for each key. */
   async expect(
     aspect: "shown" | "changes" | "handled" | "handledKept",

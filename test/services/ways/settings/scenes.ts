@@ -41,9 +41,9 @@ export const scenes: readonly Scene[] = [
       await keys.delete();
       await keys.set(20);
       await keys.expect("handled", [...values, 20]);
-      // Under load, a snapshot or another replica's copy can overtake a stream's message.
-      if (site.nats !== undefined) return;
-      await keys.expect("handledKept", [...values, 20], [plexus]);
+      // A snapshot can overtake a stream's messages, which the handler then skips.
+      if (site.nats !== undefined) await keys.expectKeptToRiseTo(20, plexus);
+      else await keys.expect("handledKept", [...values, 20], [plexus]);
     },
   },
   {
