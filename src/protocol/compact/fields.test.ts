@@ -49,3 +49,11 @@ test.each([
 ])("%s is refused", (_, hex) => {
   expect(() => decodeFields(bytesOf(hex))).toThrow(PeerError);
 });
+
+test("encoded fields are not changed by later ones, and contain nothing of earlier ones", () => {
+  const first = encodeFields({ key: "a" });
+  encodeFields({ key: "ü".repeat(200), version: 2 ** 40 });
+  const second = encodeFields({ key: "b" });
+  expect([...first]).toEqual([3, 5, 1, 97]);
+  expect([...second]).toEqual([3, 5, 1, 98]);
+});
