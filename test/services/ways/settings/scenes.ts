@@ -41,6 +41,8 @@ export const scenes: readonly Scene[] = [
       await keys.delete();
       await keys.set(20);
       await keys.expect("handled", [...values, 20]);
+      // The released libraries run such a handler again for a replica's copy.
+      if (site.nats !== undefined && site.plan.clients.name !== "current") return;
       // A snapshot can overtake a stream's messages, which the handler then skips.
       if (site.nats !== undefined) await keys.expectKeptToRiseTo(20, plexus);
       else await keys.expect("handledKept", [...values, 20], [plexus]);
