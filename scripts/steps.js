@@ -224,6 +224,12 @@ const releaseStages = [
     minutesMax: 20,
   },
   {
+    name: "oldest-nats",
+    proves: "the NATS tests of CI also pass on the system's nats-server, which is 2.9 on Debian 12",
+    command: `TEST_NATS=system ${vitest} --project services test/services/nats/`,
+    minutesMax: 20,
+  },
+  {
     name: "home-assistant",
     proves:
       "a real Home Assistant shows and commands announced types, and reads devices as plexo does",

@@ -87,7 +87,7 @@ function vitest(files) {
     options: ["--tags-filter=!long"],
     node,
     cwd: copy,
-    env: { PATH },
+    env: { PATH, TEST_NATS: "system" },
   });
 }
 

@@ -61,7 +61,8 @@ jobs:
       - run: chown -R root . "$HOME"
       - if: inputs.suite == 'release'
         run: apt-get update && apt-get install -y --no-install-recommends iproute2 nftables python3-venv
-      - if: matrix.step == 'clients'
+      # Go builds the current nats-server, and a generated client.
+      - if: matrix.step == 'services' || inputs.suite == 'release'
         uses: actions/setup-go@v6
         with:
           go-version-file: test/release/clients/go/go.mod

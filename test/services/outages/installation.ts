@@ -169,7 +169,7 @@ export class Installation {
         return shared(`mqtt://${address}`);
       }
       case "NATS":
-        await this.#prints(this.start("pi", [inject("natsServer")]), "Server is ready");
+        await this.#prints(this.start("pi", [inject("systemNatsServer")]), "Server is ready");
         return shared(`nats://${address}`);
       case "a bridge": {
         const { serve } = await this.#openRoute("NATS");

@@ -85,7 +85,7 @@ function linkOf(publisherUrl: string, subscriberUrl: string = publisherUrl): Lin
 }
 
 async function natsLink(context: TestContext, delayMs: number, query: string): Promise<Link> {
-  const server = await NatsServer.start(inject("natsServer"), { jetstream: true });
+  const server = await NatsServer.start(inject("systemNatsServer"), { jetstream: true });
   context.onTestFinished(() => server[Symbol.asyncDispose]());
   const [near, far] = await addressesOf(context, delayMs, server.port);
   return linkOf(`nats://${near}${query}`, `nats://${far}${query}`);

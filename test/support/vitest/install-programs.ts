@@ -3,6 +3,7 @@
  * collide, count against the timeouts of tests, and take CPU time from tests that depend on real time.
  */
 import { rm } from "node:fs/promises";
+import process from "node:process";
 import type { TestProject } from "vitest/node";
 import { setUpNamespaces } from "../../services/interop/epgm/namespaces.ts";
 import { type BrowserName, setUpBrowser } from "../set-up/browsers.ts";
@@ -13,7 +14,7 @@ import { setUpMicroPython } from "../set-up/micropython.ts";
 import { MissingPeer } from "../set-up/missing-peer.ts";
 import { setUpMosquitto } from "../set-up/mosquitto.ts";
 import { setUpNatsPy } from "../set-up/nats-py.ts";
-import { setUpNatsServer } from "../set-up/nats-server.ts";
+import { setUpCurrentNatsServer, setUpNatsServer } from "../set-up/nats-server.ts";
 import { setUpOpenApi } from "../set-up/openapi.ts";
 import { setUpPackedProject } from "../set-up/packed-project.ts";
 import { setUpPaho } from "../set-up/paho.ts";
@@ -24,7 +25,9 @@ import { installShells } from "../set-up/shells.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
+    /** The current release, or the system's with `TEST_NATS=system`. */
     readonly natsServer: string;
+    readonly systemNatsServer: string;
     /** The folder of a project in which the packed plexo is installed. Tests work on copies. */
     readonly packedProject: string;
   }
@@ -74,8 +77,14 @@ export default async function installPrograms(project: TestProject): Promise<() 
 
 /** Programs that a whole folder needs. If one is missing, the run ends. */
 async function installServices(project: TestProject, isSelected: IsSelected): Promise<void> {
-  if (isSelected("nats", "outages/", "quickstart/", "workers/", "package/service.")) {
+  if (isSelected("outages/", "quickstart/")) {
     const { file, version } = await setUpNatsServer();
+    console.log(`nats-server ${version}: ${file}`);
+    project.provide("systemNatsServer", file);
+  }
+  if (isSelected("nats", "workers/", "package/service.")) {
+    const setUp = process.env["TEST_NATS"] === "system" ? setUpNatsServer : setUpCurrentNatsServer;
+    const { file, version } = await setUp();
     console.log(`nats-server ${version}: ${file}`);
     project.provide("natsServer", file);
   }
