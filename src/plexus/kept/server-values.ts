@@ -35,6 +35,8 @@ export interface ServerValuesOwner {
   /** @param isForReactants False if reactants get its message from the stream. */
   added(value: ServerValue, isForReactants: boolean): void;
   removed(key: string): void;
+  /** `unreadCount` may have fallen. */
+  caughtUp(): void;
   /** See `StoreWatcher.withdrawn`. */
   withdrawn?(key: string): void;
   failed(key: string, cause: unknown): void;
@@ -77,6 +79,11 @@ export class ServerValues {
 
   constructor(owner: ServerValuesOwner) {
     this.#owner = owner;
+  }
+
+  /** How many stores owe their values; see `StoreWatch.problem`. */
+  get unreadCount(): number {
+    return [...this.#watches.values()].filter(({ problem }) => problem !== undefined).length;
   }
 
   /** Reads what servers have stored. Resolves when the existing values have arrived. */
@@ -131,10 +138,16 @@ export class ServerValues {
           if (this.#delete(key)) this.#owner.removed(key);
         });
       },
+      caughtUp: () => void this.#caughtUp(),
     });
     void watch.ready.then(() => (isUpToDate = true));
     this.#watches.set(store, watch);
     return watch;
+  }
+
+  async #caughtUp(): Promise<void> {
+    for (const { ended } of [...this.#held.values()]) await ended;
+    if (!this.#isClosed) this.#owner.caughtUp();
   }
 
   /** Each server withdraws its copy of a deleted record, but one that is killed or paused cannot. */

@@ -5,6 +5,7 @@ import { isSameSecret } from "../../../io/websocket-listener.ts";
 import type { Catalog } from "../../../server/catalog/catalog.ts";
 import { tokenOf } from "../../../server/http/access.ts";
 import { Problem } from "../../../server/http/problem.ts";
+import { SentStore } from "../../../server/store/sent-store.ts";
 import { type Sample, textOf } from "../../../tools/metric-text.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { Tokens } from "./access.ts";
@@ -19,7 +20,7 @@ export interface Part {
 interface Watched {
   readonly partsNow: () => readonly Part[];
   /** A 200 waits for it, because a rolling deploy then stops the next server. It never rejects. */
-  readonly caughtUp: Promise<void>;
+  readonly caughtUp: () => Promise<void>;
 }
 
 /** If `/health` waited longer, a liveness probe could kill a server with a large bucket at every start. */
@@ -34,6 +35,44 @@ export async function catchUp(catalog: Catalog, shell: Shell): Promise<void> {
   );
   if (!isPending) return;
   report(shell, "still reading the durable values; they turn stale if all other servers stop now");
+}
+
+/** Fails while the server could not read the durable values from a NATS bucket. */
+export class BucketPart implements Part {
+  readonly name = "bucket";
+  /** The part is listed only after a failure, because most servers have no bucket. */
+  #hasFailed = false;
+  #caughtUp: Promise<void> | undefined;
+  readonly #catalog: Catalog;
+  readonly #shell: Shell;
+
+  /** @param opened Resolves when the transports are open. */
+  constructor(catalog: Catalog, shell: Shell, opened: Promise<unknown>) {
+    this.#catalog = catalog;
+    this.#shell = shell;
+    this.#caughtUp = opened.then(
+      () => catchUp(catalog, shell),
+      () => {},
+    );
+  }
+
+  get isListed(): boolean {
+    return this.problem() !== undefined || this.#hasFailed;
+  }
+
+  problem(): string | undefined {
+    const problem = SentStore.of(this.#catalog.plexus)?.bucketProblem;
+    if (problem === undefined) return undefined;
+    this.#hasFailed = true;
+    this.#caughtUp = undefined;
+    return problem;
+  }
+
+  /** After a failure it waits again, because values that were read late must be shared too. */
+  caughtUp(): Promise<void> {
+    this.#caughtUp ??= catchUp(this.#catalog, this.#shell);
+    return this.#caughtUp;
+  }
 }
 
 export function healthMetricsOf(parts: readonly Part[]): string {
@@ -53,7 +92,7 @@ export async function respondWithHealth(
     const headers = { "content-type": "application/problem+json", "www-authenticate": "Bearer" };
     return void response.writeHead(401, headers).end(json);
   }
-  if (partsNow().every((part) => part.problem() === undefined)) await caughtUp;
+  if (partsNow().every((part) => part.problem() === undefined)) await caughtUp();
   const parts = partsNow().map((part) => {
     const problem = part.problem();
     return { name: part.name, isOk: problem === undefined, problem };

@@ -23,7 +23,7 @@ import { keptByBridge } from "../bridge/devices.ts";
 import { openBrowser } from "../console/open-browser.ts";
 import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
-import { catchUp, healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
+import { BucketPart, healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
 import { Log } from "./log.ts";
 import { watchLosses } from "./losses.ts";
 import { Observer } from "./observer.ts";
@@ -114,16 +114,17 @@ export async function serve(
     server.maxConnections += clientsMaxDefault;
     parts.push({ name: "websocket", problem: () => undefined });
     const storePart = { name: "store", problem: () => store?.problem };
-    const partsNow = (): Part[] =>
-      store?.publisher || store?.problem ? [...parts, storePart] : parts;
-    gateway.otherMetrics = () => healthMetricsOf(partsNow());
     const opened = Promise.all(
       transports.map((each) => each.opened.then(() => store?.findSubscribers())),
     );
-    const caughtUp = opened.then(
-      () => catchUp(catalog, shell),
-      () => {},
-    );
+    const bucket = new BucketPart(catalog, shell, opened);
+    const caughtUp = (): Promise<void> => bucket.caughtUp();
+    const partsNow = (): Part[] => [
+      ...parts,
+      ...(store?.publisher || store?.problem ? [storePart] : []),
+      ...(bucket.isListed ? [bucket] : []),
+    ];
+    gateway.otherMetrics = () => healthMetricsOf(partsNow());
     start((request, response) => {
       const [path = ""] = request.url?.split("?") ?? [];
       if (path === "/health")

@@ -12,14 +12,16 @@ import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { textOfToken } from "../../../protocol/nats-bucket.ts";
 import { PeerError, StoreError } from "../../../util/errors.ts";
+import { classifyError } from "../server-errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
 import { entryOf, impulseOf, isMarker, isWithdrawalMarker, type StoredMessage } from "./entry.ts";
 import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";
-import { BucketReader } from "./reader.ts";
+import type { ReaderUser, SharedReaders } from "./shared-readers.ts";
 import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
 
 export interface WatchParts {
   readonly bucket: Bucket;
+  readonly readers: SharedReaders;
   readonly topic: string;
   readonly watcher: StoreWatcher;
   /** Fetches the topic's last message from the stream. Rejects if the server does not reply. */
@@ -32,22 +34,30 @@ const keysMax = 100_000;
 /** How long `ready` waits for a connection, and then for each next entry. */
 const connectMsMax = 2_000;
 const silenceMsMax = 5_000;
+/** The delays between retries at a limit of the server, which may be reached only for a moment. */
+const limitDelays = { retryMinMs: 500, retryMaxMs: refusalMs } as const;
 
 export class BucketWatch implements StoreWatch {
   readonly ready: Promise<boolean>;
+  problem: string | undefined;
   readonly #parts: WatchParts;
   readonly #fallback = new StreamFallback();
   /** The keys that the watcher has, each with the `versionOf` its value. */
   readonly #known = new Map<string, string>();
   /** The values read so far, oldest first; undefined once they have been passed on. */
   #snapshot: Map<string, StoredValue> | undefined;
-  #reader: BucketReader | undefined;
-  #previousReader: BucketReader | undefined;
+  #reader: ReaderUser | undefined;
   #hasRead = false;
+  /** True once it is known that this program has to work without the bucket. */
+  #isExcluded = false;
   /** Identifies the bucket that was read last. */
   #bucketCreatedMs: Bucket["createdMs"] | undefined;
   #resolveReady: ((isComplete: boolean) => void) | undefined;
-  readonly #readyTimeout = new Alarm(systemClock, () => this.#settleReady(false));
+  readonly #readyTimeout = new Alarm(systemClock, () => {
+    this.#noteUnread(this.#errorOf("the NATS server has not sent them in time"));
+    this.#settleReady(false);
+  });
+  readonly #limitBackOff = new BackOff(limitDelays);
   readonly #backOff = new BackOff(retryDelays);
   readonly #retry = new Alarm(systemClock, () => this.restart());
 
@@ -67,35 +77,36 @@ export class BucketWatch implements StoreWatch {
   /** Reads the topic from the start. While there is no connection, it only stops reading. */
   restart(): void {
     this.#stop();
-    const { bucket, topic } = this.#parts;
+    const { bucket, readers, topic } = this.#parts;
     if (!bucket.isUsable) return;
-    // Otherwise an unstable connection would pile up consumers.
-    this.#previousReader?.deleteConsumer();
     const snapshot = new Map<string, StoredValue>();
     this.#snapshot = snapshot;
-    this.#reader = new BucketReader(bucket, topic, "all", {
+    this.#reader = {
       entry: (token, message) => this.#receive(token, message),
       caughtUp: () => void this.#caughtUp(snapshot),
       failed: (cause) => this.#failed(cause),
-    });
+      progressed: () => this.#progressed(),
+    };
+    readers.join(topic, this.#reader);
   }
 
   #stop(): void {
-    if (this.#reader !== undefined) this.#parts.watcher.interrupted?.();
-    this.#reader?.close();
-    this.#previousReader = this.#reader ?? this.#previousReader;
+    const { readers, topic, watcher } = this.#parts;
+    if (this.#reader !== undefined) {
+      readers.leave(topic, this.#reader);
+      watcher.interrupted?.();
+    }
     this.#reader = undefined;
     this.#snapshot = undefined;
     this.#retry.set(undefined);
   }
 
-  /** See `BucketReader.denied`. */
-  denied(subject: string, cause: unknown): void {
-    this.#reader?.denied(subject, cause);
+  #progressed(): void {
+    if (this.#resolveReady) this.#readyTimeout.set(systemClock.nowMs() + silenceMsMax);
   }
 
   #receive(token: string, message: StoredMessage): void {
-    if (this.#resolveReady) this.#readyTimeout.set(systemClock.nowMs() + silenceMsMax);
+    this.#progressed();
     if (token === purgeRecordToken) {
       this.#dropRevived(message);
       return;
@@ -158,7 +169,10 @@ export class BucketWatch implements StoreWatch {
     if (snapshot !== this.#snapshot) return;
     this.#snapshot = undefined;
     this.#hasRead = true;
+    this.problem = undefined;
+    this.#limitBackOff.worked(Number.POSITIVE_INFINITY);
     this.#backOff.worked(Number.POSITIVE_INFINITY);
+    this.#parts.bucket.ended(`reach ${this.#parts.topic}`);
     this.#parts.bucket.ended(`read ${this.#parts.topic}`);
     if (last !== undefined && last !== "unknown" && this.#fallback.prefers(last)) {
       snapshot.set("", last);
@@ -194,19 +208,33 @@ export class BucketWatch implements StoreWatch {
   #failed(cause: unknown): void {
     const { bucket, topic } = this.#parts;
     this.#stop();
+    const error = this.#errorOf(cause);
     if (!isRefusal(cause)) {
       // The stream is no substitute now: the bucket may know that its message was withdrawn.
       bucket.doubt();
       this.#retry.set(systemClock.nowMs() + this.#backOff.next());
+      // A failure that ends before the timeout of `ready`, such as an election, needs no incident.
+      if (this.problem === undefined) return;
+      this.#noteUnread(error);
+      bucket.report(`reach ${topic}`, error, topic);
       return;
     }
     // `Bucket.open` has reported its own refusal.
-    if (!(cause instanceof StoreError)) {
-      const error = bucket.errorOf(`does not deliver the values of ${topic}`, cause, topic);
-      bucket.report(`read ${topic}`, error, topic);
-    }
-    this.#retry.set(systemClock.nowMs() + refusalMs);
+    if (!(cause instanceof StoreError)) bucket.report(`read ${topic}`, error, topic);
+    this.#isExcluded = cause instanceof StoreError || !classifyError(cause).isTransient;
+    this.#noteUnread(error);
+    const delayMs = this.#isExcluded ? refusalMs : this.#limitBackOff.next();
+    this.#retry.set(systemClock.nowMs() + delayMs);
     if (!this.#hasRead) void this.#useStreamOnly();
+  }
+
+  #errorOf(cause: unknown): StoreError {
+    const { bucket, topic } = this.#parts;
+    return bucket.errorOf(`does not deliver the values of ${topic}`, cause, topic);
+  }
+
+  #noteUnread({ message }: StoreError): void {
+    this.problem = this.#hasRead || this.#isExcluded ? undefined : message;
   }
 
   async #useStreamOnly(): Promise<void> {
