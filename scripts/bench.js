@@ -16,6 +16,9 @@ import process from "node:process";
  * @type {Readonly<Record<string, Benchmark>>}
  */
 const mainParts = {
+  quickstart: {
+    about: "the CPU time of a message with zod on a mesh, beside nats.js and a socket",
+  },
   "in-process": { about: "delivery beside EventEmitter, mitt and RxJS", needsRivals: true },
   types: { about: "in-process delivery with many types" },
   codec: { about: "JSON decoding with schema validation, beside JSON.parse" },
@@ -83,7 +86,7 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       quickstart, workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
   --saved         results: fill the page from the saved results, without measuring

@@ -8,6 +8,7 @@ import { keptTypesTitle } from "../kept-types/measure.ts";
 import { machine } from "../machine.ts";
 import { meshTables } from "../mesh/table.ts";
 import { pythonClientTitle } from "../python-client/table.ts";
+import { quickstartTable, quickstartTitles } from "../quickstart/table.ts";
 import { recordTitle } from "../record/table.ts";
 import type { Result } from "../results-file.ts";
 import { settingsTitle } from "../settings/measure.ts";
@@ -17,6 +18,7 @@ import { clientsTable, webSocketTable } from "../websocket/table.ts";
 import { workersTable } from "../workers/table.ts";
 import { type Comparison, ResultReader } from "./reader.ts";
 
+const { steady, bursts } = quickstartTitles;
 const oneWay = "TCP pair, one way, 64 B";
 const pubSub = "Pub/sub, 16 subscribers, 64 B";
 const request = "Requests, 1 open at once";
@@ -24,6 +26,11 @@ const newcomer = "Kept values, a newcomer, from the start";
 const killed = "Kept values, until a killed sender's are stale";
 
 const headline: readonly Comparison[] = [
+  ["zod on a mesh, steady, µs of CPU time", steady, "plexo", "nats.js"],
+  ["", steady, "plexo", "bare node:net"],
+  ["the same in bursts", bursts, "plexo", "nats.js"],
+  ["", bursts, "plexo", "bare node:net"],
+  ["the same, kept and read by a state", bursts, "plexo, kept, with a state", "nats.js"],
   ["in one process, ns per message", "In-process, 1 reactant", "plexo Plexus", "EventEmitter"],
   ["TCP, 64 B, messages/s", oneWay, "plexo raw", "zeromq PAIR"],
   ["", oneWay, "plexo raw", "nats.js"],
@@ -69,6 +76,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
   );
   const epgm = read.text("EPGM, at most 100 Mbit/s").split("\n");
   return {
+    quickstart: quickstartTable(read),
     headline: read.ratios(headline),
     "set-up": `Machine: ${machine}.\n\nPeers: ${[read.text("Peers"), ...libraries].join("; ")}.`,
     "in-process": read.matrix("library", {

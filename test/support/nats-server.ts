@@ -76,6 +76,10 @@ export class NatsServer implements AsyncDisposable {
     return `127.0.0.1:${this.port}`;
   }
 
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
   /** The path of a file in the server's folder. */
   path(name: string): string {
     return join(this.#folder, name);
