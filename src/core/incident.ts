@@ -158,6 +158,7 @@ export interface OtherIncident extends IncidentBase {
     | "readings-withheld"
     | "never-expires"
     | "unprotected"
+    | "unreplicated"
     | "option-ignored"
     | "slow-subscriber"
     | "slow-handler";

@@ -90,7 +90,10 @@ export interface NatsStreamOptions {
   readonly bytesMax?: number | undefined;
   /** How long the stream keeps a message. `Infinity` means no limit. Default: a week. */
   readonly ageMsMax?: number | undefined;
-  /** How many servers of a cluster store the stream. Default: 1. */
+  /**
+   * How many servers of a cluster store a new stream and its bucket. An `unreplicated` incident
+   * reports a single copy in a cluster, unless you set 1. Default: 1.
+   */
   readonly replicas?: number | undefined;
   /**
    * The retention policy. The stream keeps messages within the limits above (`limits`, the

@@ -38,6 +38,9 @@ export const bytesMaxRequired = 10_113;
 /** Source: `JSConsumerMaxPendingAckExcessErrF`. */
 export const ackPendingExceeded = 10_121;
 
+/** Source: `JSMaximumConsumersLimitErr`. */
+export const consumerLimitReached = 10_026;
+
 const storeFailed = 10_077;
 /** The account, the server or the cluster has no room for a stream, a consumer or a message. */
 const limitCodes: ReadonlySet<unknown> = new Set([10_002, 10_005, 10_023, 10_026, 10_028, 10_047]);
@@ -50,6 +53,9 @@ const startJetStream =
 const moreStorage = "give the server or the account more storage, or lower the stream's limit";
 const shareService =
   "let the programs that share its messages use one service, and remove the consumer of a replaced subscription";
+const moreConsumers =
+  "raise max_consumers of the account or the stream. If neither sets it, nats-server 2.15 allows 1,000: " +
+  'add "jetstream { limits { default_max_consumers: -1 } }" to the configuration of each server, and restart it';
 const smallerMessage = "send it in parts, or raise the limit of the stream";
 
 const missingJetStream = transient("server", startJetStream);
@@ -64,7 +70,7 @@ const known: ReadonlyMap<unknown, ErrorClassification> = new Map([
   [10_005, transient("server", "start the servers that are missing, or ask for fewer replicas")],
   [10_013, transient("server")],
   [10_023, transient("server", moreStorage)],
-  [10_026, transient("server", "end other consumers, or raise the limit (max_consumers)")],
+  [consumerLimitReached, transient("server", moreConsumers)],
   [10_028, transient("server", moreStorage)],
   [10_039, missingJetStream],
   [10_047, transient("server", moreStorage)],

@@ -11,6 +11,7 @@ import { noRoomError } from "../../core/delivery.ts";
 import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { Origin } from "../../core/impulse-id.ts";
+import { failureIncident } from "../../core/incident.ts";
 import { closeWithin } from "../../core/linger.ts";
 import type { Patience } from "../../core/queue.ts";
 import type { BacklogStats } from "../../core/stats.ts";
@@ -33,7 +34,7 @@ import {
 } from "./headers.ts";
 import type { NatsLink } from "./link.ts";
 import { loadJetStream } from "./load-library.ts";
-import { classifyError, explain } from "./server-errors.ts";
+import { classifyError, consumerLimitReached, explain, isServerError } from "./server-errors.ts";
 import { CallCopies } from "./stream/call-copies.ts";
 import { Confirmations } from "./stream/confirmations.ts";
 import { type ConsumerOwner, StreamConsumer } from "./stream/consumer.ts";
@@ -139,9 +140,12 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       const failed = (what: string, cause: unknown): void => owner.failed(what, cause);
       this.record = new ServiceRecord({ stream, service, subjects, failed });
     }
-    this.#provisioner = new StreamProvisioner(options, subjects, () => {
-      const cause = new TransportError("all messages in it are lost");
-      owner.failed(`the stream ${options.name} was missing and has been created again`, cause);
+    this.#provisioner = new StreamProvisioner(options, subjects, {
+      recreated: () => {
+        const cause = new TransportError("all messages in it are lost");
+        owner.failed(`the stream ${options.name} was missing and has been created again`, cause);
+      },
+      report: (incident) => owner.report(incident),
     });
     this.requestTopics = new RequestTopics({
       provisioner: this.#provisioner,
@@ -446,7 +450,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       } catch (cause) {
         this.#tried(consumer);
         const what = `${consumer.target} cannot be consumed from the stream ${this.#options.name}`;
-        if (!consumer.isEnding) this.#owner.failed(what, cause);
+        if (!consumer.isEnding) {
+          const incident = failureIncident("connection-failed", what, cause);
+          const isAtLimit = isServerError(cause, consumerLimitReached);
+          this.#owner.report(isAtLimit ? { ...incident, message: explain(what, cause) } : incident);
+        }
         if (!classifyError(cause).isTransient) {
           if (consumer.isShared && !consumer.isEnding) this.#pairing.delete(consumer.target);
           this.#refused.set(consumer, new TransportError(explain(what, cause), { cause }));

@@ -19,6 +19,7 @@ describe("the URL of a NATS ganglion", () => {
       { stream: { name: "S", domain: "hub" }, inboxPrefix: "_IN" },
     ],
     ["nats://h?nkey=a.nk&ca=ca.pem", { nkeyFile: "a.nk", tls: { caFile: "ca.pem" } }],
+    ["nats://h?stream=S&replicas=3", { stream: { name: "S", replicas: 3 } }],
     ["nats://h?tls=true", { tls: {} }],
     ["nats://h?waitForServer", { waitForServer: true }],
     ["nats://h?waitForServer=true", { waitForServer: true }],
@@ -47,6 +48,7 @@ describe("the URL of a NATS ganglion", () => {
     ["nats://h?group=", /its group is empty$/],
     ["nats://h?stream=", /its stream is empty$/],
     ["nats://h?service=billing", /name one: stream=NAME$/],
+    ["nats://h?replicas=3", /name one: stream=NAME$/],
     ["nats://h?password=a", /its parameter password is unknown/],
   ])("%s is refused with a suggestion", (url, message) => {
     expect(() => readNatsUrl(url)).toThrow(UsageError);

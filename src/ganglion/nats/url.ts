@@ -83,6 +83,7 @@ const parameters = {
   service: asText,
   from: asText,
   domain: asText,
+  replicas: asNumber,
   ...commonParameters,
 };
 
@@ -106,13 +107,20 @@ export function readNatsUrl(url: string): NatsUrl {
         "?user=NAME&passwordFile=FILE, or give user and password as options",
     );
   }
-  const { passwordFile, ...values } = readParameters(url, new URLSearchParams(query), parameters);
+  const { passwordFile, replicas, ...values } = readParameters(
+    url,
+    new URLSearchParams(query),
+    parameters,
+  );
   const { inbox, credentials, nkey, ca, tls, stream, service, from, domain, ...others } = values;
   if (tls === false && ca !== undefined) {
     throw urlError(url, "it has tls=false, but ca requires TLS; remove one of them");
   }
-  if (stream === undefined && (service ?? from ?? domain) !== undefined) {
-    throw urlError(url, "service, from and domain are for a stream; name one: stream=NAME");
+  if (stream === undefined && (service ?? from ?? domain ?? replicas) !== undefined) {
+    throw urlError(
+      url,
+      "service, from, domain and replicas are for a stream; name one: stream=NAME",
+    );
   }
   const options = withoutUndefined({
     ...others,
@@ -122,7 +130,9 @@ export function readNatsUrl(url: string): NatsUrl {
     nkeyFile: nkey,
     tls: tls === true || ca !== undefined ? withoutUndefined({ caFile: ca }) : undefined,
     stream:
-      stream === undefined ? undefined : withoutUndefined({ name: stream, service, from, domain }),
+      stream === undefined
+        ? undefined
+        : withoutUndefined({ name: stream, service, from, domain, replicas }),
   });
   return { options, isTlsOff: tls === false, ...withoutUndefined({ passwordFile }) };
 }

@@ -2,7 +2,7 @@
  * Finds or creates the key-value bucket beside a stream, and reports its failures.
  *
  * A bucket is a stream with one message per subject. Source: NATS ADR-8, "JetStream based Key-Value
- * Stores". plexo never changes an existing bucket's settings.
+ * Stores". Only `addConsumer` changes a setting of an existing bucket.
  */
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
 import { Origin } from "../../../core/impulse-id.ts";
@@ -20,6 +20,7 @@ import {
   isServerError,
   streamNotFound,
 } from "../server-errors.ts";
+import type { ReplicationCheck } from "../stream/replication.ts";
 import { ownDescription, type StreamIdentity, subjectsOf } from "../stream/validation.ts";
 import type { Subjects } from "../subjects.ts";
 import { type StoredMessage, storedAtMsOf } from "./entry.ts";
@@ -38,6 +39,7 @@ export interface BucketParts {
   readonly inboxPrefix: string;
   /** Undefined before the first connection. */
   readonly manager: () => JetStreamManager | undefined;
+  readonly replication: ReplicationCheck;
   readonly report: (error: StoreError, topic: string | undefined) => void;
 }
 
@@ -171,6 +173,7 @@ export class Bucket {
       throw new StoreError(`its stream ${this.streamName} does not capture ${all}`);
     }
     this.ended("open");
+    this.#parts.replication.check(`the NATS bucket ${this.name}`, info);
     this.#checkSame(Date.parse(info.created));
     return { manager, name: this.streamName, domain: info.domain };
   }

@@ -11,6 +11,7 @@ import { systemClock } from "../../../io/clock.ts";
 import { encodeUtf8 } from "../../../protocol/utf8.ts";
 import { TransportError } from "../../../util/errors.ts";
 import type { NatsSubscription } from "../link.ts";
+import { addConsumer } from "../stream/add-consumer.ts";
 import type { Bucket, OpenBucket } from "./bucket.ts";
 import type { StoredMessage } from "./entry.ts";
 
@@ -89,7 +90,7 @@ export class BucketReader {
   async #start(isHeadersOnly: boolean): Promise<void> {
     const open = await this.#bucket.open();
     if (this.#isClosed) return;
-    const { name, num_pending: pendingCount } = await open.manager.consumers.add(open.name, {
+    const { name, num_pending: pendingCount } = await addConsumer(open.manager, open.name, {
       name: `plexo-${this.#inbox.slice(this.#inbox.lastIndexOf(".") + 1)}`,
       filter_subject: `${this.#prefix}*`,
       // With one entry per key this equals `last_per_subject`, for which some servers skip entries.

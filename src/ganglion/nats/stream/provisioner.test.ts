@@ -6,6 +6,8 @@ import { Subjects } from "../subjects.ts";
 import { completeStreamOptions } from "./options.ts";
 import { StreamProvisioner } from "./provisioner.ts";
 
+const owner = { recreated: () => {}, report: () => {} };
+
 // As nats-server 2.9.10 tells of its streams, and 2.14.5 where it is alone.
 test.each([
   ["on one server", false, { discard: "old" }, undefined],
@@ -18,7 +20,7 @@ test.each([
     const info = { config: { subjects: ["dev.plexo.>"], ...config }, created: "", cluster };
     const streams = { info: async () => info as unknown as StreamInfo };
     const options = completeStreamOptions({ name: "BREWERY" });
-    const keeper = new StreamProvisioner(options, new Subjects(undefined), () => {});
+    const keeper = new StreamProvisioner(options, new Subjects(undefined), owner);
     await keeper.open({ streams } as unknown as JetStreamManager);
     expect(keeper.mayRefuse).toBe(may);
   },
@@ -44,7 +46,7 @@ class StreamServer {
       return info();
     };
     const options = completeStreamOptions({ name: "BREWERY" });
-    const keeper = new StreamProvisioner(options, new Subjects(undefined), () => {});
+    const keeper = new StreamProvisioner(options, new Subjects(undefined), owner);
     await keeper.open({ streams: { info, update } } as unknown as JetStreamManager);
     return keeper;
   }

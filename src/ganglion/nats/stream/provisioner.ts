@@ -7,16 +7,19 @@
  */
 
 import type { JetStreamManager, StreamConfig, StreamInfo } from "@nats-io/jetstream";
+import type { Incident } from "../../../core/incident.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { TransportError, UsageError } from "../../../util/errors.ts";
 import { covers, overlaps } from "../../brokered/minimal-subscriptions.ts";
 import { classifyError, explain, isServerError, streamNotFound } from "../server-errors.ts";
 import type { Subjects } from "../subjects.ts";
+import { addConsumer } from "./add-consumer.ts";
 import { consumerNameOf } from "./consumer-name.ts";
 import { duplicateWindowMsDefault } from "./duplicate-window.ts";
 import { MessageSizeLimit } from "./message-size-limit.ts";
 import type { CompleteStreamOptions } from "./options.ts";
+import { isUnreplicated, ReplicationCheck } from "./replication.ts";
 import { findDivertingTransform, type SubjectRules } from "./subject-transforms.ts";
 import {
   mismatchesOf,
@@ -30,6 +33,8 @@ const bytesMaxDefault = 1024 ** 3;
 const ageMsMaxDefault = 7 * 24 * 3_600_000;
 /** Source: `JSStreamInvalidConfigF`. */
 const invalidStreamConfig = 10_052;
+/** Source: `JSStreamNameExistErr`. */
+const streamNameInUse = 10_058;
 const nsPerMs = 1_000_000;
 /**
  * Concurrent stream updates overwrite each other. So each program checks after a while whether its
@@ -47,6 +52,12 @@ export interface Backlog {
   readonly count: number;
 }
 
+interface ProvisionerOwner {
+  /** Called when the stream was lost with its messages, and has been recreated. */
+  recreated(): void;
+  report(incident: Incident): void;
+}
+
 export class StreamProvisioner {
   readonly #options: CompleteStreamOptions;
   readonly #subjects: Subjects;
@@ -59,6 +70,7 @@ export class StreamProvisioner {
   #duplicateWindowMs = 0;
   #mayRefuse = false;
   #isOwn = false;
+  #isUnreplicated = false;
   /** With interest retention: the subjects, of those in use, that have a durable consumer. */
   readonly #awaitedSubjects = new Set<string>();
   /**
@@ -66,13 +78,16 @@ export class StreamProvisioner {
    */
   readonly #additions = new Map<string, Promise<void>>();
   #lastAddition: Promise<void> = Promise.resolve();
-  readonly #recreated: () => void;
+  readonly #owner: ProvisionerOwner;
+  readonly #replication: ReplicationCheck;
 
-  /** @param recreated Called when the stream was lost with its messages, and has been recreated. */
-  constructor(options: CompleteStreamOptions, subjects: Subjects, recreated: () => void) {
+  constructor(options: CompleteStreamOptions, subjects: Subjects, owner: ProvisionerOwner) {
     this.#options = options;
     this.#subjects = subjects;
-    this.#recreated = recreated;
+    this.#owner = owner;
+    this.#replication = new ReplicationCheck(options.given.replicas, (incident) =>
+      owner.report(incident),
+    );
   }
 
   /** As the server last described it. */
@@ -104,10 +119,12 @@ export class StreamProvisioner {
   async open(manager: JetStreamManager): Promise<void> {
     this.#manager = manager;
     this.#awaitedSubjects.clear();
-    const { name } = this.#options;
+    const { name, given } = this.#options;
     const config = (await this.#find()) ?? (await this.#create(manager));
     const { all } = this.#subjects;
-    const faults = mismatchesOf(config, this.#options.given, all);
+    // A program without the option may have started first. That has been reported.
+    const replicas = this.#isOwn && this.#isUnreplicated ? undefined : given.replicas;
+    const faults = mismatchesOf(config, { ...given, replicas }, all);
     if (faults.length === 0) {
       if (all !== undefined) await this.ensureCaptured(all);
       return;
@@ -207,8 +224,8 @@ export class StreamProvisioner {
     const { name } = this.#options;
     const subject = this.#deadLetters;
     // If the stream cannot capture the subject, publishing the dead letter fails and is reported.
-    if (!(await this.ensureCaptured(subject))) return;
-    await this.#manager?.consumers.add(name, {
+    if (!(await this.ensureCaptured(subject)) || this.#manager === undefined) return;
+    await addConsumer(this.#manager, name, {
       durable_name: consumerNameOf("plexo-holds", subject),
       description: "plexo: lets the stream keep dead letters within its limits",
       ack_policy: "explicit",
@@ -302,9 +319,7 @@ export class StreamProvisioner {
       if (tries === triesMax) break;
       const others = subjects.filter((each) => !covers(namespace, each));
       await this.#manager?.streams.update(name, { subjects: [...others, namespace] });
-      await new Promise<void>((resolve) => {
-        systemClock.startTimer(backOff.next(), resolve).unref();
-      });
+      await pause(backOff);
     }
     throw new TransportError(
       `the stream ${name} does not capture ${namespace} yet: other programs update it at the same time`,
@@ -325,12 +340,19 @@ export class StreamProvisioner {
     }
   }
 
-  #update({
-    config,
-    created,
-    cluster,
-    domain,
-  }: StreamInfo & Partial<StreamIdentity>): StreamConfig {
+  /** Until a new stream has a leader, a cluster denies that it exists, or does not reply. */
+  async #findNew(): Promise<StreamConfig | undefined> {
+    const backOff = new BackOff(tryPauses);
+    for (let tries = 1; tries < triesMax; tries++) {
+      const config = await this.#find().catch(() => undefined);
+      if (config !== undefined) return config;
+      await pause(backOff);
+    }
+    return await this.#find();
+  }
+
+  #update(info: StreamInfo & Partial<StreamIdentity>): StreamConfig {
+    const { config, created, cluster, domain } = info;
     this.#captured = subjectsOf(config);
     this.#rules = config;
     const { all } = this.#subjects;
@@ -342,6 +364,8 @@ export class StreamProvisioner {
     // Newer standalone servers also describe a cluster, but without a name.
     this.#mayRefuse = config.discard === "new" || cluster?.name !== undefined;
     this.#isOwn = config.description === ownDescription;
+    this.#isUnreplicated = isUnreplicated(info);
+    this.#replication.check(`the stream ${this.#options.name}`, info);
     return config;
   }
 
@@ -360,7 +384,7 @@ export class StreamProvisioner {
       );
     }
     const config = await this.#create(this.#manager);
-    this.#recreated();
+    this.#owner.recreated();
     return config;
   }
 
@@ -391,7 +415,8 @@ export class StreamProvisioner {
       return this.#update(info);
     } catch (cause) {
       // Another program may have created the stream concurrently.
-      const found = await this.#find();
+      const isTaken = isServerError(cause, streamNameInUse);
+      const found = await (isTaken ? this.#findNew() : this.#find());
       if (found !== undefined) return found;
       const what = explain(`the stream ${name} cannot be created`, cause);
       const options = { cause, details: { stream: name } };
@@ -400,4 +425,10 @@ export class StreamProvisioner {
       throw isMistake ? new UsageError(what, options) : new TransportError(what, options);
     }
   }
+}
+
+function pause(backOff: BackOff): Promise<void> {
+  return new Promise((resolve) => {
+    systemClock.startTimer(backOff.next(), resolve).unref();
+  });
 }
