@@ -197,6 +197,7 @@ const releaseStages = [
   },
   ...Object.entries({
     "nats-faults": "no message is lost when NATS servers and programs are killed under load",
+    "nats-cluster": "no confirmed setting or job is missing after a leader's crash and a deploy",
     settings: "settings work with the servers and clients of 0.6 and 0.7, and survive an upgrade",
     "mqtt-bursts": "retained messages arrive from a default mosquitto, or an incident says why not",
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",

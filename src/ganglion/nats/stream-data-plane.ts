@@ -281,7 +281,10 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       this.#link.publish(subject, bytes, publishOptionsOf(headers), headers.length + bytes.length);
       return;
     }
-    if (!this.#hasCheckedConsumers) void this.#warnIfNoConsumers();
+    if (!this.#hasCheckedConsumers) {
+      void this.#warnIfNoConsumers();
+      this.#provisioner.checkReplication();
+    }
     const { idempotencyKey, isIndependent, mustBeKept } = this.confirmations.of(impulse) ?? {};
     const messageId =
       idempotencyKey === undefined
@@ -440,6 +443,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
             consumer.start(manager, consumer.subject, this.#provisioner.state);
           if (await this.requestTopics.tryToStart(consumer, startUncaptured)) return;
           const filter = await this.#filterOf(consumer.subject);
+          this.#provisioner.checkReplication();
           // A work queue allows only one consumer for each subject.
           if (this.#isForState(consumer) && this.#provisioner.state.retention === "workqueue")
             return;

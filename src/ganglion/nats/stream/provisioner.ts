@@ -70,7 +70,7 @@ export class StreamProvisioner {
   #duplicateWindowMs = 0;
   #mayRefuse = false;
   #isOwn = false;
-  #isUnreplicated = false;
+  #info: StreamInfo | undefined;
   /** With interest retention: the subjects, of those in use, that have a durable consumer. */
   readonly #awaitedSubjects = new Set<string>();
   /**
@@ -122,8 +122,9 @@ export class StreamProvisioner {
     const { name, given } = this.#options;
     const config = (await this.#find()) ?? (await this.#create(manager));
     const { all } = this.#subjects;
-    // A program without the option may have started first. That has been reported.
-    const replicas = this.#isOwn && this.#isUnreplicated ? undefined : given.replicas;
+    // A program without the option may have started first. `checkReplication` reports that.
+    const hasDefault = this.#isOwn && this.#info !== undefined && isUnreplicated(this.#info);
+    const replicas = hasDefault ? undefined : given.replicas;
     const faults = mismatchesOf(config, { ...given, replicas }, all);
     if (faults.length === 0) {
       if (all !== undefined) await this.ensureCaptured(all);
@@ -133,6 +134,12 @@ export class StreamProvisioner {
       `the stream ${name} exists with other settings: ${faults.join("; ")}. Change it, or the options`,
       { details: { stream: name, faults } },
     );
+  }
+
+  /** Call it when the stream is used, because a program has no incident listener during `open`. */
+  checkReplication(): void {
+    if (this.#info !== undefined)
+      this.#replication.check(`the stream ${this.#options.name}`, this.#info);
   }
 
   /** The stream's size limit for a message, as last known. */
@@ -364,8 +371,7 @@ export class StreamProvisioner {
     // Newer standalone servers also describe a cluster, but without a name.
     this.#mayRefuse = config.discard === "new" || cluster?.name !== undefined;
     this.#isOwn = config.description === ownDescription;
-    this.#isUnreplicated = isUnreplicated(info);
-    this.#replication.check(`the stream ${this.#options.name}`, info);
+    this.#info = info;
     return config;
   }
 
