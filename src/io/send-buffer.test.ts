@@ -297,3 +297,21 @@ describe("SendBuffer, close", () => {
     expect([target.taken, target.writableCount]).toEqual(["abab", 0]);
   });
 });
+
+test("messages that wait behind a slow write become one piece", async () => {
+  const { buffer, target } = bufferOf();
+  target.takesAtOnce = false;
+  put(buffer, "first");
+  buffer.flush();
+  const taken = ["a", "b", "c"].map((text) => {
+    put(buffer, text);
+    return buffer.taken();
+  });
+
+  target.complete(buffer);
+  target.complete(buffer);
+
+  await Promise.all(taken);
+  expect(target.taken).toBe("firstabc");
+  expect(target.writes.map((pieces) => pieces.length)).toEqual([1, 1]);
+});

@@ -216,8 +216,20 @@ export class SendBuffer {
   #enqueueChunk(): void {
     this.#limit = 0;
     if (this.#start === this.#end) return;
+    this.#reopenLastPiece();
     this.#enqueue(this.#chunk.bytes.subarray(this.#start, this.#end));
     this.#start = this.#end;
+  }
+
+  /** Joins neighbouring parts of the chunk. Behind a slow write, each message would be a piece of its own. */
+  #reopenLastPiece(): void {
+    const last = this.#queue.at(-1);
+    if (last === undefined || this.#filter !== undefined) return;
+    if (last.buffer !== this.#chunk.bytes.buffer) return;
+    if (last.byteOffset + last.length !== this.#start) return;
+    this.#queue.pop();
+    this.#queuedBytes -= last.length;
+    this.#start = last.byteOffset;
   }
 
   #enqueue(bytes: Uint8Array): void {
@@ -239,15 +251,19 @@ export class SendBuffer {
 
   #takePieces(): Uint8Array[] {
     const pieces: Uint8Array[] = [];
+    let wholeCount = 0;
     for (let room = this.#writeMax; room > 0; ) {
-      const piece = this.#queue.shift();
+      const piece = this.#queue[wholeCount];
       if (piece === undefined) break;
       const taken = piece.length <= room ? piece : piece.subarray(0, room);
-      if (taken !== piece) this.#queue.unshift(piece.subarray(room));
+      if (taken === piece) wholeCount += 1;
+      else this.#queue[wholeCount] = piece.subarray(room);
       pieces.push(taken);
       this.#writingBytes += taken.length;
       room -= taken.length;
     }
+    // In a long queue, each `shift` would move all other pieces.
+    this.#queue = this.#queue.slice(wholeCount);
     return pieces;
   }
 
