@@ -7,6 +7,9 @@ const varintBytesMax = 8;
 /** ASCII up to this length is joined faster than `TextDecoder` is called, and gives a flat string. */
 const shortTextMax = 12;
 
+/** The last result of `repeatedText`. */
+let lastText = "";
+
 /** Each method throws a `PeerError` if the message is truncated or the value is malformed. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
@@ -71,6 +74,22 @@ export class ByteReader {
       text += String.fromCharCode(byte);
     }
     return text;
+  }
+
+  /** Like `text`, for one that is usually the same as last time. That needs no decoding and no new hash. */
+  repeatedText(): string {
+    const byteCount = this.varint();
+    if (byteCount === lastText.length && this.#continuesWithAscii(lastText)) this.skip(byteCount);
+    else lastText = this.text(byteCount);
+    return lastText;
+  }
+
+  #continuesWithAscii(text: string): boolean {
+    for (let index = 0; index < text.length; index++) {
+      const code = text.charCodeAt(index);
+      if (code > 0x7f || code !== this.#bytes[this.#at + index]) return false;
+    }
+    return true;
   }
 
   /** @returns The position before the skipped bytes. */

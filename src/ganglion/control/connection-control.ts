@@ -111,15 +111,18 @@ export class ConnectionControl implements Talk {
   }
 
   say(topic: string, message: Uint8Array, peer: string | undefined): Wait {
-    let wait: Wait;
-    for (const link of this.#linksTo(peer)) {
-      // The peer would close the connection on an oversized message.
-      if (message.length > link.controlBytesMax)
-        this.#reportTooLarge(topic, tooLongError(topic, message, link));
-      else wait = link.sendControl(message);
-    }
     // Only unicasts are large enough to need backpressure.
-    return peer === undefined ? undefined : wait;
+    if (peer !== undefined) return this.#sendOn(this.#owner.linkTo(peer), topic, message);
+    for (const link of this.#linksTo(peer)) void this.#sendOn(link, topic, message);
+    return undefined;
+  }
+
+  #sendOn(link: ControlLink | undefined, topic: string, message: Uint8Array): Wait {
+    if (link?.supportsControl !== true) return undefined;
+    if (message.length <= link.controlBytesMax) return link.sendControl(message);
+    // The peer would close the connection on an oversized message.
+    this.#reportTooLarge(topic, tooLongError(topic, message, link));
+    return undefined;
   }
 
   #linksTo(peer: string | undefined): ControlLink[] {
