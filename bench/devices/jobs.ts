@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { plexo } from "./plexo.ts";
-import type { Addresses, Ask } from "./rival.ts";
+import type { Addresses, Ask, Reading } from "./rival.ts";
 import { socketIo } from "./socket-io.ts";
 
 const rivals = { "Socket.IO": socketIo, ClientServer: plexo, "plexo serve --log": plexo };
@@ -11,11 +11,16 @@ export type ServerName = keyof typeof rivals;
 
 const publishIntervalMs = 5_000;
 const requestIntervalMs = 200;
+/** Beside the permanent devices, five temporary ones join each second, and five leave. */
+const temporary = { prefix: "temporary-", intervalMs: 200, lifeMs: 4_000 } as const;
+/** After an outage, readings can be fresh for a moment before the old connections end. */
+const settleSeconds = 5;
 
 const readers: { readonly fresh: Set<string>; readonly ask: Ask }[] = [];
 let staleCount = 0;
 
 const idOf = (index: number): string => `device-${index}`;
+const readingOf = (id: string): Reading => ({ id, celsius: Math.round(200 * Math.random()) / 10 });
 
 export const deviceJobs = {
   async serveDevices(name: ServerName, addresses: Addresses): Promise<void> {
@@ -28,18 +33,29 @@ export const deviceJobs = {
   async startDevices(name: ServerName, addresses: Addresses, count: number): Promise<void> {
     for (let index = 0; index < count; index++) {
       const id = idOf(index);
-      const publish = rivals[name].connectDevice(id, addresses);
-      const measure = (): void => publish({ id, celsius: Math.round(200 * Math.random()) / 10 });
+      const device = rivals[name].connectDevice(id, addresses);
+      const measure = (): void => device.publish(readingOf(id));
       measure();
       setTimeout(() => setInterval(measure, publishIntervalMs), Math.random() * publishIntervalMs);
       if (index % 100 === 99) await sleep(100);
     }
   },
 
+  async startReplacingDevices(name: ServerName, addresses: Addresses): Promise<void> {
+    let count = 0;
+    setInterval(() => {
+      const id = `${temporary.prefix}${count++}`;
+      const device = rivals[name].connectDevice(id, addresses);
+      device.publish(readingOf(id));
+      setTimeout(() => device.close(), temporary.lifeMs);
+    }, temporary.intervalMs);
+  },
+
   async startReaders(name: ServerName, addresses: Addresses): Promise<void> {
     for (const kind of ["node", "page"] as const) {
       const fresh = new Set<string>();
       const ask = await rivals[name].follow(kind, addresses, (id, isFresh) => {
+        if (id.startsWith(temporary.prefix)) return;
         if (isFresh) fresh.add(id);
         else if (fresh.delete(id)) staleCount += 1;
       });
@@ -56,6 +72,19 @@ export const deviceJobs = {
       await sleep(20);
     }
     return seconds();
+  },
+
+  /** Like `untilFresh`, but the readings must also stay fresh. */
+  async untilSettled(count: number, limitSeconds: number): Promise<number | null> {
+    const startMs = performance.now();
+    const seconds = (): number => (performance.now() - startMs) / 1_000;
+    while (seconds() < limitSeconds) {
+      if ((await deviceJobs.untilFresh(count, limitSeconds - seconds())) === null) break;
+      const [freshSeconds, countBefore] = [seconds(), staleCount];
+      await sleep(1_000 * settleSeconds);
+      if (staleCount === countBefore) return freshSeconds;
+    }
+    return null;
   },
 
   /** How often a fresh reading has turned stale. */

@@ -1,4 +1,4 @@
-/** Takes one server through the join of its devices, their steady traffic, and a restart. */
+/** Takes one server through the join of its devices, their steady traffic, a pause and a restart. */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +9,7 @@ import type { ServerName } from "./jobs.ts";
 import type { Addresses } from "./rival.ts";
 import { limitSeconds, type Row } from "./table.ts";
 
-/** @param seconds How long the steady traffic is measured, after a warm-up of half that time. */
+/** @param seconds How long the steady traffic is measured, after a warm-up of half that time. The pause is as long. */
 export async function measure(name: ServerName, count: number, seconds: number): Promise<Row> {
   const port = await freePort();
   const addresses = { port, networkUrl: `mesh://devices-${port}?interface=127.0.0.1` };
@@ -19,6 +19,7 @@ export async function measure(name: ServerName, count: number, seconds: number):
   using server = await startServer(name, addresses, folder.path);
   await readers.call("startReaders", name, addresses);
 
+  await devices.call("startReplacingDevices", name, addresses);
   const emptyBytes = await server.call("memory");
   const emptyMs = await server.call("cpuMs");
   const [joinSeconds] = await Promise.all([
@@ -28,12 +29,18 @@ export async function measure(name: ServerName, count: number, seconds: number):
   const joinMs = ((await server.call("cpuMs")) - emptyMs) / count;
 
   const firstOutcomes = await readers.call("askDevices", count, seconds / 2);
-  const [steadyMs, outcomes] = await Promise.all([
+  const readersBeforeMs = await readers.call("cpuMs");
+  const [steadyMs, devicesMs, outcomes] = await Promise.all([
     server.call("idle", seconds),
+    devices.call("idle", seconds),
     readers.call("askDevices", count, seconds),
   ]);
+  const readersMs = ((await readers.call("cpuMs")) - readersBeforeMs) / seconds;
   const staleCount = await readers.call("staleCount");
   const kilobytes = ((await server.call("memory")) - emptyBytes) / count / 1_000;
+
+  await server.pause(seconds);
+  const pauseSeconds = await readers.call("untilSettled", count, limitSeconds);
 
   await server.kill();
   await readers.call("forgetReadings");
@@ -47,9 +54,12 @@ export async function measure(name: ServerName, count: number, seconds: number):
     joinSeconds,
     joinMs,
     steadyMs,
+    devicesMs,
+    readersMs,
     kilobytes,
     staleCount,
     outcomes: [...firstOutcomes, ...outcomes],
+    pauseSeconds,
     restartSeconds,
   };
 }

@@ -33,7 +33,10 @@ export const plexo: Rival = {
   connectDevice(id, { port }) {
     const client = connectQuietly(port, id);
     client.answer(Adjust, (request) => request, { keys: [id] });
-    return (reading) => void client.transmit(Measured, reading);
+    return {
+      publish: (reading) => void client.transmit(Measured, reading),
+      close: () => void client.close(),
+    };
   },
 
   async follow(kind, { port, networkUrl }, changed) {

@@ -18,10 +18,15 @@ type ReaderKind = "node" | "page";
 type Changed = (id: string, isFresh: boolean) => void;
 export type Ask = (request: Reading) => Promise<Reading>;
 
+export interface Device {
+  publish(reading: Reading): void;
+  close(): void;
+}
+
 export interface Rival {
   serve(server: Server, addresses: Addresses): Promise<unknown>;
-  /** Connects a device that echoes the requests for its id. @returns A function that publishes. */
-  connectDevice(id: string, addresses: Addresses): (reading: Reading) => void;
+  /** Connects a device that echoes the requests for its id. */
+  connectDevice(id: string, addresses: Addresses): Device;
   /** Subscribes to all devices. */
   follow(kind: ReaderKind, addresses: Addresses, changed: Changed): Promise<Ask>;
 }

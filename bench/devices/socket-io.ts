@@ -41,9 +41,12 @@ export const socketIo: Rival = {
     let last: Reading | undefined;
     socket.on("adjust", (request: Reading, reply: Reply) => reply(request));
     socket.on("connect", () => socket.emit("reading", last));
-    return (reading) => {
-      last = reading;
-      if (socket.connected) socket.emit("reading", reading);
+    return {
+      publish(reading) {
+        last = reading;
+        if (socket.connected) socket.emit("reading", reading);
+      },
+      close: () => void socket.close(),
     };
   },
 

@@ -9,11 +9,15 @@ export interface Row {
   readonly count: number;
   /** Null beyond `limitSeconds`. */
   readonly joinSeconds: number | null;
+  readonly pauseSeconds: number | null;
   readonly restartSeconds: number | null;
   /** The server's CPU time per device. */
   readonly joinMs: number;
   /** The server's CPU time per second. */
   readonly steadyMs: number;
+  /** The same for the process of all devices, and for that of both readers. */
+  readonly devicesMs: number;
+  readonly readersMs: number;
   readonly kilobytes: number;
   readonly staleCount: number;
   /** Whether each request got its reply. */
@@ -21,8 +25,8 @@ export interface Row {
 }
 
 export const tableHead: readonly string[] = [
-  "| server | devices | CPU time per join, ms | CPU time afterwards, ms/s | memory per device, kB | all fresh, s | after a restart, s | turned stale | replies |",
-  `| --- |${" ---: |".repeat(8)}`,
+  "| server | devices | CPU time per join, ms | CPU time afterwards, ms/s | memory per device, kB | devices, ms/s | readers, ms/s | all fresh, s | after a pause, s | after a restart, s | turned stale | replies |",
+  `| --- |${" ---: |".repeat(11)}`,
 ];
 
 /** @param rival Adds the ratios to its costs. */
@@ -31,10 +35,11 @@ export function tableLine(row: Row, rival?: Row): string {
     const ratio = rival ? ` (${(row[cost] / rival[cost]).toFixed(1)}×)` : "";
     return `${amount(row[cost])}${ratio}`;
   });
-  const times = [row.joinSeconds, row.restartSeconds].map(
+  const otherCosts = [row.devicesMs, row.readersMs].map((each) => amount(each));
+  const times = [row.joinSeconds, row.pauseSeconds, row.restartSeconds].map(
     (seconds) => seconds?.toFixed(1) ?? `over ${limitSeconds}`,
   );
   const replies = `${row.outcomes.filter(Boolean).length} of ${row.outcomes.length}`;
   const [count, staleCount] = [row.count, row.staleCount].map((each) => each.toLocaleString("en"));
-  return `| ${[row.name, count, ...costs, ...times, staleCount, replies].join(" | ")} |`;
+  return `| ${[row.name, count, ...costs, ...otherCosts, ...times, staleCount, replies].join(" | ")} |`;
 }

@@ -2,6 +2,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Jobs } from "./end.ts";
 
 export class EndProcess implements Disposable {
@@ -39,6 +40,12 @@ export class EndProcess implements Disposable {
       });
       this.#child.send([name, ...args]);
     });
+  }
+
+  async pause(seconds: number): Promise<void> {
+    this.#child.kill("SIGSTOP");
+    await sleep(1_000 * seconds);
+    this.#child.kill("SIGCONT");
   }
 
   /** Resolves when its ports are free. */
