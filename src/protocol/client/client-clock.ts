@@ -5,8 +5,12 @@
 
 /** The client's clock may be this much slower. */
 const driftMax = 200e-6;
+/** A line that seems to have been this quick shows that the clock has not paused. */
+const punctualMsMax = 50;
 
 export class ClientClock {
+  /** Whether the last line with a time was quick. Reset it to learn of the next one. */
+  isConfirmed = false;
   #offsetMs = Number.POSITIVE_INFINITY;
   #lastMs = 0;
 
@@ -16,6 +20,7 @@ export class ClientClock {
     const driftMs = (arrivedMs - this.#lastMs) * driftMax;
     this.#offsetMs = Math.min(this.#offsetMs + driftMs, arrivedMs - clockMs);
     this.#lastMs = arrivedMs;
+    this.isConfirmed = arrivedMs - this.localMsOf(clockMs) <= punctualMsMax;
     return clockMs + this.#offsetMs;
   }
 

@@ -85,7 +85,7 @@ export class RequestTopics {
     if (call?.[0] === callRoles.request || message.isRequest || message.isReplayed) return;
     const all = this.#offersOf(topic);
     // A requester without sessions names its responder in a separate control message.
-    const offers = call === undefined ? matchingOffers(all, message.bytes) : all;
+    const offers = call?.[0] === callRoles.noted ? all : matchingOffers(all, message.bytes);
     for (const { owner } of offers) owner.receiveMessage(message);
   }
 

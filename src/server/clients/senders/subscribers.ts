@@ -3,6 +3,7 @@ import { systemClock } from "../../../io/clock.ts";
 import { nextImmediate } from "../../../io/immediate.ts";
 import { networkTopic } from "../../../plexus/control/reserved-topics.ts";
 import type { Follow } from "../../../protocol/kept/control-messages.ts";
+import { answersTopic } from "../../../protocol/requests/control-priority.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { Link } from "./link.ts";
 import type { Publication, Publications } from "./publications.ts";
@@ -91,7 +92,8 @@ export class Subscribers {
           this.#confirm(unconfirmed, sender.id, isLive ? cache.latest : -1, all[index + 1]);
         if (!isLive) continue;
         if (needsSnapshot) this.#publications.sendSnapshot(publication, follow.from, -1);
-        this.#publications.sendHeartbeat(publication);
+        // A requester repeats its subscription while it collects, and needs no further heartbeat then.
+        if (needsSnapshot || topic !== answersTopic) this.#publications.sendHeartbeat(publication);
       }
     }
     subscriber.isBeingServed = false;
