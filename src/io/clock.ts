@@ -124,3 +124,9 @@ export function startDeadline(endsMs: number, callback: () => void): Pick<ClockT
 export function wallClockNs(): bigint {
   return BigInt(Date.now()) * 1_000_000n;
 }
+
+/** How long the event loop has waited so far; 0 in a runtime that does not measure it. */
+export function eventLoopIdleMs(): number {
+  const host: { now(): number; readonly nodeTiming?: { readonly idleTime: number } } = performance;
+  return host.nodeTiming?.idleTime ?? 0;
+}

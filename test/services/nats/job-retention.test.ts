@@ -5,6 +5,8 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import { Neuron, Plexus } from "../../../src/index.ts";
 import { until } from "../../../src/testing/until.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
+import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";
 import { startServer } from "./server.ts";
 
@@ -14,15 +16,20 @@ const loss = expect.stringMatching(
 );
 
 async function openShop(retention: "limits" | "interest" | "workqueue" = "limits") {
-  const servers = [(await startServer({ jetstream: true })).address] as const;
-  const { streams } = await manage(servers[0]);
+  const server = await startServer({ jetstream: true });
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  const target = { host: "127.0.0.1", port: server.port };
+  relay.target = target;
+  const servers = [`127.0.0.1:${relay.address.port}`];
+  const { streams, consumers } = await manage(server.address);
   await streams.add({
     name: "SHOP",
     subjects: ["shop.>", "dead-letter.SHOP.>"],
     max_msgs: 5,
     retention,
   });
-  const client = await connect({ servers: [...servers] });
+  const client = await connect({ servers: server.address });
   onTestFinished(() => client.close());
   const polls = client.subscribe("$JS.API.CONSUMER.INFO.>", { callback: () => {} });
   const incidents: string[] = [];
@@ -48,7 +55,19 @@ async function openShop(retention: "limits" | "interest" | "workqueue" = "limits
     const count = polls.getReceived() + 3;
     await until("the position is polled", () => polls.getReceived() >= count);
   };
-  return { incidents, work, store, untilPolled };
+  const info = async () => (await consumers.list("SHOP").next())[0];
+  const untilPulling = async () => {
+    await expect.poll(info).toMatchObject({ num_waiting: 1 });
+  };
+  const whileDisconnected = async (act?: () => Promise<void>) => {
+    relay.target = undefined;
+    relay.cut();
+    await expect.poll(info).toMatchObject({ num_waiting: 0 });
+    await act?.();
+    relay.target = target;
+    await untilPulling();
+  };
+  return { incidents, work, store, info, untilPolled, untilPulling, whileDisconnected };
 }
 
 test("a starting worker reports that retention has passed its service", async () => {
@@ -69,6 +88,70 @@ test("a busy worker reports once that retention has passed it", async () => {
   await store(Order.name, 20);
   await untilPolled();
   expect(incidents).toEqual([loss]);
+});
+
+const rarePolls = { ackWaitMs: 30_000 };
+
+test("a worker reports a gap that has opened while it was disconnected", async () => {
+  const { incidents, work, store, whileDisconnected } = await openShop();
+  await work(undefined, rarePolls);
+  await whileDisconnected(async () => {
+    await store(Order.name, 1);
+    await store("shop.Reading", 5);
+  });
+  await expect.poll(() => incidents).toContainEqual(loss);
+});
+
+test("a worker reports a gap that it passes between two checks", async () => {
+  const { incidents, work, store, info } = await openShop();
+  const end = makeLatch();
+  await store(Order.name, 2);
+  await work(() => end.opened, { ...rarePolls, from: "all" });
+  await expect.poll(info).toMatchObject({ num_ack_pending: 1 });
+  await store(Order.name, 20);
+  end.open();
+  await expect.poll(() => incidents).toEqual([loss]);
+});
+
+test("a worker reports a removed job that awaited its retry", async () => {
+  const { incidents, work, store, untilPulling } = await openShop();
+  await work(() => Promise.reject(new Error("declined")), { retryDelaysMs: [600_000] });
+  await store(Order.name, 1);
+  await until("the job has failed", () => incidents.length > 0);
+  await untilPulling();
+  await store("shop.Reading", 5);
+  await expect
+    .poll(() => incidents.slice(1))
+    .toEqual([expect.stringContaining("removed a job that awaited its retry (sequence 1)")]);
+});
+
+test.each([1, 2])("a job that %i workers have retried may be removed", async (workerCount) => {
+  const { incidents, work, store, info, untilPolled } = await openShop();
+  let attemptCount = 0;
+  const failOnce = () => {
+    attemptCount += 1;
+    if (attemptCount === 1) throw new Error("declined");
+  };
+  for (let index = 0; index < workerCount; index++) await work(failOnce, { retryDelaysMs: [10] });
+  await store(Order.name, 1);
+  await expect.poll(info).toMatchObject({ ack_floor: { stream_seq: 1 } });
+  await store("shop.Reading", 5);
+  await untilPolled();
+  await untilPolled();
+  expect(incidents).not.toContainEqual(loss);
+});
+
+test("an idle worker whose last job is long gone reconnects without a report", async () => {
+  const { incidents, work, store, untilPolled, whileDisconnected } = await openShop();
+  await work();
+  for (const subject of [Order.name, "shop.Reading", "shop.Reading"]) {
+    await store(subject, 4);
+    await untilPolled();
+  }
+  await whileDisconnected();
+  await store(Order.name, 1);
+  await untilPolled();
+  expect(incidents).not.toContainEqual(loss);
 });
 
 test("a new service, an idle worker and one that joins it report nothing", async () => {

@@ -6,12 +6,15 @@
 import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
+import { TransportError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
 import { abandonedDelayMs, deliveriesMaxOf, signalsPerAckWait } from "./in-flight.ts";
 import { JobQueue, type StartedJob } from "./job-queue.ts";
 import type { CompleteStreamOptions } from "./options.ts";
 import { Puller } from "./puller.ts";
+import type { RetentionWatch } from "./retention-watch.ts";
 import type { Job, RetriedLetter } from "./retried-letter.ts";
+import { RoundTripWatch } from "./round-trip-watch.ts";
 import { StoredMessage } from "./stored-message.ts";
 
 /** What an intake needs from its consumer. */
@@ -35,6 +38,10 @@ export class Intake {
   #isWatchingWaiting = false;
   /** How many in-progress signals each waiting job has had. */
   readonly #signalCounts = new WeakMap<Job, number>();
+  readonly #roundTrips = new RoundTripWatch({
+    info: () => this.#owner.info(),
+    limited: (roundTripMs, waitingCount) => this.#reportRoundTrip(roundTripMs, waitingCount),
+  });
   #puller: Puller | undefined;
   /** Once the intake is paused: the jobs that have arrived since, and go back. */
   #unwanted: Job[] | undefined;
@@ -46,7 +53,7 @@ export class Intake {
     if (options.service !== undefined) {
       this.#jobs = new JobQueue(options.inFlightMax, {
         start: (job) => owner.start(job),
-        roomGrew: () => this.#puller?.pull(),
+        roomGrew: () => this.pull(),
       });
     }
     // The connection decides whether the process stays alive.
@@ -57,19 +64,36 @@ export class Intake {
    * Begins to pull, also again after the server has lost the consumer.
    * @param subject That of the consumer's pull requests.
    */
-  start(subject: string): void {
+  start(subject: string, retention?: RetentionWatch): void {
     void this.#puller?.stop();
     const [jobs, { inFlightMax }] = [this.#jobs, this.#options];
     this.#puller = new Puller(this.#link, subject, this.#owner.newInbox(), {
       // Without a service, the server's limit on unacknowledged messages is this program's own.
       room: () => jobs?.room ?? inFlightMax,
+      admitPull: () => retention?.admitPull() ?? true,
       finishes: () => jobs !== undefined,
       bytesMax: () => this.#owner.bytesMax(),
-      arrived: (message) => this.#add(message),
-      unserved: () => void this.#owner.info(),
+      arrived: (message) => {
+        retention?.arrived(message);
+        if (jobs !== undefined) this.#roundTrips.arrived(message.info, jobs.slotCount);
+        this.#add(message);
+      },
+      unserved: () => {
+        retention?.unserved();
+        void this.#owner.info();
+      },
       refused: (reason) => this.#owner.failed("the server refuses to deliver", new Error(reason)),
     });
     this.#puller.pull();
+  }
+
+  /** True while a pull request is open. */
+  get isPulling(): boolean {
+    return this.#puller?.isPulling === true;
+  }
+
+  pull(): void {
+    this.#puller?.pull();
   }
 
   reconnected(): void {
@@ -118,6 +142,16 @@ export class Intake {
     else if (this.#unwanted === undefined) this.#jobs.add(job);
     else this.#unwanted.push(job);
     if (!this.#isWatchingWaiting) this.#watchWaiting();
+  }
+
+  #reportRoundTrip(roundTripMs: number, waitingCount: number): void {
+    const isCapped = this.#jobs?.slotCount === this.#options.inFlightMax;
+    const cause = new TransportError(
+      `the worker spends most of its time on round trips of ${Math.round(roundTripMs)} ms to the server; ` +
+        `use an async handler with a higher concurrency${isCapped ? " and inFlightMax" : ""}, ` +
+        "or move the worker closer if its jobs must run in order",
+    );
+    this.#owner.failed(`${waitingCount} jobs are waiting`, cause);
   }
 
   #watchWaiting(): void {

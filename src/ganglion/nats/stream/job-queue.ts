@@ -39,6 +39,10 @@ export class JobQueue<Job> {
     return this.#slotCount - this.#runningCount - this.#waiting.length;
   }
 
+  get slotCount(): number {
+    return this.#slotCount;
+  }
+
   get waiting(): readonly Job[] {
     return this.#waiting;
   }

@@ -33,6 +33,8 @@ const utf8 = new TextEncoder();
 export interface PullerOwner {
   /** How many more messages it can take, including those that are requested. */
   room(): number;
+  /** Called before each request. If it returns false, the owner calls `pull` later. */
+  admitPull(): boolean;
   /** True if it will call `finish` before `stop`. */
   finishes(): boolean;
   /** How many bytes one request may bring. */
@@ -91,6 +93,10 @@ export class Puller {
     return this.#lanes.filter(({ remaining }) => remaining > 0).length;
   }
 
+  get isPulling(): boolean {
+    return this.#lanes.some(({ remaining }) => remaining > 0);
+  }
+
   /** Requests as many messages as the owner has room for. */
   pull(): void {
     if (this.#isStopped && this.openCount === 0) this.#finished.open();
@@ -99,7 +105,7 @@ export class Puller {
       if (!isFree(lane)) continue;
       const requested = this.#lanes.reduce((sum, { remaining }) => sum + remaining, 0);
       const missing = this.#owner.room() - requested;
-      if (missing <= 0) return;
+      if (missing <= 0 || !this.#owner.admitPull()) return;
       this.#request(lane, Math.ceil(missing / this.#lanes.filter(isFree).length));
     }
   }

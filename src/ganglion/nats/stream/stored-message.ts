@@ -19,6 +19,8 @@ export interface DeliveryInfo {
   readonly deliverySequence: number;
   /** When the stream stored the message. */
   readonly timestampNanos: number;
+  /** How many further messages were waiting for their first delivery. */
+  readonly waitingCount: number;
 }
 
 const nsPerMs = 1_000_000;
@@ -31,6 +33,7 @@ export class StoredMessage {
   readonly data: Uint8Array;
   readonly headers: MsgHdrs | undefined;
   readonly info: DeliveryInfo;
+  onNak: ((sequence: number, delayMs: number) => void) | undefined;
   readonly #reply: string;
   readonly #link: NatsLink;
 
@@ -53,6 +56,7 @@ export class StoredMessage {
       streamSequence: Number(parts[at + 3]),
       deliverySequence: Number(parts[at + 4]),
       timestampNanos: Number(parts[at + 5]),
+      waitingCount: Number(parts[at + 6]),
     };
   }
 
@@ -71,6 +75,7 @@ export class StoredMessage {
 
   /** Asks for a redelivery, at once or after a delay. */
   nak(delayMs = 0): void {
+    this.onNak?.(this.seq, delayMs);
     this.#send(
       delayMs === 0 ? nak : utf8.encode(`-NAK {"delay":${Math.round(delayMs * nsPerMs)}}`),
     );
