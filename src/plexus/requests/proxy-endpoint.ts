@@ -60,7 +60,7 @@ class ProxyEndpoint extends Endpoint {
     super({ asked, answered: asked } as Question, new Map(), limits, parts, owner);
     this.#parts = parts;
     // Subscribes to the offers before the first request.
-    parts.directory.respondersOf(topic);
+    parts.directory.firstResponderOf(topic);
   }
 
   protected override start(call: Call<Impulse>, nowMs: number): void {
@@ -85,7 +85,7 @@ class ProxyEndpoint extends Endpoint {
     const endsMs = call.sender === undefined ? call.startByMs : call.abortAtMs;
     const searchEndsMs = Math.min(endsMs, startedMs + offerMsMax);
     for (let nowMs = startedMs; nowMs < searchEndsMs; nowMs = systemClock.nowMs()) {
-      const [offer] = directory.respondersOf(asked.name);
+      const offer = directory.firstResponderOf(asked.name);
       if (offer !== undefined) {
         if (this.#question?.answered.name !== offer.answer)
           this.#question = new Question(asked, neuronOf(offer.answer), { failure: asked.codec });

@@ -96,7 +96,7 @@ export class Requester {
     // Replies do not need the time, so they skip reading the clock.
     session.receive(frame, frame.kind === "reply" ? 0 : systemClock.nowMs());
     if (frame.kind !== "welcome") return;
-    link.isBridged = hopCount > 1;
+    link.welcomed(hopCount);
     this.changed();
   }
 

@@ -184,7 +184,7 @@ export class TypeRequester implements RequestOwner {
       this.dispatch(request, nowMs);
       return;
     }
-    const link = this.#selection.links.find(({ listing }) => listing.id === leg.responder);
+    const link = this.#selection.linkTo(leg.responder);
     if (link === undefined || end === "handed-back" || link.session(nowMs).state === "refused") {
       request.fail(leg, noReplyError(this.synapse.topic, "handed-back", leg.responder));
       return;
@@ -216,7 +216,7 @@ export class TypeRequester implements RequestOwner {
       else await this.#selection.offersOfNewPeers(request);
     }
     // A broker would deliver a native request to a responder for other keys.
-    const skipsServices = request.collector.isProxied || this.#selection.links.length > 0;
+    const skipsServices = request.collector.isProxied || this.#selection.count > 0;
     const inboxes = skipsServices ? [] : await this.#openInboxes(this.#inboxes());
     let opened: Omit<NativeServices, "repliedMs"> = {
       openedMs: systemClock.nowMs(),
@@ -253,7 +253,7 @@ export class TypeRequester implements RequestOwner {
     this.#isWatching = true;
     for (; this.#unaddressed.size > 0; await this.#parts.change()) {
       const nowMs = systemClock.nowMs();
-      if (this.#selection.links.length === 0) continue;
+      if (this.#selection.count === 0) continue;
       for (const request of this.#unaddressed) {
         const link = this.#selection.next(request, nowMs);
         const { links } = this.#selection;
@@ -361,7 +361,7 @@ export class TypeRequester implements RequestOwner {
     if (isOfCall(impulse.call) || impulse.isReplayed) return;
     const sender = impulse.label && textOfOrigin(impulse.label);
     // The replies of a known responder are identified by its notes.
-    const isOfResponder = this.#selection.links.some(({ listing }) => listing.id === sender);
+    const isOfResponder = this.#selection.linkTo(sender) !== undefined;
     if (sender !== undefined) this.#parts.notes.published(sender, impulse);
     const legs = [...this.#matchLegs.values()].filter(({ isOpen }) => isOpen || !isOfResponder);
     const failed = new Set<Neuron["codec"]>();
