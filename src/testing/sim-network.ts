@@ -1,7 +1,8 @@
 /** A simulated network that tests protocols under reproducible faults in virtual time. */
+
+import { EventQueue } from "../util/collections/event-queue.ts";
 import { UsageError } from "../util/errors.ts";
 import { Random } from "./random.ts";
-import { EventQueue } from "./sim/event-queue.ts";
 import { checkFaults, Link, type LinkFaults, noFaults } from "./sim/link.ts";
 import { checkTime, type SimHost, SimNode, type SimNodeOptions, toTick } from "./sim/sim-node.ts";
 

@@ -1,4 +1,5 @@
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
+import { SenderLiveness } from "./sender-liveness.ts";
 import { snapshotParts } from "./snapshot-parts.ts";
 import { SubscriberView } from "./subscriber-view.ts";
 import { CacheBudget, TopicCache, withdrawalsMax } from "./topic-cache.ts";
@@ -282,4 +283,19 @@ test("a returning sender's values stay stale while a part of its snapshot is mis
   expect(following.view.current("a").isStale).toBe(true);
   following.handleSnapshot({ ...told, after: 0, upTo: 3, alive: [0], isLast: true }, 6_010);
   expect(following.view.current("a").isStale).toBe(false);
+});
+
+test("a sender's timeout costs the same among many senders as among few", () => {
+  const readsForEach = (count: number): number => {
+    const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+    const ids = Array.from({ length: count }, (_, index) => `${index}`);
+    for (const sender of ids) following.handleMessage({ sender, sequence: 0 }, Number(sender));
+    const reads = vi.spyOn(SenderLiveness.prototype, "state", "get");
+    for (let nowMs = 3_500; nowMs < 4_000; nowMs++) following.wake(nowMs);
+    const { length } = reads.mock.calls;
+    reads.mockRestore();
+    expect(ids.filter((id) => following.isAlive(id))).toEqual([]);
+    return length / count;
+  };
+  expect(readsForEach(200)).toBeLessThan(2 * readsForEach(10));
 });

@@ -15,6 +15,7 @@ import type {
 import { type Change, GapRepair } from "./gap-repair.ts";
 import { InitialSync, type InitialSyncResult, type SyncOutcome } from "./initial-sync.ts";
 import { RouteProbe } from "./route-probe.ts";
+import { SenderDeadlines } from "./sender-deadlines.ts";
 import { beatMsMin, type LivenessEvent, rememberedMs, SenderLiveness } from "./sender-liveness.ts";
 import { StoreOwners } from "./store-owners.ts";
 import type { PutResult, SubscriberView } from "./subscriber-view.ts";
@@ -58,6 +59,8 @@ export interface TopicSubscriberOwner {
 
 interface Sender {
   readonly id: PlexusId;
+  /** Grows with each new sender. Those that time out together become stale in this order. */
+  readonly place: number;
   readonly liveness: SenderLiveness;
   readonly gaps: GapRepair;
   readonly ages: AgeRequests;
@@ -71,6 +74,8 @@ export class TopicSubscriber<T> {
   outcome: SyncOutcome | undefined;
   readonly #owner: TopicSubscriberOwner;
   readonly #senders = new Map<PlexusId, Sender>();
+  #nextPlace = 0;
+  readonly #deadlines = new SenderDeadlines<Sender>();
   readonly #stores = new StoreOwners(sendersMax);
   readonly #startedMs: number;
   /** The same time by the view's clock. */
@@ -273,6 +278,7 @@ export class TopicSubscriber<T> {
     liveness.handle(event, nowMs);
     const { state } = liveness;
     if (state === before) return;
+    this.#deadlines.update(sender);
     this.#checkAtMs = Math.min(this.#checkAtMs, state.deadlineMs);
     if (state.name === "stale") {
       sender.gaps.interrupt();
@@ -372,16 +378,12 @@ export class TopicSubscriber<T> {
 
   /** @returns When to check again. */
   #checkDeadlines(nowMs: number): number {
-    let nextMs = nowMs + rememberedMs;
-    for (const sender of this.#senders.values()) {
-      const { id, liveness } = sender;
-      if (nowMs >= liveness.state.deadlineMs) {
-        if (!liveness.isStale) this.#deadlinePassed(sender, nowMs);
-        else if (!this.view.hasValuesOf(id)) this.#forget(id);
-      }
-      if (!liveness.isStale) nextMs = Math.min(nextMs, liveness.state.deadlineMs);
+    const due = this.#deadlines.takeDue(nowMs).sort((one, other) => one.place - other.place);
+    for (const sender of due) {
+      if (!sender.liveness.isStale) this.#deadlinePassed(sender, nowMs);
+      else if (!this.view.hasValuesOf(sender.id)) this.#forget(sender);
     }
-    return nextMs;
+    return Math.min(nowMs + rememberedMs, this.#deadlines.nextMs());
   }
 
   #deadlinePassed(sender: Sender, nowMs: number): void {
@@ -508,6 +510,7 @@ export class TopicSubscriber<T> {
     if (known !== undefined || !this.#makeRoom()) return known;
     const sender = {
       id,
+      place: this.#nextPlace++,
       liveness: new SenderLiveness(),
       gaps: new GapRepair(),
       ages: new AgeRequests(),
@@ -520,12 +523,14 @@ export class TopicSubscriber<T> {
     if (this.#senders.size < sendersMax) return true;
     // Evict in batches, because each eviction scans all senders.
     const stale = [...this.#senders.values()].filter(({ liveness }) => liveness.isStale);
-    for (const { id } of stale.slice(0, sendersMax / 16)) this.#forget(id);
+    for (const sender of stale.slice(0, sendersMax / 16)) this.#forget(sender);
     return stale.length > 0;
   }
 
   /** If the sender does come back, it is asked for a full snapshot. */
-  #forget(id: PlexusId): void {
+  #forget(sender: Sender): void {
+    const { id } = sender;
+    this.#deadlines.delete(sender);
     this.#senders.delete(id);
     this.#stores.set(id, undefined);
     this.view.forget(id);

@@ -2,7 +2,7 @@
 import type { KeptMessage } from "../../../src/protocol/kept/control-messages.ts";
 import type { ReadyOutput } from "../../../src/protocol/kept/kept-protocol.ts";
 import { Random } from "../../../src/testing/random.ts";
-import { EventQueue } from "../../../src/testing/sim/event-queue.ts";
+import { EventQueue } from "../../../src/util/collections/event-queue.ts";
 import { Clock } from "./clock.ts";
 import { Network, type NetworkKind, type Packet, type Port } from "./network.ts";
 import { Payloads } from "./payload.ts";

@@ -6,7 +6,7 @@ import { FrameReader } from "../../../src/protocol/requests/frame-reader.ts";
 import { FrameWriter } from "../../../src/protocol/requests/frame-writer.ts";
 import { joinBytes } from "../../../src/protocol/zmtp/join-bytes.ts";
 import { Random } from "../../../src/testing/random.ts";
-import { EventQueue } from "../../../src/testing/sim/event-queue.ts";
+import { EventQueue } from "../../../src/util/collections/event-queue.ts";
 import { Ledger, Request } from "./ledger.ts";
 import { type Message, type Process, textOf } from "./process.ts";
 import { Requester } from "./requester.ts";
