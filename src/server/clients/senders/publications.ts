@@ -82,8 +82,9 @@ export class Publications {
 
   /** Sends the additional heartbeats by which other processes notice the end of the server in time. */
   sendRemoteHeartbeats(topic: string, publications: readonly Publication[]): void {
+    const sentAtMs = heartbeatTimeOf(topic);
     this.#link.sendOutwards(topic, () =>
-      publications.map((each) => this.#heartbeatOf(each, beatMsMin, 1)),
+      publications.map((each) => this.#heartbeatOf(each, beatMsMin, 1, sentAtMs)),
     );
   }
 
@@ -95,8 +96,12 @@ export class Publications {
       this.#link.sendControl({ kind: "told", ...head, isPushed, ...part });
   }
 
-  #heartbeatOf({ sender, topic, cache }: Publication, intervalMs: number, hops = 0): Heartbeat {
-    const isInternal = isReserved(topic);
+  #heartbeatOf(
+    { sender, topic, cache }: Publication,
+    intervalMs: number,
+    hops = 0,
+    sentAtMs = heartbeatTimeOf(topic),
+  ): Heartbeat {
     return {
       kind: "beat",
       topic,
@@ -108,8 +113,12 @@ export class Publications {
       withdrawn: undefined,
       seeks: false,
       isForAll: false,
-      name: isInternal ? undefined : sender.host.senderName,
-      sentAtMs: isInternal ? undefined : Math.max(0, Date.now()),
+      name: isReserved(topic) ? undefined : sender.host.senderName,
+      sentAtMs,
     };
   }
+}
+
+function heartbeatTimeOf(topic: string): number | undefined {
+  return isReserved(topic) ? undefined : Math.max(0, Date.now());
 }
