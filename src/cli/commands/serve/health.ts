@@ -23,26 +23,19 @@ interface Watched {
   readonly caughtUp: () => Promise<void>;
 }
 
-/** If `/health` waited longer, a liveness probe could kill a server with a large bucket at every start. */
+/** After this time, `/health` responds with 503 instead of waiting. */
 const catchUpMsMax = 10_000;
+const stillReading =
+  "still reading the durable values; they turn stale if all other servers stop now";
 
-/** Waits until the server shares the durable values. Call it once the transports are open. */
-export async function catchUp(catalog: Catalog, shell: Shell): Promise<void> {
-  let isPending = true;
-  await waitAtMost(
-    catchUpMsMax,
-    catalog.recordsShared().finally(() => (isPending = false)),
-  );
-  if (!isPending) return;
-  report(shell, "still reading the durable values; they turn stale if all other servers stop now");
-}
-
-/** Fails while the server could not read the durable values from a NATS bucket. */
+/** Fails while the server has not read the durable values from a NATS bucket. */
 export class BucketPart implements Part {
   readonly name = "bucket";
   /** The part is listed only after a failure, because most servers have no bucket. */
   #hasFailed = false;
   #caughtUp: Promise<void> | undefined;
+  /** How many catch-ups have exceeded `catchUpMsMax` and are still running. */
+  #overdueCount = 0;
   readonly #catalog: Catalog;
   readonly #shell: Shell;
 
@@ -51,7 +44,7 @@ export class BucketPart implements Part {
     this.#catalog = catalog;
     this.#shell = shell;
     this.#caughtUp = opened.then(
-      () => catchUp(catalog, shell),
+      () => this.#catchUp(),
       () => {},
     );
   }
@@ -62,7 +55,7 @@ export class BucketPart implements Part {
 
   problem(): string | undefined {
     const problem = SentStore.of(this.#catalog.plexus)?.bucketProblem;
-    if (problem === undefined) return undefined;
+    if (problem === undefined) return this.#overdueCount > 0 ? stillReading : undefined;
     this.#hasFailed = true;
     this.#caughtUp = undefined;
     return problem;
@@ -70,8 +63,21 @@ export class BucketPart implements Part {
 
   /** After a failure it waits again, because values that were read late must be shared too. */
   caughtUp(): Promise<void> {
-    this.#caughtUp ??= catchUp(this.#catalog, this.#shell);
+    this.#caughtUp ??= this.#catchUp();
     return this.#caughtUp;
+  }
+
+  /** Waits until the server shares the durable values. Call it once the transports are open. */
+  async #catchUp(): Promise<void> {
+    let isPending = true;
+    const end = (): void => void (isPending = false);
+    const ended = this.#catalog.recordsShared().then(end, end);
+    await waitAtMost(catchUpMsMax, ended);
+    if (!isPending) return;
+    this.#hasFailed = true;
+    this.#overdueCount += 1;
+    void ended.then(() => (this.#overdueCount -= 1));
+    report(this.#shell, stillReading);
   }
 }
 
