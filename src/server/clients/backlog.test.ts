@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Backlog } from "./backlog.ts";
 
 test("each tick handles 200 connections, in the order of arrival", async () => {
@@ -17,4 +17,17 @@ test("each tick handles 200 connections, in the order of arrival", async () => {
   for (let index = 501; index < 701; index++) add(index);
 
   expect(handled).toEqual(Array.from({ length: 701 }, (_, index) => index));
+});
+
+test("a frame that arrives under fake timers does not stall later ones", async () => {
+  const backlog = new Backlog();
+  const handleLines = vi.fn();
+  vi.useFakeTimers();
+  backlog.add({ handleLines });
+  vi.useRealTimers();
+
+  for (let index = 1; index < 300; index++) backlog.add({ handleLines });
+  await nextTurn();
+
+  expect(handleLines).toHaveBeenCalledTimes(300);
 });
