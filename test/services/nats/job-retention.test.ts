@@ -154,24 +154,6 @@ test("an idle worker whose last job is long gone reconnects without a report", a
   expect(incidents).not.toContainEqual(loss);
 });
 
-test("an idle worker whose last job is long gone restarts, and reports only a later loss", async () => {
-  const { incidents, work, store, untilPolled } = await openShop();
-  const first = await work();
-  for (const subject of [Order.name, "shop.Invoice", "shop.Invoice"]) {
-    await store(subject, 4);
-    await untilPolled();
-  }
-  await untilPolled();
-  await first.close();
-  await (await work()).close();
-  expect(incidents).toEqual([]);
-
-  await store(Order.name, 1);
-  await store("shop.Invoice", 5);
-  await work();
-  await expect.poll(() => incidents).toEqual([loss]);
-});
-
 test("a new service, an idle worker and one that joins it report nothing", async () => {
   const { incidents, work, store, untilPolled } = await openShop();
   await store(Order.name, 10);

@@ -19,8 +19,6 @@ const absenceMs = 2_500;
 const holdMsMax = 1_000;
 /** Further retries are not watched. Retention usually removes the earlier ones first. */
 const retriesMax = 4_096;
-/** The entry of a consumer's metadata that holds the position of an idle service. */
-const positionKey = "plexo.position";
 const unreached = "messages that the service had not reached";
 
 export interface RetentionWatchOwner {
@@ -28,8 +26,6 @@ export interface RetentionWatchOwner {
   streamState(): Promise<StreamState | undefined>;
   /** Asks the server. Undefined if that fails. */
   info(): Promise<ConsumerInfo | undefined>;
-  /** Replaces the consumer's metadata. Resolves with false if the server will never accept that. */
-  setMetadata(metadata: Record<string, string>): Promise<boolean>;
   /** Whether the worker has an open pull request. */
   isPulling(): boolean;
   /** The worker may pull again. */
@@ -60,12 +56,11 @@ export class RetentionWatch {
   #sharedAtMs = Number.NEGATIVE_INFINITY;
   /** A service that stays behind is reported once, until it has caught up. */
   #hasReported = false;
-  #maySave = true;
 
   constructor(info: ConsumerInfo, owner: RetentionWatchOwner) {
     this.#owner = owner;
     this.#polled = info;
-    this.#position = positionOf(info);
+    this.#position = info.delivered.stream_seq;
     // The connection decides whether the process stays alive.
     this.#alarm.unref();
     this.#alarm.set(systemClock.nowMs() + checkMs);
@@ -81,35 +76,22 @@ export class RetentionWatch {
     const previous = this.#polled;
     this.#polled = info;
     this.#skippedCountMax = 0;
-    this.#position = Math.max(this.#position, positionOf(info));
+    this.#position = Math.max(this.#position, info.delivered.stream_seq);
     if (previous.created === info.created && jobCountOf(info) < jobCountOf(previous))
       await this.#reportIfRemoved(previous.delivered.stream_seq + 1);
     if (!isIdle(info) || this.#retries.size > 0) await this.#check();
     if (!isIdle(info)) return;
     this.#hasReported = false;
-    await this.#passOtherSubjects(info);
+    await this.#passOtherSubjects();
   }
 
   /** nats-server 2.15 reports the last job as the position of an idle service, however old it is. */
-  async #passOtherSubjects(info: ConsumerInfo): Promise<void> {
+  async #passOtherSubjects(): Promise<void> {
     const last = this.#last;
     const state = await this.#owner.streamState();
     if (state === undefined || last !== this.#last) return;
     this.#position = Math.max(this.#position, state.last_seq);
     if (this.#owner.isPulling()) this.#withoutPullMs = 0;
-    void this.#savePosition(info, state);
-  }
-
-  /**
-   * Tells the next worker that the messages after the last job were no jobs. An update is costly in a
-   * cluster, so it waits until the server's position is in the older half of a stream that removes messages.
-   */
-  async #savePosition(info: ConsumerInfo, state: StreamState): Promise<void> {
-    const { first_seq: first, last_seq: last } = state;
-    const isAtRisk = first > 1 && positionOf(info) < Math.floor((first + last) / 2);
-    if (!isAtRisk || !this.#maySave || this.#isStopped) return;
-    const metadata = { ...info.config.metadata, [positionKey]: String(last) };
-    this.#maySave = await this.#owner.setMetadata(metadata);
   }
 
   /** A pull request got no reply, so the server may have had none for any length of time. */
@@ -197,7 +179,7 @@ export class RetentionWatch {
     // The service may have taken those messages meanwhile.
     const info = await this.#owner.info();
     if (info === undefined) return;
-    const reached = isIdle(info) ? state.last_seq : positionOf(info);
+    const reached = isIdle(info) ? state.last_seq : info.delivered.stream_seq;
     this.#position = Math.max(this.#position, reached);
     if (isBehind(this.#position)) {
       this.#report(unreached);
@@ -228,11 +210,6 @@ export class RetentionWatch {
     this.#hasReported = true;
     this.#owner.removed(what);
   }
-}
-
-/** The service's last delivery, or the later position that an idle worker has saved. */
-function positionOf({ config, delivered }: ConsumerInfo): number {
-  return Math.max(delivered.stream_seq, Number(config.metadata?.[positionKey]) || 0);
 }
 
 /** A waiting worker gets each job at once, although its position lags behind other subjects. */
