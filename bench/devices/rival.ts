@@ -18,7 +18,7 @@ type ReaderKind = "node" | "page";
 type Changed = (id: string, isFresh: boolean) => void;
 export type Ask = (request: Reading) => Promise<Reading>;
 
-export interface Device {
+interface Device {
   publish(reading: Reading): void;
   close(): void;
 }
