@@ -1,14 +1,19 @@
 /** Tells a setting of the wall clock from a wake from sleep. */
-import { uptime } from "node:os";
+import os from "node:os";
 
-/** The uptime includes sleep, so only a setting of the clock changes this time. */
-function bootTimeMs(): number {
+/** How long the machine has been up, including sleep. */
+export function machineUptimeMs(): number | undefined {
   try {
-    return Date.now() - 1_000 * uptime();
+    return Math.round(1_000 * os.uptime());
   } catch {
     // A sandbox may deny it.
-    return Number.NaN;
+    return undefined;
   }
+}
+
+/** Only a setting of the clock changes this time. */
+function bootTimeMs(): number {
+  return Date.now() - (machineUptimeMs() ?? Number.NaN);
 }
 
 const firstBootTimeMs = bootTimeMs();

@@ -29,6 +29,8 @@ export interface BootRun {
   readonly startMs: number;
   /** How many parts precede the one with the step. */
   readonly partCount: number;
+  /** The machine's uptime when the recorder started. Release 0.7 did not record it. */
+  readonly uptimeMs?: number | undefined;
 }
 
 /** A message, still encoded. */

@@ -1,5 +1,7 @@
 /** The types, programs and kept values that hold after a stream of events. */
+
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { stepMsMin } from "../monitor/event-queue.ts";
 import type {
   MessageEvent,
   MonitorEvent,
@@ -24,6 +26,7 @@ interface Value {
   length: number;
   sequence: number | undefined;
   sentAtMs: number | undefined;
+  hasRecorderClock: boolean;
   schemaId: MessageEvent["schemaId"];
   schema: MessageEvent["schema"];
   /** Increases with each value that arrives. */
@@ -112,6 +115,18 @@ export class Moment {
     return events;
   }
 
+  /** Moves the send times that were read from the recorder's clock, each at most once. */
+  moveSendTimes(stepMs: number): void {
+    for (const { values } of this.#topics.values()) {
+      for (const bySender of values.values()) {
+        for (const value of bySender.values()) {
+          if (value.hasRecorderClock && value.sentAtMs !== undefined) value.sentAtMs += stepMs;
+          value.hasRecorderClock = false;
+        }
+      }
+    }
+  }
+
   #obtain(name: string): Topic | undefined {
     let topic = this.#topics.get(name);
     if (topic === undefined && this.#topics.size < topicsMax) {
@@ -144,6 +159,7 @@ export class Moment {
     value.length = payload.length;
     value.sequence = event.sequence;
     value.sentAtMs = event.sentAtMs;
+    value.hasRecorderClock = hasRecorderClock(event);
     value.schemaId = event.schemaId;
     value.schema = event.schema;
     value.arrival = this.#arrivalCount++;
@@ -180,6 +196,7 @@ export class Moment {
     const unset = {
       sequence: undefined,
       sentAtMs: undefined,
+      hasRecorderClock: false,
       schemaId: undefined,
       schema: undefined,
       stale: undefined,
@@ -286,4 +303,13 @@ function sizeOfValue(key: string | undefined, buffer: Uint8Array): number {
 function sizeOfType(type: TypeEvent | undefined): number {
   if (type === undefined) return 0;
   return 200 + (type.schema?.text.length ?? 0) + (type.schema?.descriptorSet?.length ?? 0);
+}
+
+/**
+ * Whether `sentAtMs` agrees with the recorder's clock, as when a server has stamped its client's message.
+ * A snapshot may be from an earlier run.
+ */
+export function hasRecorderClock({ role, sentAtMs, timeMs, ageMs = 0 }: MessageEvent): boolean {
+  if (role === "snapshot" || sentAtMs === undefined) return false;
+  return Math.abs(timeMs - ageMs - sentAtMs) < stepMsMin;
 }

@@ -1,4 +1,5 @@
 import { copyFile, rm } from "node:fs/promises";
+import os from "node:os";
 import { Plexus } from "plexo";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { openEnd, RestoredValues } from "../../../src/cli/commands/serve/last-values.ts";
@@ -33,8 +34,9 @@ function bootRun(stepMs, late = fetched) {
   return [...behind, live(90, { clockStepMs: stepMs }), ...lives(91, 100)];
 }
 
-async function startRecorder(options, events, setMs) {
-  const recorder = await createRecorder(options);
+async function startRecorder(options, events, setMs, uptimeMs = 30_000) {
+  const uptime = vi.spyOn(os, "uptime").mockReturnValue(uptimeMs / 1_000);
+  const recorder = await createRecorder(options).finally(() => uptime.mockRestore());
   const [now, offsetMs] = [Date.now, setMs - Math.round(clockSetMs())];
   const spy = vi.spyOn(Date, "now").mockImplementation(() => now() + offsetMs);
   onTestFinished(() => spy.mockRestore());
@@ -86,6 +88,62 @@ test("a single file gets its true times", async () => {
   const path = await temporaryPath();
   await (await startRecorder({ path }, bootRun(dayMs), dayMs)).close();
   expect(await shown(path)).toEqual(range(10, 100));
+});
+
+const warningsOf = async (path) => (await openRecording(path)).info.warnings.join("\n");
+
+test("a pause of a virtual machine that has been up for a day moves nothing", async () => {
+  const path = await temporaryPath();
+  const events = [live(0), live(7_210, { clockStepMs: 7_200_000 })];
+  await (await startRecorder({ path }, events, 7_200_000, dayMs)).close();
+  expect(await shown(path)).toEqual([0, 7_210]);
+  expect(await warningsOf(path)).toContain("the clock jumped");
+});
+
+test.each([
+  ["soon after a boot", 30_000],
+  ["in a recording of release 0.7", undefined],
+])("a step %s moves the events, with a warning", async (_, uptimeMs) => {
+  const path = await temporaryPath();
+  const run = { isSet: true, startMs: at(-7_200), partCount: 0, uptimeMs };
+  await writeChunks(path, [
+    live(0, { timeMs: run.startMs }),
+    live(10, { clockStepMs: 7_200_000, bootRun: run }),
+  ]);
+  expect(await shown(path)).toEqual([0, 10]);
+  expect(await warningsOf(path)).toContain(`ahead by 7,200 s at ${new Date(at(10)).toJSON()}`);
+});
+
+test("a clock that was certainly behind is corrected at any uptime, without a warning", async () => {
+  const path = await temporaryPath();
+  await writeChunks(partPath(path, 1), lives(0, 10));
+  await (await startRecorder({ path, partMs: dayMs }, bootRun(dayMs), dayMs, dayMs)).close();
+  expect(await shown(path)).toEqual(range(0, 100));
+  expect(await warningsOf(path)).not.toContain("clock");
+});
+
+test.each([
+  ["a checkpoint", {}],
+  ["a later part", { partMs: 100_000 }],
+])("%s repeats a value from before the step with its true send time", async (_, options) => {
+  const path = await temporaryPath();
+  const timeMs = at(0) - dayMs;
+  const events = [
+    live(0, { key: "client", timeMs, sentAtMs: timeMs }),
+    live(0, { key: "right clock", sender: "b", timeMs, sentAtMs: at(0) }),
+    live(1, { clockStepMs: dayMs }),
+  ];
+  const recorder = await startRecorder({ path, ...options }, events, dayMs);
+  for (const n of range(2, 300))
+    await recorder.write(live(n, { payload: new Uint8Array(100_000) }));
+  await recorder.close();
+  await using recording = await openRecording(path);
+  for (const fromMs of [at(0), at(2), at(299)]) {
+    const times = {};
+    for await (const { key, sentAtMs } of recording.events({ fromMs, toMs: fromMs }))
+      times[key] = sentAtMs;
+    expect(times).toMatchObject({ client: at(0), "right clock": at(0) });
+  }
 });
 
 test.each([

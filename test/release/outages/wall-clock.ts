@@ -1,4 +1,4 @@
-/** A wrong wall clock for some processes, through libfaketime. Their monotonic clock stays right. */
+/** A boot with a wrong wall clock for some processes, through libfaketime. Their monotonic clock stays right. */
 import { existsSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { installFromDebian, mayInstallFromDebian } from "../../support/set-up/debian.ts";
 import { MissingPeer } from "../../support/set-up/missing-peer.ts";
@@ -17,6 +17,7 @@ export async function makeWallClock(file: string, behindMs: number): Promise<Wal
   writeFileSync(file, `-${behindMs / 1_000}\n`);
   return {
     env: {
+      NODE_OPTIONS: `--import=${new URL("programs/just-booted.js", import.meta.url).href}`,
       LD_PRELOAD: library,
       FAKETIME_TIMESTAMP_FILE: file,
       FAKETIME_CACHE_DURATION: "1",

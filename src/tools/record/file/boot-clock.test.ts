@@ -19,6 +19,13 @@ test.each([
     { storedAtMs: 64_990 },
   ],
   ["a stream's right time stays", { ...message, storedAtMs: 64_990 }, {}],
+  ["a server's stamp moves", { ...message, sentAtMs: 5_000 }, { sentAtMs: 65_000 }],
+  [
+    "its stamp of a late message moves",
+    { ...message, sentAtMs: 2_000, ageMs: 3_000 },
+    { sentAtMs: 62_000 },
+  ],
+  ["a snapshot's stamp stays", { ...message, role: "snapshot", sentAtMs: 5_000 }, {}],
   ["the sender's time and the age stay", { ...message, sentAtMs: 63_000, ageMs: 2_000 }, {}],
   [
     "no time passes the step",

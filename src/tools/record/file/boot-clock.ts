@@ -3,12 +3,12 @@
  * step, and a recording moves the earlier events of the run when it reads them. No file is changed.
  */
 import { stepMsMin } from "../../monitor/event-queue.ts";
-import type { BootRun, MonitorEvent } from "../../monitor/events.ts";
-import { withoutStep } from "../moment.ts";
+import type { BootRun, MessageEvent, MonitorEvent } from "../../monitor/events.ts";
+import { hasRecorderClock, type Moment, withoutStep } from "../moment.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import type { FileIndex } from "./file-index.ts";
 import type { Part } from "./part.ts";
-import { setClockMs } from "./periods.ts";
+import { listedMax, setClockMs } from "./periods.ts";
 
 export interface BootStep extends BootRun {
   /** Of the first event after the step. */
@@ -16,14 +16,41 @@ export interface BootStep extends BootRun {
   readonly stepMs: number;
 }
 
-/** A later step may as well end the pause of a virtual machine, whose clock was right before. */
+/**
+ * The longest time from a boot to the recorder's start, and from there to the step. A later step more
+ * likely ends the pause of a virtual machine, whose clock was right before.
+ */
 const bootMsMax = 3_600_000;
 
-/** @param previousEndMs When the previous run has ended. */
-export function wasBehind(step: BootStep, previousEndMs = 0): boolean {
-  const { isSet, startMs, timeMs, stepMs } = step;
-  if (!isSet) return false;
-  return timeMs - stepMs - startMs <= bootMsMax || startMs < Math.max(setClockMs, previousEndMs);
+/**
+ * Whether the clock was behind until the step.
+ * @param previousEndMs When the previous run has ended.
+ */
+export function wasBehind(step: BootStep, previousEndMs = 0): "certainly" | "probably" | "no" {
+  const { isSet, startMs, timeMs, stepMs, uptimeMs = 0 } = step;
+  if (!isSet) return "no";
+  if (startMs < Math.max(setClockMs, previousEndMs)) return "certainly";
+  return uptimeMs <= bootMsMax && timeMs - stepMs - startMs <= bootMsMax ? "probably" : "no";
+}
+
+/** One warning for all corrections of a clock that was only probably behind. */
+export function warningOfGuesses(steps: readonly BootStep[]): string[] {
+  if (steps.length === 0) return [];
+  const moves = steps.slice(-listedMax).map(({ timeMs, stepMs }) => {
+    const seconds = Math.round(stepMs / 1_000).toLocaleString("en-US");
+    return `by ${seconds} s at ${new Date(timeMs).toJSON()}`;
+  });
+  const others = steps.length > listedMax ? ` (the last of ${steps.length} steps)` : "";
+  return [
+    `the clock was set ahead ${moves.join(", and ")}${others}, so the run's earlier events were moved by as much; that is right after a boot, but wrong after a pause of a virtual machine`,
+  ];
+}
+
+/** A writer repeats kept values after the step, where a reader cannot tell which clock has stamped them. */
+export function correctMoment(moment: Moment, event: MonitorEvent): void {
+  const { bootRun, timeMs, clockStepMs: stepMs = 0 } = event;
+  if (bootRun !== undefined && wasBehind({ ...bootRun, timeMs, stepMs }) !== "no")
+    moment.moveSendTimes(stepMs);
 }
 
 /** Release 0.6 has marked no step. Its clock was behind if the missed readings precede the shutdown. */
@@ -91,10 +118,16 @@ function correctedEvent(event: MonitorEvent, step: BootStep): MonitorEvent {
     const [fromMs, toMs] = event.periodMs;
     return { ...event, timeMs, periodMs: [correctedTime(fromMs, step), correctedTime(toMs, step)] };
   }
-  if (event.kind === "message" && event.storedAtMs !== undefined) {
-    // A stream whose clock agrees with the wrong one runs on the same machine.
-    if (Math.abs(event.storedAtMs - event.timeMs) < stepMsMin)
-      return { ...event, timeMs, storedAtMs: event.storedAtMs + step.stepMs };
-  }
+  if (event.kind === "message") return { ...withCorrectedStamps(event, step), timeMs };
   return { ...event, timeMs };
+}
+
+/** The clock of a stream or a sender that agrees with the wrong one is just as wrong. */
+function withCorrectedStamps(given: MessageEvent, { stepMs }: BootStep): MessageEvent {
+  const { timeMs, storedAtMs, sentAtMs } = given;
+  const event = { ...given };
+  if (storedAtMs !== undefined && Math.abs(storedAtMs - timeMs) < stepMsMin)
+    event.storedAtMs = storedAtMs + stepMs;
+  if (sentAtMs !== undefined && hasRecorderClock(given)) event.sentAtMs = sentAtMs + stepMs;
+  return event;
 }

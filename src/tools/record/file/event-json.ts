@@ -104,6 +104,7 @@ export function bootRunOfJson(value: unknown): BootRun {
     isSet: json["isSet"] === true,
     startMs: number(json["startMs"]),
     partCount: number(json["partCount"]),
+    uptimeMs: optional(number, json["uptimeMs"]),
   };
 }
 

@@ -4,6 +4,7 @@ import type { Clock, ClockTimer } from "../../../io/clock.ts";
 import { ClosedError, UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent, TypeEvent } from "../../monitor/events.ts";
 import { Moment, withoutStep } from "../moment.ts";
+import { correctMoment } from "./boot-clock.ts";
 import { bytesOfJson, timeMsMax } from "./bytes.ts";
 import { ChannelTable } from "./channel-table.ts";
 import { ChunkEncoder, chunkBytes } from "./chunk-encoder.ts";
@@ -170,7 +171,10 @@ export class EventWriter implements RecordingFile {
   }
 
   #add(event: MonitorEvent, isRepeated: boolean): void {
-    if (event.clockStepMs !== undefined) this.#addStep(event);
+    if (event.clockStepMs !== undefined) {
+      this.#addStep(event);
+      correctMoment(this.#moment, event);
+    }
     if (event.kind !== "message") {
       if (event.kind === "type") this.#channels.describe(event);
       const channel = this.#channels.events;

@@ -7,7 +7,7 @@ import type { RecordedPeriod } from "./types.ts";
 export const pauseMsMax: number = 366 * 86_400_000;
 /** A machine without a clock starts in 1970 or 2000. */
 export const setClockMs: number = Date.UTC(2001, 0);
-const listedMax = 3;
+export const listedMax = 3;
 
 export interface Span {
   readonly fromMs: number;

@@ -10,7 +10,7 @@ import { isGone } from "../moment.ts";
 import { RecordedSchemas } from "../recorded-schemas.ts";
 import { lateStretchesOf } from "../send-order/late-reader.ts";
 import { type Batches, SendOrder } from "../send-order/send-order.ts";
-import { unmarkedStepOf, wasBehind } from "./boot-clock.ts";
+import { type BootStep, unmarkedStepOf, warningOfGuesses, wasBehind } from "./boot-clock.ts";
 import { asClosed, breaksOf, eventsBetween, warningOfBreaks } from "./break.ts";
 import type { DecodedChunk } from "./chunk-decoder.ts";
 import { loadZstd } from "./compression.ts";
@@ -82,7 +82,8 @@ export async function openRecording(
       parts.push(...(outline ? [outline] : await open(path, isNewest)));
     }
   }
-  await correctBootClocks(parts);
+  const guesses = new Map<number, BootStep>();
+  await correctBootClocks(parts, guesses);
   putInOrder(parts);
   // Opening a part can change the times, and with them the span.
   while (options.span !== undefined && parts.some(({ isOutline }) => isOutline)) {
@@ -97,8 +98,9 @@ export async function openRecording(
       if (at % 64 === 63) await nextImmediate();
       parts.push(...(part.isOutline && wanted.has(at) ? await open(part.file.path) : [part]));
     }
-    await correctBootClocks(parts);
+    await correctBootClocks(parts, guesses);
   }
+  warnings.push(...warningOfGuesses([...guesses.values()]));
   // One bad part must not cost the whole log.
   if (parts.length === 0 && unreadable[0] !== undefined) throw unreadable[0];
   for (const { message } of unreadable) warnings.push(`a part is left out: ${message}`);
@@ -117,13 +119,19 @@ function distance(other: Part | undefined, { name }: Part): number | undefined {
   return name && other?.name?.stem === name.stem ? name.number - other.name.number : undefined;
 }
 
-async function correctBootClocks(parts: readonly Part[]): Promise<void> {
+/** @param guesses Collects the uncertain corrections, by the time of their step. */
+async function correctBootClocks(
+  parts: readonly Part[],
+  guesses: Map<number, BootStep>,
+): Promise<void> {
   for (const [at, last] of parts.entries()) {
     const before = distance(parts[at - 1], last) === 1 ? parts[at - 1] : undefined;
     const step = last.own.bootStep ?? (await unmarkedStepOf(last, before?.all.endMs));
     if (step === undefined) continue;
     const previous = parts.find((part) => distance(part, last) === step.partCount + 1);
-    if (!wasBehind(step, previous?.all.endMs)) continue;
+    const verdict = wasBehind(step, previous?.all.endMs);
+    if (verdict === "no") continue;
+    if (verdict === "probably") guesses.set(step.timeMs, step);
     for (const part of parts) {
       const count = part === last ? 0 : (distance(part, last) ?? -1);
       if (count >= 0 && count <= step.partCount) await part.correct(step);

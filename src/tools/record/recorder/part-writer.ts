@@ -1,6 +1,6 @@
 /** Writes events into one file after another, each of which can be read alone. */
 
-import { clockSetMs } from "../../../io/boot-time.ts";
+import { clockSetMs, machineUptimeMs } from "../../../io/boot-time.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { fileExists } from "../../../io/large-file.ts";
 import { freeBytesBeside, sizeOf } from "../../../io/part-files.ts";
@@ -8,6 +8,7 @@ import { StoreError } from "../../../util/errors.ts";
 import type { Wait } from "../../../util/waiting/wait.ts";
 import { stepMsMin } from "../../monitor/event-queue.ts";
 import type { BootRun, MonitorEvent, StatusEvent } from "../../monitor/events.ts";
+import { correctMoment } from "../file/boot-clock.ts";
 import { addToCounts, type Counts } from "../file/counts.ts";
 import type { EventWriter } from "../file/event-writer.ts";
 import { createWriter } from "../file/writer.ts";
@@ -49,6 +50,7 @@ export class PartWriter {
   readonly #destination: Destination;
   readonly #onError: (error: Error) => void;
   readonly #moment = new Moment();
+  readonly #uptimeMs = machineUptimeMs();
   readonly #packer: Packer | undefined;
   #part: Part | undefined;
   /** Defined while the disk is full: when to try again, by the monotonic clock. */
@@ -228,6 +230,8 @@ export class PartWriter {
       if (part !== undefined && isUsed && !fits(part, event, 3 * slack)) await this.finish();
       if (this.#retryMs !== undefined && !(await this.#hasRoom())) return this.#lose(event);
       part = this.#part;
+      // A part that begins at a step repeats the state before it gets that step.
+      correctMoment(this.#moment, { ...event, bootRun: this.#bootRunAt(event) });
       if (part?.endMs === undefined) part = await this.begin(event.timeMs);
     } catch (cause) {
       this.#pause(cause);
@@ -236,16 +240,20 @@ export class PartWriter {
     await this.#append(part, event);
   }
 
-  #append(part: Part, event: MonitorEvent): Wait {
+  #append(part: Part, given: MonitorEvent): Wait {
+    this.#startMs ??= given.timeMs;
+    const bootRun = this.#bootRunAt(given);
+    if (given.clockStepMs !== undefined) this.#hasStepped = true;
+    const event = bootRun === undefined ? given : { ...given, bootRun };
+    correctMoment(this.#moment, event);
     if (this.#settings.hasParts) this.#moment.add(event);
     if (event.kind === "message") this.messageCount += 1;
     else if (event.kind === "loss") this.lostCount += event.count;
     addToCounts(part.counts, event);
     if (this.#settings.hasParts) part.lastMs = Math.max(part.lastMs, event.timeMs);
     part.leftCount -= 1;
-    const bootRun = this.#bootRunAt(event);
     try {
-      const wait = part.file.write(bootRun === undefined ? event : { ...event, bootRun });
+      const wait = part.file.write(event);
       // The times of the whole run depend on this event.
       return (bootRun === undefined ? wait : part.file.flush())?.catch((cause: unknown) =>
         this.#pause(cause),
@@ -255,13 +263,12 @@ export class PartWriter {
     }
   }
 
-  /** Call it with each event. Defined at the run's first step, if that goes ahead. */
+  /** Defined at the run's first step, if that goes ahead. */
   #bootRunAt({ timeMs, clockStepMs }: MonitorEvent): BootRun | undefined {
-    const startMs = (this.#startMs ??= timeMs);
-    if (clockStepMs === undefined || this.#hasStepped) return undefined;
-    this.#hasStepped = true;
+    if (clockStepMs === undefined || clockStepMs <= 0 || this.#hasStepped) return undefined;
+    const startMs = this.#startMs ?? timeMs;
     const isSet = Math.abs(clockSetMs() - clockStepMs) < stepMsMin;
-    return clockStepMs > 0 ? { isSet, startMs, partCount: this.partCount - 1 } : undefined;
+    return { isSet, startMs, partCount: this.partCount - 1, uptimeMs: this.#uptimeMs };
   }
 
   /** A logger waits for room. The next event ends its part. @throws Any other failure. */
