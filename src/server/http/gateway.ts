@@ -317,7 +317,7 @@ export class HttpGateway implements AsyncDisposable {
 
   async #withdraw(call: Call): ReturnType<Route> {
     this.#checkFullSender(call);
-    const type = await this.#lookUp(call.grant, call.topic, ({ kept }) => kept);
+    const type = await this.#view.lookUpKept(call.topic, (each) => call.grant.sees(each));
     if (type.kept?.hasKeys && call.key === undefined) {
       call.response.setHeader("allow", "GET, HEAD");
       throw new Problem(405, "unknown-route", `${type.topic} has keys; delete /state/TOPIC/KEY`);
@@ -346,7 +346,7 @@ export class HttpGateway implements AsyncDisposable {
 
   async #state({ response, grant, topic, key }: Call): ReturnType<Route> {
     checkPermitted(grant, "receive", topic);
-    await this.#lookUp(grant, topic, ({ kept }) => kept);
+    await this.#view.lookUpKept(topic, (each) => grant.sees(each));
     const body = await stateBodyOf(this.#view, topic, key);
     if (typeof body === "string") return [200, body];
     this.#writeHead(response, 200, { "content-type": "application/json" });

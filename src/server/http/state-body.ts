@@ -12,14 +12,14 @@ export async function stateBodyOf(
   topic: string,
   key: string | undefined,
 ): Promise<string | AsyncIterable<string>> {
-  const state = view.states.get(topic);
+  const state = view.stateOf(topic);
   if (state === undefined) {
     const text = `${topic} has no kept values; GET /events/${topic} has its messages`;
     throw new Problem(404, "not-kept", text);
   }
   const isComplete = await view.isComplete(topic, state);
   if (key === undefined) return await listOf(view, topic, isComplete);
-  const current = view.states.get(topic)?.entry(key);
+  const current = view.stateOf(topic)?.entry(key);
   if (current === undefined) {
     const text = `no value of ${topic} is known for this key`;
     throw new Problem(404, "unknown-key", text, { isComplete });
@@ -34,7 +34,7 @@ async function listOf(
   topic: string,
   isComplete: boolean,
 ): Promise<string | AsyncIterable<string>> {
-  const state = view.states.get(topic);
+  const state = view.stateOf(topic);
   const groups: string[][] = [];
   let groupBytes = partBytes;
   for (const key of [...(state?.keys() ?? [])].sort()) {
@@ -64,7 +64,7 @@ async function* partsOf(
   let separator = "";
   yield '{"entries":[';
   for (const keys of groups) {
-    const entries = keys.flatMap((key) => view.states.get(topic)?.entry(key) ?? []);
+    const entries = keys.flatMap((key) => view.stateOf(topic)?.entry(key) ?? []);
     const all = await Promise.all(entries.map((entry) => view.read(topic, entry)));
     const texts = all.flatMap(({ entry, decoded }) => (decoded ? entryJsonOf(entry, decoded) : []));
     for (const { entry, decoded } of all) if (!decoded) unreadableKeys.push(entry.key);

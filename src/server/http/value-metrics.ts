@@ -11,9 +11,9 @@ export async function valueMetricsOf(
   await view.monitor.network.ready;
   const [values, stale]: [Sample[], Sample[]] = [[], []];
   let [seriesCount, omittedCount] = [0, 0];
-  for (const [topic, state] of view.states) {
+  for (const topic of view.keptTopics) {
     if (!mayRead(topic)) continue;
-    for (const entry of state.entries()) {
+    for (const entry of view.stateOf(topic)?.entries() ?? []) {
       const { key } = entry;
       if (asWritten(key) !== key) {
         omittedCount += 1;

@@ -1,10 +1,9 @@
 import { copyFile, rm } from "node:fs/promises";
 import os from "node:os";
-import { Plexus } from "plexo";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { openEnd, RestoredValues } from "../../../src/cli/commands/serve/last-values.ts";
+import { readEnd } from "../../../src/cli/commands/serve/last-values/read-log.ts";
+import { LastValueTable } from "../../../src/cli/commands/serve/last-values/table.ts";
 import { clockSetMs } from "../../../src/io/boot-time.ts";
-import { decodeFields } from "../../../src/protocol/compact/fields.ts";
 import { partPath } from "../../../src/tools/record/file/part-names.ts";
 import { openRecording } from "../../../src/tools/record/file/recording.ts";
 import { findParts } from "../../../src/tools/record/recorder/destination.ts";
@@ -233,9 +232,7 @@ test.each([
     events.push(live(index + 1, { key: "B", timeMs, clockStepMs }));
   }
   await (await startRecorder({ path }, events, setMs)).close();
-  await using plexus = new Plexus();
-  await using recording = await openEnd(path);
-  await new RestoredValues(plexus).restore(recording);
-  const { fields } = plexus.internals.cache().topics.get(reading).byKey.get("A");
-  expect(decodeFields(fields).sentAtMs).toBe(at(0));
+  const table = new LastValueTable("serve");
+  await readEnd(path, table);
+  expect(table.values().find(({ key }) => key === "A").sentAtMs).toBe(at(0));
 });

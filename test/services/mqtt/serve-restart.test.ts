@@ -83,3 +83,35 @@ test("readings and posts are back after each restart, stale and with their age",
   await expect.poll(() => entries(Reading)).toMatchObject([restored, restored]);
   expect(await postOwn()).toMatchObject({ kept: true });
 });
+
+test("a retained message does not bring back a removed reading, but a new one does", async () => {
+  const { broker, announce, retain } = await startHouse();
+  const args = [`${broker.url}?discover`, "--log", makeFolder()("log.mcap"), "--max-size", "1GB"];
+  let served = await startServe(args);
+  const addSensor = async (name: string) => {
+    await retain(name, "11");
+    await announce(`sensor/${name}`, {
+      state_topic: name,
+      availability_topic: "status",
+      unit_of_measurement: "°C",
+    });
+  };
+  const states = async () => {
+    const { entries = [] } = await served.json(`/state/${Reading.name}`);
+    return entries.map(({ key, isStale }) => `${key} ${isStale ? "stale" : "fresh"}`);
+  };
+  await retain("status", "offline");
+  await addSensor("old");
+  await expect.poll(states).toEqual(["sensor/old stale"]);
+  const headers = { authorization: `Bearer ${served.token}` };
+  await fetch(`${served.origin}/state/${Reading.name}/sensor/old`, { method: "DELETE", headers });
+  expect(await states()).toEqual([]);
+
+  await served.stop();
+  await addSensor("other");
+  served = await startServe(args);
+  await expect.poll(states).toEqual(["sensor/other stale"]);
+  await retain("status", "online");
+  await retain("old", "12");
+  await expect.poll(states).toContain("sensor/old fresh");
+});

@@ -1,20 +1,18 @@
 /** The log of `plexo serve`. Once it is open, none of its failures stops or slows anything else. */
 import { basename } from "node:path";
-import type { Plexus } from "plexo";
 import { createRecorder, type EventRecorder, openRecording } from "plexo/record";
 import { type ClockTimer, systemClock } from "../../../io/clock.ts";
 import type { OwnLogOptions } from "../../../server/console/own-log.ts";
 import { reasonOf } from "../../../util/text/failure-reason.ts";
 import { report, type Shell } from "../../shell.ts";
 import type { ServeFlags } from "./flags.ts";
-import { openEnd, RestoredValues } from "./last-values.ts";
 
 /** Leaves the disk the other half of a second. */
 const soonMs = 500;
 
 export class Log implements OwnLogOptions {
   readonly names: readonly string[];
-  readonly #path: string;
+  readonly path: string;
   readonly recorder: EventRecorder;
   readonly #ended: Promise<void>;
   #failure: string | undefined;
@@ -31,7 +29,7 @@ export class Log implements OwnLogOptions {
 
   private constructor(path: string, recorder: EventRecorder, shell: Shell) {
     this.names = [basename(path)];
-    this.#path = path;
+    this.path = path;
     this.recorder = recorder;
     this.#ended = recorder.closed.catch((cause: unknown) => {
       this.#failure = `The log has stopped until a restart: ${reasonOf(cause)}.`;
@@ -42,7 +40,7 @@ export class Log implements OwnLogOptions {
   readonly reopen: OwnLogOptions["reopen"] = async (signal) => {
     // The console needs the readings that were just fetched. `problem` reports a failure.
     await this.recorder.flush().catch(() => {});
-    return await openRecording([this.#path], { signal });
+    return await openRecording([this.path], { signal });
   };
 
   readonly problem = (): string | undefined =>
@@ -50,17 +48,6 @@ export class Log implements OwnLogOptions {
     (this.recorder.isDiskFull
       ? "The disk is full. Nothing is recorded until there is room."
       : undefined);
-
-  /** Call it before the first event is written. It resolves once the log is open, and reads in the background. */
-  async restore(plexus: Plexus, shell: Shell): Promise<RestoredValues> {
-    const fail = (cause: unknown): void =>
-      report(shell, `the last values of the log are not restored: ${reasonOf(cause)}`);
-    // A recording holds no file open between reads, so it needs no closing.
-    const recording = await openEnd(this.#path).catch(fail);
-    const values = new RestoredValues(plexus);
-    if (recording) values.restore(recording).catch(fail);
-    return values;
-  }
 
   /** Puts the events so far on the disk within a second, whatever `--flush-every` says. */
   flushSoon(): void {

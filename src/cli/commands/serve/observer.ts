@@ -29,7 +29,7 @@ export class Observer implements SharedMonitor {
     parent.infuse(plexus);
     const onEvent = (event: MonitorEvent): void => {
       if (event.kind === "message" && event.sender === this.monitor.id) this.#logSelf(event.timeMs);
-      for (const subscriber of this.#subscribers) subscriber(event);
+      this.show(event);
     };
     const onWarning = (text: string): void => report(shell, text);
     this.#log = log;
@@ -43,6 +43,11 @@ export class Observer implements SharedMonitor {
     this.#subscribers.push(onEvent);
   }
 
+  /** Passes an event to the subscribers, but not to the log. */
+  show(event: MonitorEvent): void {
+    for (const subscriber of this.#subscribers) subscriber(event);
+  }
+
   async start(): Promise<void> {
     this.#started.open();
     if (this.#log !== undefined) await this.#logger?.start(this.#log.recorder);
@@ -53,7 +58,7 @@ export class Observer implements SharedMonitor {
     return (this.#logger ?? this.monitor).close();
   }
 
-  /** The console is hidden, but the next run restores only the values of senders that the log names. */
+  /** The console is hidden, but the next run publishes only the values of senders that the log names. */
   #logSelf(timeMs: number): void {
     if (this.#isLogged) return;
     this.#isLogged = true;

@@ -24,6 +24,7 @@ import { openBrowser } from "../console/open-browser.ts";
 import { authorizerOf, clientAuthorizerOf, readTokens, type Tokens } from "./access.ts";
 import type { ServeFlags } from "./flags.ts";
 import { BucketPart, healthMetricsOf, type Part, respondWithHealth } from "./health.ts";
+import { LastValueKeeper } from "./last-values/keeper.ts";
 import { Log } from "./log.ts";
 import { watchLosses } from "./losses.ts";
 import { Observer } from "./observer.ts";
@@ -58,6 +59,7 @@ export async function serve(
   const stopReports = reportIncidents(plexus, shell, { quiet, isBridge: true });
   const hasLost = isPrivateChild(shell) ? watchLosses(plexus, shell.interruption) : undefined;
   let log: Log | undefined;
+  let lastValues: LastValueKeeper | undefined;
   let observer: Observer | undefined;
   let page: MountedConsole | undefined;
   let clients: ClientServer | undefined;
@@ -65,8 +67,9 @@ export async function serve(
   try {
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
     const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
-    const restored = await log?.restore(plexus, shell);
     const catalog = Catalog.share(plexus, { types, ignored });
+    lastValues = new LastValueKeeper(catalog, log, (text) => report(shell, text));
+    await lastValues.restore();
     const store = attachStore(catalog, urls, flags, shell);
     const isOwnClient = (id = ""): boolean => clients?.hasSender(id) === true;
     const sleeps = (id: string): boolean => clients?.hasSleeper(id) === true;
@@ -78,15 +81,14 @@ export async function serve(
     store?.expectTransports(transportsAdded.opened);
     paceDescriptions(plexus);
     paceFirstMessages(observer.monitor);
-    const consoleId = observer.monitor.id;
     observer.subscribe((event) => {
       if (event.kind !== "message") return;
-      if (event.sender === consoleId || isOwnClient(event.sender)) restored?.replace(event);
       // A client forgets a reading at its acknowledgement, so the log cannot fetch it after a crash.
       if (clients?.hasHistory(event.topic) && isOwnClient(event.sender)) log?.flushSoon();
     });
     const transports: Transport[] = [];
     page = await mountPage(observer, { urls, transports, tokens, log, catalog }, flags);
+    lastValues.follow(observer, isOwnClient);
     await observer.start();
     transports.push(...(await joinTransports(plexus, urls, flags, shell)));
     transportsAdded.open();
@@ -157,6 +159,7 @@ export async function serve(
       await observer?.close();
       await page?.close();
       await log?.close();
+      await lastValues?.close();
       if (flags.log && clients) await writeSessions(flags.log, clients.sessions.all, shell);
     }
   }

@@ -132,7 +132,9 @@ export class Context {
     if (id === undefined) return undefined;
     if (id === this.#ownId) return "console";
     return (
-      this.history.programs.nameOf(id) ?? this.network?.nodes.find((each) => each.id === id)?.name
+      this.history.programs.nameOf(id) ??
+      this.network?.nodes.find((each) => each.id === id)?.name ??
+      this.catalog?.lastValues?.senderNames.get(id)
     );
   }
 

@@ -14,6 +14,23 @@ export function linesAt(
   atMs: number,
   key?: string,
 ): readonly Line[] {
+  const lines = recordedLinesAt(context, type, atMs, key);
+  const lastValues = context.network && context.catalog?.lastValues;
+  if (!lastValues?.removals.size) return lines;
+  // A removal can seem to lie ahead, if the machine has booted in the past.
+  const lastMs = context.history.lastMs ?? 0;
+  return lines.filter((line) => {
+    const removal = lastValues.removalOf(type.topic, line.key ?? "");
+    return removal === undefined || atMs < Math.min(removal.timeMs, lastMs);
+  });
+}
+
+function recordedLinesAt(
+  context: Context,
+  type: TypeHistory,
+  atMs: number,
+  key: string | undefined,
+): readonly Line[] {
   if (key !== undefined) return linesOf(type, key).filter((line) => line.existsAt(atMs));
   if (!type.hasKeys) return withoutPredecessors(context, type, atMs);
   // A type may have thousands of keys, and most polls are about the present.

@@ -1,0 +1,247 @@
+/** Follows the observer's events, and passes the last values and the removals from one run to the next. */
+import { type Plexus, StoreError } from "plexo";
+import { Fallback, FallbackLease } from "../../../../devices/discovery/fallback-types.ts";
+import { clockSetMs, machineUptimeMs } from "../../../../io/boot-time.ts";
+import { background } from "../../../../io/clock.ts";
+import type { Catalog } from "../../../../server/catalog/catalog.ts";
+import { idOf, LastValues, type Removal } from "../../../../server/catalog/last-values.ts";
+import { stepMsMin } from "../../../../tools/monitor/event-queue.ts";
+import type { MessageEvent, MonitorEvent, TypeEvent } from "../../../../tools/monitor/events.ts";
+import { wasBehind } from "../../../../tools/record/file/boot-clock.ts";
+import { parsePartPath } from "../../../../tools/record/file/part-names.ts";
+import { evictOldest } from "../../../../util/collections/evict-oldest.ts";
+import { obtain } from "../../../../util/collections/obtain.ts";
+import { reasonOf } from "../../../../util/text/failure-reason.ts";
+import { keptByBridge } from "../../bridge/devices.ts";
+import type { Log } from "../log.ts";
+import type { Observer } from "../observer.ts";
+import { readSaved, savedPathOf, writeSaved } from "./file.ts";
+import { readEnd, readSince } from "./read-log.ts";
+import { entryOf, eventsOf, isPublished, publish } from "./restore.ts";
+import { Saver } from "./saver.ts";
+import { type LastValue, LastValueTable, measuredTimeOf } from "./table.ts";
+
+/** A start after a crash reads about this many events of the log. */
+const unsavedCountMax = 100_000;
+/** A sender's snapshot follows its description within this time. */
+const snapshotMsMax = 5_000;
+
+export class LastValueKeeper {
+  readonly #saver = new Saver(() => this.#write());
+  readonly #view = new LastValues(() => this.#saver.save());
+  readonly #catalog: Catalog;
+  readonly #plexus: Plexus;
+  readonly #log: Log | undefined;
+  readonly #warn: (text: string) => void;
+  readonly #table: LastValueTable;
+  /** Their times are by the clock of another run. */
+  readonly #earlierRemovals = new WeakSet<Removal>();
+  /** By topic and sender, the restored values that are not published. */
+  readonly #bySender = new Map<string, LastValue[]>();
+  readonly #startMs = Date.now();
+  readonly #uptimeMs = machineUptimeMs();
+  #previousEndMs = 0;
+  #lastEventMs = 0;
+  #unsavedCount = 0;
+  #savedPartPath: string | undefined;
+  #hasStepped = false;
+  #isFailing = false;
+  #isClosed = false;
+
+  /** Without a log, it restores nothing, and removals last for this run. */
+  constructor(catalog: Catalog, log: Log | undefined, warn: (text: string) => void) {
+    this.#catalog = catalog;
+    this.#plexus = catalog.plexus;
+    this.#log = log;
+    this.#warn = warn;
+    this.#table = new LastValueTable(catalog.plexus.name);
+    catalog.lastValues = this.#view;
+  }
+
+  /** Call it before the first event is logged. It reports its failures. */
+  async restore(): Promise<void> {
+    if (this.#log === undefined) return;
+    const fail = (cause: unknown): void =>
+      this.#warn(`some last values of the log are not restored: ${reasonOf(cause)}`);
+    await this.#read(this.#log.path).catch(fail);
+    this.#table.endRun();
+    await this.#restoreValues().catch(fail);
+    await this.#saver.save().catch(() => {});
+  }
+
+  /** Call it after the console has subscribed, and before the observer starts. */
+  follow(observer: Observer, isOwnClient: (id: string | undefined) => boolean): void {
+    const { nowMs: timeMs, id: consoleId } = observer.monitor;
+    for (const [topic, entries] of this.#view.restored) {
+      const unknown = { sender: undefined, schema: undefined, answerTopic: undefined };
+      observer.show({
+        kind: "type",
+        timeMs,
+        topic,
+        kept: this.#table.types.get(topic),
+        ...unknown,
+      });
+      for (const entry of entries.values())
+        for (const event of eventsOf(topic, entry, timeMs)) observer.show(event);
+    }
+    for (const id of [consoleId, this.#plexus.internals.host.origin.text])
+      this.#table.describeSender(id, { isOwn: true });
+    observer.subscribe((event) => {
+      if (event.clockStepMs !== undefined) this.#noteStep(event.timeMs, event.clockStepMs);
+      if (this.#log !== undefined || event.kind === "type") this.#record(event);
+      if (event.kind === "type") this.#noteType(event, observer);
+      else if (event.kind === "message")
+        this.#noteMessage(event, event.sender === consoleId || isOwnClient(event.sender));
+      else if (event.kind === "program" && isOwnClient(event.id))
+        this.#table.describeSender(event.id, { isOwn: true });
+    });
+  }
+
+  /** Call it after the last event. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#saver.save().catch(() => {});
+  }
+
+  async #read(logPath: string): Promise<void> {
+    const path = savedPathOf(logPath);
+    const saved = await readSaved(path).catch((cause: unknown) =>
+      this.#warn(
+        `${path} is ignored, so stale values may be missing or return: ${reasonOf(cause)}`,
+      ),
+    );
+    if (!saved) {
+      this.#previousEndMs = await readEnd(logPath, this.#table);
+      return;
+    }
+    for (const [topic, kept] of saved.types) this.#table.types.set(topic, kept);
+    for (const value of saved.values) this.#table.set(value);
+    for (const removal of saved.removals) {
+      this.#view.removals.set(idOf(removal), removal);
+      this.#earlierRemovals.add(removal);
+    }
+    this.#previousEndMs = await readSince(saved, logPath, this.#table);
+  }
+
+  async #restoreValues(): Promise<void> {
+    for (const value of this.#table.values()) {
+      const { topic, key = "", sender, schemaId, schema } = value;
+      // A fallback ends with its adapter, and a lease with its controller.
+      if (topic === Fallback.name || this.#view.isRemoved(topic, key)) continue;
+      if (isPublished(value, this.#previousEndMs || this.#startMs)) publish(this.#plexus, value);
+      else if (topic !== FallbackLease.name && this.#catalog.serves(topic)) {
+        obtain(this.#view.restored, topic, () => new Map()).set(key, entryOf(value));
+        obtain(this.#bySender, `${topic} ${sender}`, () => []).push(value);
+        this.#view.senderNames.set(sender, value.senderName);
+        // A declared type compares its schema with that of the value.
+        if (schemaId !== undefined && this.#catalog.declarations.has(topic))
+          (await this.#plexus.internals.control.load()).schemas.add(schemaId, schema);
+      }
+    }
+  }
+
+  #record(event: MonitorEvent): void {
+    this.#table.add(event);
+    const isNewSecond = Math.floor(event.timeMs / 1_000) !== Math.floor(this.#lastEventMs / 1_000);
+    this.#lastEventMs = event.timeMs;
+    this.#unsavedCount += 1;
+    // The log deletes its old parts, and lacks the age of a snapshot.
+    const isDue =
+      this.#unsavedCount >= unsavedCountMax ||
+      (isNewSecond && this.#log?.recorder.status.path !== this.#savedPartPath) ||
+      (event.kind === "message" && event.role === "snapshot" && !event.isStored);
+    if (isDue) this.#saver.saveSoon(this.#table.byteCount);
+  }
+
+  #noteStep(timeMs: number, stepMs: number): void {
+    const isSet = !this.#hasStepped && stepMs > 0 && Math.abs(clockSetMs() - stepMs) < stepMsMin;
+    this.#hasStepped = true;
+    const step = {
+      isSet,
+      startMs: this.#startMs,
+      uptimeMs: this.#uptimeMs,
+      partCount: 0,
+      timeMs,
+      stepMs,
+    };
+    if (wasBehind(step, this.#previousEndMs) !== "no") this.#table.allowStepAhead(stepMs);
+    for (const removal of this.#view.removals.values())
+      if (!this.#earlierRemovals.has(removal))
+        removal.timeMs = Math.min(removal.timeMs + stepMs, timeMs);
+    void this.#saver.save();
+  }
+
+  #noteMessage(event: MessageEvent, isOwn: boolean): void {
+    const { topic, role } = event;
+    const key = this.#table.keyOf(event);
+    if (key === undefined) return;
+    const { cache, obtainSynapse } = this.#plexus.internals;
+    // The old value must not return when the client leaves, or withdraws the key.
+    if (isOwn && cache().isLogged(topic, key)) cache().forget(obtainSynapse(topic), key);
+    if (event.isFetched) return;
+    this.#view.dropRestored(topic, key);
+    const removal = this.#view.removalOf(topic, key);
+    if (removal === undefined) return;
+    // The clock may have been set back since an earlier run.
+    const isEarlier = role === "message" && this.#earlierRemovals.has(removal);
+    const removedMs = Math.min(removal.timeMs, isEarlier ? this.#startMs : Infinity);
+    if ((measuredTimeOf(event) ?? 0) > removedMs) this.#view.endRemoval(topic, key);
+  }
+
+  #noteType({ topic, sender, kept }: TypeEvent, observer: Observer): void {
+    if (this.#log === undefined || sender === undefined || kept === undefined) return;
+    const senders = kept.isDurable ? observer.monitor.network.type(topic)?.senders : undefined;
+    if (senders?.some(({ node, isRaw }) => node === sender && !isRaw)) {
+      this.#table.describeSender(sender, { isOfProgram: true });
+      this.#saver.saveSoon(this.#table.byteCount);
+    }
+    const values = this.#bySender.get(`${topic} ${sender}`);
+    if (values === undefined) return;
+    this.#bySender.delete(`${topic} ${sender}`);
+    background.startTimer(snapshotMsMax, () => this.#dropWithdrawn(values, observer));
+  }
+
+  /** Their sender still runs. It has withdrawn those that it has not sent again while the server was down. */
+  #dropWithdrawn(values: readonly LastValue[], observer: Observer): void {
+    if (this.#isClosed) return;
+    for (const { topic, key, sender } of values) {
+      if (!this.#view.restored.get(topic)?.has(key ?? "")) continue;
+      this.#view.dropRestored(topic, key ?? "");
+      this.#table.delete(idOf({ topic, key }));
+      const place = { timeMs: this.#lastEventMs, topic, key, sender };
+      observer.show({ kind: "status", ...place, status: "withdrawn", sinceMs: undefined });
+      this.#saver.saveSoon(this.#table.byteCount);
+    }
+  }
+
+  /** @throws {StoreError} (rejects) */
+  async #write(): Promise<void> {
+    const [table, { removals }] = [this.#table, this.#view];
+    evictOldest(removals, keptByBridge.keysMax);
+    if (this.#log === undefined) return;
+    if (table.evictedCount > 0)
+      this.#warn(
+        `there are too many last values, so a restart loses the oldest ${table.evictedCount}`,
+      );
+    table.evictedCount = 0;
+    this.#unsavedCount = 0;
+    this.#savedPartPath = this.#log.recorder.status.path;
+    const path = savedPathOf(this.#log.path);
+    const values = table.values().filter((value) => !removals.has(idOf(value)));
+    try {
+      await writeSaved(path, {
+        partNumber: parsePartPath(this.#savedPartPath ?? "")?.number ?? 0,
+        timeMs: this.#lastEventMs,
+        types: [...table.types].flatMap(([topic, kept]) => (kept ? [[topic, kept] as const] : [])),
+        values,
+        removals: [...removals.values()],
+      });
+      this.#isFailing = false;
+    } catch (cause) {
+      const text = `the last values cannot be saved in ${path}: ${reasonOf(cause)}`;
+      if (!this.#isFailing) this.#warn(text);
+      this.#isFailing = true;
+      throw new StoreError(text, { cause });
+    }
+  }
+}
