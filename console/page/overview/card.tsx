@@ -65,7 +65,7 @@ function Row({ row, label }: { readonly row: OverviewRow; readonly label: string
               class="is-warning"
               title={`${row.senderName} ${staleReasons[stale.reason].long}`}
             >
-              stale since {formatClock(stale.sinceMs, "minutes")}: {staleCauseOf(row, stale)}
+              {staleTextOf(row, stale)}
             </small>
           )}
           {warning !== undefined && <small class="is-warning">{warning}</small>}
@@ -89,8 +89,17 @@ function remarksOf({ timeMs, hasValue, note }: OverviewRow): string {
   return [hasValue && age, note].filter(Boolean).join(" · ");
 }
 
-function staleCauseOf(row: OverviewRow, { reason }: NonNullable<OverviewRow["stale"]>): string {
+function staleTextOf(
+  row: OverviewRow,
+  { reason, sinceMs }: NonNullable<OverviewRow["stale"]>,
+): string {
+  if (reason === "restored") {
+    const time =
+      row.restoredMs === undefined ? "" : ` at ${formatClock(row.restoredMs, "minutes")}`;
+    return `stale: restored${time}, no update since`;
+  }
   // For these, the sender is usually an adapter, and it is the device that is missing.
-  const isUnreported = reason === "expired" || reason === "marked" || reason === "restored";
-  return isUnreported ? "no report" : `${row.senderName} ${staleReasons[reason].short}`;
+  const isUnreported = reason === "expired" || reason === "marked";
+  const cause = isUnreported ? "no report" : `${row.senderName} ${staleReasons[reason].short}`;
+  return `stale since ${formatClock(sinceMs, "minutes")}: ${cause}`;
 }

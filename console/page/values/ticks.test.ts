@@ -33,7 +33,16 @@ test.each([
   [0.9e-11, 3.1e-11, ["1e-11", "2e-11", "3e-11"]],
   [1013.05, 1013.35, ["1,013.1", "1,013.2", "1,013.3"]],
   [48.1371535, 48.1371562, ["48.137154", "48.137155", "48.137156"]],
+  [10.5, 19.5, ["12", "14", "16", "18"]],
   [-0.35, 0.25, ["-0.2", "0", "0.2"]],
 ])("the value axis from %d to %d", (low, high, labels) => {
   expect(valueTicks(low, high, 4).map(({ label }) => label)).toEqual(labels);
+});
+
+test("a short axis has at least two labels, whatever its range", () => {
+  const fromMs = Date.parse("2026-10-20T12:34:56Z");
+  for (let span = 100; span < 1e11; span *= 1.3) {
+    expect(timeTicks(fromMs, fromMs + span, 2).length).toBeGreaterThanOrEqual(2);
+    expect(valueTicks(1_234, 1_234 + span, 2).length).toBeGreaterThanOrEqual(2);
+  }
 });

@@ -13,6 +13,8 @@ export interface Tick {
   readonly label: string;
 }
 
+/** One label would not show the scale. This overrides `countMax`. */
+const countMin = 2;
 const monthMs = 30 * dayMs;
 const stepsMs = [
   ...[0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30].map((seconds) => seconds * 1000),
@@ -22,9 +24,13 @@ const stepsMs = [
 
 /** Round local times, also on a day of 23 or 25 hours. A label may have a second line. */
 export function timeTicks(fromMs: number, toMs: number, countMax: number): Tick[] {
-  const leastMs = (toMs - fromMs) / Math.max(1, countMax);
-  const stepMs =
+  const leastMs = (toMs - fromMs) / Math.max(countMin, countMax);
+  const roomyMs =
     stepsMs.find((step) => step >= leastMs) ?? Math.ceil(leastMs / monthMs / 12) * 12 * monthMs;
+  const stepMs =
+    [...stepsMs.filter((step) => step < roomyMs), roomyMs].findLast(
+      (step) => roundTimes(fromMs, toMs, step).length >= countMin,
+    ) ?? roomyMs;
   const precision = stepMs < 1000 ? "ms" : stepMs < 60_000 ? "seconds" : "minutes";
   const isToday = isSameDay(fromMs, Date.now()) && isSameDay(toMs, Date.now());
   return roundTimes(fromMs, toMs, stepMs).map((value, index, all) => {
@@ -72,9 +78,13 @@ function roundTimes(fromMs: number, toMs: number, stepMs: number): number[] {
 export function valueTicks(low: number, high: number, countMax: number): Tick[] {
   const least = (high - low) / Math.max(3, countMax);
   const power = 10 ** Math.floor(Math.log10(least));
-  const step = power * ([1, 2, 5].find((factor) => factor * power >= least) ?? 10);
+  const countOf = (step: number): number => Math.floor(high / step) - Math.ceil(low / step) + 1;
+  const steps = [1, 2, 5, 10]
+    .map((factor) => factor * power)
+    .filter((step) => countOf(step) >= countMin);
+  const step = steps.find((each) => each >= least) ?? steps.at(-1) ?? power;
   const first = Math.ceil(low / step);
-  return Array.from({ length: Math.floor(high / step) - first + 1 }, (_, index) => {
+  return Array.from({ length: countOf(step) }, (_, index) => {
     const value = Number(((first + index) * step).toPrecision(14));
     return { value, label: formatNumber(value, step) };
   });

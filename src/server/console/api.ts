@@ -227,6 +227,8 @@ export interface OverviewRow extends RowId {
   readonly timeMs?: number | undefined;
   readonly senderName: string;
   readonly stale?: ValueEntry["stale"];
+  /** When this server restored the stale value. */
+  readonly restoredMs?: number | undefined;
   readonly note?: string | undefined;
   readonly warning?: string | undefined;
   /** Present for a boolean. */

@@ -87,5 +87,12 @@ export function fieldRow(
     timeMs: message && sentMsOf(message),
     senderName: context.labelOf(source.sender.id),
     stale: stalenessOf(reading),
+    restoredMs: restoredMsOf(context, reading),
   };
+}
+
+/** A console outside a server may have joined long after the restart, and so does not know its time. */
+function restoredMsOf({ catalog, firstMs }: Context, { problem }: Reading): number | undefined {
+  if (catalog === undefined || problem?.status !== "restored") return undefined;
+  return Math.max(firstMs, problem.timeMs);
 }

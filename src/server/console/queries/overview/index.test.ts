@@ -148,3 +148,14 @@ test.each([
   }
   expect(shown).toEqual(expected);
 });
+
+test.each([
+  [{ celsius: 9, unit: "°C" }, "Probe = 9°C"],
+  [{ hPa: 9, unit: "hPa" }, "Probe = 9hPa"],
+  [{ cone: 9, unit: "°C" }, "Probe: cone = 9°C"],
+  [{ celsius: 9 }, "Probe: celsius = 9"],
+])("the name of the row of %j does not repeat its unit", async (value, expected) => {
+  const { keep, texts } = openOverview();
+  keep("dev.Probe", "A", { tank: "A", ...value, n: 1 });
+  expect(await texts()).toEqual([["Tank A", expected, "> Probe: n = 1"]]);
+});
