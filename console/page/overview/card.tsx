@@ -13,14 +13,33 @@ import { NumberEditor } from "./number-editor.tsx";
 import { tickIndexOf, toggleTick } from "./state.ts";
 import { Switch } from "./switch.tsx";
 
-export function Card({ card: { title, rows, rowCount } }: { readonly card: OverviewCard }): VNode {
+interface Props {
+  readonly card: OverviewCard;
+  readonly onRemove: () => void;
+}
+
+export function Card({ card: { title, rows, rowCount, removal }, onRemove }: Props): VNode {
   const [isOpen, setOpen] = useState(false);
   const folded = rows.filter(({ isFolded, warning }) => isFolded && warning === undefined);
   const list = (listed: readonly OverviewRow[]): VNode[] =>
     listed.map((row) => <Row key={comparedText(row)} row={row} label={`${title} ${row.name}`} />);
+  const mayRemove = mayControl() && status.value?.isService && view.atMs.value === undefined;
   return (
     <section class="tile">
-      <h2>{title}</h2>
+      <div class="tile-title">
+        <h2>{title}</h2>
+        {mayRemove && removal && (
+          <button
+            type="button"
+            class="button"
+            aria-haspopup="dialog"
+            title={`Remove the stale values of ${title}`}
+            onClick={onRemove}
+          >
+            Remove
+          </button>
+        )}
+      </div>
       {list(rows.filter((row) => !folded.includes(row)))}
       {folded.length > 0 && (
         <details onToggle={(event) => setOpen(event.currentTarget.open)}>
@@ -40,7 +59,6 @@ function Row({ row, label }: { readonly row: OverviewRow; readonly label: string
   const index = tickIndexOf(row);
   const isFull = index < 0 && view.ticked.value.length >= plotRowsMax;
   const isConnected = connection.value === "open";
-  const mayControl = isConnected && status.value?.readOnlyReason === undefined;
   return (
     <div
       class="tile-row"
@@ -75,12 +93,16 @@ function Row({ row, label }: { readonly row: OverviewRow; readonly label: string
         {text}
         {unit !== undefined && <span> {unit}</span>}
       </b>
-      {mayControl && command && <Switch row={row} command={command} label={label} />}
-      {mayControl && status.value?.isService && durableJson !== undefined && (
+      {mayControl() && command && <Switch row={row} command={command} label={label} />}
+      {mayControl() && status.value?.isService && durableJson !== undefined && (
         <NumberEditor row={row} json={durableJson} label={label} />
       )}
     </div>
   );
+}
+
+function mayControl(): boolean {
+  return connection.value === "open" && status.value?.readOnlyReason === undefined;
 }
 
 function remarksOf({ timeMs, hasValue, note }: OverviewRow): string {

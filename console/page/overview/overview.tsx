@@ -1,7 +1,7 @@
 /** The page for a wall or a phone: cards with the current values, and one plot of the ticked rows. */
 import type { VNode } from "preact";
-import { useEffect, useState } from "preact/hooks";
-import type { Overview } from "../../../src/server/console/api.ts";
+import { useEffect, useRef, useState } from "preact/hooks";
+import type { Overview, OverviewCard } from "../../../src/server/console/api.ts";
 import { formatCount } from "../../../src/server/console/format.ts";
 import { useQuery } from "../client.ts";
 import { Empty } from "../controls.tsx";
@@ -10,6 +10,7 @@ import { Boundary } from "../panels/boundary.tsx";
 import { plotRowsMax, SharedPlot } from "../values/shared-plot.tsx";
 import { comparedText, view } from "../view.ts";
 import { Card } from "./card.tsx";
+import { RemoveDialog } from "./remove-dialog.tsx";
 import { onlyProblems, problemCardCount } from "./state.ts";
 
 const [cardsStep, cardsMax] = [24, 480];
@@ -35,8 +36,17 @@ export function OverviewPage(): VNode {
   const isLarge =
     foundCount >= searchCardsMin || cards.some((each) => each.rowCount > each.rows.length);
   if (!hasSearch && (isLarge || search !== "")) setHasSearch(true);
+  // The dialog is not a part of its card, so that an error stays visible if the card goes.
+  const [removing, setRemoving] = useState<OverviewCard | undefined>(undefined);
+  const main = useRef<HTMLElement>(null);
+  const closeDialog = (isRemoved: boolean): void => {
+    setRemoving(undefined);
+    // The browser returns the focus to the card's button, which may be gone, or about to go.
+    if (isRemoved || !document.activeElement?.closest(".tiles"))
+      main.current?.focus({ preventScroll: true });
+  };
   return (
-    <main class="overview">
+    <main ref={main} class="overview" tabIndex={-1}>
       <h1 class="unseen">Overview</h1>
       {hasSearch && (
         <label class="box row overview-search">
@@ -57,9 +67,10 @@ export function OverviewPage(): VNode {
       )}
       <div class="tiles">
         {cards.map((card) => (
-          <Card key={card.id} card={card} />
+          <Card key={card.id} card={card} onRemove={() => setRemoving(card)} />
         ))}
       </div>
+      {removing && <RemoveDialog card={removing} onClose={closeDialog} />}
       {foundCount > cards.length && (
         <p class="row overview-note">
           {cards.length} of {formatCount(foundCount, "card")}

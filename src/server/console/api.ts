@@ -45,6 +45,8 @@ export interface Commands {
   send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
   /** Returns false if the console no longer keeps a value for this key, and a warning if another remains. */
   withdraw(command: RowId): boolean | { readonly warning: string };
+  /** Removes stale values from this server, and then deletes settings. Fails if one of `stale` is fresh. */
+  remove(command: Removal<RowId>): null;
   ask(command: Topic & { readonly json: string }): Asked;
 }
 
@@ -212,6 +214,19 @@ export interface OverviewCard {
   /** The first 60. */
   readonly rows: readonly OverviewRow[];
   readonly rowCount: number;
+  /** Present if the card has a stale value. It covers the whole card, whatever the search. */
+  readonly removal?: Removal | undefined;
+}
+
+/** Each list has at most 200 values. */
+export interface Removal<Value = NamedValue> {
+  readonly stale: readonly Value[];
+  /** The durable values, whether fresh or stale. */
+  readonly settings: readonly Value[];
+}
+
+export interface NamedValue extends RowId {
+  readonly label: string;
 }
 
 export interface OverviewRow extends RowId {

@@ -42,7 +42,7 @@ const milliseconds = optional({
   holds: (value) => typeof value === "number" && value >= 0 && value <= Number.MAX_SAFE_INTEGER,
 });
 const row = { topic: name, key: optional(name) };
-const rowsMax = 200;
+export const rowsMax = 200;
 const rows: Check = {
   expected: `an array of at most ${rowsMax} objects with a topic and an optional key`,
   holds: (value) =>
@@ -86,6 +86,7 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   check: { topic: name, json },
   send: { ...row, json },
   withdraw: row,
+  remove: { stale: rows, settings: rows },
   ask: { topic: name, json },
   startRecording: {},
   stopRecording: {},
@@ -119,7 +120,7 @@ export function downloadProblemOf(request: unknown): string | undefined {
 /** Commands that all fail with `reason`. */
 export function refusedCommands(reason: string): Handlers<keyof Commands> {
   const refuse = refusal(reason);
-  return { check: refuse, send: refuse, withdraw: refuse, ask: refuse };
+  return { check: refuse, send: refuse, withdraw: refuse, remove: refuse, ask: refuse };
 }
 
 export function refusedRecordCommands(reason: string): Handlers<keyof RecordCommands> {

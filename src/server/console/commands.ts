@@ -10,7 +10,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { deviceCommandOf, isDeviceState } from "../catalog/device-states.ts";
 import { Rejection } from "../catalog/rejection.ts";
 import type { Encoded, ServedType } from "../catalog/served-type.ts";
-import type { Asked, Commands, Content, Input, Output, Sent } from "./api.ts";
+import type { Asked, Commands, Content, Input, Output, RowId, Sent } from "./api.ts";
 import type { Handlers } from "./calls.ts";
 
 export interface CommandOptions {
@@ -36,6 +36,7 @@ export function createCommands(options: CommandOptions): Handlers<keyof Commands
     check: (input) => check(input, options.catalog),
     send: (input) => send(input, options),
     withdraw: (input) => withdraw(input, options),
+    remove: (input) => remove(input, options),
     ask: (input) => ask(input, options),
   };
 }
@@ -90,6 +91,35 @@ async function withdraw(
   if (!(await catalog.withdraw(topic, key, { monitor }))) return false;
   const warning = catalog.reportRemaining(topic, key);
   return warning === undefined ? true : { warning };
+}
+
+async function remove(
+  { stale, settings }: Input<"remove">,
+  { catalog, monitor }: CommandOptions,
+): Promise<null> {
+  if (catalog.lastValues === undefined) throw new Error("only plexo serve can remove values");
+  const freshOf = ({ topic, key = "" }: RowId) =>
+    catalog.values?.judge(topic, key).find((each) => each.stale === undefined);
+  if (stale.some(freshOf)) throw new Error("nothing was removed: a fresh value has arrived");
+  await Promise.all(stale.map(({ topic, key }) => catalog.remove(topic, key, { monitor })));
+  // A device that has just come back still needs its settings.
+  if (stale.some(freshOf))
+    throw new Error("a fresh value has arrived; it stays, and no setting was deleted");
+  for (const { topic, key } of settings) {
+    await catalog.withdraw(topic, key, { monitor });
+    // A program that has ended may have left a value of its own.
+    await catalog.remove(topic, key, { monitor });
+  }
+  for (const setting of settings) {
+    const entry = freshOf(setting)?.entry;
+    if (entry === undefined) continue;
+    const owner =
+      entry.sender === undefined ? "another program" : nameOf(entry.sender, monitor.network);
+    throw new Error(
+      `${owner} still publishes its own value of ${setting.topic}; withdraw it in that program`,
+    );
+  }
+  return null;
 }
 
 /** Names the subscribers whose version of the type has refused the value. */

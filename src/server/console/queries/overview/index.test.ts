@@ -159,3 +159,22 @@ test.each([
   keep("dev.Probe", "A", { tank: "A", ...value, n: 1 });
   expect(await texts()).toEqual([["Tank A", expected, "> Probe: n = 1"]]);
 });
+
+test("a card offers each stale value and each setting for removal, whatever the search", async () => {
+  const { keep, describe, status, query } = openOverview();
+  describe(0, { topic: "dev.SetPoint.json", kept: { ...keptByTank, isDurable: true } });
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  keep("dev.Gravity", "A", { tank: "A", gravity: 1.052, rssi: -70 });
+  keep("dev.Tank", "A", { tank: "A", entities: { heat: "sensor/a", lid: "sensor/missing" } });
+  keep("plexo.devices.Reading", "sensor/a", { device: "Probe", name: "Heat", value: 9.3 });
+  expect((await query()).cards[0].removal).toBeUndefined();
+  for (const topic of ["dev.Gravity.json", "dev.Tank.json", "dev.SetPoint.json"])
+    status(1, "closed", { topic, key: "A" });
+  expect((await query({ search: "heat" })).cards[0].removal).toEqual({
+    stale: [
+      { topic: "dev.Gravity.json", key: "A", label: "Gravity: 1.052" },
+      { topic: "dev.Tank.json", key: "A", label: "List of devices" },
+    ],
+    settings: [{ topic: "dev.SetPoint.json", key: "A", label: "Set point: 9" }],
+  });
+});

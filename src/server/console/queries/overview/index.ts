@@ -1,5 +1,5 @@
 /** The overview: the current kept values, on a card for each device and each key. */
-import type { Input, Overview, OverviewCard, OverviewRow } from "../../api.ts";
+import type { Input, Overview, OverviewRow } from "../../api.ts";
 import { formatLine } from "../../format.ts";
 import { byKey } from "../../history/lines.ts";
 import { Pauses } from "../../pauses.ts";
@@ -8,6 +8,7 @@ import { keptOf } from "../detail.ts";
 import { type CardPart, currentValues, type Link } from "./current.ts";
 import { devicePart, entityOf, isShown } from "./device-rows.ts";
 import { keptPart } from "./kept-rows.ts";
+import { removalOf } from "./removal.ts";
 
 const cardRowsMax = 60;
 
@@ -17,20 +18,26 @@ interface Card extends CardPart {
 }
 
 export async function overview(context: Context, query: Input<"overview">): Promise<Overview> {
-  const cards = await cardsOf(context);
+  const { cards, durableTopics } = await cardsOf(context);
   const words = query.search.toLowerCase().split(/\s+/).filter(Boolean);
-  const found = cards.flatMap(({ id, title, rows: all }): OverviewCard[] => {
-    const rows = all
+  const found = cards.flatMap((card) => {
+    const { title } = card;
+    const rows = card.rows
       .filter((row) => !query.onlyProblems || hasProblem(row))
       .filter(({ name }) => words.every((word) => `${title} ${name}`.toLowerCase().includes(word)))
       .sort((one, other) => Number(one.isFolded === true) - Number(other.isFolded === true));
-    if (rows.length === 0) return [];
-    return [{ id, title, rows: rows.slice(0, cardRowsMax), rowCount: rows.length }];
+    return rows.length === 0 ? [] : [{ card, rows }];
   });
   const isSelected = (row: OverviewRow): boolean =>
     query.selected.some(({ topic, key }) => key === row.key && topic === row.topic);
   return {
-    cards: found.slice(0, query.limit),
+    cards: found.slice(0, query.limit).map(({ card, rows }) => ({
+      id: card.id,
+      title: card.title,
+      rows: rows.slice(0, cardRowsMax),
+      rowCount: rows.length,
+      removal: removalOf(card.rows, card.links, durableTopics),
+    })),
     foundCount: found.length,
     problemCount: cards.filter(({ rows }) => rows.some(hasProblem)).length,
     selected: cards.flatMap(({ title, rows }) =>
@@ -45,12 +52,16 @@ function hasProblem({ warning, stale, isFolded }: OverviewRow): boolean {
   return warning !== undefined || (stale !== undefined && isFolded !== true);
 }
 
-async function cardsOf(context: Context): Promise<readonly Card[]> {
+async function cardsOf(
+  context: Context,
+): Promise<{ cards: readonly Card[]; durableTopics: ReadonlySet<string> }> {
+  const durableTopics = new Set<string>();
   const cards = new Map<string, Card>();
   const pauses = new Pauses();
   for (const type of context.types.toSorted((one, other) => byKey(one.topic, other.topic))) {
     const kept = keptOf(context, type);
     if (kept === undefined || !isShown(type.topic)) continue;
+    if (kept.isDurable) durableTopics.add(type.topic);
     for (const current of currentValues(context, type.topic)) {
       const part = devicePart(context, current) ?? keptPart(context, current, kept.isDurable);
       const card = cards.get(part.id) ?? {
@@ -71,9 +82,10 @@ async function cardsOf(context: Context): Promise<readonly Card[]> {
   // "Tank A" then joins the device of that name.
   absorb(cards, "named");
   const rankOf = ({ links }: Card): number => (links.length > 0 ? 0 : 1);
-  return [...cards.values()].sort(
+  const sorted = [...cards.values()].sort(
     (one, other) => rankOf(one) - rankOf(other) || byKey(one.title, other.title),
   );
+  return { cards: sorted, durableTopics };
 }
 
 /** A card then has its devices' readings, its own values, and its devices' on/off states. */

@@ -1,0 +1,111 @@
+/** Asks before it removes a card's stale values, and offers to delete the card's settings. */
+import type { VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { NamedValue, OverviewCard, RowId } from "../../../src/server/console/api.ts";
+import { command, hurry } from "../client.ts";
+import { view } from "../view.ts";
+
+interface Props {
+  /** As it was when the dialog opened, so that the user confirms a list that does not change. */
+  readonly card: OverviewCard;
+  readonly onClose: (isRemoved: boolean) => void;
+}
+
+export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNode {
+  const { stale = [], settings = [] } = removal ?? {};
+  const [chosen, setChosen] = useState<readonly NamedValue[]>([]);
+  const [problem, setProblem] = useState<string | undefined>(undefined);
+  const [isBusy, setBusy] = useState(false);
+  const dialog = useRef<HTMLDialogElement>(null);
+  useLayoutEffect(() => dialog.current?.showModal(), []);
+
+  const toggle = (setting: NamedValue): void =>
+    setChosen(
+      chosen.includes(setting) ? chosen.filter((each) => each !== setting) : [...chosen, setting],
+    );
+  const remove = async (): Promise<void> => {
+    // A disabled button would lose the focus.
+    if (isBusy) return;
+    setBusy(true);
+    setProblem(undefined);
+    try {
+      await command("remove", { stale: stale.map(idOf), settings: chosen.map(idOf) });
+      untick([...stale, ...chosen]);
+      dialog.current?.close("removed");
+    } catch (error) {
+      setProblem(error instanceof Error ? error.message : String(error));
+    }
+    setBusy(false);
+    hurry("overview");
+  };
+  return (
+    <dialog
+      ref={dialog}
+      class="tile remove-dialog"
+      aria-labelledby="remove-title"
+      onCancel={(event) => isBusy && event.preventDefault()}
+      onClose={(event) => onClose(event.currentTarget.returnValue === "removed")}
+    >
+      <h2 id="remove-title">Remove from {title || "this card"}?</h2>
+      {stale.length > 0 && (
+        <div>
+          <h3>Stale values</h3>
+          <ul>
+            {stale.map((value) => (
+              <li key={JSON.stringify(value)}>{value.label}</li>
+            ))}
+          </ul>
+          <p class="faint">Their history stays, and a new reading brings them back.</p>
+        </div>
+      )}
+      {settings.length > 0 && (
+        <div>
+          <h3>Settings</h3>
+          {settings.map((setting) => (
+            <label key={JSON.stringify(setting)} class="row">
+              <input
+                type="checkbox"
+                checked={chosen.includes(setting)}
+                onChange={() => toggle(setting)}
+              />
+              Delete {setting.label}
+            </label>
+          ))}
+          <p class="faint">Programs that use a deleted setting lose it too.</p>
+        </div>
+      )}
+      {problem !== undefined && <p role="alert">{problem}</p>}
+      <div class="row">
+        <button
+          type="button"
+          class="button"
+          autofocus
+          disabled={isBusy}
+          onClick={() => dialog.current?.close()}
+        >
+          Cancel
+        </button>
+        <button
+          type="button"
+          class="button go"
+          disabled={stale.length + chosen.length === 0}
+          aria-disabled={isBusy}
+          onClick={() => void remove()}
+        >
+          Remove
+        </button>
+      </div>
+    </dialog>
+  );
+}
+
+function idOf({ topic, key }: RowId): RowId {
+  return { topic, key };
+}
+
+/** A removed row has no checkbox that could take it out of the plot. */
+function untick(removed: readonly RowId[]): void {
+  view.ticked.value = view.ticked.value.filter(
+    (row) => !removed.some(({ topic, key }) => topic === row.topic && key === row.key),
+  );
+}

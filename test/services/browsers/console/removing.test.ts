@@ -1,0 +1,125 @@
+import { Neuron, openGanglion, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { fileStore } from "plexo/store";
+import { expect, onTestFinished, test } from "vitest";
+import * as z from "zod";
+import { makeFolder, startServe } from "../../../support/console/running-serve.ts";
+import { useBrowser } from "../harness.ts";
+import { cellar, expectAccessible, expectText, expectTexts, picture, sizes } from "./page-steps.ts";
+
+const browser = useBrowser("chromium");
+const codec = jsonCodec(z.object({ tank: z.string(), celsius: z.number().meta({ unit: "°C" }) }));
+const Probe = new Neuron("Probe", cellar, codec, { keep: "tank" });
+const SetPoint = new Neuron("SetPoint", cellar, codec, { keep: "tank", durable: true });
+const [probeTopic, setPointTopic] = ["dev.cellar.Probe.json", "dev.cellar.SetPoint.json"];
+const tank = "<b>B</b>";
+const removeButton = ".tile-title button";
+
+/** Tank A is in use. The other tank has a stale reading, and a set point that the thermostat owns. */
+async function openCellar() {
+  const path = makeFolder();
+  const tokens = ["--token-file", path("admin"), "--read-token-file", path("read")];
+  const log = ["--log", path("log.mcap"), "--max-size", "1GB"];
+  const flags = ["pair://127.0.0.1:0?bind", "--store", path("store"), ...log, ...tokens];
+  const server = await startServe(flags);
+  const ganglia = [await openGanglion(server.socketUrl, { token: server.token })];
+  const thermostat = new Plexus({ name: "thermostat", ganglia, store: fileStore(path("state")) });
+  onTestFinished(() => thermostat.close({ lingerMs: 20 }));
+  await thermostat.transmit(SetPoint, { tank, celsius: 12 });
+  await thermostat.transmit(Probe, { tank: "A", celsius: 9 });
+  await thermostat.transmit(Probe, { tank, celsius: 11 });
+  const tab = await browser.open(server.url);
+  await expectText(tab, ".tiles", /11 °C.*12 °C/);
+  thermostat.markStale(Probe, tank);
+  await expectTexts(tab, removeButton, ["Remove"]);
+  const setForSite = async () => {
+    await server.call("send", { topic: setPointTopic, json: JSON.stringify({ tank, celsius: 4 }) });
+    await expectText(tab, ".tiles", "4 °C");
+  };
+  return { server, flags, thermostat, tab, setForSite };
+}
+
+test("an administrator retires a tank by keyboard, but not one that has just reported", async () => {
+  const { server, thermostat, tab, setForSite } = await openCellar();
+  await setForSite();
+  thermostat.withdraw(SetPoint, tank);
+  const wall = await browser.open(server.reader.url);
+  await expectText(wall, ".tiles", "stale since");
+  await expectTexts(wall, removeButton, []);
+  const removal = { stale: [{ topic: probeTopic, key: tank }], settings: [] };
+  await expect(server.reader.call("remove", removal)).rejects.toThrow("read-only");
+
+  await tab.bringToFront();
+  await tab.evaluate(`location.hash = "page=overview&range=60000&at=${Date.now()}"`);
+  await expectTexts(tab, removeButton, []);
+  await tab.evaluate(`location.hash = "page=overview"`);
+  await tab.setViewport(sizes.phone);
+  await tab.locator(removeButton).click();
+  await tab.waitForSelector("dialog :focus");
+  await tab.keyboard.press("Escape");
+  await expectTexts(tab, "dialog", []);
+  await tab.keyboard.press("Enter");
+  await expectTexts(tab, "dialog :is(h2, li, label, :focus)", [
+    `Remove from Tank ${tank}?`,
+    "Probe: 11 °C",
+    "Delete Set point: 4 °C",
+    "Cancel",
+  ]);
+  await expectAccessible(tab);
+
+  await thermostat.transmit(Probe, { tank, celsius: 10 });
+  await expectTexts(tab, removeButton, []);
+  await tab.focus("dialog input");
+  for (const key of ["Space", "Tab", "Tab", "Enter"] as const) await tab.keyboard.press(key);
+  await expectText(tab, "dialog [role=alert]", "nothing was removed");
+  await expectText(tab, ".tiles", /10 °C.*4 °C/);
+
+  thermostat.markStale(Probe, tank);
+  await expectTexts(tab, removeButton, ["Remove"]);
+  await picture(tab, "remove-dialog");
+  await tab.keyboard.press("Enter");
+  await expectTexts(tab, "main:focus h2", ["Tank A"]);
+  await wall.bringToFront();
+  await expectTexts(wall, ".tiles h2", ["Tank A"]);
+});
+
+test("a running program's setting stays, and the dialog names its owner", async () => {
+  const { tab, thermostat, setForSite } = await openCellar();
+  const setPoints = thermostat.state(SetPoint);
+  await setForSite();
+  await expect.poll(() => setPoints.get(tank)?.celsius).toBe(4);
+  for (const selector of [removeButton, "dialog input", "dialog .go"])
+    await tab.locator(selector).click();
+  await expectText(tab, "dialog [role=alert]", "thermostat still publishes");
+  await expectTexts(tab, ".tile-row > b", ["12 °C", "9 °C"]);
+  await tab.keyboard.press("Escape");
+  await tab.waitForSelector("main:focus");
+});
+
+test("deleting a setting does not bring back that of a program that has ended", async () => {
+  const { tab, thermostat, setForSite } = await openCellar();
+  await setForSite();
+  await thermostat.close();
+  await expectTexts(tab, removeButton, ["Remove", "Remove"]);
+  for (const selector of [removeButton, "dialog input", "dialog .go"])
+    await tab.locator(selector).click();
+  await expectTexts(tab, "main h2", ["Tank A"]);
+});
+
+test("restored values have the time of the restart, and a setting goes only if it is ticked", async () => {
+  const { server, flags, thermostat, tab: earlier } = await openCellar();
+  await Promise.all([thermostat.close(), earlier.close()]);
+  await server.stop();
+  const stoppedMs = Date.now();
+  const restarted = await startServe(flags);
+  const tab = await browser.open(restarted.url);
+  await expectText(tab, ".tiles", /Set point.*restored at .*12 °C/);
+  const { cards } = await restarted.call("overview", { search: "", limit: 1, selected: [] });
+  expect(cards[0].rows[0].restoredMs).toBeGreaterThanOrEqual(stoppedMs);
+  await picture(tab, "remove-restored");
+  for (const selector of [removeButton, "dialog .go"]) await tab.locator(selector).click();
+  await expectTexts(tab, "main:focus .tile-row > b", ["12 °C", "9 °C"]);
+  for (const selector of [removeButton, "dialog input", "dialog .go"])
+    await tab.locator(selector).click();
+  await expectTexts(tab, "main h2", ["Tank A"]);
+});
