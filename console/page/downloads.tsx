@@ -30,26 +30,43 @@ export function SaveButton(): VNode {
   );
 }
 
-export function SpreadsheetButtons({
-  content,
-}: {
+interface SpreadsheetProps {
+  /** What a table of single readings has. */
   readonly content: Pick<DownloadRequest, "topic" | "columns">;
-}): VNode {
-  const label = `Download the visible span of ${content.columns ? "the plotted lines" : "this type"}`;
+  /** Undefined if no plot is visible. */
+  readonly lines: DownloadRequest["lines"];
+}
+
+export function SpreadsheetButtons({ content, lines }: SpreadsheetProps): VNode {
+  const label = `Download each reading of ${content.columns ? "the plotted lines" : "this type"}`;
   const { isBusy, toggle } = useDownload();
   const save = (format: "xlsx" | "csv") => () => toggle({ format, ...content });
   return (
-    <div class="split push" role="group" aria-label={label}>
+    <div class="split push" role="group" aria-label="Download the visible span">
       <button
         type="button"
         id="save-xlsx"
         class="button"
-        title={`${label} as XLSX`}
-        onClick={save("xlsx")}
+        title={
+          lines ? "Download the plot as XLSX, with a row for each interval" : `${label} as XLSX`
+        }
+        onClick={lines ? () => toggle({ format: "xlsx", lines }) : save("xlsx")}
       >
         <Icon name={isBusy ? "close" : "save"} />
         {isBusy ? "Cancel export" : "Spreadsheet"}
       </button>
+      {lines && (
+        <button
+          type="button"
+          id="save-readings"
+          class="button"
+          title={`${label} as XLSX`}
+          disabled={isBusy}
+          onClick={save("xlsx")}
+        >
+          Readings
+        </button>
+      )}
       <button
         type="button"
         id="save-csv"

@@ -23,7 +23,7 @@ const tabs = [
 
 export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
   const [tab, key] = [view.tab.value, view.key.value];
-  const columns = plottedFields.value;
+  const { columns, lines } = plottedFields.value;
   const Content = contents[tab];
   return (
     <div id="type">
@@ -43,7 +43,10 @@ export function TypeView({ detail }: { readonly detail: TypeDetail }): VNode {
           </button>
         )}
         {detail.messageCount > 0 && (
-          <SpreadsheetButtons content={columns ? { columns } : { topic: detail.topic }} />
+          <SpreadsheetButtons
+            content={columns ? { columns } : { topic: detail.topic }}
+            lines={lines}
+          />
         )}
       </div>
       <div class="about row">

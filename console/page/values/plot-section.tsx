@@ -2,7 +2,7 @@
 import { type Signal, signal } from "@preact/signals";
 import type { VNode } from "preact";
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Field, NamedField, Plot, TypeDetail } from "../../../src/server/console/api.ts";
+import type { DownloadRequest, Field, Plot, TypeDetail } from "../../../src/server/console/api.ts";
 import { formatNumber, shorten } from "../../../src/server/console/format.ts";
 import { Icon } from "../icon.tsx";
 import { types } from "../network.ts";
@@ -22,8 +22,8 @@ interface Props {
 
 const fieldButtonsMax = 4;
 
-/** What a download takes instead of the whole type, while the user has selected lines. */
-export const plottedFields: Signal<readonly NamedField[] | undefined> = signal(undefined);
+/** The visible plot. It has `columns` if a download of readings takes these instead of the whole type. */
+export const plottedFields: Signal<Pick<DownloadRequest, "columns" | "lines">> = signal({});
 
 export function PlotSection({ detail, field }: Props): VNode {
   const [isOver, setOver] = useState(false);
@@ -163,10 +163,14 @@ function Drawing({ detail, field }: Props): VNode {
   // Only the whole table has the text field that tells split lines apart.
   const isSelection =
     view.by.value === undefined && (view.key.value !== undefined || compared.length > 0);
+  const lines = columns.map((column) => ({
+    ...column,
+    by: column.topic === detail.topic ? view.by.value : undefined,
+  }));
   useLayoutEffect(() => {
-    plottedFields.value = isSelection ? columns : undefined;
-    return () => void (plottedFields.value = undefined);
-  }, [isSelection, JSON.stringify(columns)]);
+    plottedFields.value = { lines, columns: isSelection ? columns : undefined };
+    return () => void (plottedFields.value = {});
+  }, [isSelection, JSON.stringify(lines)]);
   const [main] = plots;
   const scene = useMemo(() => {
     const others = compared.flatMap((each, index) => {

@@ -27,15 +27,12 @@ export function SharedPlot({ rows }: { readonly rows: readonly PlotRow[] }): VNo
     [names.join(), size.width, size.height, limits, ...plots],
   );
   const absent = names.filter((_, at) => plots[at] === null || plots[at]?.lines.length === 0);
+  const columns = rows.map(({ topic, key, field, name }) => ({ topic, key, field, name }));
   return (
     <div class="plot-section is-shared">
       <div class="plot-head row">
         <h2>{rows.length} selected</h2>
-        <SpreadsheetButtons
-          content={{
-            columns: rows.map(({ topic, key, field, name }) => ({ topic, key, field, name })),
-          }}
-        />
+        <SpreadsheetButtons content={{ columns }} lines={columns} />
         <SpanControls />
       </div>
       <div ref={element} class="plot" style={{ "--least": `${scene?.heightMin ?? 0}px` }}>

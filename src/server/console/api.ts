@@ -139,13 +139,17 @@ export interface NamedField extends RowId {
   readonly name: string;
 }
 
-/** A table has a row for each message, and so never mixes the values of `by`, which is one of its columns. */
+export interface PlottedField extends NamedField, Split {}
+
+/** With `topic` or `columns`, a table has a row for each message. */
 export interface DownloadRequest {
   readonly format: "mcap" | "xlsx" | "csv";
   /** The type of a spreadsheet. A recording has all types. */
   readonly topic?: string | undefined;
   /** Instead of `topic`: the spreadsheet has a column for each. */
   readonly columns?: readonly NamedField[] | undefined;
+  /** Instead of both: the spreadsheet has a column for each plotted line, and a row for each interval. */
+  readonly lines?: readonly PlottedField[] | undefined;
   /** The IANA name for the times in the file's name and in a spreadsheet. Default: the server's time zone. */
   readonly timeZone?: string | undefined;
   /** As for a plot. */

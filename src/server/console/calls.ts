@@ -92,19 +92,23 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   stopRecording: {},
 };
 
+const namedFields = (more: Checks): Check =>
+  optional({
+    expected: `an array of 1 to ${rowsMax} objects with a topic, a field, a name and an optional key`,
+    holds: (value) =>
+      Array.isArray(value) &&
+      count(rowsMax).holds(value.length) &&
+      value.every((each) => problemOf(each, { ...row, field: name, name, ...more }) === undefined),
+  });
+
 const downloadChecks: Record<keyof DownloadRequest, Check> = {
   format: {
     expected: "mcap, xlsx or csv",
     holds: (value) => value === "mcap" || value === "xlsx" || value === "csv",
   },
   topic: optional(name),
-  columns: optional({
-    expected: `an array of 1 to ${rowsMax} objects with a topic, a field, a name and an optional key`,
-    holds: (value) =>
-      Array.isArray(value) &&
-      count(rowsMax).holds(value.length) &&
-      value.every((each) => problemOf(each, { ...row, field: name, name }) === undefined),
-  }),
+  columns: namedFields({}),
+  lines: namedFields({ by: optional(name) }),
   timeZone: optional({ expected: "a time zone such as Europe/Berlin", holds: isTimeZone }),
   toMs: milliseconds,
   spanMs: milliseconds,
@@ -113,7 +117,10 @@ const downloadChecks: Record<keyof DownloadRequest, Check> = {
 /** Why `request` is no `DownloadRequest`; undefined if it is one. */
 export function downloadProblemOf(request: unknown): string | undefined {
   const needsTopic =
-    isObject(request) && request["format"] !== "mcap" && request["columns"] === undefined;
+    isObject(request) &&
+    request["format"] !== "mcap" &&
+    request["columns"] === undefined &&
+    request["lines"] === undefined;
   return problemOf(request, needsTopic ? { ...downloadChecks, topic: name } : downloadChecks);
 }
 

@@ -1,5 +1,7 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
+import { openRecording } from "plexo/record";
 import { expect, test } from "vitest";
+import { batchLines, writeBatch } from "../../../test/support/console/batch.ts";
 import { openHistory, startMs } from "../../../test/support/console/events.ts";
 import { Downloads } from "./downloads.ts";
 
@@ -23,4 +25,36 @@ test("a third download is refused; a cancelled or failed one frees its slot and 
   ]);
   await expect(run()).rejects.toThrow("disconnected");
   expect(paths.map((path) => existsSync(path))).toEqual([false, false]);
+});
+
+test("a plot of days is read from rollups, which give the same rows", {
+  tags: "long",
+}, async () => {
+  await using recording = await openRecording(await writeBatch(4, 15));
+  let skippedCount = 0;
+  const rowsOf = async (usesRollups: boolean): Promise<string[]> => {
+    const downloads = new Downloads({
+      span: () => ({ fromMs: recording.info.firstMs, toMs: recording.info.lastMs }),
+      async *events(_span, topics, plot) {
+        skippedCount = 0;
+        const rollups = usesRollups ? plot?.rollups : undefined;
+        for await (const event of recording.events({ topics, rollups })) {
+          if (event.kind === "message") skippedCount += event.skipped?.count ?? 0;
+          yield event;
+        }
+      },
+    });
+    let text = "";
+    const request = { format: "csv", lines: batchLines, timeZone: "Asia/Tokyo" };
+    await downloads.run(request, new AbortController().signal, ({ path }) => {
+      text = readFileSync(path, "utf8");
+      return Promise.resolve();
+    });
+    return text.trim().split("\r\n");
+  };
+  const rows = await rowsOf(true);
+  expect(skippedCount).toBeGreaterThan(10_000);
+  expect(rows).toHaveLength(1 + 4 * 96);
+  expect(rows[1 + 2 * 96]).toBe("2026-03-03 21:00:00.000,,12,1,10.71");
+  expect(rows).toEqual(await rowsOf(false));
 });

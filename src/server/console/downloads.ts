@@ -7,20 +7,37 @@ import type { MonitorEvent } from "plexo/monitor";
 import type { DownloadRequest } from "./api.ts";
 import { downloadProblemOf } from "./calls.ts";
 import { safeNameOf, stampOf } from "./file-names.ts";
-import { formatNumber } from "./format.ts";
+import { dayMs, formatNumber, hourMs } from "./format.ts";
 import { type Download, HttpError } from "./http-server.ts";
 import { Pauses } from "./pauses.ts";
-import type { Span } from "./recording-loader.ts";
+import type { Rollups, Span } from "./recording-loader.ts";
 
 export interface DownloadSource {
   /** What the page can show. */
-  readonly span: () => Span;
+  readonly span: (isPlot: boolean) => Span;
   /** Begins with the types, programs and kept values of `fromMs`. It may ignore `topics`. */
   readonly events: (
     span: Span,
     topics: readonly string[] | undefined,
+    plot?: PlotReading,
   ) => Iterable<MonitorEvent> | AsyncIterable<MonitorEvent>;
+  /** The limit of a declared type. */
+  readonly staleAfterMsOf?: (topic: string) => number | undefined;
 }
+
+/** How the table of a plot reads its events. */
+interface PlotReading {
+  readonly rollups?: Rollups;
+}
+
+type Open = (plot: PlotReading) => ReturnType<DownloadSource["events"]>;
+
+const intervalCountMax = 1_000;
+/** From 15 minutes on, these are multiples of a rollup's buckets. */
+const intervalsMs = [
+  ...[0.01, 0.1, 1, 5, 15, 60, 300, 900].map((seconds) => seconds * 1_000),
+  ...[1, 3, 6, 12].map((hours) => hours * hourMs),
+];
 
 /** The reason of the losses that stand for what the history has dropped. */
 const droppedReason = "history-limit";
@@ -68,14 +85,16 @@ export class Downloads {
 
   async #write(request: DownloadRequest, folder: string, signal: AbortSignal): Promise<Download> {
     const { format, timeZone } = request;
-    const { topic, columns }: Partial<DownloadRequest> = format === "mcap" ? {} : request;
-    const selected = columns && [...new Set(columns.map((column) => column.topic))];
+    const { topic, columns, lines }: Partial<DownloadRequest> = format === "mcap" ? {} : request;
+    const fields = lines ?? columns;
+    const selected = fields && [...new Set(fields.map((field) => field.topic))];
     const topics = selected ?? (topic === undefined ? undefined : [topic]);
-    const span = spanOf(request, this.#source.span());
+    const span = spanOf(request, this.#source.span(lines !== undefined));
     const stem = topics?.length === 1 ? safeNameOf(topics.join()) : "plexo";
     const name = `${stem}-${stampOf(span.fromMs, timeZone)}.${format}`;
     const path = join(folder, name);
-    const reading = new Reading(() => this.#source.events(span, topics), topics, signal);
+    const open: Open = (plot) => this.#source.events(span, topics, lines && plot);
+    const reading = new Reading(open, topics, signal, lines !== undefined);
     const { createRecordingFile, exportTables } = await import("plexo/record");
     const about = { path, name, contentType: contentTypes[format] };
     if (format === "mcap") {
@@ -88,7 +107,15 @@ export class Downloads {
       const deleted = reading.hasDeleted ? ["The logger has deleted a part of this span."] : [];
       return { ...about, notes: [...reading.notes, ...deleted] };
     }
-    const content = columns ? { columns } : { topics };
+    const plot = lines && {
+      span,
+      everyMs: intervalMsOf(span),
+      lines: lines.map((line) => ({
+        ...line,
+        staleAfterMs: this.#source.staleAfterMsOf?.(line.topic),
+      })),
+    };
+    const content = columns && !plot ? { columns } : { topics, plot };
     const { warnings } = await exportTables(reading, { path, timeZone, signal, ...content });
     const others = warnings.filter((warning) => !warning.includes(droppedReason));
     return { ...about, notes: [...reading.notes, ...others.map((warning) => `${warning}.`)] };
@@ -97,17 +124,21 @@ export class Downloads {
 
 /** The events of a download. It counts what they lack, and lets other work run between them. */
 class Reading {
-  readonly #open: () => ReturnType<DownloadSource["events"]>;
+  readonly #open: Open;
+  /** Whether an event of another topic passes if it has a clock step. */
+  readonly #needsSteps: boolean;
   readonly #topics: readonly string[] | undefined;
   readonly #signal: AbortSignal;
   #droppedCount = 0;
   hasDeleted = false;
 
   constructor(
-    open: () => ReturnType<DownloadSource["events"]>,
+    open: Open,
     topics: readonly string[] | undefined,
     signal: AbortSignal,
+    needsSteps: boolean,
   ) {
+    this.#needsSteps = needsSteps;
     this.#open = open;
     this.#topics = topics;
     this.#signal = signal;
@@ -121,17 +152,18 @@ class Reading {
     ];
   }
 
-  async *events(): AsyncGenerator<MonitorEvent> {
+  async *events(plot: PlotReading = {}): AsyncGenerator<MonitorEvent> {
     this.#droppedCount = 0;
     this.#signal.throwIfAborted();
     const pauses = new Pauses();
-    for await (const event of this.#open()) {
+    for await (const event of this.#open(plot)) {
       if (pauses.isDue) {
         await pauses.pause();
         this.#signal.throwIfAborted();
       }
       const topic = event.kind === "program" ? undefined : event.topic;
-      if (topic !== undefined && this.#topics?.includes(topic) === false) continue;
+      const isStep = this.#needsSteps && event.clockStepMs !== undefined;
+      if (!isStep && topic !== undefined && this.#topics?.includes(topic) === false) continue;
       if (event.kind === "loss" && event.reason === droppedReason) {
         this.#droppedCount += event.count;
       }
@@ -144,6 +176,11 @@ class Reading {
 function spanOf({ toMs: wantedMs, spanMs }: DownloadRequest, stored: Span): Span {
   const toMs = Math.max(stored.fromMs, Math.min(wantedMs ?? Infinity, stored.toMs));
   return { fromMs: Math.max(stored.fromMs, toMs - (spanMs ?? Infinity)), toMs };
+}
+
+function intervalMsOf({ fromMs, toMs }: Span): number {
+  const leastMs = (toMs - fromMs) / intervalCountMax;
+  return intervalsMs.find((each) => each >= leastMs) ?? Math.ceil(leastMs / dayMs) * dayMs;
 }
 
 /** Only this user can read the folder. */

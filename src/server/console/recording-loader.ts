@@ -2,7 +2,7 @@
 import { basename } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import type { MonitorEvent } from "plexo/monitor";
-import type { Recording } from "plexo/record";
+import type { Recording, RecordingEventsOptions } from "plexo/record";
 import type { Status } from "./api.ts";
 import { Eras } from "./eras.ts";
 import { dayMs } from "./format.ts";
@@ -36,6 +36,8 @@ export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
 }
+
+export type Rollups = RecordingEventsOptions["rollups"];
 
 /** What to read of a span. */
 interface Detail {
@@ -146,6 +148,10 @@ export class RecordingLoader {
     };
   }
 
+  get hasClockSteps(): boolean {
+    return this.#recording.info.periods.length > 1;
+  }
+
   /** The breaks that overlap a span. From the seam on, the console has its own history. */
   breaksIn({ fromMs, toMs }: Span): Recording["info"]["breaks"] {
     const endMs = Math.min(toMs, this.#seam?.timeMs ?? Infinity);
@@ -156,7 +162,7 @@ export class RecordingLoader {
   async *batches(
     { fromMs, toMs }: Span,
     topics?: readonly string[],
-    rollupMs = 0,
+    rollups: Rollups = extremesOf(0),
   ): AsyncGenerator<readonly MonitorEvent[]> {
     const recording = this.#recording;
     const { firstMs, periods } = recording.info;
@@ -164,8 +170,6 @@ export class RecordingLoader {
     const seam = this.#seam;
     const isNear = seam !== undefined && toMs > seam.timeMs - seamMs;
     const options = { fromMs: isStart ? undefined : fromMs, toMs, topics, bySendTime: true };
-    const accepts = (widthMs: number): boolean => widthMs <= rollupMs;
-    const rollups = { accepts, hasExtremes: true };
     for await (const batch of recording.batches({ ...options, rollups })) {
       yield isNear ? batch.filter((event) => !seam.isLive(event)) : batch;
     }
@@ -283,7 +287,7 @@ export class RecordingLoader {
     const pauses = new Pauses();
     let [isWhole, count] = [true, 0];
     const topics = topic === undefined ? undefined : [topic];
-    for await (const batch of this.batches(span, topics, rollupMs)) {
+    for await (const batch of this.batches(span, topics, extremesOf(rollupMs))) {
       for (const event of batch) {
         if (event.kind === "loss" && event.reason === "deleted") isWhole = false;
         else eras.add(event);
@@ -313,6 +317,10 @@ export class RecordingLoader {
     const period = periods.findLast(({ firstMs }) => firstMs <= lastMs);
     return period !== undefined && period !== periods.at(-1) && period.lastMs < toMs;
   }
+}
+
+function extremesOf(rollupMs = 0): Rollups {
+  return { accepts: (widthMs) => widthMs <= rollupMs, hasExtremes: true };
 }
 
 /** Newest first. Each span is as long as all before it, so a log of any length has few. */

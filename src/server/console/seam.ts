@@ -3,7 +3,7 @@ import type { MessageEvent, MonitorEvent, StatusEvent } from "plexo/monitor";
 import type { History } from "./history/index.ts";
 import type { Source } from "./history/source.ts";
 import { seamMs } from "./queries/pieces.ts";
-import type { RecordingLoader, Seam, Span } from "./recording-loader.ts";
+import type { RecordingLoader, Rollups, Seam, Span } from "./recording-loader.ts";
 
 /** The logger and the console receive a message at slightly different times. */
 const jitterMs = 20;
@@ -44,6 +44,7 @@ export async function* joinedEvents(
   live: readonly History[],
   span: Span,
   topics: readonly string[] | undefined,
+  rollups?: Rollups,
 ): AsyncGenerator<MonitorEvent> {
   const { fromMs, toMs } = span;
   const reached = live.filter(
@@ -61,7 +62,7 @@ export async function* joinedEvents(
   const late: MonitorEvent[] = [];
   if (log !== undefined && fromMs <= log.span.toMs) {
     const logSpan = { fromMs, toMs: Math.min(toMs, log.span.toMs) };
-    for await (const batch of log.batches(logSpan, topics)) {
+    for await (const batch of log.batches(logSpan, topics, rollups)) {
       for (const event of batch) {
         if (event.kind === "type" && event.kept !== undefined) kept.add(event.topic);
         if (event.kind === "message" && event.role === "snapshot") kept.add(event.topic);

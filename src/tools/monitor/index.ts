@@ -9,4 +9,10 @@ export type {
 } from "./events.ts";
 export { Monitor, type MonitorOptions, type MonitorSendOptions } from "./monitor.ts";
 /** @internal */
-export { isLate, isUsualPause, readingTimeOf } from "./reading-time.ts";
+export {
+  isLate,
+  isOverduePause,
+  isUsualPause,
+  readingTimeOf,
+  usualPauseAfter,
+} from "./reading-time.ts";

@@ -29,3 +29,20 @@ export function isLate(message: Times): boolean {
 export function isUsualPause(pauseMs: number, previousPauseMs: number): boolean {
   return Number.isFinite(previousPauseMs) && pauseMs < 1.5 * previousPauseMs;
 }
+
+/** @internal Whether a pause after `count` readings is so much longer than usual that their line has a gap. */
+export function isOverduePause(pauseMs: number, usualMs: number, count: number): boolean {
+  return count >= 5 && pauseMs > Math.max(2_000, 8 * usualMs);
+}
+
+/** @internal The mean of the first pauses, and then a moving mean. `addedCount` readings follow `count` others. */
+export function usualPauseAfter(
+  pauseMs: number,
+  usualMs: number,
+  count: number,
+  addedCount: number,
+): number {
+  if (count === 0 || pauseMs < 0) return usualMs;
+  const weight = Math.min(1, addedCount / Math.min(count + addedCount - 1, 16));
+  return usualMs + (pauseMs - usualMs) * weight;
+}

@@ -3,18 +3,29 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import { bytesOf, exportEvents, message, newDirectory } from "../../support/exports.ts";
+import {
+  bytesOf,
+  exportEvents,
+  message,
+  newDirectory,
+  noonMs,
+  topic,
+} from "../../support/exports.ts";
 import { run } from "../../support/set-up/process.ts";
 
 type Cell = string | number | boolean | null | { date: string } | { formula: string };
 
-async function readBack(path: string, csvFilter?: string): Promise<Record<string, Cell[][]>> {
+async function convert(path: string, csvFilter?: string): Promise<string> {
   const directory = newDirectory();
   const profile = `-env:UserInstallation=${pathToFileURL(join(directory, "profile")).href}`;
   const filter = csvFilter === undefined ? [] : [`--infilter=CSV:${csvFilter}`];
   const args = [profile, "--headless", ...filter, "--convert-to", "fods", "--outdir", directory];
   await run("soffice", [...args, path]);
-  const xml = readFileSync(join(directory, "out.fods"), "utf8");
+  return readFileSync(join(directory, "out.fods"), "utf8");
+}
+
+async function readBack(path: string, csvFilter?: string): Promise<Record<string, Cell[][]>> {
+  const xml = await convert(path, csvFilter);
   const tables = xml.matchAll(/<table:table table:name="(.*?)"(.*?)<\/table:table>/gs);
   return Object.fromEntries([...tables].map(([, name = "", body = ""]) => [name, rowsOf(body)]));
 }
@@ -75,6 +86,25 @@ test("in XLSX, text stays text, times are dates, and each type has its sheet", a
     `${"x".repeat(32_766)}…`,
   ]);
   expect(sheets["Warnings"]).toEqual([[expect.stringContaining("1 text cut")]]);
+});
+
+test("the table of a plot has local times, numbers, empty gaps and no formula", async () => {
+  const path = join(newDirectory(), "out.xlsx");
+  const readings = [
+    message(0, { mode: "=1+1", value: 12, unit: "°C", on: true }, { key: "A" }),
+    message(900, { mode: "007", on: false }, { key: "A" }),
+  ];
+  const lines = ["mode", "value", "on"].map((field) => ({ topic, field, name: `=${field}` }));
+  const plot = { span: { fromMs: noonMs, toMs: noonMs + 5_400_000 }, everyMs: 3_600_000, lines };
+  await exportEvents(readings, { path, timeZone, plot });
+  const rows = (await readBack(path))["plot"] ?? [];
+  // LibreOffice stores these dates as day numbers. Otherwise its charts would merge the rows of a day.
+  expect(rows).toEqual([
+    ["time (Europe/Berlin)", "=value A (°C)", "=on A", "=mode A"],
+    [expect.closeTo(46_082 + 13 / 24, 6), 12, 0.25, "007"],
+    [expect.closeTo(46_082 + 14 / 24, 6), null, 0, "007"],
+  ]);
+  expect(await convert(path)).toContain("<text:p>2026-03-01 14:00</text:p>");
 });
 
 // The filter: separator, quote, UTF-8, first line, column types, locale, whether quoted fields are

@@ -1,5 +1,5 @@
 /** Turns the decoded values of one type into series, and thins them out when memory is short. */
-import type { MessageEvent } from "plexo/monitor";
+import { type MessageEvent, usualPauseAfter } from "plexo/monitor";
 import type { SchemaField } from "plexo/schemas";
 import { type FieldKind, FieldNode } from "./field.ts";
 import { limits, type Thinning } from "./limits.ts";
@@ -170,11 +170,7 @@ export class Plots {
     if (!isKept && skipped === undefined && track.isOverdue(pauseMs)) {
       for (const each of track.allSeries) each.add(track.lastMs + track.usualMs + 1, Number.NaN);
     }
-    // The mean of the first pauses, and then a moving mean.
-    if (track.count > 0 && pauseMs >= 0) {
-      const weight = Math.min(1, count / Math.min(track.count + count - 1, 16));
-      track.usualMs += (pauseMs - track.usualMs) * weight;
-    }
+    track.usualMs = usualPauseAfter(pauseMs, track.usualMs, track.count, count);
     track.lastMs = Math.max(track.lastMs, timeMs);
     track.count += count;
     this.#isKept = isKept;

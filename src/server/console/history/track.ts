@@ -1,4 +1,5 @@
 /** The plotted values of one sender, key and schema. A track outlives the messages and their sender. */
+import { isOverduePause } from "plexo/monitor";
 import { Expiry } from "./expiry.ts";
 import type { FieldNode } from "./field.ts";
 import { limits } from "./limits.ts";
@@ -62,7 +63,7 @@ export class Track {
 
   /** Whether a value has been missing for far longer than the usual time between two. */
   isOverdue(pauseMs: number): boolean {
-    return this.count >= 5 && pauseMs > Math.max(2_000, 8 * this.usualMs);
+    return isOverduePause(pauseMs, this.usualMs, this.count);
   }
 
   /** @param unit That of the value's variant, or else the member `unit` beside the value. */

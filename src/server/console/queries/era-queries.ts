@@ -25,7 +25,7 @@ export interface EraQueriesOptions extends QueriesOptions {
 }
 
 /** A clock that shows an earlier time has never been set. */
-const plausibleMs = Date.UTC(2001, 0);
+export const plausibleMs: number = Date.UTC(2001, 0);
 /** How many messages are read on each side of a moment, and the share of the memory that they may take. */
 const moment = { countMax: 5_000, share: 0.008 };
 

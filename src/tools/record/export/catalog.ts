@@ -32,6 +32,7 @@ interface Entry {
 }
 
 export class Catalog {
+  readonly durableTopics: Set<string> = new Set();
   readonly #entries = new Map<string, Map<Id, Entry>>();
   readonly #programs = new Map<Id, Program>();
   #eventCount = 0;
@@ -56,6 +57,7 @@ export class Catalog {
     };
     if (!known) obtain(this.#entries, event.topic, () => new Map()).set(event.sender, entry);
     if (event.kind === "type") {
+      if (event.kept?.isDurable) this.durableTopics.add(event.topic);
       entry.keyField ??= event.kept?.keyField;
       entry.isKept ||= event.kept !== undefined && event.sender !== undefined;
     } else if (event.kind === "status" || event.role === "snapshot") entry.isKept = true;
@@ -119,6 +121,10 @@ export class Senders {
   isKept(topic: string, sender: Id): boolean {
     const read = (): boolean => this.catalog.entryOf(topic, sender)?.isKept === true;
     return this.#ask(`kept ${sender} ${topic}`, read);
+  }
+
+  isDurable(topic: string): boolean {
+    return this.#ask(`durable ${topic}`, () => this.catalog.durableTopics.has(topic));
   }
 
   /** Returns the program's name, with a number if another program has it, or else the id. */

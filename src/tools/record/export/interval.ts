@@ -82,11 +82,14 @@ export class IntervalRow {
     for (const [column, numbers] of this.#numbers.entries()) {
       if (numbers === undefined) continue;
       const { count, mean, weightMs, weighted, min, max } = numbers;
-      // The last digits of a mean are rounding errors.
-      const rounded = (value: number): number => (min === max ? min : +value.toPrecision(15));
-      cells[column] = count > 0 ? rounded(mean) : null;
+      cells[column] = count > 0 ? numbers.rounded(mean) : null;
       const coverage = Math.min(1, +(weightMs / lengthMs).toPrecision(4));
-      stats[column] = { weighted: weightMs > 0 ? rounded(weighted) : null, coverage, min, max };
+      stats[column] = {
+        weighted: weightMs > 0 ? numbers.rounded(weighted) : null,
+        coverage,
+        min,
+        max,
+      };
     }
     const notes = [
       this.status,

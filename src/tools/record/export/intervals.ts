@@ -155,13 +155,10 @@ export class Intervals {
   }
 
   #moveTo(fromMs: number, toMs: number): void {
-    const { zone, everyOffsetMs = 0 } = this.#settings;
-    const everyMs = this.#everyMs;
-    const offsetMs = zone.offsetMsAt(toMs);
-    const clockMs =
-      Math.floor((toMs + offsetMs - everyOffsetMs) / everyMs) * everyMs + everyOffsetMs;
-    // An hour that the clock repeats has rows of its own, but a day of 25 hours is one day.
-    if (clockMs === this.#clockMs && (offsetMs === this.#offsetMs || everyMs > hourMs)) {
+    const interval = intervalAt(toMs, this.#everyMs, this.#settings);
+    const { clockMs, offsetMs, endMs } = interval;
+    const current = { clockMs: this.#clockMs, offsetMs: this.#offsetMs, endMs: this.#endMs };
+    if (isSameInterval(current, interval, this.#everyMs)) {
       for (const [, , , { rows }] of this.#all())
         for (const row of rows.values()) row.step(fromMs, toMs);
     } else {
@@ -170,8 +167,7 @@ export class Intervals {
       this.#offsetMs = offsetMs;
     }
     this.#startMs = this.#nowMs = toMs;
-    // With a fractional length, rounding could leave the end at the start.
-    this.#endMs = zone.sameOffsetUntil(toMs, Math.max(clockMs + everyMs - offsetMs, toMs + 0.001));
+    this.#endMs = endMs;
   }
 
   /** Writes the rows, and begins those of the next interval with the kept values that are fresh. */
@@ -227,6 +223,35 @@ export class Intervals {
     rows.set(group, (row = new IntervalRow()));
     return row;
   }
+}
+
+export interface ZonedInterval {
+  /** Its start on the zone's clock. */
+  readonly clockMs: number;
+  readonly offsetMs: number;
+  /** Its end, or an earlier time at which the zone's offset changes. */
+  endMs: number;
+}
+
+export function intervalAt(
+  timeMs: number,
+  everyMs: number,
+  { zone, everyOffsetMs = 0 }: Settings,
+): ZonedInterval {
+  const offsetMs = zone.offsetMsAt(timeMs);
+  const clockMs =
+    Math.floor((timeMs + offsetMs - everyOffsetMs) / everyMs) * everyMs + everyOffsetMs;
+  // With a fractional length, rounding could leave the end at the start.
+  const endMs = zone.sameOffsetUntil(
+    timeMs,
+    Math.max(clockMs + everyMs - offsetMs, timeMs + 0.001),
+  );
+  return { clockMs, offsetMs, endMs };
+}
+
+/** An hour that the clock repeats has rows of its own, but a day of 25 hours is one day. */
+export function isSameInterval(one: ZonedInterval, other: ZonedInterval, everyMs: number): boolean {
+  return one.clockMs === other.clockMs && (one.offsetMs === other.offsetMs || everyMs > hourMs);
 }
 
 /** Returns the cells of the fields `by`, as the members of a JSON object. */

@@ -7,7 +7,8 @@ import { checkOptions } from "../../../util/checks/options.ts";
 import { checkRange } from "../../../util/checks/ranges.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { MonitorEvent } from "../../monitor/events.ts";
-import type { RecordingEventsOptions, RecordingInfo } from "../file/types.ts";
+import type { Span } from "../file/periods.ts";
+import type { RecordingEventsOptions, RecordingInfo, RollupChoice } from "../file/types.ts";
 
 /** A `Recording`, or anything else that can replay its events. */
 export interface ExportSource {
@@ -16,6 +17,8 @@ export interface ExportSource {
     readonly fromMs?: number | undefined;
     readonly toMs?: number | undefined;
     readonly topics?: readonly TopicPattern[] | undefined;
+    /** @internal Only with the option `plot`. */
+    readonly rollups?: RollupChoice | undefined;
   }): AsyncIterable<MonitorEvent> | Iterable<MonitorEvent>;
   /** If present, it is called instead of `events`. Its payloads must stay valid. */
   batches?(selection: RecordingEventsOptions): AsyncIterable<readonly MonitorEvent[]>;
@@ -60,6 +63,8 @@ export interface ExportOptions {
         readonly name: string;
       }[]
     | undefined;
+  /** @internal Writes one table, which has the lines of the console's plot. */
+  readonly plot?: PlotOptions | undefined;
   /** The start, in milliseconds since 1970. */
   readonly fromMs?: number | undefined;
   /** The end, in milliseconds since 1970. */
@@ -70,6 +75,18 @@ export interface ExportOptions {
   readonly onProgress?: ((progress: ExportProgress) => void) | undefined;
   /** Cancels the export, which then rejects with the signal's reason and leaves no file. */
   readonly signal?: AbortSignal | undefined;
+}
+
+/** @internal The table is held in memory, so the span must have few intervals. */
+export interface PlotOptions {
+  readonly span: Span;
+  readonly everyMs: number;
+  readonly lines: readonly (NonNullable<ExportOptions["columns"]>[number] & {
+    /** A text field, each of whose values gets a column. */
+    readonly by?: string | undefined;
+    /** The age at which a kept value ends, even if its sender reports nothing. */
+    readonly staleAfterMs?: number | undefined;
+  })[];
 }
 
 /** How far an export has come. */
@@ -133,6 +150,7 @@ export function settingsOf(options: ExportOptions): Settings {
     decimalComma: "a boolean",
     topics: "an array",
     columns: "an array",
+    plot: "an object",
     fromMs: "a number",
     toMs: "a number",
     overwrite: "a boolean",

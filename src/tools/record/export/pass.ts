@@ -85,7 +85,8 @@ async function* batchesOf(
   }
   let batch: MonitorEvent[] = [];
   let byteCount = 0;
-  for await (const event of source.events({ fromMs, toMs, topics })) {
+  const selection = { fromMs, toMs, topics, ...(settings.plot && { rollups }) };
+  for await (const event of source.events(selection)) {
     const isMessage = event.kind === "message";
     // A live source may reuse the bytes.
     batch.push(isMessage ? { ...event, payload: new Uint8Array(event.payload) } : event);

@@ -39,11 +39,12 @@ export class SplitRuns {
 /** Accepts the buckets that no interval cuts, in the parts outside `excluded`. */
 export function rollupChoiceOf(
   { info }: ExportSource,
-  { everyMs, everyOffsetMs = 0, zone }: Settings,
+  { plot, everyMs = plot?.everyMs, everyOffsetMs = 0, zone }: Settings,
   excluded: readonly Span[],
 ): RollupChoice | undefined {
   if (everyMs === undefined) return undefined;
   const times = info?.periods.flatMap(({ firstMs, lastMs }) => [firstMs, lastMs]) ?? [];
+  if (plot !== undefined) times.push(plot.span.fromMs, plot.span.toMs);
   const lengths = [everyMs, ...new Set(times.map((each) => zone.offsetMsAt(each) - everyOffsetMs))];
   return {
     accepts: (widthMs, part) =>

@@ -29,6 +29,8 @@ export interface Sheet {
   readonly topic: string;
   readonly headings: readonly string[];
   readonly rowCount: number;
+  /** The spreadsheet format of the times. Default: with milliseconds. */
+  readonly timeFormat?: string;
   /** Yields the rows in batches. */
-  batches(): AsyncIterable<readonly Cell[][]>;
+  batches(): AsyncIterable<readonly Cell[][]> | Iterable<readonly Cell[][]>;
 }

@@ -5,7 +5,7 @@ import type { Settings } from "./options.ts";
 import type { Cell, Row, Sheet } from "./row.ts";
 import type { Spool } from "./spool.ts";
 
-const entityTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
+export const entityTopic: RegExp = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
 const firstHeadings = [/^(?:time|UTC offset) \(/, /^name$/, /^value(?: |$)/, /^note$/, /^/];
 
 function rankOf(heading: string): number {

@@ -16,6 +16,7 @@ import { CellCache } from "./cell-cache.ts";
 import { Intervals } from "./intervals.ts";
 import { shortened } from "./names.ts";
 import type { Settings } from "./options.ts";
+import { PlotTable } from "./plot-table.ts";
 import { SplitRunError } from "./rollups.ts";
 import type { Cell, Row } from "./row.ts";
 import { Selection } from "./selection.ts";
@@ -34,7 +35,8 @@ export class Tabulator {
   readonly unassignedLosses: Map<string, number> = new Map();
   readonly senders: Senders;
   /** If present, it gets the rows instead of `tables`. */
-  readonly selection: Selection | undefined;
+  readonly selection: Selection | PlotTable | undefined;
+  readonly #plot: PlotTable | undefined;
   readonly #settings: Settings;
   readonly #spool: Spool;
   readonly #intervals: Intervals | undefined;
@@ -42,9 +44,10 @@ export class Tabulator {
   #lastStep: object | undefined;
 
   constructor(settings: Settings, catalog: Catalog, spool: Spool) {
-    const { everyMs } = settings;
-    this.senders = new Senders(catalog, everyMs !== undefined);
-    this.selection = settings.columns && new Selection(settings.columns, spool);
+    const { everyMs, plot, columns } = settings;
+    this.senders = new Senders(catalog, (everyMs ?? plot) !== undefined);
+    this.#plot = plot && new PlotTable(plot, settings, this.senders);
+    this.selection = this.#plot ?? (columns && new Selection(columns, spool));
     this.#settings = settings;
     this.#spool = spool;
     this.#intervals = everyMs === undefined ? undefined : new Intervals(settings, everyMs);
@@ -56,6 +59,7 @@ export class Tabulator {
     const leastMs = (event.kind === "break" && this.#intervals?.nowMs) || -Infinity;
     const wait = this.#takeStep(event) ?? this.#advanceTo(Math.max(event.timeMs, leastMs));
     if (wait !== undefined || event.kind === "tick") return wait;
+    if (event.kind === "loss") this.#plot?.addLoss(event);
     if (event.kind === "break") this.#intervals?.release();
     else if (event.kind === "program") {
       if (isGone(event) && !this.senders.catalog.isOneShot(event.id))
@@ -86,7 +90,8 @@ export class Tabulator {
     if (wait !== undefined) return wait;
     this.#lastStep = event;
     const note = `clock set ${clockStepMs < 0 ? "back" : "forward"}`;
-    if (this.#intervals !== undefined) this.#intervals.step(timeMs, note);
+    if (this.#plot !== undefined) this.#plot.step(timeMs, clockStepMs);
+    else if (this.#intervals !== undefined) this.#intervals.step(timeMs, note);
     else for (const table of this.tables.values()) this.#addRow(table, { timeMs }, note, []);
     return undefined;
   }
@@ -107,6 +112,7 @@ export class Tabulator {
       this.#settings.signal?.throwIfAborted();
     }
     this.#intervals?.end();
+    this.#plot?.end();
     await this.#spool.flush();
   }
 
@@ -156,7 +162,8 @@ export class Tabulator {
       const cell = entry.keyField && cells[table.fields.columnsOf(entry.keyField)[0] ?? -1];
       event = { ...event, key: entry.keys?.get(event.sequence ?? -1) ?? cell?.toString() };
     }
-    if (this.#intervals === undefined) {
+    if (this.#plot !== undefined) this.#plot.addMessage(table.fields, event, cells);
+    else if (this.#intervals === undefined) {
       const role = event.role === "message" ? null : event.role;
       const note = failure === undefined ? role : `not decoded: ${failure}`;
       // A row has the time of a stream even if the recorder's clock is behind.
@@ -175,6 +182,7 @@ export class Tabulator {
     // Such a status is about a message that came without its key, and ends only that duplicate.
     const { keyField, keys } = this.senders.catalog.entryOf(table.topic, sender) ?? {};
     if (event.key === undefined && sender !== undefined && (keys ?? keyField) !== undefined) return;
+    if (this.#plot !== undefined) return this.#plot.addStatus(event);
     if (event.olderThan !== undefined) {
       if (this.#intervals === undefined) this.#addOrder(table, event);
       return;
@@ -207,7 +215,7 @@ export class Tabulator {
     const name = this.senders.nameOf(sender);
     const row: Row = [Math.floor(timeMs + offsetMs), offsetMs, key ?? null, name, 0, note, cells];
     if (this.selection === undefined) table.add(row);
-    else this.selection.add(table, row);
+    else if (this.selection instanceof Selection) this.selection.add(table, row);
   }
 }
 

@@ -48,13 +48,13 @@ export async function writeWorkbook(
 
   const topics = sheets.map(({ topic }) => topic);
   for (const sheet of sheets) {
-    const { topic, headings } = sheet;
+    const { topic, headings, timeFormat = "yyyy-mm-dd hh:mm:ss.000" } = sheet;
     const stream = writeXlsxStream(rowsOf(sheet, warnings), {
       name: "table",
       columns: headings.map((heading, column) => ({
         header: escaped(heading),
         width: Math.min(Math.max(heading.length + 2, column === 0 ? 24 : 14), 40),
-        ...(column === 0 && { numFmt: "yyyy-mm-dd hh:mm:ss.000" }),
+        ...(column === 0 && { numFmt: timeFormat }),
       })),
       freezePane: { rows: 1 },
       maxRowsPerSheet: Math.min(rowsPerSheetMax, Math.floor(cellsPerSheetMax / headings.length)),

@@ -43,6 +43,11 @@ export class Totals {
     return [this.min, this.max, sum.rounded, sum.error, integral.rounded, integral.error];
   }
 
+  /** Removes the last digits of a mean, which are rounding errors. */
+  rounded(mean: number): number {
+    return this.min === this.max ? this.min : +mean.toPrecision(15);
+  }
+
   add(value: number): void {
     this.#extend(value);
     this.count += 1;

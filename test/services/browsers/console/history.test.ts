@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { readXlsx } from "hucre/xlsx";
 import { createRecordingFile } from "plexo/record";
 import { expect, test } from "vitest";
 import { newFolder } from "../../../support/console/recordings.ts";
@@ -83,6 +84,17 @@ test("a week: an axis for each unit, a split, a range with its download, and zoo
   await expectText(tab, "#save-span", "Save these 25 hours");
   const csv = readFileSync(await download(tab, "#save-csv", /\.csv$/), "utf8");
   expect(new Set(csv.match(/^2020-10-\d\d/gm))).toEqual(new Set(["2020-10-25", "2020-10-26"]));
+  const xlsx = await readXlsx(readFileSync(await download(tab, "#save-xlsx", /\.xlsx$/)));
+  const [headings, ...rows] = xlsx.sheets[0]?.rows ?? [];
+  expect(headings).toEqual([
+    "time (Europe/Berlin)",
+    "degrees A (°C)",
+    "degrees B (°C)",
+    "degrees C (°F)",
+  ]);
+  expect(rows.map((row) => row.slice(1))).toEqual(
+    Array.from({ length: 25 * 12 + 1 }, () => [4, 20, 68]),
+  );
   await tab.focus(".plot-cursor");
   await tab.keyboard.press("Home");
   await expectTexts(tab, ".plot-time", ["Oct 25, 2020, 00:00"]);

@@ -183,8 +183,9 @@ test("layouts: the keyboard reaches every view, the URL holds it, and back and f
   await expectTrue(tab, `location.hash.includes("compare=")`);
   await press("Enter");
   await expectText(tab, "#type h1", "Valve");
-  // The buttons Spreadsheet and CSV come before the tabs.
-  await press("Tab", "Tab", "Tab", "ArrowRight");
+  // The buttons Spreadsheet, Readings and CSV come before the tabs.
+  await tab.waitForSelector("#save-readings");
+  await press("Tab", "Tab", "Tab", "Tab", "ArrowRight");
   await expectTexts(tab, "[role=tab][aria-selected=true]:focus", ["Messages"]);
   expect(await tab.evaluate("location.hash")).toBe(`#topic=${Valve.name}&tab=messages`);
 

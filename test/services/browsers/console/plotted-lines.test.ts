@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { readXlsx } from "hucre/xlsx";
 import { expect, test } from "vitest";
 import { useBrowser } from "../harness.ts";
 import { openConsole } from "./fixture.ts";
@@ -6,7 +7,7 @@ import { download, expectTexts, expectTrue, sizes, Temperature } from "./page-st
 
 const browser = useBrowser("chromium");
 
-test("the CSV of a selected key has only its line, and a limited axis changes no value", async () => {
+test("the downloads of a selected key have only its line, and a limited axis changes no value", async () => {
   const { tab, program } = await openConsole(browser);
   await tab.setViewport(sizes.desktop);
   const cellar = await program("cellar");
@@ -24,4 +25,8 @@ test("the CSV of a selected key has only its line, and a limited axis changes no
   const csv = readFileSync(await download(tab, "#save-csv", /\.csv$/), "utf8");
   expect(csv).toMatch(/\)","celsius A \(°C\)","sender","note"\r\n[^]*,25\.5,/);
   expect(csv).not.toContain(",18.5,");
+  const xlsx = await readXlsx(readFileSync(await download(tab, "#save-xlsx", /\.xlsx$/)));
+  const rows = xlsx.sheets[0]?.rows ?? [];
+  expect(rows[0]?.slice(1)).toEqual(["celsius A (°C)"]);
+  expect(rows.at(-1)).toEqual([expect.any(Date), 25.5]);
 });

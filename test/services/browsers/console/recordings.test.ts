@@ -94,7 +94,7 @@ test("a recording can be scrubbed, played and exported", async () => {
   await tab.locator('[aria-label="Span"] button:first-child').click();
   await expectText(tab, "#save-span", "Save this minute");
   await download(tab, "#save-span", /^plexo-2027-01-15-172600\.mcap$/);
-  const xlsx = await download(tab, "#save-xlsx", /^Temperature-2027-01-15-172600\.xlsx$/);
+  const xlsx = await download(tab, "#save-readings", /^Temperature-2027-01-15-172600\.xlsx$/);
   const [headings = [], ...rows] = (await readXlsx(readFileSync(xlsx))).sheets[0]?.rows ?? [];
   const column = headings.findIndex((heading) => String(heading).includes("°C"));
   // The first row is the kept value from before the span.
