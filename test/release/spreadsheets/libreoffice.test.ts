@@ -98,11 +98,11 @@ test("the table of a plot has local times, numbers, empty gaps and no formula", 
   const plot = { span: { fromMs: noonMs, toMs: noonMs + 5_400_000 }, everyMs: 3_600_000, lines };
   await exportEvents(readings, { path, timeZone, plot });
   const rows = (await readBack(path))["plot"] ?? [];
-  // LibreOffice stores these dates as day numbers. Otherwise its charts would merge the rows of a day.
   expect(rows).toEqual([
     ["time (Europe/Berlin)", "=value A (°C)", "=on A", "=mode A"],
-    [expect.closeTo(46_082 + 13 / 24, 6), 12, 0.25, "007"],
-    [expect.closeTo(46_082 + 14 / 24, 6), null, 0, "007"],
+    [{ date: "2026-03-01T13:00:00" }, 12, 0.25, "007"],
+    [{ date: "2026-03-01T14:00:00" }, null, 0, "007"],
+    ["interval: 1 h"],
   ]);
   expect(await convert(path)).toContain("<text:p>2026-03-01 14:00</text:p>");
 });

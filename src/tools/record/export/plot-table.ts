@@ -151,6 +151,8 @@ export class PlotTable {
       headings: headings.map((heading) => names.take(heading)),
       rowCount: rows.length,
       timeFormat: timeFormatOf(this.#options.everyMs),
+      // If the column had only dates, a chart would put all rows of a day at one position.
+      footer: `interval: ${lengthOf(this.#options.everyMs)}`,
       batches: () => [rows],
     };
   }
@@ -216,13 +218,14 @@ function headingOf(selected: Selected, line: Line, lines: readonly Line[]): stri
   return parts.filter(Boolean).join(" ");
 }
 
-/**
- * With a plain date format, a chart in LibreOffice puts all rows of a day at one position. A section
- * for negative numbers prevents that, and the cells are still shown and edited as dates.
- */
+function lengthOf(everyMs: number): string {
+  if (everyMs >= 3_600_000) return `${everyMs / 3_600_000} h`;
+  return everyMs >= 60_000 ? `${everyMs / 60_000} min` : `${everyMs / 1_000} s`;
+}
+
 function timeFormatOf(everyMs: number): string {
   const seconds = everyMs < 1_000 ? ":ss.000" : ":ss";
-  return `yyyy-mm-dd hh:mm${everyMs < 60_000 ? seconds : ""};0`;
+  return `yyyy-mm-dd hh:mm${everyMs < 60_000 ? seconds : ""}`;
 }
 
 function tooManyLines(): UsageError {

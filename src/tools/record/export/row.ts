@@ -31,6 +31,8 @@ export interface Sheet {
   readonly rowCount: number;
   /** The spreadsheet format of the times. Default: with milliseconds. */
   readonly timeFormat?: string;
+  /** In a workbook, a text below the last time. */
+  readonly footer?: string;
   /** Yields the rows in batches. */
   batches(): AsyncIterable<readonly Cell[][]> | Iterable<readonly Cell[][]>;
 }

@@ -88,6 +88,7 @@ async function* rowsOf(sheet: Sheet, warnings: string[]): AsyncIterable<Cell[]> 
     return escaped(`${shortened(cell, textLengthMax - 1)}…`);
   };
   for await (const rows of sheet.batches()) for (const row of rows) yield row.map(convert);
+  if (sheet.footer !== undefined) yield [sheet.footer];
   if (shortenedCount > 0) {
     const texts = countOf(shortenedCount, "text");
     warnings.push(`${sheet.topic}: ${texts} cut to the 32,767 characters that a cell holds`);

@@ -92,6 +92,7 @@ test("a week: an axis for each unit, a split, a range with its download, and zoo
     "degrees B (°C)",
     "degrees C (°F)",
   ]);
+  expect(rows.pop()?.[0]).toBe("interval: 5 min");
   expect(rows.map((row) => row.slice(1))).toEqual(
     Array.from({ length: 25 * 12 + 1 }, () => [4, 20, 68]),
   );

@@ -28,5 +28,5 @@ test("the downloads of a selected key have only its line, and a limited axis cha
   const xlsx = await readXlsx(readFileSync(await download(tab, "#save-xlsx", /\.xlsx$/)));
   const rows = xlsx.sheets[0]?.rows ?? [];
   expect(rows[0]?.slice(1)).toEqual(["celsius A (°C)"]);
-  expect(rows.at(-1)).toEqual([expect.any(Date), 25.5]);
+  expect(rows.at(-2)).toEqual([expect.any(Date), 25.5]);
 });
