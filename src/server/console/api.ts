@@ -139,7 +139,7 @@ export interface NamedField extends RowId {
   readonly name: string;
 }
 
-export interface PlottedField extends NamedField, Split {}
+interface PlottedField extends NamedField, Split {}
 
 /** With `topic` or `columns`, a table has a row for each message. */
 export interface DownloadRequest {
