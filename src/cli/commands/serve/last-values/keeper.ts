@@ -128,7 +128,9 @@ export class LastValueKeeper {
       const { topic, key = "", sender, schemaId, schema } = value;
       // A fallback ends with its adapter, and a lease with its controller.
       if (topic === Fallback.name || this.#view.isRemoved(topic, key)) continue;
-      if (isPublished(value, this.#previousEndMs || this.#startMs)) publish(this.#plexus, value);
+      const isReading = this.#table.types.get(topic)?.isDurable === false;
+      if (isReading && isPublished(value, this.#previousEndMs || this.#startMs))
+        publish(this.#plexus, value);
       else if (topic !== FallbackLease.name && this.#catalog.serves(topic)) {
         obtain(this.#view.restored, topic, () => new Map()).set(key, entryOf(value));
         obtain(this.#bySender, `${topic} ${sender}`, () => []).push(value);
