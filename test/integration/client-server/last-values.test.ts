@@ -39,8 +39,8 @@ async function start(file: (name: string) => string, port = "0") {
   return {
     ...serve,
     entries,
-    shows: (...all: string[]) =>
-      expect
+    shows: async (...all: string[]) =>
+      await expect
         .poll(views, { timeout: 20_000 })
         .toEqual({ state: all, overview: all, seriesCount: all.length }),
     program(options: object = {}) {
