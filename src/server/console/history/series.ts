@@ -180,11 +180,7 @@ export class Series {
 
   /** Returns the last point that is not later than `atMs`. */
   at(atMs: number): Point | undefined {
-    const block = this.#blocks[countEarly(this.#blocks, ({ firstMs }) => firstMs <= atMs) - 1];
-    if (block === undefined) return undefined;
-    let index = block.length - 2;
-    while (block.timeAt(index) > atMs) index -= 2;
-    return { timeMs: block.timeAt(index), value: block.valueAt(index) };
+    return this.#lastPoint((timeMs) => timeMs <= atMs);
   }
 
   /** Returns the last value up to `atMs`, even if a gap has begun since. */
@@ -209,8 +205,8 @@ export class Series {
    */
   read(span: { fromMs: number; toMs: number; widthMs: number }, sink: PointSink): number {
     const { fromMs, toMs, widthMs } = span;
-    const before = this.at(fromMs);
-    if (before !== undefined && before.timeMs < fromMs) sink(before.timeMs, before.value);
+    const before = this.#lastPoint((timeMs) => timeMs < fromMs);
+    if (before !== undefined) sink(before.timeMs, before.value);
     const extremes = new Extremes(widthMs, sink);
     const first = Math.max(0, countEarly(this.#blocks, ({ firstMs }) => firstMs < fromMs) - 1);
     let count = 0;
@@ -252,6 +248,14 @@ export class Series {
   /** Returns its memory to the pool. It must not be used afterwards. */
   release(): void {
     this.#charge(-this.#bytes);
+  }
+
+  #lastPoint(isEarly: (timeMs: number) => boolean): Point | undefined {
+    const block = this.#blocks[countEarly(this.#blocks, ({ firstMs }) => isEarly(firstMs)) - 1];
+    if (block === undefined) return undefined;
+    let index = block.length - 2;
+    while (!isEarly(block.timeAt(index))) index -= 2;
+    return { timeMs: block.timeAt(index), value: block.valueAt(index) };
   }
 
   #copy(block: Block, toMs: number): void {

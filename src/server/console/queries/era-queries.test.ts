@@ -89,6 +89,15 @@ test("each reading is plotted and downloaded once, also if the logger writes it 
   expect(sequences).toEqual(all);
 });
 
+test("a plot that begins exactly at a reading has no value of an earlier history", async () => {
+  const path = join(newFolder(), "log.mcap");
+  await write(path, [described(startMs), ...readings(startMs, 0, 3)]);
+  const seamMs = startMs + 2500;
+  const live = liveWith([described(seamMs), ...readings(startMs + 3000, 3, 6)]);
+  const { lines } = await open(path, { live, seamMs });
+  expect(await lines({ toMs: startMs + 8000, spanMs: 1000 })).toEqual([[6, 7, 8]]);
+});
+
 test.each([
   ["has a gap if readings were missed", 7, [0, 1, 2, null, 7]],
   ["has none if the value has not changed", 2, [0, 1, 2]],
