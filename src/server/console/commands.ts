@@ -10,6 +10,7 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { deviceCommandOf, isDeviceState } from "../catalog/device-states.ts";
 import { Rejection } from "../catalog/rejection.ts";
 import type { Encoded, ServedType } from "../catalog/served-type.ts";
+import { outlivesDeletion } from "../store/durable-changes.ts";
 import type { Asked, Commands, Content, Input, Output, RowId, Sent } from "./api.ts";
 import type { Handlers } from "./calls.ts";
 
@@ -101,6 +102,16 @@ async function remove(
   const freshOf = ({ topic, key = "" }: RowId) =>
     catalog.values?.judge(topic, key).find((each) => each.stale === undefined);
   if (stale.some(freshOf)) throw new Error("nothing was removed: a fresh value has arrived");
+  // Without the site's setting, a running program's older value would take effect.
+  for (const { topic, key = "" } of settings) {
+    const other = catalog.values
+      ?.judge(topic, key)
+      .find((each) => each.hasLiveSender && outlivesDeletion(catalog.plexus, topic, each.entry));
+    if (other === undefined) continue;
+    throw new Error(
+      `nothing was removed: ${stillPublished(topic, other.entry.sender, monitor.network)}`,
+    );
+  }
   await Promise.all(stale.map(({ topic, key }) => catalog.remove(topic, key, { monitor })));
   // A device that has just come back still needs its settings.
   if (stale.some(freshOf))
@@ -113,13 +124,14 @@ async function remove(
   for (const setting of settings) {
     const entry = freshOf(setting)?.entry;
     if (entry === undefined) continue;
-    const owner =
-      entry.sender === undefined ? "another program" : nameOf(entry.sender, monitor.network);
-    throw new Error(
-      `${owner} still publishes its own value of ${setting.topic}; withdraw it in that program`,
-    );
+    throw new Error(stillPublished(setting.topic, entry.sender, monitor.network));
   }
   return null;
+}
+
+function stillPublished(topic: string, sender: string | undefined, network: Network): string {
+  const owner = sender === undefined ? "another program" : nameOf(sender, network);
+  return `${owner} still publishes its own value of ${topic}; withdraw it in that program`;
 }
 
 /** Names the subscribers whose version of the type has refused the value. */

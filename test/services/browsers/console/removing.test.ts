@@ -83,17 +83,23 @@ test("an administrator retires a tank by keyboard, but not one that has just rep
   await expectTexts(wall, ".tiles h2", ["Tank A"]);
 });
 
-test("a running program's setting stays, and the dialog names its owner", async () => {
+test("a setting stays while a running program's older value would replace it", async () => {
   const { tab, thermostat, setForSite } = await openCellar();
   const setPoints = thermostat.state(SetPoint);
   await setForSite();
   await expect.poll(() => setPoints.get(tank)?.celsius).toBe(4);
   for (const selector of [removeButton, "dialog input", "dialog .go"])
     await tab.locator(selector).click();
-  await expectText(tab, "dialog [role=alert]", "thermostat still publishes");
-  await expectTexts(tab, ".tile-row > b", ["12 °C", "9 °C"]);
-  await tab.keyboard.press("Escape");
-  await tab.waitForSelector("main:focus");
+  await expectText(tab, "dialog [role=alert]", "nothing was removed: thermostat still publishes");
+  await expectTexts(tab, ".tile-row > b", ["11 °C", "4 °C", "9 °C"]);
+  expect(setPoints.get(tank)?.celsius).toBe(4);
+
+  thermostat.withdraw(SetPoint, tank);
+  // This reading shows that the server has the withdrawal.
+  await thermostat.transmit(Probe, { tank: "A", celsius: 8 });
+  await expectText(tab, ".tiles", "8 °C");
+  await tab.keyboard.press("Enter");
+  await expectTexts(tab, "main:focus h2", ["Tank A"]);
 });
 
 test("deleting a setting does not bring back that of a program that has ended", async () => {
