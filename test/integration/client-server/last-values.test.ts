@@ -1,12 +1,12 @@
 /** `plexo serve --log` shows a last value until it is replaced or removed. */
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { openRecording } from "plexo/record";
 import { fileStore } from "plexo/store";
 import { WebSocketGanglion } from "plexo/websocket";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { needs } from "../../support/platform.ts";
@@ -170,4 +170,29 @@ test("a damaged file costs only stale values, an old value stays, and an unsaved
   expect(await serve.remove("B")).toBeGreaterThanOrEqual(500);
   await serve.shows("B restored");
   expect((await serve.entries())[0].ageMs).toBeGreaterThan(yearMs);
+});
+
+test("the log has the last word if the file cannot be written, and deleting it clears the values", async () => {
+  const file = makeFolder();
+  const obstacle = file("log.last.json.gz.new");
+  let serve = await start(file);
+  const probe = await serve.client();
+  for (const tank of "AB") await probe.publish(1, reading(tank, 1));
+  await serve.shows("A fresh", "B fresh");
+  serve = await serve.restart("SIGTERM");
+  await serve.shows("A restored", "B restored");
+  expect(await serve.remove("A")).toBe(202);
+
+  // The server's own temporary file may exist for a moment.
+  await vi.waitFor(() => mkdirSync(obstacle), { timeout: 20_000 });
+  expect(await serve.remove("B")).toBe(202);
+  await (await serve.client()).publish(1, reading("A", 2));
+  await serve.shows("A fresh");
+  serve = await serve.restart("SIGTERM", () => rmSync(obstacle, { recursive: true }));
+  await serve.shows("A restored");
+
+  serve = await serve.restart("SIGTERM", () => {
+    for (const name of readdirSync(file("."))) if (name.endsWith(".mcap")) rmSync(file(name));
+  });
+  expect(await serve.entries()).toEqual([]);
 });

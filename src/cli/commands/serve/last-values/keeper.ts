@@ -63,7 +63,7 @@ export class LastValueKeeper {
     if (this.#log === undefined) return;
     const fail = (cause: unknown): void =>
       this.#warn(`some last values of the log are not restored: ${reasonOf(cause)}`);
-    await this.#read(this.#log.path).catch(fail);
+    await this.#read(this.#log).catch(fail);
     this.#table.endRun();
     await this.#restoreValues().catch(fail);
     await this.#saver.save().catch(() => {});
@@ -103,7 +103,9 @@ export class LastValueKeeper {
     await this.#saver.save().catch(() => {});
   }
 
-  async #read(logPath: string): Promise<void> {
+  async #read({ path: logPath, recorder }: Log): Promise<void> {
+    // The log is new, so a file beside it belongs to a deleted log.
+    if (parsePartPath(recorder.status.path ?? "")?.number === 1) return;
     const path = savedPathOf(logPath);
     const saved = await readSaved(path).catch((cause: unknown) =>
       this.#warn(
@@ -120,7 +122,18 @@ export class LastValueKeeper {
       this.#view.removals.set(idOf(removal), removal);
       this.#earlierRemovals.add(removal);
     }
-    this.#previousEndMs = await readSince(saved, logPath, this.#table);
+    this.#previousEndMs = await readSince(saved, logPath, this.#table, (event) =>
+      this.#noteLogged(event),
+    );
+  }
+
+  /** The file lacks the return of a removed key if it could not be written, or if plexo 0.7 has run since. */
+  #noteLogged(event: MessageEvent): void {
+    if (this.#view.removals.size === 0 || event.isFetched) return;
+    const key = this.#table.keyOf(event);
+    const removal = key === undefined ? undefined : this.#view.removalOf(event.topic, key);
+    if (removal !== undefined && (measuredTimeOf(event) ?? 0) > removal.timeMs)
+      this.#view.removals.delete(idOf(removal));
   }
 
   async #restoreValues(): Promise<void> {

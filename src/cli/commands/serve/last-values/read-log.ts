@@ -1,6 +1,7 @@
 /** Reads the last values that the file lacks from the end of the log. */
 import { openRecording, type RecordingInfo } from "plexo/record";
 import { idOf } from "../../../../server/catalog/last-values.ts";
+import type { MessageEvent } from "../../../../tools/monitor/events.ts";
 import { findParts } from "../../../../tools/record/recorder/destination.ts";
 import type { Saved } from "./file.ts";
 import { isPublished, publishedMsMax } from "./restore.ts";
@@ -14,6 +15,7 @@ export async function readSince(
   saved: Saved,
   path: string,
   table: LastValueTable,
+  onMessage: (event: MessageEvent) => void,
 ): Promise<number> {
   const parts = (await findParts(path)).filter(({ number }) => number >= saved.partNumber);
   if (parts.length === 0) return saved.timeMs;
@@ -22,8 +24,11 @@ export async function readSince(
   const options = { fromMs: saved.timeMs, onBreak: () => table.endRun() };
   for await (const batch of recording.batches(options)) {
     // A read begins with the values that held then. The file's are newer if the log was not flushed.
-    for (const event of batch)
-      if (event.kind === "program" || event.timeMs > saved.timeMs) table.add(event);
+    for (const event of batch) {
+      if (event.kind !== "program" && event.timeMs <= saved.timeMs) continue;
+      table.add(event);
+      if (event.kind === "message" && event.role === "message") onMessage(event);
+    }
   }
   return Math.max(saved.timeMs, recording.info.lastMs);
 }
@@ -39,8 +44,13 @@ export async function readEnd(path: string, table: LastValueTable): Promise<numb
   });
   const { info } = recording;
   if (info.messageCount === 0) return 0;
+  // The server waits for this, and other topics can be large.
+  const topics = info.topics
+    .filter(({ kept }) => kept?.isDurable === false)
+    .map(({ topic }) => topic);
+  if (topics.length === 0) return info.lastMs;
   try {
-    const options = { fromMs: startOf(info), onBreak: () => table.endRun() };
+    const options = { fromMs: startOf(info), topics, onBreak: () => table.endRun() };
     for await (const batch of recording.batches(options))
       for (const event of batch) table.add(event);
   } finally {
