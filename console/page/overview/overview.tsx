@@ -128,7 +128,7 @@ export function OverviewShortcuts(): VNode {
           onClick={() => (onlyProblems.value = !onlyProblems.value)}
         >
           <Icon name="warning" />
-          {problemCardCount.value}
+          {problemCardCount.value}{" "}
           <span class="roomy">{problemCardCount.value === 1 ? "problem" : "problems"}</span>
         </button>
       )}
