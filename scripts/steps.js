@@ -206,7 +206,8 @@ const releaseStages = [
     jest: "the manual's settings let Jest test a CommonJS project that uses plexo",
     alarms: "the example alerts of Prometheus fire at a webhook, and resolve",
     "raspberry-pi": "the guide's brewery works on two hosts, through failures and a power cut",
-    outages: "the log has each reading once and on time after link drops, kills and old clocks",
+    outages:
+      "the log has each reading once and on time after link drops, kills and old clocks; settings and cards survive power cuts",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",
     interfaces:
       "a multicast node returns to its peers after an outage, and awaits a named interface",

@@ -45,14 +45,24 @@ export class Laptop {
     return Date.parse(response.headers.get("date") ?? "");
   }
 
+  /** Sends a request to the HTTP gateway, and returns the JSON of its response. */
+  async request(method: string, path: string, body?: unknown): Promise<unknown> {
+    const response = await fetch(`http://${this.address}${path}`, {
+      method,
+      headers: {
+        authorization: `Bearer ${this.token}`,
+        connection: "close",
+        "content-type": "application/json",
+      },
+      body: JSON.stringify(body),
+    });
+    return await response.json();
+  }
+
   async plot(): Promise<Plot> {
     const input = { topic: Temperature.name, field: "degrees", bucketCount: 10_000 };
-    const response = await fetch(`http://${this.address}/api`, {
-      method: "POST",
-      headers: { authorization: `Bearer ${this.token}`, connection: "close" },
-      body: JSON.stringify([{ name: "plot", input }]),
-    });
-    const [{ output }] = (await response.json()) as [{ output: Plot }];
+    const results = await this.request("POST", "/api", [{ name: "plot", input }]);
+    const [{ output }] = results as [{ output: Plot }];
     return output;
   }
 

@@ -93,7 +93,7 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
     console.log(`mosquitto ${version}: ${file}`);
   }
   if (isSelected("alarms", "raspberry-pi/")) await setUpAlerting();
-  if (isSelected("spreadsheets")) await setUpLibreOffice();
+  if (isSelected("spreadsheets", "outages/second-month")) await setUpLibreOffice();
   if (isSelected("browsers")) await installBrowser("chromium");
   if (isSelected("browsers/firefox")) await installBrowser("firefox");
 }
