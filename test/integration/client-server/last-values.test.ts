@@ -8,8 +8,10 @@ import { fileStore } from "plexo/store";
 import { WebSocketGanglion } from "plexo/websocket";
 import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
+import { LastValueTable } from "../../../src/cli/commands/serve/last-values/table.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { needs } from "../../support/platform.ts";
+import { message } from "../../support/recording-files.ts";
 import { reading, Wire } from "./wire.ts";
 
 const codec = jsonCodec(z.object({ tank: z.string(), value: z.number().meta({ unit: "°C" }) }));
@@ -195,4 +197,13 @@ test("the log has the last word if the file cannot be written, and deleting it c
     for (const name of readdirSync(file("."))) if (name.endsWith(".mcap")) rmSync(file(name));
   });
   expect(await serve.entries()).toEqual([]);
+});
+
+test("a snapshot of unknown age, as after a gap, replaces the last value", () => {
+  const table = new LastValueTable("serve");
+  table.isLive = true;
+  table.add(message(0, { key: "A" }));
+  const snapshot = message(1_000, { key: "A", role: "snapshot" });
+  table.add(snapshot);
+  expect(table.values()).toMatchObject([{ payload: snapshot.payload, sentAtMs: snapshot.timeMs }]);
 });

@@ -86,6 +86,7 @@ export class LastValueKeeper {
     }
     for (const id of [consoleId, this.#plexus.internals.host.origin.text])
       this.#table.describeSender(id, { isOwn: true });
+    this.#table.isLive = true;
     observer.subscribe((event) => {
       if (event.clockStepMs !== undefined) this.#noteStep(event.timeMs, event.clockStepMs);
       if (this.#log !== undefined || event.kind === "type") this.#record(event);

@@ -47,6 +47,8 @@ export class LastValueTable {
   readonly types: Map<string, KeptDescription | undefined> = new Map();
   byteCount = 0;
   evictedCount = 0;
+  /** False while a log is read, whose snapshots may only repeat old messages. */
+  isLive = false;
   readonly #serverName: string;
   /** By `idOf`, in the order of their last updates. */
   readonly #values = new Map<string, LastValue>();
@@ -171,7 +173,9 @@ export class LastValueTable {
     const key = event.key ?? (found || undefined);
     const readMs = measuredTimeOf(event);
     if (readMs === undefined && this.#confirms(event, key)) return;
-    const sentAtMs = readMs ?? event.sentAtMs;
+    // A value of unknown age gets its time of arrival, unless the next run would publish that guess.
+    const mayGuess = this.isLive && readMs === undefined && !this.#senders.get(sender)?.isOwn;
+    const sentAtMs = readMs ?? event.sentAtMs ?? (mayGuess ? event.timeMs : undefined);
     // A broker delivers its stored values again.
     if (sentAtMs === undefined || event.isStored) return;
     // The payload is a view, which would keep its whole chunk in memory.
