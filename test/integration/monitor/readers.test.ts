@@ -78,7 +78,7 @@ class Log {
   #values: { sender: string; celsius: unknown; isStale: boolean; hasClosed?: boolean }[] = [];
 
   set(sender: string, celsius: unknown, olderThan: string | undefined): void {
-    // A sender's first value also ends those of closed senders; see docs/network.md.
+    // A sender's first value also ends those of closed senders; see docs/protocols/monitor.md.
     if (olderThan === undefined && !this.#values.some((each) => each.sender === sender)) {
       this.#values = this.#values.filter(({ hasClosed }) => hasClosed !== true);
     }

@@ -15,7 +15,7 @@ test.each(["shared", "subscriber", "publisher"])(
   },
 );
 
-test.each([["epgm", "epgm"]])(
+test.each([["protocols/epgm", "epgm"]])(
   "the page on %s shows the example that the tests run",
   (page, name) => {
     const example = textOf(`examples/${name}.ts`);
@@ -32,7 +32,7 @@ test("the reference has a row for every entry point of the package", () => {
 });
 
 test("the reference has a row for every scheme of a URL", () => {
-  const page = textOf("docs/urls.md");
+  const page = textOf("docs/transports.md");
   for (const { schemes } of openable) {
     for (const scheme of schemes) expect(page).toContain(`\n| \`${scheme}://`);
   }

@@ -54,7 +54,7 @@ const assumed: Readonly<Record<string, string>> = {
 
 /** The folders of the files that the snippets of a page import. The default has the files above. */
 const folders: Readonly<Record<string, string>> = {
-  "docs/own-transports.md": "test/support",
+  "docs/protocols/own-transports.md": "test/support",
   "docs/testing.md": "test/unit/testing-page",
 };
 

@@ -34,7 +34,7 @@ export interface Resources {
   readonly onChange: () => void;
 }
 
-/** The statuses of the values that a new sender's value ends; see docs/network.md. */
+/** The statuses of the values that a new sender's value ends; see docs/protocols/monitor.md. */
 export const reasonsOfSender: ReadonlySet<string> = new Set([
   "closed",
   "connection-lost",
