@@ -74,9 +74,9 @@ test("every snippet of the README and the docs compiles in a strict project", {
   timeout: 300_000,
 }, () => {
   // The files of the tutorial import each other; tutorial.test.ts compiles them.
-  const pages = readdirSync("docs").filter(
-    (name) => name.endsWith(".md") && name !== "tutorial.md",
-  );
+  const pages = readdirSync("docs", { encoding: "utf8", recursive: true })
+    .map((name) => name.replaceAll("\\", "/"))
+    .filter((name) => name.endsWith(".md") && name !== "tutorial.md");
   const snippets = ["README.md", ...pages.map((name) => `docs/${name}`)].flatMap(snippetsOf);
   expect(snippets.length).toBeGreaterThan(20);
   const files = new Map(
