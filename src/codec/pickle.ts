@@ -6,7 +6,7 @@
  * and instances of the classes in its shape, and rejects a pickle that names any other class or
  * function. It writes protocol 4.
  *
- * docs/binary-formats.md lists the matching types.
+ * docs/protocols/codecs.md lists the matching types.
  */
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";
 import { markStateless } from "../util/stateless-codecs.ts";

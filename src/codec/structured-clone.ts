@@ -5,7 +5,7 @@
  * It carries what `structuredClone` does: Map, Set, Date, RegExp, bigint, errors, typed arrays,
  * ArrayBuffer, cycles and shared references. It refuses functions, symbols, SharedArrayBuffer,
  * resizable ArrayBuffers, and arrays with more than 10,000 holes. A typed array is sent with its
- * own part of the buffer only. docs/binary-formats.md has the details.
+ * own part of the buffer only. docs/protocols/codecs.md has the details.
  */
 import { deserialize, serialize } from "node:v8";
 import { checkOptions, type OptionTable } from "../util/checks/options.ts";

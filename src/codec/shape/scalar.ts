@@ -4,7 +4,7 @@ import { describe } from "../../util/text/describe-value.ts";
 import { isDay } from "../data/day.ts";
 import { isDate, isUint8Array } from "./built-ins.ts";
 
-/** The TypeScript type of each scalar. docs/binary-formats.md lists the Python types. */
+/** The TypeScript type of each scalar. docs/protocols/codecs.md lists the Python types. */
 export interface Scalars {
   readonly string: string;
   /** In lower case with hyphens, as `crypto.randomUUID()` gives it. */

@@ -43,4 +43,4 @@ Examples:
   npx plexo check ./dist/types.js --update
   npx plexo check ./dist/types.js
   npx plexo check ./dist/types.js --update --accept dev.brewery.Door.json
-  npx plexo check ./dist/types.js --via multicast://`;
+  npx plexo check ./dist/types.js --via mesh://`;
