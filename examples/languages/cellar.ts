@@ -3,7 +3,7 @@ import process from "node:process";
 import { Plexus } from "plexo";
 import { Count, SetPoint, Temperature } from "./types.ts";
 
-const plexus = await Plexus.open(process.argv[2] ?? "multicast://");
+const plexus = await Plexus.open(process.argv[2] ?? "mesh://");
 plexus.react(Temperature, ({ tank, celsius }) => console.log(`tank ${tank} has ${celsius} °C`));
 plexus.answer(Count, ({ tank }) => {
   if (tank !== "A") throw Count.error("no such tank", { status: 404 });

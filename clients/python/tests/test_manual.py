@@ -12,8 +12,10 @@ from support import ROOT, until
 from plexo_connect import connect
 
 PAGE = (ROOT / "docs/python.md").read_text(encoding="utf-8")
+# test/services/shared-types runs that section, which needs the generators.
+PAGE = re.sub(r"\n## Shared types\n.*?(?=\n## )", "", PAGE, flags=re.DOTALL)
 MODULE, *PROGRAMS = re.findall(r"```python\n(.*?)```", PAGE, re.DOTALL)
-THERMOSTAT = PROGRAMS.pop(1)
+THERMOSTAT = PROGRAMS.pop(2)
 HARDWARE = """
 import itertools, os
 
@@ -28,7 +30,7 @@ cooler, pump, read_celsius = Output("cooler"), Output("pump"), itertools.count(2
 
 
 @pytest.mark.usefixtures("child_pid")
-@pytest.mark.parametrize("program", PROGRAMS, ids=["sensor", "asyncio", "private server"])
+@pytest.mark.parametrize("program", PROGRAMS, ids=["sensor", "sleeper", "asyncio", "private server"])
 def test_a_snippet_prints_what_it_says(server, program):
     module = MODULE.replace("ws://127.0.0.1:5590", server.url)
     (server.folder / "brewery.py").write_text(module, encoding="utf-8")

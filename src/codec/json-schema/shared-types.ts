@@ -1,4 +1,4 @@
-/** The JSON file in which TypeScript and Python share types; see docs/shared-types.md. */
+/** The JSON file in which TypeScript and Python share types; see docs/python.md. */
 
 /** The member of the file that lists its types. */
 export const sharedTypesMember = "x-plexo-types";

@@ -1,4 +1,4 @@
-/** The requests of GravityMon and of the Tilt app, with the types of docs/other-languages.md. */
+/** The requests of GravityMon and of the Tilt app, with the types of docs/http.md. */
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, test } from "vitest";
@@ -12,9 +12,12 @@ const gravity = z.object({
   temperature: z.number().meta({ unit: "°C" }),
   temp_units: z.literal("C"),
 });
-const Gravity = new Neuron("Gravity", brewery, jsonCodec(gravity), { keep: "name" });
+const Gravity = new Neuron("Gravity", brewery, jsonCodec(gravity), {
+  keep: "name",
+  mismatch: "strict",
+});
 const tilt = z.object({ Color: z.string(), SG: z.number(), Temp: z.number().meta({ unit: "°F" }) });
-const Tilt = new Neuron("Tilt", brewery, jsonCodec(tilt), { keep: "Color" });
+const Tilt = new Neuron("Tilt", brewery, jsonCodec(tilt), { keep: "Color", mismatch: "strict" });
 const reading = {
   name: "tank-a",
   gravity: 1.0462,

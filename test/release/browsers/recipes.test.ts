@@ -1,5 +1,5 @@
-// The recipes of docs/ui-frameworks.md, with Vite's development server, and pages whose code is cut off.
-import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+// The recipes of docs/web-pages.md, with Vite's development server, and pages whose code is cut off.
+import { appendFile, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { Namespace, Neuron, Plexus, Question } from "plexo";
@@ -9,12 +9,12 @@ import { WebSocketServerGanglion } from "plexo/websocket/server";
 import { build, createServer } from "vite";
 import { expect, onTestFinished, test } from "vitest";
 import { serve, useBrowser } from "../../services/browsers/harness.ts";
+import { blockWith } from "../../support/manual.ts";
 import { run } from "../../support/set-up/process.ts";
 
 const browser = useBrowser("chromium");
-const manual = await readFile("docs/ui-frameworks.md", "utf8");
-const block = (language, index = 0) =>
-  [...manual.matchAll(new RegExp(`\`\`\`${language}\\n(.*?)\`\`\``, "gs"))][index][1];
+const guide = "docs/web-pages.md";
+const details = "docs/protocols/web-pages.md";
 const brewery = new Namespace("dev.brewery");
 const Temperature = new Neuron("Temperature", brewery, jsonCodec(), { keep: "tank" });
 
@@ -30,9 +30,8 @@ async function projectOf(files) {
     "types.js": `import { Namespace, Neuron } from "plexo"; import { jsonCodec } from "plexo/json";
       export const type = (name, options) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec(), options);
       export const Temperature = type("Temperature", { keep: "tank" });`,
-    "connection.ts": block("ts") + block("js"),
-    "tanks.tsx": `import { useSyncExternalStore } from "react"; import { temperatures } from "./connection.ts";
-      ${block("tsx")} export { Tanks };`,
+    "connection.ts": blockWith(guide, "// connection.ts") + blockWith(guide, "import.meta.hot"),
+    "tanks.tsx": blockWith(guide, "// tanks.tsx"),
     ...files,
   };
   for (const [name, text] of Object.entries(all)) await writeFile(join(root, name), text);
@@ -48,7 +47,7 @@ function attach(server) {
 
 test("a server renders the component without connecting, and exits", async () => {
   const root = await projectOf({
-    "connection.ts": block("ts", 1),
+    "connection.ts": blockWith(guide, "emptyStore"),
     "render.tsx": `import { renderToString } from "react-dom/server"; import { Tanks } from "./tanks.tsx";
       console.log(renderToString(<main><Tanks /></main>));`,
   });
@@ -63,8 +62,8 @@ test("a server renders the component without connecting, and exits", async () =>
 
 test("the hook for one key passes the manual's component test", async () => {
   const root = await projectOf({
-    "tank.tsx": block("tsx", 1),
-    "tank.test.tsx": block("tsx", 2),
+    "tank.tsx": blockWith(details, "// tank.tsx"),
+    "tank.test.tsx": blockWith(details, "a tank shows its temperature"),
     "vitest.config.js": "export default { test: { server: { deps: { external: [/dist/] } } } };",
   });
   const vitest = resolve("node_modules/vitest/vitest.mjs");

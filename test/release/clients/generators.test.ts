@@ -11,7 +11,8 @@ import { setUpOpenApi } from "../../support/set-up/openapi.ts";
 import { variedTypes } from "../../support/varied-types.ts";
 import { openClientSite } from "./site.ts";
 
-const page = readFileSync("docs/other-languages.md", "utf8");
+const page = readFileSync("docs/http.md", "utf8");
+const details = readFileSync("docs/protocols/http.md", "utf8");
 /** Python writes the same instant in another way. */
 const parse = (json: string) => parseJsonWithBigints(json.replaceAll(".123000+00:00", ".123Z"));
 
@@ -94,7 +95,7 @@ test("openapi-typescript, whose client refuses the integers that it would round"
   );
   site.write(
     "main.ts",
-    `${/^import createClient.*?(?=```)/ms.exec(page)[0].replace("http://127.0.0.1:8080", site.url)}
+    `${/^import createClient.*?(?=```)/ms.exec(details)[0].replace("http://127.0.0.1:8080", site.url)}
     import type { components } from "./gateway.js";
     type IsTyped<T> = unknown extends T | T[keyof T] ? false : true;
     const results: Record<string, unknown> = {};

@@ -8,7 +8,7 @@ import * as vite from "vite";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import { EmptyProject } from "./empty-project.ts";
 
-/** Minified and gzipped, as docs/web-pages.md states it. */
+/** Minified and gzipped, as docs/protocols/web-pages.md states it. */
 const clientBytesMax = 32_000;
 
 const types = `

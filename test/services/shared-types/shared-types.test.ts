@@ -16,8 +16,9 @@ import { Echo, Forecast, Weather } from "./weather.js";
 import { cases, neurons as inZod } from "./zod-types.js";
 
 const here = resolve("test/services/shared-types");
-const page = readFileSync("docs/shared-types.md", "utf8");
-const commands = page.match(/^(?:python|npx|datamodel-codegen) .*/gm);
+const page = readFileSync("docs/python.md", "utf8");
+const [section] = /^## Shared types$.*?^## /ms.exec(page);
+const commands = section.match(/^(?:python|npx|datamodel-codegen) .*/gm);
 const valuesOf = (name) => cases[name].slice(1);
 const plexo = (...args) => new TestShell().run(...args);
 /** Changes every unit. */
@@ -165,6 +166,7 @@ test("the recipes run as printed, and an outdated model is refused", {
 }, async () => {
   const cwd = join(folder, "manual");
   mkdirSync(cwd);
+  writeFileSync(join(cwd, "admin.token"), "unused");
   for (const [, code, name] of page.matchAll(/^```\w+\n((?:#|\/\/) ([\w.]+).*?)^```/gms))
     writeFileSync(join(cwd, name), code);
   for (const line of commands) await runLine(line, cwd);
@@ -173,5 +175,5 @@ test("the recipes run as printed, and an outdated model is refused", {
 
   const types = join(cwd, "types.json");
   writeFileSync(types, imperial(readFileSync(types, "utf8")));
-  await expect(runLine("python sensor.py", cwd)).rejects.toThrow("differ in value");
+  await expect(runLine("python sensor.py", cwd)).rejects.toThrow("differ in celsius");
 });

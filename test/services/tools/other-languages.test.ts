@@ -1,4 +1,4 @@
-/** The clients of docs/other-languages.md, and outside tools for the gateway's OpenAPI document. */
+/** The clients of docs/http.md, and outside tools for the gateway's OpenAPI document. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -12,6 +12,7 @@ import { expect, onTestFinished, test } from "vitest";
 import * as z from "zod";
 import { TestShell } from "../../support/cli/shell.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { blockWith } from "../../support/manual.ts";
 import { RunningProgram } from "../../support/running-program.ts";
 import { setUpMicroPython } from "../../support/set-up/micropython.ts";
 import { MissingPeer, peersArePromised } from "../../support/set-up/missing-peer.ts";
@@ -19,8 +20,9 @@ import { setUpOpenApi } from "../../support/set-up/openapi.ts";
 import { run } from "../../support/set-up/process.ts";
 import { pythonClientEnv, setUpPythonClient } from "../../support/set-up/python-client.ts";
 
-const page = readFileSync("docs/other-languages.md", "utf8");
-const [pythonSensor, microPythonSleeper] = page.match(/(?<=```python\n).*?(?=```)/gs);
+const page = readFileSync("docs/http.md", "utf8");
+const pythonSensor = blockWith("docs/python.md", "sleeps=True");
+const microPythonSleeper = blockWith("docs/protocols/client.md", "machine.deepsleep");
 const orSkip = (setUp, skip) =>
   setUp().catch((error) => {
     if (error instanceof MissingPeer && !peersArePromised()) skip(error.message);
@@ -76,8 +78,9 @@ test("the page's Python sensor reaches the cellar", async ({ skip }) => {
   await expect
     .poll(() => serve.json("/state/dev.brewery.SetPoint.json/A"))
     .toMatchObject({ isStale: false });
-  const script = pythonSensor.replace("ws://127.0.0.1:5590", serve.socketUrl);
-  await run(python, ["-Bc", script], { cwd: pathOf("."), env: pythonClientEnv });
+  const module = blockWith("docs/python.md", "# brewery.py");
+  writeFileSync(pathOf("brewery.py"), module.replace("ws://127.0.0.1:5590", serve.socketUrl));
+  await run(python, ["-Bc", pythonSensor], { cwd: pathOf("."), env: pythonClientEnv });
   await cellar.prints("tank A has 11.4 °C");
   expect(await serve.json("/state/dev.brewery.Temperature.json/A")).toMatchObject({
     isStale: false,
