@@ -6,7 +6,7 @@
 import { parseArgs } from "node:util";
 import { setUpMosquitto } from "../test/support/set-up/mosquitto.ts";
 import { mqttCatchUpMs, plexoCatchUpMs } from "./catch-up/loggers.ts";
-import { heldOverheadBytes, plainMessageNs } from "./catch-up/sender-cost.ts";
+import { heldOverheadBytes } from "./catch-up/sender-cost.ts";
 import { catchUpTable, catchUpTitle } from "./catch-up/table.ts";
 import { Broker } from "./kept/broker.ts";
 import { machine } from "./machine.ts";
@@ -40,7 +40,6 @@ const text = catchUpTable({
   readingCount,
   overheadBytes,
   catchUpMs: await processesSideBySide(loggers, rounds),
-  plainNs: await plainMessageNs(isQuick ? 1 : 5),
 });
 await tell([{ title: catchUpTitle, text }], { keeps: !isQuick });
 if (values.publish) await publishTable("catch-up", text);

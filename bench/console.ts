@@ -4,7 +4,6 @@
  * With `--quick` the runs are short, and their results are not saved. `--publish` also replaces the
  * console's tables of bench/RESULTS.md.
  */
-import { readFile, writeFile } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { launch } from "../test/services/browsers/launch.ts";
 import { keptAgainstPlain } from "./console/kept.ts";
@@ -15,7 +14,7 @@ import { starting } from "./console/start.ts";
 import { consoleTables } from "./console/table.ts";
 import { machine } from "./machine.ts";
 import { ResultReader } from "./results/reader.ts";
-import { savedResults, tell } from "./results-file.ts";
+import { publishTable, savedResults, tell } from "./results-file.ts";
 
 const { values, positionals } = parseArgs({
   options: {
@@ -55,8 +54,5 @@ try {
 }
 
 if (values.publish) {
-  const file = new URL("../../bench/RESULTS.md", import.meta.url);
-  const tables = consoleTables(new ResultReader(await savedResults()));
-  const block = /(?<=<!-- console -->\n)[^]*?(?=<!-- end -->)/;
-  await writeFile(file, (await readFile(file, "utf8")).replace(block, `\n${tables}\n\n`));
+  await publishTable("console", consoleTables(new ResultReader(await savedResults())));
 }

@@ -5,7 +5,7 @@
  * bench/RESULTS.md.
  */
 import { randomBytes } from "node:crypto";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
@@ -20,7 +20,7 @@ import { meshTables, meshTitles } from "./mesh/table.ts";
 import { type QuietJob, urlOf } from "./multicast-quiet/job.ts";
 import type { Section, Target } from "./report.ts";
 import { ResultReader } from "./results/reader.ts";
-import { savedResults, tell } from "./results-file.ts";
+import { publishTable, savedResults, tell } from "./results-file.ts";
 import { type Figure, sideBySide, summary } from "./side-by-side.ts";
 import { type Command, EndProcess } from "./wire/end-process.ts";
 import { pythonEntrant } from "./wire/entrant.ts";
@@ -62,10 +62,7 @@ try {
   await rm(folder, { recursive: true });
 }
 if (process.argv.includes("--publish")) {
-  const file = new URL("../../bench/RESULTS.md", import.meta.url);
-  const text = meshTables(new ResultReader(await savedResults()));
-  const block = /(?<=<!-- mesh -->\n)[^]*?(?=<!-- end -->)/;
-  await writeFile(file, (await readFile(file, "utf8")).replace(block, `\n${text}\n\n`));
+  await publishTable("mesh", meshTables(new ResultReader(await savedResults())));
 }
 
 async function messageSections(): Promise<Section[]> {

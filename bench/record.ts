@@ -4,7 +4,7 @@
  * is short, and its result is not saved. `--publish` also replaces the table of recordings in
  * bench/RESULTS.md.
  */
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
@@ -12,7 +12,7 @@ import { machine } from "./machine.ts";
 import { writeBare } from "./record/bare-writer.ts";
 import { recordLoad } from "./record/load.ts";
 import { recordTable, recordTitle } from "./record/table.ts";
-import { tell } from "./results-file.ts";
+import { publishTable, tell } from "./results-file.ts";
 
 const { values } = parseArgs({
   options: {
@@ -32,11 +32,7 @@ try {
   const bare = await writeBare(join(folder, "bare.mcap"), isQuick ? 50_000 : 500_000);
   const text = recordTable(load, bare);
   await tell([{ title: recordTitle, text }], { keeps: !isQuick });
-  if (values.publish) {
-    const file = new URL("../../bench/RESULTS.md", import.meta.url);
-    const block = /(?<=<!-- record -->\n)[^]*?(?=<!-- end -->)/;
-    await writeFile(file, (await readFile(file, "utf8")).replace(block, `\n${text}\n\n`));
-  }
+  if (values.publish) await publishTable("record", text);
 } finally {
   await rm(folder, { recursive: true });
 }

@@ -1,6 +1,6 @@
 /** Saves the results of the benchmarks, from which `npm run bench -- results` makes bench/RESULTS.md. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { machine } from "./machine.ts";
+import { machine, withMachine } from "./machine.ts";
 import { renderSection, type Section } from "./report.ts";
 import type { Figure } from "./side-by-side.ts";
 
@@ -42,7 +42,8 @@ export async function tell(
 export async function publishTable(name: string, table: string): Promise<void> {
   const page = new URL("../../bench/RESULTS.md", import.meta.url);
   const block = new RegExp(`(?<=<!-- ${name} -->\n)[^]*?(?=<!-- end -->)`);
-  await writeFile(page, (await readFile(page, "utf8")).replace(block, `\n${table}\n\n`));
+  const text = `\n${withMachine(table)}\n\n`;
+  await writeFile(page, (await readFile(page, "utf8")).replace(block, text));
 }
 
 /** The saved results of this machine, by title. */

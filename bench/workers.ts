@@ -1,15 +1,13 @@
 /**
  * `npm run bench -- workers`: a JetStream worker that publishes one result for each job, beside nats.js
- * with the same guarantee and as many jobs held, and beside plexo 0.6. With `--quick` there is one
+ * with the same guarantee and as many jobs held. With `--quick` there is one
  * round, and its results are not saved. `--publish` also replaces the table in bench/RESULTS.md.
  */
 import process from "node:process";
-import { pathToFileURL } from "node:url";
 import { jetstreamManager } from "@nats-io/jetstream";
 import { connect } from "@nats-io/transport-node";
 import { NatsCluster } from "../test/support/nats-cluster.ts";
 import { NatsServer } from "../test/support/nats-server.ts";
-import { ReleasedPackage } from "../test/support/released-package.ts";
 import { setUpNatsServer } from "../test/support/set-up/nats-server.ts";
 import { machine } from "./machine.ts";
 import type { Section } from "./report.ts";
@@ -29,12 +27,7 @@ await using server = await NatsServer.start(file, { jetstream: true });
 await using cluster = await NatsCluster.start((options) => NatsServer.start(file, options));
 let streamCount = 0;
 
-const release = new ReleasedPackage("6398ae39");
-try {
-  for (const each of workerCases) await tell([await compare(each)], { keeps: !isQuick });
-} finally {
-  release.remove();
-}
+for (const each of workerCases) await tell([await compare(each)], { keeps: !isQuick });
 if (process.argv.includes("--publish"))
   await publishTable("workers", workersTable(new ResultReader(await savedResults())));
 
@@ -42,13 +35,9 @@ async function compare(workerCase: WorkerCase): Promise<Section> {
   const { replicas, ...work } = workerCase;
   const { port } = replicas === 1 ? server : cluster;
   const load = { ...work, port, warmUp: work.orders / 2 };
-  const modules = ["index", "codec/json", "ganglion/nats"].map(
-    (name) => pathToFileURL(release.file(name)).href,
-  );
   const rivals = [
     { name: "plexo", run: () => measure("plexo", replicas, load) },
     { name: "nats.js", run: () => measure("nats.js", replicas, load) },
-    { name: "plexo 0.6", run: () => measure("plexo", replicas, { ...load, modules }) },
   ];
   return {
     title: workerTitleOf(workerCase),
@@ -56,10 +45,7 @@ async function compare(workerCase: WorkerCase): Promise<Section> {
     unit: "jobs/s",
     higherIsBetter: true,
     figures: await processesSideBySide(rivals, rounds),
-    targets: [
-      { ours: "plexo", rival: "nats.js", ...(work.handlerMs > 0 && { ratio: 0.9 }) },
-      { ours: "plexo", rival: "plexo 0.6" },
-    ],
+    targets: [{ ours: "plexo", rival: "nats.js", ...(work.handlerMs > 0 && { ratio: 0.9 }) }],
   };
 }
 

@@ -7,16 +7,14 @@ interface Figures {
   readonly readingCount: number;
   readonly catchUpMs: ReadonlyMap<string, Figure>;
   readonly overheadBytes: number;
-  readonly plainNs: ReadonlyMap<string, Figure>;
 }
 
-export function catchUpTable({ readingCount, catchUpMs, overheadBytes, plainNs }: Figures): string {
+export function catchUpTable({ readingCount, catchUpMs, overheadBytes }: Figures): string {
   return [
     "| what | result |",
     "| --- | ---: |",
     ...rowsOf(`${amount(readingCount)} readings`, catchUpMs, "ms"),
     `| a held message, beyond its payload | ${amount(overheadBytes)} B |`,
-    ...rowsOf("a message without history", plainNs, "ns"),
   ].join("\n");
 }
 

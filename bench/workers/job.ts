@@ -8,8 +8,6 @@ export interface Job {
   readonly concurrency: number;
   /** How long the handler waits before it publishes, as for a database. */
   readonly handlerMs: number;
-  /** For a release of plexo: the URLs of its modules. */
-  readonly modules?: readonly string[];
   /** The number of orders that are processed before the clock starts. */
   readonly warmUp: number;
   readonly orders: number;

@@ -1,20 +1,12 @@
 /** plexo: a service with its default options. */
 import { setTimeout as sleep } from "node:timers/promises";
-import type * as core from "plexo";
-import type * as json from "plexo/json";
-import type * as nats from "plexo/nats";
+import { Namespace, Neuron, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { NatsGanglion } from "plexo/nats";
 import type { WorkerRival } from "./job.ts";
-
-type Library = typeof core & typeof json & typeof nats;
 
 export const plexoWorker: WorkerRival = async (job, done) => {
   const { port, name, concurrency, handlerMs } = job;
-  const { modules = ["plexo", "plexo/json", "plexo/nats"] } = job;
-  const loaded: unknown[] = await Promise.all(modules.map((module) => import(module)));
-  // "as": each measured version has these names.
-  const library = Object.assign({}, ...loaded) as Library;
-  const { jsonCodec, Namespace, NatsGanglion, Neuron, Plexus } = library;
-
   const shop = new Namespace("shop");
   const Order = new Neuron("Order", shop, jsonCodec<{ id: number }>());
   const Invoice = new Neuron("Invoice", shop, jsonCodec<{ id: number; cents: number }>());
