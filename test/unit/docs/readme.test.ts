@@ -27,7 +27,7 @@ test.each([["protocols/epgm", "epgm"]])(
 test("the reference has a row for every entry point of the package", () => {
   const manifest = JSON.parse(textOf("package.json")) as { readonly exports: object };
   const entryPoints = Object.keys(manifest.exports).filter((key) => key !== "./package.json");
-  const page = textOf("docs/entry-points.md");
+  const page = textOf("docs/README.md");
   for (const key of entryPoints) expect(page).toContain(`\n| \`plexo${key.slice(1)}\` |`);
 });
 

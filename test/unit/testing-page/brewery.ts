@@ -3,14 +3,16 @@ import { jsonCodec } from "plexo/json";
 import * as z from "zod";
 
 const brewery = "dev.brewery";
-const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number().min(-10) }));
+const degrees = z.number().min(-10).meta({ unit: "°C" });
+const reading = jsonCodec(z.object({ tank: z.string(), celsius: degrees }));
+const targetSet = jsonCodec(z.object({ previous: degrees }));
 const cooling = jsonCodec(z.object({ tank: z.string(), isOn: z.boolean() }));
 
-export const Temperature = new Neuron("Temperature", brewery, reading);
+export const Temperature = new Neuron("Temperature", brewery, reading, { mismatch: "strict" });
 export const Cooling = new Neuron("Cooling", brewery, cooling, { keep: ({ tank }) => tank });
 export const SetTarget = new Question(
-  new Neuron("SetTarget", brewery, reading),
-  new Neuron("TargetSet", brewery, jsonCodec(z.object({ previous: z.number() }))),
+  new Neuron("SetTarget", brewery, reading, { mismatch: "strict" }),
+  new Neuron("TargetSet", brewery, targetSet, { mismatch: "strict" }),
 );
 
 /** Publishes a reading every minute. Returns a function that stops the sensor. */
