@@ -7,8 +7,8 @@
  * nonce with a probability of 2^-33, so you need not count messages.
  *
  * It hides the content and detects changes. It does not hide that a message is sent, by whom, its
- * length and its type, and it does not prevent replays of recorded messages. docs/security.md has
- * more.
+ * length and its type, and it does not prevent replays of recorded messages. For more, see
+ * docs/security.md and docs/protocols/security.md.
  */
 import type { Codec } from "./codec.ts";
 import { makeEncryptedCodec } from "./encrypted/encrypted-codec.ts";

@@ -1,4 +1,4 @@
-/** The limits of discovery. docs/device-types.md lists them, and what happens beyond each. */
+/** The limits of discovery. docs/protocols/device-types.md says what happens beyond each. */
 
 const mebibyte = 1024 * 1024;
 

@@ -29,7 +29,7 @@ const reading = jsonCodec(z.object({ tank: z.string(), celsius: z.number() }));
 const Temperature = new Neuron("Temperature", new Namespace("dev.brewery"), reading, {
   keep: ({ tank }) => tank,
 });
-/** The route of docs/sensors.md. */
+/** The route of docs/devices.md. */
 const probes = routeIn("probes/{tank}/celsius", Temperature, {
   field: "celsius",
   presence: { topic: "probes/{tank}/status", online: "online" },

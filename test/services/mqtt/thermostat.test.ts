@@ -137,7 +137,7 @@ test("the thermostat cools with Tasmota and Shelly devices, and names a missing 
     D: { thermometer: "shelly/plus/temperature:100/tC", relay: "shelly/plus/0" },
   };
   const { broker, folder, startController, adjust } = await startCellar(0, tanks);
-  const routes = /^```js\n(.*?)^```/ms.exec(readFileSync("docs/sensors.md", "utf8"))[1];
+  const routes = /^```js\n(.*?)^```/ms.exec(readFileSync("docs/devices.md", "utf8"))[1];
   writeFileSync(join(folder, "routes.mjs"), routes);
   const devices = await connectDevices(broker);
   await devices.retain("tele/fridge/LWT", "Online");

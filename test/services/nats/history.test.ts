@@ -19,7 +19,7 @@ import { namespace } from "../../support/neurons.ts";
 import { startMosquitto } from "../mqtt/broker.ts";
 import { startServer } from "./server.ts";
 
-const manual = readFileSync("docs/security.md", "utf8");
+const manual = readFileSync("docs/nats.md", "utf8") + readFileSync("docs/mqtt.md", "utf8");
 const blockOf = (start: string) => manual.slice(manual.indexOf(`\n${start}`)).split("```")[0];
 
 const brokers = {

@@ -1,4 +1,4 @@
-/** The permissions of docs/security.md, on both brokers. */
+/** The permissions of docs/nats.md and docs/mqtt.md. */
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -15,7 +15,7 @@ import { startServer } from "./server.ts";
 const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), {
   keep: "tank",
 });
-const manual = readFileSync("docs/security.md", "utf8");
+const manual = readFileSync("docs/nats.md", "utf8") + readFileSync("docs/mqtt.md", "utf8");
 const blockOf = (start: string) => manual.slice(manual.indexOf(`\n${start}`)).split("```")[0];
 
 async function join(url: string, user: string, library = { Plexus, openGanglion }) {
