@@ -115,3 +115,20 @@ test("a retained message does not bring back a removed reading, but a new one do
   await retain("old", "12");
   await expect.poll(states).toContain("sensor/old fresh");
 });
+
+test("the deletion of a stale post warns of a broker that has missed it", async () => {
+  const [{ broker }, { via, program }] = [await startHouse(), await openNetwork()];
+  const served = await startServe([broker.url, via, "--stale-after", "1s"]);
+  (await program("panel")).state(Gravity);
+  const post = () => served.json(`/topics/${Gravity.name}`, { tank: "A", plato: 12 });
+  await expect.poll(post).toMatchObject({ kept: true });
+  await broker.stop();
+  await expect.poll(async () => (await served.request("/health")).status).toBe(503);
+  const path = `/state/${Gravity.name}`;
+  await expect.poll(() => served.json(path)).toMatchObject({ entries: [{ isStale: true }] });
+
+  const headers = { authorization: `Bearer ${served.token}` };
+  const response = await fetch(`${served.origin}${path}/A`, { method: "DELETE", headers });
+
+  expect((await response.json()).warnings).toEqual([expect.stringContaining("is disconnected")]);
+});
