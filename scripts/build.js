@@ -11,7 +11,7 @@
  * the same time.
  */
 import { spawn } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { buildElsewhere, hasTools } from "./build-elsewhere.js";
 import { isBuildCurrent, recordBuild } from "./build-state.js";
@@ -53,8 +53,8 @@ async function build() {
   // npm makes the command of an installed package executable, but `npx plexo` in this folder runs the
   // file as it is.
   chmodSync(`${dist}/cli/main.js`, 0o755);
-  replace("dist", dist);
-  replace("build", programs);
+  await replace("dist", dist);
+  await replace("build", programs);
   recordBuild(startedMs);
 }
 
@@ -63,12 +63,29 @@ async function build() {
  * @param {string} folder
  * @param {string} successor
  */
-function replace(folder, successor) {
+async function replace(folder, successor) {
+  const { renameRetrying } = await importRename();
   const old = `${folder}.old`;
   rmSync(old, { recursive: true, force: true });
-  if (existsSync(folder)) renameSync(folder, old);
-  renameSync(successor, folder);
+  if (existsSync(folder)) await renameRetrying(folder, old);
+  await renameRetrying(successor, folder);
   rmSync(old, { recursive: true, force: true });
+}
+
+/**
+ * Compiles and imports the library's module for renames. Node 20 cannot import TypeScript.
+ * @returns {Promise<typeof import("../src/io/rename.ts")>}
+ */
+async function importRename() {
+  const esbuild = await import("esbuild");
+  const { outputFiles } = await esbuild.build({
+    entryPoints: ["src/io/rename.ts"],
+    bundle: true,
+    platform: "node",
+    format: "esm",
+    write: false,
+  });
+  return import(`data:text/javascript,${encodeURIComponent(outputFiles[0]?.text ?? "")}`);
 }
 
 /**

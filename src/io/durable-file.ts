@@ -16,18 +16,18 @@ import {
   openSync,
   readFileSync,
   readSync,
-  renameSync,
   rmSync,
   statSync,
   write,
   writeFileSync,
   writeSync,
 } from "node:fs";
-import { open, rename, rm } from "node:fs/promises";
+import { open, rm } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { giveToDirectoryOwner } from "./owner.ts";
+import { renameRetrying, renameRetryingSync } from "./rename.ts";
 import { hasErrorCode } from "./system-error.ts";
 
 /** Node reads no larger file at once. */
@@ -88,7 +88,7 @@ export class DurableFile {
   }
 
   renameSync(name: string): void {
-    renameSync(this.path, join(this.directory, name));
+    renameRetryingSync(this.path, join(this.directory, name));
   }
 
   /**
@@ -123,7 +123,7 @@ export class DurableFile {
         this.#size = fstatSync(descriptor).size;
         this.#head = headOf(descriptor);
       });
-      renameSync(this.#temporaryPath, this.path);
+      renameRetryingSync(this.#temporaryPath, this.path);
     } finally {
       rmSync(this.#temporaryPath, { force: true });
     }
@@ -167,7 +167,7 @@ export class DurableFile {
       }
       // Windows cannot replace an open file.
       this.close();
-      await rename(this.#temporaryPath, this.path);
+      await renameRetrying(this.#temporaryPath, this.path);
     } catch (error) {
       await rm(this.#temporaryPath, { force: true }).catch(() => {});
       throw error;

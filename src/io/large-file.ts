@@ -1,11 +1,12 @@
 /** Files that are too large for memory: one is written from start to end, the other read by offset. */
 import { randomUUID } from "node:crypto";
 import { closeSync, constants, fstatSync, openSync, readSync } from "node:fs";
-import { type FileHandle, open, readdir, rename, rm, stat, writeFile } from "node:fs/promises";
+import { type FileHandle, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { flushEntry } from "./durable-file.ts";
 import { copyAccess } from "./file-access.ts";
+import { renameRetrying } from "./rename.ts";
 import { checkDestinations } from "./staging.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
@@ -175,7 +176,7 @@ export async function writeAtomically(
     );
     await write(temporaryPath);
     if (replaced !== undefined) await copyAccess(replaced, temporaryPath);
-    await rename(temporaryPath, path).catch((cause: unknown) => {
+    await renameRetrying(temporaryPath, path).catch((cause: unknown) => {
       throw fileError("write", path, cause);
     });
   } catch (error) {

@@ -1,8 +1,9 @@
 /** Prepares files in a hidden directory beside their destination, so that they appear only whole. */
-import { type FileHandle, link, lstat, mkdtemp, open, rename, rm } from "node:fs/promises";
+import { type FileHandle, link, lstat, mkdtemp, open, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { StoreError, UsageError } from "../util/errors.ts";
 import { copyAccess } from "./file-access.ts";
+import { renameRetrying } from "./rename.ts";
 import { explainSystemError, hasErrorCode } from "./system-error.ts";
 
 /** Its methods reject with a `StoreError`. Calls must not overlap. */
@@ -82,7 +83,7 @@ export class Staging {
           await checkDestinations([path], overwrite);
           const replaced = await lstat(path).catch(() => undefined);
           if (replaced !== undefined) await copyAccess(replaced, stagedPath);
-          await explained(path, rename(stagedPath, path));
+          await explained(path, renameRetrying(stagedPath, path));
         }
       }
     } catch (cause) {

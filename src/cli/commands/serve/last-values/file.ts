@@ -1,11 +1,12 @@
 /** The file of last values beside a log; see docs/protocols/last-values.md. */
 import { Buffer } from "node:buffer";
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { promisify } from "node:util";
 import { gunzip, gzip } from "node:zlib";
 import type { SchemaText } from "../../../../codec/schema.ts";
 import { flushEntry } from "../../../../io/durable-file.ts";
 import { fileExists } from "../../../../io/large-file.ts";
+import { renameRetrying } from "../../../../io/rename.ts";
 import type { KeptDescription } from "../../../../plexus/network/description.ts";
 import type { Removal } from "../../../../server/catalog/last-values.ts";
 import { obtain } from "../../../../util/collections/obtain.ts";
@@ -65,6 +66,6 @@ export async function writeSaved(path: string, saved: Saved): Promise<void> {
   // The name is fixed, so that power cuts leave at most one such file.
   const temporaryPath = `${path}.new`;
   await writeFile(temporaryPath, bytes, { mode: 0o600, flush: true });
-  await rename(temporaryPath, path);
+  await renameRetrying(temporaryPath, path);
   await flushEntry(path);
 }
