@@ -7,16 +7,19 @@
  *
  * The package contains the manual. Links from it to files that are not packed, such as sources and tests,
  * become text that names the file: there is no public URL to which they could lead.
+ *
+ * `npm pack` runs this script afterwards with `--postpack`, which replaces npm's tarball. To have npm pack
+ * the right files itself, a script would have to edit the checkout, and an interruption would leave it so.
  */
 import { spawnSync } from "node:child_process";
 import {
+  copyFileSync,
   cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
-  renameSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -27,22 +30,57 @@ import process from "node:process";
 /** @typedef {{ version: string, files: string[], [field: string]: unknown }} Manifest */
 
 const unpublished = ["scripts", "devDependencies", "allowScripts", "resolutions"];
-const folder = resolve(process.argv[2] ?? ".cache");
-const tarball = join(folder, "plexo.tgz");
 const manifest = /** @type {Manifest} */ (JSON.parse(readFileSync("package.json", "utf8")));
+const npmTarballName = `plexo-${manifest.version}.tgz`;
 
-run("node scripts/build.js --if-stale", process.cwd());
-mkdirSync(folder, { recursive: true });
-const staged = mkdtempSync(join(tmpdir(), "plexo-pack-"));
-try {
-  stage(staged);
-  // The output is ignored: a list of all files, and the name of the tarball, which is renamed below.
-  run(`npm pack --quiet --pack-destination "${folder}"`, staged, "ignore");
-} finally {
-  rmSync(staged, { recursive: true });
+if (process.argv[2] === "--postpack") {
+  replaceNpmTarball();
+} else {
+  const tarball = resolve(process.argv[2] ?? ".cache", "plexo.tgz");
+  pack(tarball);
+  console.log(tarball);
 }
-renameSync(join(folder, `plexo-${manifest.version}.tgz`), tarball);
-console.log(tarball);
+
+/** Writes nothing to stdout, where callers of `npm pack` read the name of the tarball. */
+function replaceNpmTarball() {
+  const { env } = process;
+  if (env.npm_command === "publish") {
+    // npm would upload the tarball that it has in memory.
+    console.error(
+      `Publish a tarball, not this folder: run npm pack, then npm publish ./${npmTarballName}`,
+    );
+    process.exit(1);
+  }
+  // Other package managers may run this hook to install from git, and do not tell where they pack.
+  const isNpm = env.npm_execpath?.endsWith("npm-cli.js") === true;
+  if (!isNpm || env.npm_command !== "pack" || env.npm_config_dry_run === "true") return;
+  const tarball = resolve(
+    env.INIT_CWD ?? ".",
+    env.npm_config_pack_destination ?? ".",
+    npmTarballName,
+  );
+  // Removed first, so that a failure does not leave the wrong package.
+  rmSync(tarball);
+  pack(tarball);
+  console.error(
+    `Repacked ${npmTarballName} as a release. npm reports the sizes and checksums from before that.`,
+  );
+}
+
+/** @param {string} tarball The path of the file to write. */
+function pack(tarball) {
+  run("node scripts/build.js --if-stale", process.cwd());
+  mkdirSync(dirname(tarball), { recursive: true });
+  const staged = mkdtempSync(join(tmpdir(), "plexo-pack-"));
+  try {
+    stage(staged);
+    // The destination overrides that of an outer npm. The output is only the name of the tarball.
+    run("npm pack --quiet --pack-destination .", staged, "ignore");
+    copyFileSync(join(staged, npmTarballName), tarball);
+  } finally {
+    rmSync(staged, { recursive: true });
+  }
+}
 
 /**
  * Copies everything that belongs into the package to a folder.
