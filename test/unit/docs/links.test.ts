@@ -24,14 +24,18 @@ test.each(documents)("all files that %s links to exist", (document) => {
   expect(targets.filter((target) => !existsSync(join(dirname(document), target)))).toEqual([]);
 });
 
-/** As GitHub makes them of headings. */
+/** As GitHub makes it. */
+function anchorOf(heading: string): string {
+  return heading
+    .replaceAll(/\]\([^)]*\)/g, "")
+    .toLowerCase()
+    .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
+    .replaceAll(" ", "-");
+}
+
 function anchorsIn(document: string): readonly string[] {
   return [...readFileSync(document, "utf8").matchAll(/^#+ (.*)$/gm)].map(([, heading = ""]) =>
-    heading
-      .replaceAll(/\]\([^)]*\)/g, "")
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N}\s_-]/gu, "")
-      .replaceAll(" ", "-"),
+    anchorOf(heading),
   );
 }
 
@@ -42,6 +46,39 @@ test.each(documents)("all headings that %s links to exist", (document) => {
     return target.endsWith(".md") && !anchorsIn(target).includes(anchor);
   });
   expect(missing.map(([link]) => link)).toEqual([]);
+});
+
+/** Returns the files of a folder, without those that tools have installed or generated there. */
+function sourcesIn(folder: string): readonly string[] {
+  return readdirSync(folder, { withFileTypes: true })
+    .filter(({ name }) => !/^(\..*|node_modules|__pycache__|venv|dist|build|target)$/.test(name))
+    .flatMap((entry) => {
+      const path = join(folder, entry.name);
+      if (entry.isDirectory()) return sourcesIn(path);
+      return entry.isFile() ? [path] : [];
+    });
+}
+
+/** Matches `docs/page.md`, `docs/page.md#anchor`, `"Heading" in docs/page.md` and `docs/page.md, "Heading"`. */
+const reference = /(?:"([^"\n]+)" in )?\b(docs\/[\w/.-]+\.md)(?:#([\w-]+)|, "([^"\n]+)")?/g;
+
+test("all pages and headings that messages, comments and examples name exist", () => {
+  const references = ["src", "console", "clients", "examples", "scripts"]
+    .flatMap(sourcesIn)
+    .flatMap((file) =>
+      [...readFileSync(file, "utf8").matchAll(reference)].map(
+        ([, before, page = "", anchor, after]) => {
+          const heading = before ?? after;
+          return { file, page, anchor: heading === undefined ? anchor : anchorOf(heading) };
+        },
+      ),
+    );
+  expect(references.length).toBeGreaterThan(10);
+  const missing = references.filter(
+    ({ page, anchor }) =>
+      !existsSync(page) || (anchor !== undefined && !anchorsIn(page).includes(anchor)),
+  );
+  expect(missing).toEqual([]);
 });
 
 test("all files that ARCHITECTURE.md names exist", () => {
