@@ -139,6 +139,36 @@ describe("a one-file bundle", () => {
     await expectReplies(await bundle(await outsideProject("main.mjs"), banner));
   });
 
+  test("records with only the external package of the manual beside it", async () => {
+    const zstd = "@foxglove/wasm-zstd";
+    const manual = await readFile("docs/deployment.md", "utf8");
+    expect(manual).toContain(`--external:${zstd}`);
+    const [, banner] = /"--banner:js=(.*)"/.exec(manual);
+    const outfile = await outsideProject("logger.mjs");
+    const logger = `
+      import { Neuron, Plexus, stringCodec } from "plexo";
+      import { record } from "plexo/record";
+      const plexus = new Plexus();
+      const recorder = await record(plexus, { path: "bundled.mcap" });
+      await plexus.transmit(new Neuron("Note", "shop", stringCodec), "hello");
+      await recorder.close();
+      await plexus.close();`;
+    await build({
+      stdin: { contents: logger, resolveDir: project.folder },
+      bundle: true,
+      platform: "node",
+      format: "esm",
+      banner: { js: banner },
+      external: [zstd],
+      outfile,
+    });
+    await cp(project.path("node_modules", zstd), join(outfile, "../node_modules", zstd), {
+      recursive: true,
+    });
+    await project.node(outfile);
+    expect(await readFile(project.path("bundled.mcap"), "latin1")).toContain("shop.Note");
+  });
+
   test.each(["main.cjs", "main.mjs"])("%s builds without optional packages", async (name) => {
     await using bare = await EmptyProject.withPlexo();
     const file = await bundle(bare.path(name), "", bare);
