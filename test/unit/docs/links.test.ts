@@ -67,17 +67,22 @@ test("all pages and headings that messages, comments and examples name exist", (
     .flatMap(sourcesIn)
     .flatMap((file) =>
       [...readFileSync(file, "utf8").matchAll(reference)].map(
-        ([, before, page = "", anchor, after]) => {
-          const heading = before ?? after;
-          return { file, page, anchor: heading === undefined ? anchor : anchorOf(heading) };
-        },
+        ([, before, page = "", anchor, after]) => ({
+          file,
+          page,
+          anchor,
+          heading: before ?? after,
+        }),
       ),
     );
   expect(references.length).toBeGreaterThan(10);
-  const missing = references.filter(
-    ({ page, anchor }) =>
-      !existsSync(page) || (anchor !== undefined && !anchorsIn(page).includes(anchor)),
-  );
+  const missing = references.filter(({ page, anchor, heading }) => {
+    if (!existsSync(page)) return true;
+    if (anchor !== undefined) return !anchorsIn(page).includes(anchor);
+    if (heading === undefined) return false;
+    // A message may quote only the first words of a heading.
+    return !anchorsIn(page).some((each) => `${each}-`.startsWith(`${anchorOf(heading)}-`));
+  });
   expect(missing).toEqual([]);
 });
 
