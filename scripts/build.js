@@ -72,10 +72,7 @@ async function replace(folder, successor) {
   rmSync(old, { recursive: true, force: true });
 }
 
-/**
- * Compiles and imports the library's module for renames. Node 20 cannot import TypeScript.
- * @returns {Promise<typeof import("../src/io/rename.ts")>}
- */
+/** Compiles and imports the library's module for renames. Node 20 cannot import TypeScript. */
 async function importRename() {
   const esbuild = await import("esbuild");
   const { outputFiles } = await esbuild.build({
@@ -85,7 +82,9 @@ async function importRename() {
     format: "esm",
     write: false,
   });
-  return import(`data:text/javascript,${encodeURIComponent(outputFiles[0]?.text ?? "")}`);
+  const url = `data:text/javascript,${encodeURIComponent(outputFiles[0]?.text ?? "")}`;
+  const loaded = /** @type {typeof import("../src/io/rename.ts")} */ (await import(url));
+  return loaded;
 }
 
 /**
