@@ -30,7 +30,9 @@ cooler, pump, read_celsius = Output("cooler"), Output("pump"), itertools.count(2
 
 
 @pytest.mark.usefixtures("child_pid")
-@pytest.mark.parametrize("program", PROGRAMS, ids=["sensor", "sleeper", "asyncio", "private server"])
+@pytest.mark.parametrize(
+    "program", PROGRAMS, ids=["sensor", "sleeper", "asyncio", "private server"]
+)
 def test_a_snippet_prints_what_it_says(server, program):
     module = MODULE.replace("ws://127.0.0.1:5590", server.url)
     (server.folder / "brewery.py").write_text(module, encoding="utf-8")
