@@ -71,3 +71,18 @@ test.each([
   clock.addReport(99_000, 99_000);
   expect(clock.delayOf(40_000, 100_000)).toBe(delayMs);
 });
+
+test.each([-60_000, 60_000])("a step of %i ms that is undone at once is no delay", (stepMs) => {
+  const clock = beat(new SenderClock(), 0, 3, 0);
+  add(clock, 3_500 + stepMs, 3_500);
+  beat(clock, 4, 5, 0);
+  expect(clock.delayOf(3_500 + stepMs, 3_500)).toBe(0);
+  expect(clock.delayOf(4_500, 4_500)).toBe(0);
+});
+
+test.each([0, 3])("a backlog after a step back keeps its delays, %i s after the start", (last) => {
+  const clock = beat(new SenderClock(), 0, last, 0);
+  for (const sentMs of [4_000, 30_000, 60_000]) add(clock, sentMs - hourMs, 60_000);
+  expect(clock.delayOf(4_000 - hourMs, 60_000)).toBe(56_000);
+  expect(clock.delayOf(30_000 - hourMs, 60_000)).toBe(30_000);
+});

@@ -24,6 +24,8 @@ export class SenderClock {
   #offsetMs = Number.POSITIVE_INFINITY;
   /** False while all samples since the last step may have waited in a queue. */
   #isConfirmed = false;
+  /** Until then, a draining queue can lower the offset, but no sample was sent before the step. */
+  #offsetMsMin = Number.NEGATIVE_INFINITY;
   /** The latest local time at which the offset is known to have held. */
   #heldMs = Number.NEGATIVE_INFINITY;
   readonly #lastOfSeries = new Map<string, Sample>();
@@ -38,8 +40,9 @@ export class SenderClock {
     const last = this.#lastOfSeries.get(series) ?? sample;
     if (number < last.number) return;
     const isSetBack = sentAtMs < last.sentAtMs - jitterMs;
-    const isSetAhead = this.#isConfirmed && offsetMs < this.#offsetMs - stepMsMin;
-    if (isSetBack || isSetAhead) this.#step(offsetMs);
+    const lowestMs = this.#isConfirmed ? this.#offsetMs : this.#offsetMsMin;
+    const isSetAhead = offsetMs < lowestMs - stepMsMin;
+    if (isSetBack || isSetAhead) this.#step(sample);
     evictOldest(this.#lastOfSeries.set(series, sample), seriesMax);
     if (Math.abs(offsetMs - this.#steady.offsetMs) > jitterMs)
       this.#steady = { offsetMs, sinceMs: arrivedMs };
@@ -55,6 +58,7 @@ export class SenderClock {
     // The report has a delay of its own, which only makes the message seem younger.
     if (errorMs > -jitterMs && errorMs < stepMsMin) return;
     this.#offsetMs = sentMs - sentAtMs;
+    this.#offsetMsMin = Number.NEGATIVE_INFINITY;
     this.#earlier = undefined;
     this.#isConfirmed = false;
   }
@@ -76,9 +80,10 @@ export class SenderClock {
     return arrivedMs - (isEarlier ? sentAtMs + earlier.offsetMs : sentMs);
   }
 
-  #step(offsetMs: number): void {
+  #step({ sentAtMs, arrivedMs }: Sample): void {
     this.#earlier = { offsetMs: this.#offsetMs, heldMs: this.#heldMs };
-    this.#offsetMs = offsetMs;
+    this.#offsetMs = arrivedMs - sentAtMs;
+    this.#offsetMsMin = this.#isConfirmed ? this.#heldMs - sentAtMs : Number.NEGATIVE_INFINITY;
     this.#isConfirmed = false;
     this.#lastOfSeries.clear();
   }
