@@ -60,6 +60,12 @@ export const plantedBugs: readonly PlantedBug[] = [
     code: "#schemaIn(value) {",
     broken: "#schemaIn(value) { if (value.id === undefined) return undefined;",
   },
+  {
+    name: "export-omits-snapshots",
+    check: "an export has each recorded message once",
+    code: "if (source.addMessage(event))",
+    broken: 'if (source.addMessage(event) && event.role !== "snapshot")',
+  },
 ];
 
 /**

@@ -89,7 +89,9 @@ function overtakes(
   { topic, sender, key, sequence, timeMs, sentAtMs, olderThan }: MessageEvent,
 ): boolean {
   if (late.topic !== topic || late.key !== key) return false;
-  if (late.timeMs - Number(late.ageMs) > timeMs) return false;
+  // A message was sent before any snapshot that has it, whatever its estimated age says.
+  const isSameReading = late.sender === sender && late.sequence === sequence;
+  if (!isSameReading && late.timeMs - Number(late.ageMs) > timeMs) return false;
   // A restarted server restores a client's value before the client sends its queue.
   if (late.sender !== sender)
     return Number(late.sentAtMs) > Number(sentAtMs) && late.timeMs > timeMs;
