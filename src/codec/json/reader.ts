@@ -67,16 +67,40 @@ function hasDoubtfulNumber(value: unknown, levelsLeft: number, depthMax: number)
 }
 
 /**
- * Checks all number literals in `text`, which must be valid JSON. It tracks strings itself, because a
- * regular expression that skips them overflows V8's stack with several megabytes of them.
+ * Checks all number literals in `text`, which must be valid JSON. Written by hand, because a regular
+ * expression that skips strings overflows V8's stack with several megabytes of them, and one that
+ * looks inside them is several times slower.
  */
 function refuseChangedNumbers(text: string): void {
-  const escapeQuoteOrNumber = /\\.|"|-?\d[\d.eE+-]*/g;
-  let isInString = false;
-  for (const { 0: token, index } of text.matchAll(escapeQuoteOrNumber)) {
-    if (token === '"') isInString = !isInString;
-    else if (!isInString) refuseChangedNumber(token, index);
+  let index = 0;
+  while (index < text.length) {
+    const character = text.charAt(index);
+    if (character === '"') {
+      index = endOfString(text, index);
+    } else if (character === "-" || isDigit(character)) {
+      const end = endOfNumber(text, index);
+      refuseChangedNumber(text, index, end);
+      index = end;
+    } else {
+      index += 1;
+    }
   }
+}
+
+function endOfString(text: string, start: number): number {
+  let index = start + 1;
+  while (text.charAt(index) !== '"') index += text.charAt(index) === "\\" ? 2 : 1;
+  return index + 1;
+}
+
+function endOfNumber(text: string, start: number): number {
+  let index = start + 1;
+  while (index < text.length && "0123456789.eE+-".includes(text.charAt(index))) index += 1;
+  return index;
+}
+
+function isDigit(character: string): boolean {
+  return character >= "0" && character <= "9";
 }
 
 /**
@@ -84,13 +108,14 @@ function refuseChangedNumbers(text: string): void {
  * (2^63 as 9223372036854776000), because then it most likely was a double. A literal with a point
  * or an exponent may be rounded.
  */
-function refuseChangedNumber(literal: string, index: number): void {
+function refuseChangedNumber(text: string, start: number, end: number): void {
+  const literal = text.slice(start, end);
   const number = Number(literal);
   const shown =
     literal.length > literalUnitsMax ? `${literal.slice(0, literalUnitsMax)}…` : literal;
   if (!Number.isFinite(number)) {
     throw new CodecError(`payload refused: number ${shown} is beyond 1.8e308, the largest double`, {
-      details: { subject: "payload", literal: shown, index },
+      details: { subject: "payload", literal: shown, index: start },
     });
   }
   if (!/^-?\d+$/.test(literal) || literal === String(number)) return;
@@ -98,7 +123,7 @@ function refuseChangedNumber(literal: string, index: number): void {
     throw new CodecError(
       `payload refused: integer ${shown} does not fit a double, the nearest is ${BigInt(number)}; ` +
         "its sender should write it as a string",
-      { details: { subject: "payload", literal: shown, index } },
+      { details: { subject: "payload", literal: shown, index: start } },
     );
   }
 }
