@@ -120,6 +120,10 @@ class ClassLossSearch {
     if (depth === cycleDepth) this.#seen ??= new Set();
     if (this.#seen?.has(sent)) return;
     this.#seen?.add(sent);
+    if (Array.isArray(sent) && !this.#compares) {
+      this.#visitArray(sent, field, depth);
+      return;
+    }
     if (Array.isArray(sent) || isCollection(sent)) {
       const others = Array.isArray(received) || isCollection(received) ? received : undefined;
       if (sent instanceof Map) this.#visitElements(sent.keys(), others?.keys(), field, depth);
@@ -132,6 +136,14 @@ class ClassLossSearch {
       if (--this.#partsLeft < 0) return;
       const part = (sent as Record<string, unknown>)[key];
       if (isObject(part)) this.visit(part, others?.[key], key, depth + 1);
+    }
+  }
+
+  /** This runs for each message. An iterator would add half of the time that encoding numbers takes. */
+  #visitArray(sent: readonly unknown[], field: string, depth: number): void {
+    for (let index = 0; index < sent.length && --this.#partsLeft >= 0; index++) {
+      const element = sent[index];
+      if (isObject(element)) this.visit(element, undefined, field, depth + 1);
     }
   }
 
