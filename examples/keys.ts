@@ -14,6 +14,7 @@ const hub = new PairGanglion({
   bind: address,
   curve: await curve({ keys: hubKeys, clients: [sensorKeys.publicKey] }),
 });
+await hub.opened;
 const sensor = new PairGanglion({
   connect: address,
   curve: await curve({ keys: sensorKeys, servers: { "*": hubKeys.publicKey } }),

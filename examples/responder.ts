@@ -3,7 +3,6 @@ import { openGanglion, Plexus } from "plexo";
 import { Bar, Hello } from "./foo-bar.ts";
 
 const url = process.argv[2] ?? "pair://127.0.0.1:5580?bind";
-console.log(`waiting for Foos over ${url}`);
 const plexus = new Plexus();
 const handler = plexus.answer(Hello, ({ message, message_id, message_num, node_id }) => {
   console.log(`got Foo ${message_num} from ${node_id}: ${message}`);
@@ -12,3 +11,4 @@ const handler = plexus.answer(Hello, ({ message, message_id, message_num, node_i
 // A sender with `match` waits only briefly for a new peer to offer a handler, so connect last.
 await handler.ready;
 plexus.infuse(await openGanglion(url));
+console.log(`waiting for Foos over ${url}`);
