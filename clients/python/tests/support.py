@@ -1,6 +1,7 @@
 """A real server, and a link to it that a test can disturb."""
 
 import asyncio
+import atexit
 import os
 import socket
 import subprocess
@@ -21,9 +22,23 @@ READ_TOKEN = token_hex(16)
 needs_posix = pytest.mark.skipif(os.name != "posix", reason="needs fork, signals or sh")
 
 
+def _reserved_ports():
+    """Reserve a range by listening on its first port, as test/support/free-port.ts does."""
+    for first in range(10_100, 32_500, 400):
+        with suppress(OSError):
+            atexit.register(socket.create_server(("127.0.0.1", first)).close)
+            yield from range(first + 1, first + 400)
+
+
+_PORTS = _reserved_ports()
+
+
 def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return listener.getsockname()[1]
+    """Return a port that neither the system nor another test takes while it is unbound."""
+    for port in _PORTS:
+        with suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return port
+    raise OSError("no port is free")
 
 
 async def until(condition):

@@ -10,6 +10,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { LastValueTable } from "../../../src/cli/commands/serve/last-values/table.ts";
 import { makeFolder, startServe } from "../../support/console/running-serve.ts";
+import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { message } from "../../support/recording-files.ts";
 import { reading, Wire } from "./wire.ts";
@@ -20,8 +21,9 @@ const typeWith = (options: object = {}) =>
 const Air = typeWith();
 const topic = Air.name;
 
-async function start(file: (name: string) => string, port = "0") {
+async function start(file: (name: string) => string, oldPort?: string) {
   needs("POSIX signals");
+  const port = oldPort ?? `${await freePort()}`;
   const serve = await startServe([
     "pubsub://127.0.0.1:0",
     ...["--log", file("log.mcap"), "--max-size", "1GB", "--store", file("store"), "--port", port],
@@ -68,9 +70,14 @@ async function start(file: (name: string) => string, port = "0") {
       serve.command.child.kill(signal);
       await serve.command.exitCode;
       meanwhile?.();
-      return await start(file, new URL(serve.origin).port);
+      return await start(file, port);
     },
   };
+}
+
+/** Puts a folder in the place of the server's temporary file, which may exist for a moment. */
+async function obstruct(path: string): Promise<void> {
+  await vi.waitFor(() => mkdirSync(path), { timeout: 20_000 });
 }
 
 test("a dead program's value survives a kill, is not published, and stays until it is removed", async () => {
@@ -168,7 +175,7 @@ test("a damaged file costs only stale values, an old value stays, and an unsaved
     saved.values[0].sentAtMs -= yearMs;
     writeFileSync(path, gzipSync(JSON.stringify(saved)));
   });
-  mkdirSync(`${path}.new`);
+  await obstruct(`${path}.new`);
   expect(await serve.remove("B")).toBeGreaterThanOrEqual(500);
   await serve.shows("B restored");
   expect((await serve.entries())[0].ageMs).toBeGreaterThan(yearMs);
@@ -185,8 +192,7 @@ test("the log has the last word if the file cannot be written, and deleting it c
   await serve.shows("A restored", "B restored");
   expect(await serve.remove("A")).toBe(202);
 
-  // The server's own temporary file may exist for a moment.
-  await vi.waitFor(() => mkdirSync(obstacle), { timeout: 20_000 });
+  await obstruct(obstacle);
   expect(await serve.remove("B")).toBe(202);
   await (await serve.client()).publish(1, reading("A", 2));
   await serve.shows("A fresh");

@@ -48,17 +48,21 @@ describe("a second writer does not disturb the first one", () => {
     const secondPort = `${await freePort()}`;
     const second = start("writer", secondPort);
     await second.prints("waiting");
-    await expectAnswers(secondPort);
-    await second.prints("refused");
+    // The front ends with the first writer's replies, and drops what the second has not got by then.
+    await expectAnswers(secondPort, () => second.prints("refused"));
   });
 });
 
-async function expectAnswers(secondPort: string): Promise<void> {
+/** @param meanwhile The first writer is paused until it has resolved. */
+async function expectAnswers(secondPort: string, meanwhile?: () => Promise<void>): Promise<void> {
   needs("POSIX signals");
   const port = `${await freePort()}`;
   const writer = start("writer", port);
   await writer.prints("waiting");
+  writer.kill("SIGSTOP");
   const front = start("front", port, secondPort);
+  await meanwhile?.();
+  writer.kill("SIGCONT");
   expect(withoutBlocks(await front.ended)).toEqual(answers);
   expect(front.complaints).toBe("");
   writer.kill("SIGTERM");

@@ -60,6 +60,8 @@ async function openShop(retention: "limits" | "interest" | "workqueue" = "limits
     await expect.poll(info).toMatchObject({ num_waiting: 1 });
   };
   const whileDisconnected = async (act?: () => Promise<void>) => {
+    // Only the end of an open pull shows that the server has noticed the disconnect.
+    await untilPulling();
     relay.target = undefined;
     relay.cut();
     await expect.poll(info).toMatchObject({ num_waiting: 0 });

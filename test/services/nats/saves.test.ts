@@ -6,9 +6,9 @@ import { systemClock } from "../../../src/io/clock.ts";
 import { Saves } from "../../../src/server/clients/saves.ts";
 import { Records } from "../../../src/server/store/records.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
-import { paceClock } from "../../support/paced-clock.ts";
 import { Relay } from "../../support/relay.ts";
 import { manage } from "./brewery.ts";
+import { paceClockBy } from "./server.ts";
 import {
   delayedUrlOf,
   expectAll,
@@ -88,8 +88,9 @@ test("each save runs a handler once, and is never stale", async () => {
 
 // This fails if every other line overtakes a save.
 test("a request sees the save or deletion before it", async () => {
-  paceClock();
-  const url = await delayedUrlOf((await startStream()).nats, 5);
+  const { nats } = await startStream();
+  await paceClockBy(nats);
+  const url = await delayedUrlOf(nats, 5);
   const { plexus, page, set } = await startReplica(url, { clients });
   const state = plexus.state(Target);
   plexus.answer(Check, (tank) => String(state.get(tank)?.degrees));
