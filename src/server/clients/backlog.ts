@@ -1,5 +1,5 @@
 /**
- * Limits how many frames of clients one event-loop iteration handles. Without that, an iteration of an
+ * Limits how many connections one event-loop iteration handles. Without that, an iteration of an
  * overloaded server lasts for seconds, in which it sends no heartbeat and empties no send queue.
  */
 import { setImmediate } from "node:timers";
@@ -8,13 +8,19 @@ export interface Backlogged {
   handleLines(): void;
 }
 
-const framesPerTick = 200;
+/**
+ * A backlog begins when more connections than this have frames in one tick. The number of frames does not
+ * count, because a few clients also send many while the host program blocks the event loop.
+ */
+const admittedMax = 1_000;
+const waitingPerTick = 200;
 
 export class Backlog {
   /** In the order of arrival. A connection stops reading at its second waiting frame. */
   readonly #waiting = new Set<Backlogged>();
+  /** The connections that have not had to wait in this tick. */
+  readonly #admitted = new Set<Backlogged>();
   #isScheduled = false;
-  #handledCount = 0;
 
   has(connection: Backlogged): boolean {
     return this.#waiting.has(connection);
@@ -23,7 +29,8 @@ export class Backlog {
   /** Handles the lines of a connection now, or after those that wait. */
   add(connection: Backlogged): void {
     this.#schedule();
-    if (this.#waiting.size === 0 && this.#handledCount++ < framesPerTick) connection.handleLines();
+    if (this.#waiting.size === 0 && this.#admitted.add(connection).size <= admittedMax)
+      connection.handleLines();
     else this.#waiting.add(connection);
   }
 
@@ -36,10 +43,11 @@ export class Backlog {
 
   #continue(): void {
     this.#isScheduled = false;
-    this.#handledCount = 0;
+    this.#admitted.clear();
+    let handledCount = 0;
     for (const connection of this.#waiting) {
       this.#schedule();
-      if (this.#handledCount++ >= framesPerTick) return;
+      if (handledCount++ >= waitingPerTick) return;
       this.#waiting.delete(connection);
       connection.handleLines();
     }

@@ -24,22 +24,31 @@ test("only a client whose lines confirm its clock, and get a response, needs no 
   expect(wires.map((wire) => wire.all({ op: "ping" }).length > 0)).toEqual([false, true, true]);
 });
 
-test("a burst of frames spans several ticks, and a close behind it loses none", async () => {
+test("a burst of many clients spans several ticks, and a close behind it loses nothing", async () => {
   const { connect, plexus } = await startServer();
-  const wire = await connect();
-  const type = wire.declare(Note);
-  await wire.publish(type, -1);
-  const received: unknown[] = [];
+  const join = async () => {
+    const wire = await connect();
+    const type = wire.declare(Note);
+    await wire.publish(type, -1);
+    return { wire, type };
+  };
+  const clients = [];
+  while (clients.length < 1_300)
+    clients.push(...(await Promise.all(Array.from({ length: 100 }, join))));
+  const received = new Set<unknown>();
   const firstTick = new Promise<number>((resolve) => {
     plexus.react(Note, (value) => {
-      if (received.push(value) === 1) process.nextTick(() => resolve(received.length));
+      if (received.add(value).size === 1) setImmediate(() => resolve(received.size));
     });
   });
 
-  const sent = Array.from({ length: 1_000 }, (_, index) => index);
-  for (const value of sent) wire.send({ op: "publish", type, seq: ++wire.seq }, value);
-  wire.socket.close(1000);
+  let sentCount = 0;
+  for (const { wire, type } of clients) {
+    wire.send({ op: "publish", type, seq: ++wire.seq }, sentCount++);
+    wire.send({ op: "publish", type, seq: ++wire.seq }, sentCount++);
+    wire.socket.close(1000);
+  }
 
-  expect(await firstTick).toBeLessThanOrEqual(200);
-  await expect.poll(() => received).toEqual(sent);
+  expect(await firstTick).toBeLessThan(sentCount);
+  await expect.poll(() => received.size).toBe(sentCount);
 });
