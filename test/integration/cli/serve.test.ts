@@ -7,6 +7,7 @@ import { get } from "node:https";
 import { resolve } from "node:path";
 import process from "node:process";
 import { Neuron, NoAnswerError, openGanglion, Plexus, Question } from "plexo";
+import { connect as connectClient } from "plexo/client";
 import { jsonCodec } from "plexo/json";
 import { Network } from "plexo/network";
 import { openRecording } from "plexo/record";
@@ -184,6 +185,18 @@ test("every route but the page's files needs a token, and the second token only 
   expect([brewery.valves, brewery.pings]).toEqual([[], []]);
   for (const token of [served.token, reader.token])
     expect(String(served.command.stdout) + String(served.command.stderr)).not.toContain(token);
+});
+
+test.for([
+  ["\n", "connected"],
+  ["\r\n", "connected"],
+  ["\nx", "refused"],
+])("a client whose token is followed by %j is %s", async ([end, state]) => {
+  const served = await startServe(["pubsub://127.0.0.1:0"]);
+
+  await using client = connectClient(served.socketUrl, { token: `${served.token}${end}` });
+
+  await expect.poll(() => client.status.getSnapshot().state).toBe(state);
 });
 
 test("a state that was incomplete at the start becomes complete", { tags: "long" }, async () => {

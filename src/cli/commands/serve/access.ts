@@ -27,13 +27,18 @@ export async function readTokens(flags: ServeFlags): Promise<Tokens> {
   throw new UsageError("two tokens are the same; each needs a text of its own");
 }
 
+/** No token has whitespace, but a client that reads a token file also gets its final newline. */
+function isToken(token: string, given: string): boolean {
+  return isSameSecret(token, given.trim());
+}
+
 export function authorizerOf({ token, readToken }: Tokens): Authorize<never> {
   return ({ headers }, given = "") => {
     const reads = { receive: all, seesNetwork: true };
-    if (readToken !== undefined && isSameSecret(readToken, given)) return reads;
+    if (readToken !== undefined && isToken(readToken, given)) return reads;
     // As with the option `token`, a program may be a bridge, and a page may not.
     const isTrusted = headers.origin === undefined;
-    return isSameSecret(token, given) && { ...reads, send: all, answer: all, isTrusted };
+    return isToken(token, given) && { ...reads, send: all, answer: all, isTrusted };
   };
 }
 
@@ -42,7 +47,7 @@ export function clientAuthorizerOf(tokens: Tokens): Authorize<symbol> {
   const authorize = authorizerOf(tokens);
   const byTopic = Object.entries(tokens.publishTokens ?? {});
   return (request, given = "") => {
-    const [topic] = byTopic.find(([, list]) => list.some((it) => isSameSecret(it, given))) ?? [];
+    const [topic] = byTopic.find(([, list]) => list.some((it) => isToken(it, given))) ?? [];
     return topic === undefined ? authorize(request, given) : { user: publishOnly, send: [topic] };
   };
 }
