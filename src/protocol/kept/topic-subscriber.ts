@@ -118,6 +118,11 @@ export class TopicSubscriber<T> {
     return this.#senders.has(id);
   }
 
+  /** Whether a sender's whole snapshot has arrived, or else all of its messages. */
+  hasSnapshotOf(id: PlexusId): boolean {
+    return this.#senders.get(id)?.gaps.hasSnapshot === true;
+  }
+
   /** The senders that have only just appeared, and have sent no heartbeat yet. */
   newSenders(nowMs: number): PlexusId[] {
     return [...this.#senders].flatMap(([id, { liveness }]) => (liveness.isNew(nowMs) ? id : []));

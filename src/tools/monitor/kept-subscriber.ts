@@ -53,6 +53,10 @@ export class KeptSubscriber extends SubscribingPlexus {
     void this.#control.whenLoaded(({ router }) => router.peersChanged());
   }
 
+  hasSnapshotOf(topic: string, sender: string): boolean {
+    return this.#control.services?.router.syncOf(topic)?.hasSnapshotOf(sender) === true;
+  }
+
   /** Passes a message to the state of its topic, with `value` in place of its payload. */
   record(neuron: Neuron<Uint8Array>, impulse: Impulse, value: ReportedValue): void {
     const kept = this.#control.services?.kept;

@@ -142,6 +142,29 @@ test("an expired value stays removed while its publisher runs, and a withdrawal 
   await serve.shows("A expired", "B expired");
 });
 
+test("only the end of its sender's snapshot shows that a restored value was withdrawn", async () => {
+  const Water = new Neuron("Water", "dev.test", codec, { keep: "tank" });
+  let serve = await start(makeFolder());
+  const shed = serve.program();
+  const waterCount = async () => (await serve.json(`/state/${Water.name}`)).entries?.length ?? 0;
+  await shed.transmit(Air, { tank: "A", value: 1 });
+  await serve.shows("A fresh");
+  await shed.transmit(Water, { tank: "B", value: 1 });
+  await expect.poll(waterCount).toBe(1);
+
+  const driver = (await shed.internals.control.load()).router.driverOf(topic);
+  const receive = driver.receive.bind(driver);
+  serve = await serve.restart("SIGTERM", () => {
+    shed.withdraw(Water, "B");
+    // The program describes both types, but misses every request for the snapshot of Air.
+    driver.receive = (input) => (input.message.topic === topic ? undefined : receive(input));
+  });
+  await expect.poll(waterCount, { timeout: 20_000 }).toBe(0);
+  await shed.close();
+  serve = await serve.restart("SIGTERM");
+  await serve.shows("A restored");
+});
+
 test("a dead program's set-point stays until it is removed", async () => {
   const file = makeFolder();
   let serve = await start(file);

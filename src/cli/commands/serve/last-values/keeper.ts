@@ -2,7 +2,6 @@
 import { type Plexus, StoreError } from "plexo";
 import { Fallback, FallbackLease } from "../../../../devices/discovery/fallback-types.ts";
 import { clockSetMs, machineUptimeMs } from "../../../../io/boot-time.ts";
-import { background } from "../../../../io/clock.ts";
 import type { Catalog } from "../../../../server/catalog/catalog.ts";
 import { idOf, LastValues, type Removal } from "../../../../server/catalog/last-values.ts";
 import { stepMsMin } from "../../../../tools/monitor/event-queue.ts";
@@ -19,12 +18,10 @@ import { readSaved, savedPathOf, writeSaved } from "./file.ts";
 import { readEnd, readSince } from "./read-log.ts";
 import { entryOf, eventsOf, isPublished, publish } from "./restore.ts";
 import { Saver } from "./saver.ts";
-import { type LastValue, LastValueTable, measuredTimeOf } from "./table.ts";
+import { LastValueTable, measuredTimeOf } from "./table.ts";
 
 /** A start after a crash reads about this many events of the log. */
 const unsavedCountMax = 100_000;
-/** A sender's snapshot follows its description within this time. */
-const snapshotMsMax = 5_000;
 
 export class LastValueKeeper {
   readonly #saver = new Saver(() => this.#write());
@@ -36,8 +33,6 @@ export class LastValueKeeper {
   readonly #table: LastValueTable;
   /** Their times are by the clock of another run. */
   readonly #earlierRemovals = new WeakSet<Removal>();
-  /** By topic and sender, the restored values that are not published. */
-  readonly #bySender = new Map<string, LastValue[]>();
   readonly #startMs = Date.now();
   readonly #uptimeMs = machineUptimeMs();
   #previousEndMs = 0;
@@ -83,6 +78,7 @@ export class LastValueKeeper {
       });
       for (const entry of entries.values())
         for (const event of eventsOf(topic, entry, timeMs)) observer.show(event);
+      this.#awaitSnapshots(topic, observer);
     }
     for (const id of [consoleId, this.#plexus.internals.host.origin.text])
       this.#table.describeSender(id, { isOwn: true });
@@ -147,7 +143,6 @@ export class LastValueKeeper {
         publish(this.#plexus, value);
       else if (topic !== FallbackLease.name && this.#catalog.serves(topic)) {
         obtain(this.#view.restored, topic, () => new Map()).set(key, entryOf(value));
-        obtain(this.#bySender, `${topic} ${sender}`, () => []).push(value);
         this.#view.senderNames.set(sender, value.senderName);
         // A declared type compares its schema with that of the value.
         if (schemaId !== undefined && this.#catalog.declarations.has(topic))
@@ -211,20 +206,26 @@ export class LastValueKeeper {
       this.#table.describeSender(sender, { isOfProgram: true });
       this.#saver.saveSoon(this.#table.byteCount);
     }
-    const values = this.#bySender.get(`${topic} ${sender}`);
-    if (values === undefined) return;
-    this.#bySender.delete(`${topic} ${sender}`);
-    background.startTimer(snapshotMsMax, () => this.#dropWithdrawn(values, observer));
   }
 
-  /** Their sender still runs. It has withdrawn those that it has not sent again while the server was down. */
-  #dropWithdrawn(values: readonly LastValue[], observer: Observer): void {
+  #awaitSnapshots(topic: string, observer: Observer): void {
+    const keysBySender = new Map<string, string[]>();
+    for (const [key, { sender }] of this.#view.restored.get(topic) ?? [])
+      if (sender !== undefined) obtain(keysBySender, sender, () => []).push(key);
+    for (const [sender, keys] of keysBySender) {
+      const onEnd = (): void => this.#dropWithdrawn(topic, sender, keys, observer);
+      observer.monitor.afterSnapshot(topic, sender, onEnd);
+    }
+  }
+
+  /** A value that its sender's snapshot has not replaced was withdrawn while the server was down. */
+  #dropWithdrawn(topic: string, sender: string, keys: readonly string[], observer: Observer): void {
     if (this.#isClosed) return;
-    for (const { topic, key, sender } of values) {
-      if (!this.#view.restored.get(topic)?.has(key ?? "")) continue;
-      this.#view.dropRestored(topic, key ?? "");
+    for (const key of keys) {
+      if (!this.#view.restored.get(topic)?.has(key)) continue;
+      this.#view.dropRestored(topic, key);
       this.#table.delete(idOf({ topic, key }));
-      const place = { timeMs: this.#lastEventMs, topic, key, sender };
+      const place = { timeMs: this.#lastEventMs, topic, key: key || undefined, sender };
       observer.show({ kind: "status", ...place, status: "withdrawn", sinceMs: undefined });
       this.#saver.saveSoon(this.#table.byteCount);
     }
