@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { openRecording } from "plexo/record";
 import { expect, test } from "vitest";
 import { batchLines, writeBatch } from "../../../test/support/console/batch.ts";
-import { openHistory, startMs } from "../../../test/support/console/events.ts";
+import { openHistory, startMs, topic } from "../../../test/support/console/events.ts";
 import { Downloads } from "./downloads.ts";
 
 test("a third download is refused; a cancelled or failed one frees its slot and its file", async () => {
@@ -57,4 +57,57 @@ test("a plot of days is read from rollups, which give the same rows", {
   expect(rows).toHaveLength(1 + 4 * 96);
   expect(rows[1 + 2 * 96]).toBe("2026-03-03 21:00:00.000,,12,1,10.71");
   expect(rows).toEqual(await rowsOf(false));
+});
+
+/** The first cells of the live plot's table, in intervals of one second. */
+async function liveCellsOf({ history }: ReturnType<typeof openHistory>, count: number) {
+  const downloads = new Downloads({
+    span: () => ({ fromMs: startMs, toMs: startMs + 200_000 }),
+    events: ({ fromMs, toMs }) => history.events(fromMs, toMs),
+  });
+  let rows: string[] = [];
+  const request = { format: "csv", lines: [{ topic, field: "x", name: "x" }], timeZone: "UTC" };
+  await downloads.run(request, new AbortController().signal, ({ path }) => {
+    rows = readFileSync(path, "utf8").split("\r\n");
+    return Promise.resolve();
+  });
+  return rows
+    .slice(1, 1 + count)
+    .map((row) => row.split(",")[1])
+    .join();
+}
+
+test.for(["A", undefined])(
+  "late readings with key %s are in the rows of their send times",
+  async (key) => {
+    const live = openHistory();
+    live.send(0, { x: 0 }, { key });
+    if (key !== undefined) {
+      live.status(1_000, "connection-lost", { key });
+      live.status(4_000, "fresh", { key });
+    }
+    for (const x of [1, 2, 3]) live.send(4_000, { x }, { key, ageMs: 4_000 - 1_000 * x });
+    live.send(4_000, { x: 4 }, { key });
+    expect(await liveCellsOf(live, 5)).toBe("0,1,2,3,4");
+  },
+);
+
+test("a reading that was overtaken is not joined to later ones", async () => {
+  const live = openHistory();
+  live.send(0, { x: 1 });
+  live.send(2_000, { x: 1 });
+  live.send(2_500, { x: 9 }, { ageMs: 1_500 });
+  live.send(4_000, { x: 1 });
+  expect(await liveCellsOf(live, 5)).toBe("1,9,1,1,1");
+});
+
+test.for([
+  [5, "5,,,,5"],
+  [true, "1,1,,,1"],
+])("a null between two readings of %s begins a gap", async ([x, cells]) => {
+  const live = openHistory();
+  live.send(0, { x });
+  live.send(2_000, { x: null });
+  live.send(4_000, { x });
+  expect(await liveCellsOf(live, 5)).toBe(cells);
 });

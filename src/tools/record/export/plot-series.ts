@@ -68,9 +68,14 @@ export class PlotSeries {
   }
 
   /** Any other reading is joined to the previous one, unless it is overdue. */
-  addPlain({ timeMs, skipped }: MessageEvent, reading: Reading): void {
+  addPlain({ timeMs, skipped, ageMs }: MessageEvent, reading: Reading): void {
     const { cell, unit } = reading;
-    if (cell === null) return;
+    if (ageMs !== undefined && timeMs < this.drawnUntilMs) {
+      // A later reading has overtaken it.
+      if (cell !== null) this.#columnOf(unit).addReading(timeMs, cell);
+      return;
+    }
+    if (cell === null) return this.#endPlain(timeMs);
     const isStep = typeof cell !== "number";
     const messageCount = 1 + (skipped?.count ?? 0);
     const pauseMs = (timeMs - this.lastMs) / messageCount;
@@ -123,6 +128,15 @@ export class PlotSeries {
     this.holdUntil(timeMs);
     this.#kept = [];
     this.#previous = undefined;
+  }
+
+  /** A message without the field begins a gap. A boolean or a text holds until then. */
+  #endPlain(timeMs: number): void {
+    const { cell = null, unit } = this.#previous ?? {};
+    this.#previous = undefined;
+    if (cell === null || typeof cell === "number" || timeMs <= this.drawnUntilMs) return;
+    if (isOverduePause(timeMs - this.lastMs, this.#usualMs, this.#count)) return;
+    this.#columnOf(unit).draw({ fromMs: this.drawnUntilMs, toMs: timeMs }, cell);
   }
 
   #insert(value: KeptValue, olderThan: string | undefined): void {

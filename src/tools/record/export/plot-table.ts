@@ -2,6 +2,7 @@
 import { obtain } from "../../../util/collections/obtain.ts";
 import { UsageError } from "../../../util/errors.ts";
 import type { LossEvent, MessageEvent, StatusEvent } from "../../monitor/events.ts";
+import { readingTimeOf } from "../../monitor/reading-time.ts";
 import type { Senders } from "./catalog.ts";
 import { columnsMax, type Fields } from "./fields.ts";
 import type { Cells } from "./interval.ts";
@@ -59,9 +60,11 @@ export class PlotTable {
     this.#origins = new Map(options.lines.map((each) => [each, new Map()]));
   }
 
-  addMessage(fields: Fields, event: MessageEvent, cells: Cells): void {
+  addMessage(fields: Fields, given: MessageEvent, cells: Cells): void {
+    // A recording has moved its late readings, but the live history has them at their arrival.
+    const event = given.ageMs === undefined ? given : { ...given, timeMs: readingTimeOf(given) };
     const { topic, key, sender, skipped } = event;
-    this.#lastMs = event.timeMs;
+    this.#lastMs = given.timeMs;
     const columnOf = (name: string): number =>
       fields.columnsOf(name).find((column) => cells[column] !== undefined) ?? -1;
     for (const [selected, origins] of this.#origins) {
