@@ -2,21 +2,21 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test, vi } from "vitest";
 import { Backlog } from "./backlog.ts";
 
-test("beyond 1,000 connections, each tick handles 200, in the order of arrival", async () => {
+test("each tick handles 200 connections, in the order of arrival", async () => {
   const backlog = new Backlog();
   const handled: number[] = [];
   const add = (index: number) => backlog.add({ handleLines: () => void handled.push(index) });
 
-  for (let index = 0; index < 1_300; index++) add(index);
-  expect(handled).toHaveLength(1_000);
+  for (let index = 0; index < 500; index++) add(index);
+  expect(handled).toHaveLength(200);
   await nextTurn();
-  add(1_300);
-  expect(handled).toHaveLength(1_200);
+  add(500);
+  expect(handled).toHaveLength(400);
   await nextTurn();
   await nextTurn();
-  for (let index = 1_301; index < 2_301; index++) add(index);
+  for (let index = 501; index < 701; index++) add(index);
 
-  expect(handled).toEqual(Array.from({ length: 2_301 }, (_, index) => index));
+  expect(handled).toEqual(Array.from({ length: 701 }, (_, index) => index));
 });
 
 test("the frames of a few clients do not wait for the next tick of a busy program", () => {
@@ -35,8 +35,8 @@ test("a frame that arrives under fake timers does not stall later ones", async (
   backlog.add({ handleLines });
   vi.useRealTimers();
 
-  for (let index = 1; index < 1_100; index++) backlog.add({ handleLines });
+  for (let index = 1; index < 300; index++) backlog.add({ handleLines });
   await nextTurn();
 
-  expect(handleLines).toHaveBeenCalledTimes(1_100);
+  expect(handleLines).toHaveBeenCalledTimes(300);
 });

@@ -12,14 +12,13 @@ export interface Backlogged {
  * A backlog begins when more connections than this have frames in one tick. The number of frames does not
  * count, because a few clients also send many while the host program blocks the event loop.
  */
-const admittedMax = 1_000;
-const waitingPerTick = 200;
+const connectionsPerTick = 200;
 
 export class Backlog {
   /** In the order of arrival. A connection stops reading at its second waiting frame. */
   readonly #waiting = new Set<Backlogged>();
-  /** The connections that have not had to wait in this tick. */
-  readonly #admitted = new Set<Backlogged>();
+  /** The connections that have asked for a turn in this tick. */
+  readonly #ofThisTick = new Set<Backlogged>();
   #isScheduled = false;
 
   has(connection: Backlogged): boolean {
@@ -29,12 +28,15 @@ export class Backlog {
   /** Handles the lines of a connection now, or after those that wait. */
   add(connection: Backlogged): void {
     this.#schedule();
-    if (this.#waiting.size === 0 && this.#admitted.add(connection).size <= admittedMax)
-      connection.handleLines();
+    if (this.#waiting.size === 0 && this.#admit(connection)) connection.handleLines();
     else this.#waiting.add(connection);
   }
 
   /** Fake timers replace the global `setImmediate`, and one discarded call would stall all clients for good. */
+  #admit(connection: Backlogged): boolean {
+    return this.#ofThisTick.add(connection).size <= connectionsPerTick;
+  }
+
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -43,11 +45,10 @@ export class Backlog {
 
   #continue(): void {
     this.#isScheduled = false;
-    this.#admitted.clear();
-    let handledCount = 0;
+    this.#ofThisTick.clear();
     for (const connection of this.#waiting) {
       this.#schedule();
-      if (handledCount++ >= waitingPerTick) return;
+      if (!this.#admit(connection)) return;
       this.#waiting.delete(connection);
       connection.handleLines();
     }

@@ -33,7 +33,7 @@ test("a burst of many clients spans several ticks, and a close behind it loses n
     return { wire, type };
   };
   const clients = [];
-  while (clients.length < 1_300)
+  while (clients.length < 500)
     clients.push(...(await Promise.all(Array.from({ length: 100 }, join))));
   const received = new Set<unknown>();
   const firstTick = new Promise<number>((resolve) => {
