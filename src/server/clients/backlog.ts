@@ -32,11 +32,11 @@ export class Backlog {
     else this.#waiting.add(connection);
   }
 
-  /** Fake timers replace the global `setImmediate`, and one discarded call would stall all clients for good. */
   #admit(connection: Backlogged): boolean {
     return this.#ofThisTick.add(connection).size <= connectionsPerTick;
   }
 
+  /** Fake timers replace the global `setImmediate`, and one discarded call would stall all clients for good. */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
