@@ -218,7 +218,7 @@ test("a message that fails too often becomes a dead letter with the cause, and d
   expect(dead).toEqual([
     [`dead-letter.${name}.${topic}`, "1", expect.stringMatching(/^one is.*poison$/)],
   ]);
-  expect(got).toEqual([0, 2]);
+  await expect.poll(() => got).toEqual([0, 2]);
   expect(receiver.ganglion.stats()).toMatchObject({ failed: 2, dropped: { "dead-letter": 1 } });
 });
 

@@ -45,7 +45,8 @@ test("messages show what differs from the previous one of their key, up to the p
   await tab.evaluate("performance.setResourceTimingBufferSize(1e5)");
   const before = Number(await polls());
   await expect.poll(polls).toBeGreaterThan(before + 700);
-  await expectText(tab, "#tab-panel").not.toContain("13.8");
+  // A time such as 15:32:13.863 has the same digits.
+  await expectText(tab, "#tab-panel").not.toMatch(/(?<!:)13\.8/);
 
   await tab.click("#tab-schema");
   await expectText(tab, ".fields").toContain("probe.depth");
