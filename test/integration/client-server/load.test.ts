@@ -35,10 +35,10 @@ test("a burst of many clients spans several ticks, and a close behind it loses n
   const clients = [];
   while (clients.length < 500)
     clients.push(...(await Promise.all(Array.from({ length: 100 }, join))));
-  const received = new Set<unknown>();
+  const received: number[] = [];
   const firstTick = new Promise<number>((resolve) => {
     plexus.react(Note, (value) => {
-      if (received.add(value).size === 1) setImmediate(() => resolve(received.size));
+      if (received.push(value) === 1) setImmediate(() => resolve(received.length));
     });
   });
 
@@ -50,5 +50,7 @@ test("a burst of many clients spans several ticks, and a close behind it loses n
   }
 
   expect(await firstTick).toBeLessThan(sentCount);
-  await expect.poll(() => received.size).toBe(sentCount);
+  await expect.poll(() => received.length).toBe(sentCount);
+  const byClient = (a: number, b: number) => Math.floor(a / 2) - Math.floor(b / 2);
+  expect(received.toSorted(byClient)).toEqual([...Array(sentCount).keys()]);
 });
