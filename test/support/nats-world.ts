@@ -16,6 +16,7 @@ export type WorldStream = Omit<NatsStreamOptions, "name">;
 interface Member {
   readonly node: NatsGanglion;
   readonly relay: Relay;
+  readonly consumerNames: ReadonlySet<string>;
 }
 
 const peersMax = 4;
@@ -63,9 +64,10 @@ export class NatsWorld implements GanglionWorld {
     const relay = await this.#relays.pop();
     assert.ok(relay !== undefined, "more peers than this world has relays for");
     const servers = [`127.0.0.1:${relay.address.port}`];
+    const consumerNames = consumerNamesAt(relay);
     const node = new NatsGanglion({ ...this.#options, ...options, servers });
     await node.opened;
-    this.#members.add({ node, relay });
+    this.#members.add({ node, relay, consumerNames });
     return node;
   }
 
@@ -79,7 +81,7 @@ export class NatsWorld implements GanglionWorld {
       before = this.#counts();
       for (const _ of ["to the server", "from the server"]) {
         await Promise.all([...this.#members].map(({ node }) => node.flush()));
-        await (await this.#stream)?.isTaken(this.#hasPeerLeft);
+        await (await this.#stream)?.isTaken((name) => this.#isPresent(name));
       }
       await turn();
     } while (this.#counts() !== before);
@@ -102,8 +104,11 @@ export class NatsWorld implements GanglionWorld {
     await (await this.#stream)?.remove();
   }
 
-  get #hasPeerLeft(): boolean {
-    return this.#vanished.length > 0 || [...this.#members].some(({ node }) => node["isClosing"]);
+  /** The server also keeps the consumers of peers that have left. */
+  #isPresent(consumerName: string): boolean {
+    return [...this.#members].some(
+      ({ node, consumerNames }) => consumerNames.has(consumerName) && !node["isClosing"],
+    );
   }
 
   #counts(): string {
@@ -111,31 +116,46 @@ export class NatsWorld implements GanglionWorld {
   }
 }
 
+/** Collects the names of a peer's consumers from the server's replies. */
+function consumerNamesAt(relay: Relay): ReadonlySet<string> {
+  const names = new Set<string>();
+  relay.connected = (socket) => {
+    let text = "";
+    socket.on("data", (chunk: Buffer) => {
+      text = text.slice(-256) + chunk.toString("latin1");
+      for (const [, name = ""] of text.matchAll(/"durable_name": ?"([^"]+)"/g)) names.add(name);
+    });
+  };
+  return names;
+}
+
 /** A stream, seen through a separate connection. */
 interface StreamView {
   /** Resolves when all messages in the stream have been sent to their consumers. */
-  isTaken(hasPeerLeft: boolean): Promise<void>;
+  isTaken(isPresent: (consumerName: string) => boolean): Promise<void>;
   remove(): Promise<void>;
 }
 
 async function openStream(server: NatsServer, name: string): Promise<StreamView> {
   const connection = await connect({ servers: server.address });
   const { streams, consumers } = await jetstreamManager(connection);
+  // `num_pending` would not do, because the server raises it only after it has confirmed a message.
+  const isBehind = async ({ config, delivered }: ConsumerInfo): Promise<boolean> => {
+    const last = await streams.getMessage(name, { last_by_subj: config.filter_subject || ">" });
+    return last !== null && last.seq > delivered.stream_seq;
+  };
   return {
-    async isTaken(hasPeerLeft) {
-      let pendingCount: number;
-      do {
+    async isTaken(isPresent) {
+      while (true) {
         const all = await consumers.list(name).next();
-        // The server also keeps the position of consumers that have vanished. One that is being removed
-        // may be null (nats-server 2.9.10).
-        const present = all.filter((each: ConsumerInfo | null) => {
-          if (each === null || each.name.startsWith("plexo-holds")) return false;
-          // A present peer has no open request either, if nats-server 2.9 has silently ended it.
-          return !hasPeerLeft || each.num_waiting > 0;
-        });
-        pendingCount = present.reduce((sum, { num_pending: count }) => sum + count, 0);
-        if (pendingCount > 0) await sleep(20);
-      } while (pendingCount > 0);
+        // A consumer that is being removed may be null (nats-server 2.9.10).
+        const present = all.filter(
+          (each: ConsumerInfo | null) =>
+            each !== null && !each.name.startsWith("plexo-holds") && isPresent(each.name),
+        );
+        if (!(await Promise.all(present.map(isBehind))).includes(true)) break;
+        await sleep(20);
+      }
       // The stream answers this only after sending everything before it. It refuses the message itself,
       // which names another stream.
       const elsewhere = headers();

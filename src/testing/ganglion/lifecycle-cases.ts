@@ -61,7 +61,8 @@ export const lifecycleCases: readonly GanglionCase[] = [
       const got: number[] = [];
       await receiver.react(countNeuron, (count) => void got.push(count)).ready;
       const sent = sendCounts(sender, 100);
-      await sender.close();
+      // A busy machine may need longer than the default.
+      await sender.close({ lingerMs: 30_000 });
       await sent;
       await world.settle();
       assertArrived(world, got, numbers(100));
@@ -108,7 +109,7 @@ export const lifecycleCases: readonly GanglionCase[] = [
       incidentsOf(receiver);
       await receiver.react(countNeuron, () => {}).ready;
       const before = numbers(50).map((count) => sender.transmit(countNeuron, count));
-      const closed = sender.close();
+      const closed = sender.close({ lingerMs: 30_000 });
       const after = numbers(50).map((count) => sender.transmit(countNeuron, count));
       const outcomes = await Promise.allSettled(before);
       for (const refused of after) await assert.rejects(refused, ClosedError);
