@@ -14,6 +14,7 @@ import { systemClock } from "../../io/clock.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
 import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
 import { UsageError } from "../../util/errors.ts";
+import { type ConfirmationCounter, DeleteMarkers } from "./delete-markers.ts";
 import { RecordOrigins } from "./record-origins.ts";
 import type { ReplicaView } from "./replica-view.ts";
 
@@ -30,6 +31,7 @@ export interface ServerValuesOwner {
   checkOf(id: string | undefined): SchemaCheck | undefined;
   /** See `TopicSubscriber.covers`. */
   covers(id: MessageId): boolean;
+  readonly confirmationCountOf: ConfirmationCounter;
   /** Returns false, and counts the drop, if the replica is full. */
   hasRoom(reservedCount?: number): boolean;
   /** @param isForReactants False if reactants get its message from the stream. */
@@ -62,6 +64,7 @@ export class ServerValues {
   readonly byKey: Map<string, ServerValue> = new Map();
   /** The keys for which senders have older durable values. */
   readonly hiddenKeys: Set<string> = new Set();
+  readonly markers: DeleteMarkers;
   readonly #owner: ServerValuesOwner;
   readonly #recordOrigins = new RecordOrigins();
   readonly #watches = new Map<ServerStore, StoreWatch>();
@@ -79,6 +82,7 @@ export class ServerValues {
 
   constructor(owner: ServerValuesOwner) {
     this.#owner = owner;
+    this.markers = new DeleteMarkers(owner.view, owner.confirmationCountOf);
   }
 
   /** How many stores owe their values; see `StoreWatch.problem`. */
@@ -123,6 +127,7 @@ export class ServerValues {
     const watch = store.watch(this.#owner.neuron.name, {
       stored: (key, impulse, storedAt, entry) => {
         this.#recordOrigins.note(entry);
+        this.markers.delete(key);
         const isNewer = isUpToDate;
         this.#change(key, impulse, () => this.#stored(key, impulse, storedAt, isNewer));
       },
@@ -130,6 +135,7 @@ export class ServerValues {
         this.#owner.withdrawn?.(key);
         if (marker?.writer !== undefined) this.#dropCopies(key, marker.version);
       },
+      markerAdded: (key, storedAt) => this.markers.add(key, storedAt),
       deleted: (key, isWithdrawal) => {
         const supersedes = isUpToDate && isWithdrawal;
         this.#change(key, undefined, () => {
@@ -272,6 +278,7 @@ export class ServerValues {
 
   /** A sender has become stale. The stored values replace the messages that it has not delivered. */
   senderLost(sender: string): void {
+    this.markers.senderLost(sender);
     for (const [key, { id, impulse, storedAt, isNewer }] of [...this.#awaited]) {
       // A reactant that lags behind would skip all messages before this one.
       if (id.sender === sender) this.#stored(key, impulse, storedAt, isNewer, false);

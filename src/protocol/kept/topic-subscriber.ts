@@ -64,6 +64,8 @@ interface Sender {
   readonly liveness: SenderLiveness;
   readonly gaps: GapRepair;
   readonly ages: AgeRequests;
+  /** See `confirmationCountOf`. */
+  confirmationCount: number;
   /** See `Snapshot.refusedKeys`. */
   refusedKeys?: readonly string[] | undefined;
 }
@@ -121,6 +123,16 @@ export class TopicSubscriber<T> {
   /** Whether a sender's whole snapshot has arrived, or else all of its messages. */
   hasSnapshotOf(id: PlexusId): boolean {
     return this.#senders.get(id)?.gaps.hasSnapshot === true;
+  }
+
+  /**
+   * How many of a sender's heartbeats have shown that none of its changes is missing here.
+   * Undefined if only ordinary messages have arrived from it, which may have outlived it in a stream.
+   */
+  confirmationCountOf(id: PlexusId): number | undefined {
+    const sender = this.#senders.get(id);
+    const isHeard = sender?.liveness.sendsHeartbeats || sender?.gaps.hasSnapshot;
+    return isHeard || id === this.#owner.id ? sender?.confirmationCount : undefined;
   }
 
   /** The senders that have only just appeared, and have sent no heartbeat yet. */
@@ -192,6 +204,7 @@ export class TopicSubscriber<T> {
     if (sender === undefined) return;
     this.view.setName(from, message.name);
     if (message.intervalMs === 0) {
+      if (sender.gaps.upTo >= latest) sender.confirmationCount += 1;
       this.view.conflicts?.heartbeatReceived(from);
       this.#stores.set(from, message.storeId);
       this.#updateLiveness(sender, { kind: "close-notice" }, nowMs);
@@ -212,6 +225,7 @@ export class TopicSubscriber<T> {
     this.view.settled(from, gaps.upTo);
     if (this.#initialSync?.reached(from, gaps.upTo) === true) this.#checkInitialSync(nowMs);
     if (gaps.hasSnapshot && gaps.upTo >= latest) {
+      sender.confirmationCount += 1;
       this.#confirm(sender);
       this.#evictPredecessors(sender);
     }
@@ -519,6 +533,7 @@ export class TopicSubscriber<T> {
       liveness: new SenderLiveness(),
       gaps: new GapRepair(),
       ages: new AgeRequests(),
+      confirmationCount: 0,
     };
     this.#senders.set(id, sender);
     return sender;

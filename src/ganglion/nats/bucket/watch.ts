@@ -11,6 +11,7 @@ import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
 import { textOfToken } from "../../../protocol/nats-bucket.ts";
+import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { PeerError, StoreError } from "../../../util/errors.ts";
 import { classifyError } from "../server-errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
@@ -46,6 +47,11 @@ export class BucketWatch implements StoreWatch {
   readonly #known = new Map<string, string>();
   /** The values read so far, oldest first; undefined once they have been passed on. */
   #snapshot: Map<string, StoredValue> | undefined;
+  /** By key, the times of the delete markers in that read that have been stored since the previous one. */
+  readonly #newMarkers = new Map<string, Date>();
+  /** The sequence number of the last entry that was read, and of the last one that was passed on. */
+  #readUpTo = 0;
+  #passedUpTo = Number.POSITIVE_INFINITY;
   #reader: ReaderUser | undefined;
   #hasRead = false;
   /** True once it is known that this program has to work without the bucket. */
@@ -98,6 +104,8 @@ export class BucketWatch implements StoreWatch {
     }
     this.#reader = undefined;
     this.#snapshot = undefined;
+    this.#newMarkers.clear();
+    this.#readUpTo = 0;
     this.#retry.set(undefined);
   }
 
@@ -107,6 +115,8 @@ export class BucketWatch implements StoreWatch {
 
   #receive(token: string, message: StoredMessage): void {
     this.#progressed();
+    this.#readUpTo = message.sequence;
+    if (this.#snapshot === undefined) this.#passedUpTo = message.sequence;
     if (token === purgeRecordToken) {
       this.#dropRevived(message);
       return;
@@ -124,8 +134,10 @@ export class BucketWatch implements StoreWatch {
     const value = { impulse, storedAtMs: message.storedAtMs, entry: entryOf(message, impulse) };
     const isDeleted = isMarker(message.headers);
     this.#fallback.entryRead(key, value, isDeleted);
-    if (isWithdrawalMarker(message.headers))
+    if (isWithdrawalMarker(message.headers)) {
       this.#parts.watcher.withdrawn?.(key, new Date(message.storedAtMs), value.entry);
+      this.#noteMarker(key, message);
+    }
     const keys = this.#snapshot ?? this.#known;
     if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
       this.#skip("too many", `a state holds at most ${keysMax} keys`);
@@ -138,6 +150,12 @@ export class BucketWatch implements StoreWatch {
       this.#snapshot.delete(key);
       if (!isDeleted) this.#snapshot.set(key, value);
     }
+  }
+
+  #noteMarker(key: string, { sequence, storedAtMs }: StoredMessage): void {
+    const storedAt = new Date(storedAtMs);
+    if (this.#snapshot === undefined) this.#parts.watcher.markerAdded?.(key, storedAt);
+    else if (sequence > this.#passedUpTo) evictOldest(this.#newMarkers.set(key, storedAt), keysMax);
   }
 
   #dropRevived({ data }: StoredMessage): void {
@@ -182,7 +200,12 @@ export class BucketWatch implements StoreWatch {
     const { createdMs } = this.#parts.bucket;
     const isSameBucket = createdMs === this.#bucketCreatedMs;
     this.#bucketCreatedMs = createdMs;
+    this.#passedUpTo = this.#readUpTo;
     // The watcher may close this watch at any call.
+    for (const [key, storedAt] of this.#newMarkers) {
+      if (!snapshot.has(key)) this.#parts.watcher.markerAdded?.(key, storedAt);
+    }
+    this.#newMarkers.clear();
     for (const key of [...this.#known.keys()]) {
       const isGone = !snapshot.has(key) && !(key === "" && mayBeInStream);
       if (isGone && reader === this.#reader) this.#passDeletion(key, isSameBucket);

@@ -1,0 +1,91 @@
+/** A state that is cut off from a stream while keys are withdrawn. */
+import { connect } from "@nats-io/transport-node";
+import { expect, onTestFinished, test } from "vitest";
+import { jsonCodec } from "../../../src/codec/json.ts";
+import { Namespace } from "../../../src/core/namespace.ts";
+import { Neuron } from "../../../src/core/neuron.ts";
+import { Plexus } from "../../../src/plexus/plexus.ts";
+import { Relay } from "../../support/relay.ts";
+import { join, streamName } from "./brewery.ts";
+import { startServer } from "./server.ts";
+
+const brewery = new Namespace("dev.brewery");
+const keep = ({ tank }) => tank;
+const SetPoint = new Neuron("SetPoint", brewery, jsonCodec(), { keep, durable: true });
+const Level = new Neuron("Level", brewery, jsonCodec(), { keep });
+
+async function program(server) {
+  const plexus = new Plexus({ ganglia: [(await join(server)).ganglion] });
+  plexus.on("incident", () => {});
+  onTestFinished(() => plexus.close());
+  return plexus;
+}
+
+async function readerOf(server, neuron) {
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  const reconnect = () => (relay.target = { host: "127.0.0.1", port: server.port });
+  reconnect();
+  const plexus = await program({ address: `127.0.0.1:${relay.address.port}` });
+  const state = plexus.state(neuron);
+  const received = [];
+  await Promise.all([state.ready, plexus.react(neuron, ({ tank }) => received.push(tank)).ready]);
+  const disconnect = () => {
+    relay.target = undefined;
+    relay.cut();
+  };
+  return { state, received, disconnect, reconnect };
+}
+
+test.each([
+  ["a setting", "before", SetPoint],
+  ["a setting", "during", SetPoint],
+  ["a reading", "before", Level],
+  ["a reading", "during", Level],
+])("%s stays withdrawn if its sender starts %s an outage, and ends", async (_, start, neuron) => {
+  const server = await startServer({ jetstream: true });
+  const { state, received, disconnect, reconnect } = await readerOf(server, neuron);
+  if (start === "during") disconnect();
+  const sender = await program(server);
+  await sender.transmit(neuron, { tank: "old" });
+  if (start === "before") await expect.poll(() => state.entry("old")?.isStale).toBe(false);
+  disconnect();
+  for (const tank of ["old", "new", "again"]) {
+    await sender.transmit(neuron, { tank });
+    await sender.flush();
+    sender.withdraw(neuron, tank);
+  }
+  for (const tank of ["again", "last"]) await sender.transmit(neuron, { tank });
+  await sender.flush();
+  await sender.close();
+  reconnect();
+  await expect.poll(() => new Set(received)).toEqual(new Set(["old", "new", "again", "last"]));
+  await expect.poll(() => [...state.keys()].sort()).toEqual(["again", "last"]);
+});
+
+test("a reading that has outlived another sender's withdrawal outlives its own sender", async () => {
+  const server = await startServer({ jetstream: true });
+  const { state, disconnect, reconnect } = await readerOf(server, Level);
+  const [spare, main] = [await program(server), await program(server)];
+  await spare.transmit(Level, { tank: "A", probe: "spare" });
+  await spare.flush();
+  await main.transmit(Level, { tank: "A", probe: "main" });
+  await expect.poll(() => state.all("A").length).toBe(2);
+  main.withdraw(Level, "A");
+  await main.flush();
+  const bare = await connect({ servers: server.address });
+  onTestFinished(() => bare.close());
+  /** Only the bucket has this key, so it shows that the state has read the entries before it. */
+  const readBucket = async (tank) => {
+    await bare.request(`$KV.plexo_${streamName}.${Level.name}.${tank}`, JSON.stringify({ tank }));
+    await expect.poll(() => state.get(tank)).toEqual({ tank });
+  };
+  await readBucket("B");
+  await expect.poll(() => state.get("A")?.probe).toBe("spare");
+  await spare.close();
+  await expect.poll(() => state.entry("A")?.isStale).toBe(true);
+  disconnect();
+  reconnect();
+  await readBucket("C");
+  expect(state.get("A")?.probe).toBe("spare");
+});
