@@ -14,7 +14,7 @@ import {
   probed,
   quietPlexus,
 } from "../../support/requests/network.ts";
-import { connect, startServer } from "./server.ts";
+import { connect, startPacingServer, startServer } from "./server.ts";
 
 const join = async (server, options = {}) =>
   quietPlexus([(await connect(server, options)).ganglion]);
@@ -137,7 +137,7 @@ test("while the responder behind a bridge restarts, a request fails as `nobody`"
 });
 
 test("a request finds the responder behind a bridge that has started after its requester", async () => {
-  const server = await startServer();
+  const server = await startPacingServer();
   const requester = await join(server);
   await expect(requester.ask(Pay, "early", patient)).rejects.toMatchObject({ reason: "nobody" });
   const { bridge, runs, startBehind } = await openBridged(server);

@@ -102,6 +102,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     await sleep(3_000);
     const late = (await join(url, "plant")).plexus.state(SetPoint);
     await late.ready;
+    await until("the snapshot has come", () => late.get("A") !== undefined);
     for (const state of [running, late])
       expect(state.all("A").map(({ value }) => value.celsius)).toEqual([12]);
     expect(peeking.get("A")).toBeUndefined();
@@ -159,7 +160,7 @@ describe.each(Object.entries(brokers))("with protectedState on %s", (name, start
     expect(await requester.plexus.ask(protectedJob, "")).toBe("done");
     const asking = requester.plexus.ask(plainJob, "", { timeoutMs: 2_000 });
     await expect(asking).rejects.toMatchObject({ reason: "timed-out" });
-    expect(requester.incidents).toMatchObject([{ kind: "peer-refused" }]);
+    await expect.poll(() => requester.incidents).toMatchObject([{ kind: "peer-refused" }]);
   });
 
   test("a program without the option is reported", async () => {

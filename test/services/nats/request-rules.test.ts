@@ -22,7 +22,7 @@ import {
   shop,
   statsOf,
 } from "../../support/requests/network.ts";
-import { connect, startServer } from "./server.ts";
+import { connect, startPacingServer, startServer } from "./server.ts";
 
 const join = async (server, options = {}, plexusOptions = {}) =>
   quietPlexus([(await connect(server, options)).ganglion], plexusOptions);
@@ -101,7 +101,7 @@ test.each(["last", "all"])("requests replayed with from=%s do not run again", as
 });
 
 test("the first askAll of a responder also reaches the other responders", async () => {
-  const server = await startServer();
+  const server = await startPacingServer();
   const responders = await Promise.all(range(3).map(() => join(server)));
   for (const [index, each] of responders.entries()) await each.answer(Pay, () => index).ready;
   await discover(await join(server), 3);

@@ -61,6 +61,7 @@ test("saves overlap up to a limit, keep their order, and free the whole limit", 
 // This fails if a server stores first, and publishes what the bucket's watch delivers.
 test("each save runs a handler once, and is never stale", async () => {
   const { nats, url } = await startStream();
+  await paceClockBy(nats);
   const writer = await startReplica(await delayedUrlOf(nats, 5));
   await startReplica(url);
   const { plexus } = await startProgram(url);

@@ -73,7 +73,7 @@ describe("a capturing stream", () => {
     const stored = await capture(client, limits);
     const { plexus, incidents } = await join(url + query);
     for (const [at, type] of [Long, Short, Long].entries()) await plexus.transmit(type, at);
-    await plexus.close();
+    await plexus.close({ lingerMs: 60_000 });
     await expect.poll(stored).toEqual([
       [0, false],
       [1, isShortKept],

@@ -135,6 +135,7 @@ test("a strict reader refuses a doubtful value of the stream and of the bucket",
   const controller = await program(server);
   await controller.transmit(temperatureIn("°C", kept), 20);
   await controller.transmit(temperatureIn("marks", kept), 50);
+  await controller.flush();
   await controller.close();
   const Celsius = temperatureIn("°C", { ...kept, mismatch: "strict" });
   const state = (await program(server)).state(Celsius);

@@ -11,7 +11,7 @@ test("another replica can delete a setting, and a deploy leaves the others fresh
 
   // Closing waits for a write that has begun.
   const writing = one.clientServer.transmit(Target, { tank: "C", degrees: 4 });
-  await Promise.all([writing, one.plexus.close(), two.plexus.close()]);
+  await Promise.all([writing, one.plexus.close({ lingerMs: 60_000 }), two.plexus.close()]);
   await expectAll([(await startReplica(url)).page.state(Target)], { A: 12, C: 4 });
   expect([...one.incidents, ...two.incidents]).toEqual([]);
 });

@@ -65,6 +65,8 @@ describe.skipIf(process.env["TEST_NATS"] === "system")(
     test("is not confused with a limit that an operator has given to plexo's stream", async () => {
       const { address } = await startServer({ jetstream: true });
       const { plexus, messagesOf } = await join(address);
+      // plexo adds its subject to the stream, and concurrent updates overwrite each other.
+      await plexus.flush();
       const { streams } = await manage(address);
       const limited = { ...(await streams.info("SITE")).config, max_consumers: 2 };
       await streams.update("SITE", limited);

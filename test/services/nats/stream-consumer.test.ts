@@ -51,6 +51,6 @@ test("a consumer that ends during its start takes nothing, and is removed from t
   await sender.ganglion.flush();
   expect(hasEnded).toBe(true);
   const { consumers } = await manage(server.address);
-  expect(await consumers.list(name).next()).toEqual([]);
+  await expect.poll(() => consumers.list(name).next()).toEqual([]);
   expect(receiver.ganglion.stats().received).toBe(0);
 });

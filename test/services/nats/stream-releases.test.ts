@@ -4,6 +4,7 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { NatsGanglion, type NatsStreamOptions } from "../../../src/ganglion/nats.ts";
 import * as current from "../../../src/index.ts";
 import { numbers } from "../../../src/testing/ganglion/fixtures.ts";
+import { until } from "../../../src/testing/until.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { manage } from "./brewery.ts";
@@ -61,6 +62,7 @@ async function openShop(prefix?: string) {
 
   const consumersOf = async (service: string) =>
     (await consumers.list(streamName).next()).filter(({ name }) => name.startsWith(service));
+  /** The server counts a new job as pending only some time after it has confirmed it. */
   const untilAcked = async (service: string) => {
     await expect
       .poll(() => consumersOf(service))
@@ -121,6 +123,7 @@ test.each([undefined, "site"])(
 
       const api = await join(version);
       await store(api, [`acked ${round}`, `dead ${round}`]);
+      await until("the last attempt has begun", () => runs.includes(`dead ${round}, attempt 2`));
       await untilAcked("billing");
       await store(api, [`retried ${round}`]);
       await closing.opened;
@@ -197,10 +200,12 @@ test.each([
 
     // The server chooses the worker, so jobs keep coming until each worker has had a new one.
     const workers = [ours, first, second];
+    const hasRun = (id: number) => workers.some(({ runs }) => runs.includes(id));
     while (!workers.every(({ runs }) => runs.some((id) => id >= 200))) {
       const batch = numbers(100).map((index) => jobCount + index);
       jobCount += batch.length;
       await store(api, batch);
+      await until("the batch has run", () => batch.every(hasRun));
       await untilAcked("billing");
     }
     const allRuns = workers.flatMap(({ runs }) => runs);

@@ -11,7 +11,7 @@ import { UsageError } from "../../../src/util/errors.ts";
 import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { countsOf, join, manage, streamName as name } from "./brewery.ts";
-import { begin, startServer } from "./server.ts";
+import { begin, startPacingServer, startServer } from "./server.ts";
 
 const { name: topic } = countNeuron;
 
@@ -93,7 +93,7 @@ test("a ganglion whose stream does not fit leaves no connection behind, even if 
 });
 
 test("answers of other subscribers are not mistaken for the stream's confirmation", async () => {
-  const server = await start();
+  const server = await startPacingServer({ jetstream: true });
   const { streams } = await manage(server.address);
   await streams.add({ name, subjects: ["dev.plexo.>"], max_msgs: 1, discard: "new" });
   const { ganglion, incidents } = await join(server);
@@ -292,7 +292,7 @@ test("a program that ends returns unprocessed messages, and those it sent are in
     return gate.opened;
   }).ready;
   void sendCounts(sender.ganglion, 10);
-  await sender.ganglion.close();
+  await sender.ganglion.close({ lingerMs: 60_000 });
   await until("it works on the first", () => startedCount === 1);
   const second = await join(server, { service: "billing" });
   const got = await countsOf(second);
