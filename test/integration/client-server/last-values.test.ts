@@ -20,6 +20,8 @@ const typeWith = (options: object = {}) =>
   new Neuron("Air", "dev.test", codec, { keep: "tank", ...options });
 const Air = typeWith();
 const topic = Air.name;
+/** A stalled server still gets the last messages of a program that closes. */
+const patient = { lingerMs: 30_000 };
 
 async function start(file: (name: string) => string, oldPort?: string) {
   needs("POSIX signals");
@@ -91,7 +93,7 @@ test("a dead program's value survives a kill, is not published, and stays until 
   await serve.shows("A fresh", "B fresh");
   const beforeMs = Date.now();
   for (const tank of "AB") await shed.transmit(Air, { tank, value: 2 });
-  await shed.close();
+  await shed.close(patient);
   const isLogged = async () => {
     await using recording = await openRecording(file("log.mcap"));
     for await (const event of recording.events()) if (event.status === "closed") return true;
@@ -120,7 +122,7 @@ test("a dead program's value survives a kill, is not published, and stays until 
   expect(state.size).toBe(0);
   await repaired.transmit(Air, { tank: "A", value: 2 });
   await serve.shows("A fresh", "B restored");
-  await repaired.close();
+  await repaired.close(patient);
   await serve.shows("A closed", "B restored");
 });
 
@@ -172,7 +174,7 @@ test("a dead program's set-point stays until it is removed", async () => {
   const Durable = typeWith({ durable: true });
   for (const tank of "AB") await thermostat.transmit(Durable, { tank, value: 1 });
   await serve.shows("A fresh", "B fresh");
-  await thermostat.close();
+  await thermostat.close(patient);
   await serve.shows("A closed", "B closed");
   expect(await serve.remove("A")).toBe(202);
   serve = await serve.restart("SIGKILL");

@@ -180,9 +180,10 @@ test("a web server asks the storehouse, and tells what it says", async () => {
     const response = await fetch(`http://127.0.0.1:${port}/tanks/${tank}`);
     return [response.status, await response.json()];
   };
-  expect(await get("A")).toEqual([200, { bottles: 120 }]);
+  // The status is 503 until the website has found the storehouse, and while that is stalled.
+  await expect.poll(() => get("A")).toEqual([200, { bottles: 120 }]);
   const message = "there is no such tank";
-  expect(await get("Z")).toEqual([404, { message, tanks: ["A", "B"] }]);
+  await expect.poll(() => get("Z")).toEqual([404, { message, tanks: ["A", "B"] }]);
   storehouse.kill();
   await expect.poll(() => get("A")).toMatchObject([503, {}]);
   website.kill("SIGTERM");
