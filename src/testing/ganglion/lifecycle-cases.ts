@@ -134,7 +134,7 @@ export const lifecycleCases: readonly GanglionCase[] = [
       await sendCounts(sender, 3);
       await world.settle();
       let isClosed = false;
-      const closed = receiver.close().then(() => {
+      const closed = receiver.close({ lingerMs: 30_000 }).then(() => {
         isClosed = true;
       });
       await turn();

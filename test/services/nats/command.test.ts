@@ -101,7 +101,7 @@ test("a monitor reads the values of a server that it gets after another transpor
   const Mode = new Neuron("Mode", new Namespace("dev.brewery"), jsonCodec(), { keep: true });
   const cooler = new Plexus({ ganglia: [await openGanglion(via)] });
   await cooler.transmit(Mode, "cold");
-  await cooler.close();
+  await cooler.close({ lingerMs: 30_000 });
   const plexus = observerPlexus();
   plexus.infuse(await openGanglion("pubsub://127.0.0.1:0"));
   const { monitor, lines } = observe(plexus, { topics: [Mode.name] });

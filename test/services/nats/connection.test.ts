@@ -183,8 +183,8 @@ test("a ganglion that closes sends its waiting messages, and takes those under w
     got.push(count);
   }).ready;
   void sendCounts(sender.ganglion, 50);
-  await sender.ganglion.close();
-  await receiver.ganglion.close();
+  await sender.ganglion.close({ lingerMs: 30_000 });
+  await receiver.ganglion.close({ lingerMs: 30_000 });
   expect(got).toEqual(numbers(50));
   expect(receiver.ganglion.stats().dropped).toEqual({});
 });

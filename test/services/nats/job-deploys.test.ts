@@ -143,13 +143,14 @@ test.each([
 );
 
 test("a type that another service has finished skips no job, and is reported", async () => {
-  const { store, startWorker, incidents } = await openShop();
+  const { store, startWorker, incidents, unackedCounts } = await openShop();
   await take(await startWorker(), Order.name);
   const other = await startWorker({ service: "refunds" });
   const before = await take(other, Refund.name);
   await store(Refund, 1, 2);
   await becomes(before, [1, 2]);
   await other.close();
+  await expect.poll(unackedCounts).toEqual([0, 0]);
   await becomes(await take(await startWorker(), Refund.name), [1, 2]);
   expect(incidents).toEqual([expect.stringMatching(/may repeat.*refunds_shop_Refund.*set from/)]);
 });

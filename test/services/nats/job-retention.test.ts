@@ -117,7 +117,10 @@ test("a worker reports a gap that it passes between two checks", async () => {
 
 test("a worker reports a removed job that awaited its retry", async () => {
   const { incidents, work, store, untilPulling } = await openShop();
-  await work(() => Promise.reject(new Error("declined")), { retryDelaysMs: [600_000] });
+  await work(() => Promise.reject(new Error("declined")), {
+    ...rarePolls,
+    retryDelaysMs: [600_000],
+  });
   await store(Order.name, 1);
   await until("the job has failed", () => incidents.length > 0);
   await untilPulling();

@@ -62,6 +62,7 @@ async function openShop(permissions = 'publish: { deny: ["vault.>"] }') {
     (await streams.info(stream, { subjects_filter: name })).state.subjects?.[name] ?? 0;
   const consumerOf = async (service: string, stream = "SHOP") =>
     (await consumers.list(stream).next()).find(({ name }) => name.startsWith(service));
+  /** The server counts a new job only after confirming it, so first wait until the jobs have started. */
   const untilAcked = async (service: string, stream = "SHOP") => {
     await expect
       .poll(() => consumerOf(service, stream))
@@ -203,6 +204,7 @@ test("only the job whose result is refused fails, also beside others and through
   };
   await worker.react(Order, work, { concurrency: 20 }).ready;
   await store(api, numbers(20));
+  await until("all have run", () => runs.length >= 21);
   await untilAcked("billing");
   expect(await countOf(Mail, "MAIL")).toBe(19);
   expect(runs.toSorted((a, b) => a - b)).toEqual([...numbers(20), 7].toSorted((a, b) => a - b));
@@ -267,6 +269,7 @@ test("each replica's state gets every change, while their handlers share the mes
   await replicas[0].transmit(Flag, { name: "checkout", version: 10 });
   expect(states[0].get("checkout").version).toBe(10);
   await expect.poll(() => states[1].get("checkout").version).toBe(10);
+  await until("all are handled", () => handled.length >= 11);
   await untilAcked("api");
   expect(handled.toSorted((a, b) => a - b)).toEqual(numbers(11));
   expect(seen).toEqual([numbers(11), numbers(11)]);
@@ -309,11 +312,9 @@ test("a worker with a slow handler holds no job that it cannot start", async () 
   await worker.react(Order, () => (runCount++, never()), { concurrency: 3 }).ready;
   await store(await join(), numbers(20));
   await until("its slots are taken", () => runCount === 3);
-  expect(await consumerOf("billing")).toMatchObject({
-    num_ack_pending: 3,
-    num_pending: 17,
-    num_waiting: 0,
-  });
+  await expect
+    .poll(() => consumerOf("billing"))
+    .toMatchObject({ num_ack_pending: 3, num_pending: 17, num_waiting: 0 });
 });
 
 test.each(["hangs", "closes"])(

@@ -20,6 +20,9 @@ const SetPoint = new Neuron("SetPoint", brewery, jsonCodec(), { keep, durable: t
 const Level = new Neuron("Level", brewery, jsonCodec(), { keep });
 const Mode = new Neuron("Mode", brewery, jsonCodec(), { keep: true });
 
+/** For a close that still has changes to send. */
+const patiently = { lingerMs: 30_000 };
+
 function plexusOf({ ganglion }, PlexusClass = Plexus) {
   const plexus = new PlexusClass({ ganglia: [ganglion] });
   const incidents = [];
@@ -90,7 +93,7 @@ test("any program can withdraw a value that only the server has", async () => {
   const first = await program(server);
   for (const tank of ["A", "B"]) await first.transmit(SetPoint, { tank });
   await first.transmit(Mode, "night");
-  await first.close();
+  await first.close(patiently);
   const panel = await program(server);
   const [points, mode] = [await stateIn(panel, SetPoint), await stateIn(panel, Mode)];
   expect(points.entry("A")).toMatchObject({
@@ -102,7 +105,7 @@ test("any program can withdraw a value that only the server has", async () => {
   const second = await program(server);
   second.withdraw(SetPoint, "A");
   second.withdraw(Mode);
-  await second.close();
+  await second.close(patiently);
   await expect.poll(() => [[...points.keys()], mode.size]).toEqual([["B"], 0]);
   const late = await program(server);
   expect([...(await stateIn(late, SetPoint)).keys()]).toEqual(["B"]);
@@ -179,7 +182,7 @@ test("a released program and a new one find each other's last value", async () =
   };
   const current = await program(server);
   await current.transmit(Mode, "new");
-  await current.close();
+  await current.close(patiently);
   const released = await oldProgram();
   expect((await stateIn(released, OldMode)).get()).toBe("new");
   await released.transmit(OldMode, "old");

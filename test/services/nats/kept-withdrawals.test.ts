@@ -20,6 +20,9 @@ const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(
   durable: true,
 });
 
+/** For a close that still has changes to send. */
+const patiently = { lingerMs: 30_000 };
+
 async function program(server, options = {}, stream = {}) {
   return quietPlexus({ ganglia: [(await join(server, stream)).ganglion], ...options });
 }
@@ -46,7 +49,7 @@ test.each([{ from: "all" }, { service: "panel" }])(
     const controller = await program(server);
     await setBoth(controller);
     controller.withdraw(SetPoint, "B");
-    await controller.close();
+    await controller.close(patiently);
     const panel = await program(server, {}, stream);
     const state = panel.state(SetPoint);
     const replayed = [];
@@ -119,7 +122,7 @@ test("a restarted program leaves the newer values of another on the server, and 
 async function withdrawByScript(server, neuron, key) {
   const script = await program(server);
   script.withdraw(neuron, key);
-  await script.close();
+  await script.close(patiently);
 }
 
 test("a key that was withdrawn while its sender was down stays withdrawn", async () => {
@@ -129,7 +132,7 @@ test("a key that was withdrawn while its sender was down stays withdrawn", async
   const store = fileStore(directory);
   const first = await program(server, { store });
   for (const tank of ["A", "B"]) await first.transmit(SetPoint, { tank, celsius: 12 });
-  await first.close();
+  await first.close(patiently);
   const state = (await program(server)).state(SetPoint);
   await state.ready;
   await withdrawByScript(server, SetPoint, "B");
@@ -202,7 +205,7 @@ test("a value that was sent again after the withdrawal of a newer one survives a
   await expect
     .poll(() => state.entry("B"))
     .toMatchObject({ value: { celsius: 13 }, isStale: false });
-  await Promise.all([first.close(), other.close()]);
+  await Promise.all([first.close(patiently), other.close(patiently)]);
   const second = await program(server, { store });
   await second.flush();
   expect(await valuesIn(second)).toEqual({ A: 12, B: 13 });
@@ -270,7 +273,7 @@ test("a server that has lost its bucket does not withdraw the values of senders"
   const state = (await program(server)).state(SetPoint);
   await state.ready;
   await untilStatus(state, "B", "fresh");
-  await controller.close();
+  await controller.close(patiently);
   await untilStatus(state, "B", "closed");
   await (await manage(server.address)).streams.delete(`KV_${bucketName}`);
   await server.stop("SIGKILL");

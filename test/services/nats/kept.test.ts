@@ -181,7 +181,7 @@ describe("the last message in a stream", () => {
     const { plexus: hall } = await join(server, { stream });
     await hall.transmit(Mode, "day");
     await hall.transmit(Mode, "night");
-    await hall.close();
+    await hall.close({ lingerMs: 30_000 });
     const { plexus: panel } = await join(server, { stream });
     const mode = panel.state(Mode);
     await mode.ready;

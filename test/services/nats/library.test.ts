@@ -15,6 +15,8 @@ test("a connection can send and read raw bytes, and need not keep the process al
   const connection = await connect({ servers: server.address });
   onTestFinished(() => connection.close());
   expect(rawSenderOf(connection)).toBeDefined();
+  // A server may send another INFO after the PONG that ends the handshake.
+  await connection.flush();
   let readCount = 0;
   interceptParser(connection, (library) => ({
     read: (received) => {
