@@ -10,9 +10,10 @@ import { addressOf, anyPort } from "./pubsub-nodes.ts";
 import { Relay } from "./relay.ts";
 
 export function quietPlexus(options: PlexusOptions = {}): Plexus {
-  const plexus = new Plexus({ lingerMs: 200, ...options });
+  const plexus = new Plexus(options);
   plexus.on("incident", () => {});
-  onTestFinished(() => plexus.close());
+  // Only this close is hasty. A test that closes a plexus itself may expect its last messages.
+  onTestFinished(() => plexus.close({ lingerMs: options.lingerMs ?? 200 }));
   return plexus;
 }
 
