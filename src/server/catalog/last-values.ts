@@ -21,6 +21,8 @@ export interface Removal {
   timeMs: number;
   /** Of the payloads that only a reader's type may have made stale. They can look fresh after a restart. */
   readonly digests: readonly string[];
+  /** Those of the removed values. A snapshot that has waited makes them seem newer than the removal. */
+  readonly messages?: readonly Pick<Entry, "sender" | "sequence">[];
 }
 
 const reasonsOfReader: readonly StaleReason[] = ["expired", "mismatch", "unreadable"];
@@ -56,7 +58,10 @@ export class LastValues {
     const digests = values
       .filter(({ stale }) => stale && reasonsOfReader.includes(stale.reason))
       .map(({ entry }) => digestOf(entry));
-    this.removals.set(idOf(place), { ...place, digests });
+    const messages = values.flatMap(({ entry: { sender, sequence } }) =>
+      sender === undefined || sequence === undefined ? [] : { sender, sequence },
+    );
+    this.removals.set(idOf(place), { ...place, digests, messages });
     try {
       await this.#save();
     } catch (cause) {
@@ -87,6 +92,14 @@ export class LastValues {
   #notify(topic: string, key: string): void {
     for (const changed of this.#watchers.get(topic) ?? []) changed(key);
   }
+}
+
+/** Whether a message is that of a removed value, and so no new reading. */
+export function isRemovedBy(
+  { messages = [] }: Removal,
+  { sender, sequence }: Pick<Entry, "sender" | "sequence">,
+): boolean {
+  return messages.some((each) => each.sender === sender && each.sequence === sequence);
 }
 
 export function idOf(place: { readonly topic: string; readonly key: string | undefined }): string {

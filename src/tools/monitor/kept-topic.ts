@@ -26,7 +26,6 @@ export interface KeptTopicOwner {
 
 /** The entries of senders have `sequence`, those of servers `impulse`. */
 type Entry = SourceEntry<Uint8Array> & {
-  readonly sequence?: number;
   readonly impulse?: Impulse;
   readonly doubts?: Doubts;
   readonly details?: ValueDetails | undefined;

@@ -13,6 +13,7 @@ import { makeFolder, startServe } from "../../support/console/running-serve.ts";
 import { freePort } from "../../support/free-port.ts";
 import { needs } from "../../support/platform.ts";
 import { message } from "../../support/recording-files.ts";
+import { Relay } from "../../support/relay.ts";
 import { reading, Wire } from "./wire.ts";
 
 const codec = jsonCodec(z.object({ tank: z.string(), value: z.number().meta({ unit: "°C" }) }));
@@ -49,8 +50,9 @@ async function start(file: (name: string) => string, oldPort?: string) {
       await expect
         .poll(views, { timeout: 20_000 })
         .toEqual({ state: all, overview: all, seriesCount: all.length }),
-    program(options: object = {}) {
-      const ganglia = [new WebSocketGanglion({ url: serve.socketUrl, token: serve.token })];
+    port,
+    program(options: object = {}, url = serve.socketUrl) {
+      const ganglia = [new WebSocketGanglion({ url, token: serve.token })];
       const plexus = new Plexus({ name: "shed", ganglia, ...options });
       onTestFinished(() => plexus.close().catch(() => {}));
       return plexus;
@@ -129,13 +131,18 @@ test("a dead program's value survives a kill, is not published, and stays until 
 test("an expired value stays removed while its publisher runs, and a withdrawal during an outage holds", async () => {
   const Brief = typeWith({ staleAfterMs: 100 });
   let serve = await start(makeFolder());
-  const shed = serve.program();
+  const relay = await Relay.open();
+  onTestFinished(() => relay.close());
+  relay.target = { host: "127.0.0.1", port: Number(serve.port) };
+  const shed = serve.program({}, serve.socketUrl.replace(serve.port, `${relay.address.port}`));
   for (const tank of "ABC") await shed.transmit(Brief, { tank, value: 1 });
   await (await serve.client({ sleeps: true }, { staleAfterMs: 100 })).publish(1, reading("D", 1));
   await serve.shows("A expired", "B expired", "C expired", "D expired");
   for (const tank of "AD") expect(await serve.remove(tank)).toBe(202);
   await serve.shows("B expired", "C expired");
 
+  // The snapshot is delayed, so that its values seem newer than their removal.
+  relay.delayMs = 700;
   serve = await serve.restart("SIGKILL", () => shed.withdraw(Brief, "C"));
   const probe = await serve.client({}, { staleAfterMs: 100 });
   probe.send({ op: "restore", type: 1, ageMs: 60_000 }, reading("D", 1));

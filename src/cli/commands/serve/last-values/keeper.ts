@@ -3,7 +3,12 @@ import { type Plexus, StoreError } from "plexo";
 import { Fallback, FallbackLease } from "../../../../devices/discovery/fallback-types.ts";
 import { clockSetMs, machineUptimeMs } from "../../../../io/boot-time.ts";
 import type { Catalog } from "../../../../server/catalog/catalog.ts";
-import { idOf, LastValues, type Removal } from "../../../../server/catalog/last-values.ts";
+import {
+  idOf,
+  isRemovedBy,
+  LastValues,
+  type Removal,
+} from "../../../../server/catalog/last-values.ts";
 import { stepMsMin } from "../../../../tools/monitor/event-queue.ts";
 import type { MessageEvent, MonitorEvent, TypeEvent } from "../../../../tools/monitor/events.ts";
 import { wasBehind } from "../../../../tools/record/file/boot-clock.ts";
@@ -129,8 +134,8 @@ export class LastValueKeeper {
     if (this.#view.removals.size === 0 || event.isFetched) return;
     const key = this.#table.keyOf(event);
     const removal = key === undefined ? undefined : this.#view.removalOf(event.topic, key);
-    if (removal !== undefined && (measuredTimeOf(event) ?? 0) > removal.timeMs)
-      this.#view.removals.delete(idOf(removal));
+    if (removal === undefined || isRemovedBy(removal, event)) return;
+    if ((measuredTimeOf(event) ?? 0) > removal.timeMs) this.#view.removals.delete(idOf(removal));
   }
 
   async #restoreValues(): Promise<void> {
@@ -192,7 +197,7 @@ export class LastValueKeeper {
     if (event.isFetched) return;
     this.#view.dropRestored(topic, key);
     const removal = this.#view.removalOf(topic, key);
-    if (removal === undefined) return;
+    if (removal === undefined || isRemovedBy(removal, event)) return;
     // The clock may have been set back since an earlier run.
     const isEarlier = role === "message" && this.#earlierRemovals.has(removal);
     const removedMs = Math.min(removal.timeMs, isEarlier ? this.#startMs : Infinity);
