@@ -4,18 +4,19 @@
  * A stream stores values, but not withdrawals. After an outage it therefore delivers values that have
  * been withdrawn meanwhile. A running sender corrects that itself, but one that has ended cannot.
  */
-import type { Impulse } from "../../core/impulse.ts";
 import type { PlexusId } from "../../protocol/kept/control-messages.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
-import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
+import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
+import { skewMsMax } from "../../protocol/kept/version.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { durableIdOf } from "./store.ts";
 
-/** Beyond this many deleted keys, the oldest is forgotten. */
+/** Beyond this many deleted keys, or evicted values, the oldest is forgotten. */
 const markersMax = 10_000;
 
 /** See `TopicSubscriber.confirmationCountOf`. */
-export type ConfirmationCounter = (sender: PlexusId) => number | undefined;
+export type ConfirmationCounter = (sender: PlexusId) => number;
 
 export class DeleteMarkers {
   readonly #view: SubscriberView<unknown>;
@@ -24,6 +25,7 @@ export class DeleteMarkers {
   readonly #storedAtMs = new Map<string, number>();
   /** The values that precede a marker, each with the confirmation count that its sender had then. */
   readonly #doubted = new WeakMap<ViewedValue<unknown>, number>();
+  readonly #evictedIds = new Set<string>();
 
   constructor(view: SubscriberView<unknown>, confirmationCountOf: ConfirmationCounter) {
     this.#view = view;
@@ -32,9 +34,10 @@ export class DeleteMarkers {
 
   /** See `StoreWatcher.markerAdded`. */
   add(key: string, storedAt: Date): void {
+    const markerMs = storedAt.getTime();
     this.#storedAtMs.delete(key);
-    evictOldest(this.#storedAtMs.set(key, storedAt.getTime()), markersMax);
-    for (const value of [...this.#view.all(key)]) this.#doubt(value);
+    evictOldest(this.#storedAtMs.set(key, markerMs), markersMax);
+    for (const value of [...this.#view.all(key)]) this.#doubt(value, markerMs);
   }
 
   /** The bucket has a value for this key again. */
@@ -43,38 +46,53 @@ export class DeleteMarkers {
   }
 
   /** Call it when the view has taken the value of a message. */
-  messageArrived(key: string, sender: PlexusId, impulse: Impulse): void {
+  messageArrived(key: string, sender: PlexusId): void {
     const markerMs = this.#storedAtMs.get(key);
-    if (markerMs === undefined || !precedes(impulse, markerMs)) return;
+    if (markerMs === undefined) return;
     const value = this.#view.find(key, sender);
-    if (value !== undefined) this.#doubt(value);
+    if (value?.details.storedAtMs !== undefined) this.#doubt(value, markerMs);
   }
 
   /** Removes the values that a stale sender has not confirmed since their markers. */
   senderLost(sender: PlexusId): void {
     if (this.#storedAtMs.size === 0) return;
-    const count = this.#confirmationCountOf(sender) ?? 0;
+    const count = this.#confirmationCountOf(sender);
     for (const value of this.#view.valuesOf(sender)) {
       if (this.#storedAtMs.has(value.key) && this.#doubted.get(value) === count) this.#evict(value);
     }
   }
 
-  /** A running sender keeps its value for now, because the marker may be that of another. */
-  #doubt(value: ViewedValue<unknown>): void {
-    if (value.sender === undefined) return;
-    const count = this.#confirmationCountOf(value.sender);
-    if (count === undefined || value.doubts.sender !== undefined) this.#evict(value);
-    else this.#doubted.set(value, count);
+  /** Removes the values that stale senders have for a deleted key. */
+  evictStale(key: string): void {
+    for (const value of [...this.#view.all(key)]) {
+      if (value.doubts.sender !== undefined) this.#evict(value);
+    }
+  }
+
+  /** Whether a deletion has removed this value. If the bucket delivers it later, it was newer after all. */
+  hasEvicted({ sender, sequence }: MessageId): boolean {
+    return this.#evictedIds.size > 0 && this.#evictedIds.has(durableIdOf(sender, sequence));
+  }
+
+  /** A sender that may be running keeps its value for now, because the marker may be that of another. */
+  #doubt(value: ViewedValue<unknown>, markerMs: number): void {
+    if (value.sender === undefined || !precedes(value, markerMs)) return;
+    if (value.doubts.sender !== undefined) this.#evict(value);
+    else this.#doubted.set(value, this.#confirmationCountOf(value.sender));
   }
 
   #evict(value: ViewedValue<unknown>): void {
+    evictOldest(this.#evictedIds.add(durableIdOf(value.sender, value.sequence)), markersMax);
     this.#view.conflicts?.supersede(value.key, (each) => each === value);
   }
 }
 
-/** A marker that closely follows a message can be stored first. Only then does the sender's clock count. */
-function precedes(impulse: Impulse, markerMs: number): boolean {
-  const storedAtMs = impulse.delivery?.storedAt.getTime() ?? Number.POSITIVE_INFINITY;
-  const sentAtMs = Math.floor((versionOf(impulse) ?? Number.POSITIVE_INFINITY) / 1_000);
-  return storedAtMs <= markerMs + (sentAtMs <= markerMs ? skewMsMax : 0);
+/**
+ * A marker that closely follows a message can be stored first. The sender's clock counts only then,
+ * and for a value that has not come from a stream.
+ */
+function precedes({ version, details }: ViewedValue<unknown>, markerMs: number): boolean {
+  const isSentBefore = version !== undefined && Math.floor(version / 1_000) <= markerMs;
+  if (details.storedAtMs === undefined) return isSentBefore;
+  return details.storedAtMs <= markerMs + (isSentBefore ? skewMsMax : 0);
 }

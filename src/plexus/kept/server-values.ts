@@ -140,7 +140,7 @@ export class ServerValues {
         const supersedes = isUpToDate && isWithdrawal;
         this.#change(key, undefined, () => {
           this.#awaited.delete(key);
-          if (supersedes) this.#owner.view.conflicts?.supersede(key);
+          if (supersedes) this.markers.evictStale(key);
           if (this.#delete(key)) this.#owner.removed(key);
         });
       },
@@ -207,7 +207,8 @@ export class ServerValues {
     const id = label && { sender: textOfOrigin(label), sequence: label.sequence };
     this.#awaited.delete(key);
     if (this.#isClosed || (id !== undefined && this.#hasArrived(key, id))) return;
-    if (id !== undefined && this.#owner.covers(id)) {
+    const wasEvicted = id !== undefined && this.markers.hasEvicted(id);
+    if (id !== undefined && !wasEvicted && this.#owner.covers(id)) {
       this.#awaited.set(key, { id, impulse, storedAt, isNewer });
       return;
     }
@@ -238,20 +239,23 @@ export class ServerValues {
     this.#hasHadValue = true;
     this.byKey.set(key, value);
     if (view.all(key).length > 0) this.#hide(key);
-    this.#owner.added(value, isForReactants);
+    this.#owner.added(value, isForReactants && !wasEvicted);
   }
 
   /**
    * Whether all values of the senders are durable and older. The server's clock must agree, in case
-   * that of a sender is wrong, unless the value is restored and so has no exact age.
+   * that of a sender is wrong, unless both have the same sender, or the value is restored and so has no
+   * exact age.
    */
   #isNewest(key: string, impulse: Impulse, storedAtMs: number): boolean {
     const keptAtMs = systemClock.nowMs() - (Date.now() - storedAtMs);
+    const sender = impulse.label && textOfOrigin(impulse.label);
     return this.#owner.view.all(key).every((each) => {
       const { version = Number.POSITIVE_INFINITY, details } = each;
       const { isDurable, durableId } = details;
       const isOlder = isDurable === true && version < (versionOf(impulse) ?? 0);
-      return isOlder && (durableId !== undefined || each.keptAtMs < keptAtMs + skewMsMax);
+      const needsNoAge = each.sender === sender || durableId !== undefined;
+      return isOlder && (needsNoAge || each.keptAtMs < keptAtMs + skewMsMax);
     });
   }
 

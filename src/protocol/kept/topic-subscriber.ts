@@ -125,14 +125,9 @@ export class TopicSubscriber<T> {
     return this.#senders.get(id)?.gaps.hasSnapshot === true;
   }
 
-  /**
-   * How many of a sender's heartbeats have shown that none of its changes is missing here.
-   * Undefined if only ordinary messages have arrived from it, which may have outlived it in a stream.
-   */
-  confirmationCountOf(id: PlexusId): number | undefined {
-    const sender = this.#senders.get(id);
-    const isHeard = sender?.liveness.sendsHeartbeats || sender?.gaps.hasSnapshot;
-    return isHeard || id === this.#owner.id ? sender?.confirmationCount : undefined;
+  /** How many of a sender's heartbeats have shown that none of its changes is missing here. */
+  confirmationCountOf(id: PlexusId): number {
+    return this.#senders.get(id)?.confirmationCount ?? 0;
   }
 
   /** The senders that have only just appeared, and have sent no heartbeat yet. */

@@ -33,6 +33,8 @@ export interface ViewedStaleness {
 export interface ValueDetails {
   /** By the sender's clock, in milliseconds since 1970. */
   readonly sentAtMs?: number | undefined;
+  /** When a stream stored its message, by the server's clock. */
+  readonly storedAtMs?: number | undefined;
   /** For a value of a replay: its age in recorded time. */
   readonly recordedAgeMs?: (() => number) | undefined;
   /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
@@ -177,11 +179,12 @@ export class ValueMaker {
   }
 
   #sharedDetailsOf(details: ArrivalDetails): ValueDetails {
-    const { sentAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
+    const { sentAtMs, storedAtMs, recordedAgeMs, age, staleAfterMs, durableId } = details;
     const { isStored, isOmitted, schemaId, otherSchema } = details;
     const last = this.#lastDetails;
     const isSame =
       sentAtMs === last.sentAtMs &&
+      storedAtMs === last.storedAtMs &&
       recordedAgeMs === last.recordedAgeMs &&
       age === last.age &&
       staleAfterMs === last.staleAfterMs &&
@@ -194,6 +197,7 @@ export class ValueMaker {
     if (isSame) return last;
     this.#lastDetails = {
       sentAtMs,
+      storedAtMs,
       recordedAgeMs,
       age,
       staleAfterMs,

@@ -51,7 +51,7 @@ export class BucketWatch implements StoreWatch {
   readonly #newMarkers = new Map<string, Date>();
   /** The sequence number of the last entry that was read, and of the last one that was passed on. */
   #readUpTo = 0;
-  #passedUpTo = Number.POSITIVE_INFINITY;
+  #passedUpTo = 0;
   #reader: ReaderUser | undefined;
   #hasRead = false;
   /** True once it is known that this program has to work without the bucket. */
@@ -154,8 +154,11 @@ export class BucketWatch implements StoreWatch {
 
   #noteMarker(key: string, { sequence, storedAtMs }: StoredMessage): void {
     const storedAt = new Date(storedAtMs);
+    // Sequence numbers restart in a recreated bucket.
+    const isNew =
+      sequence > this.#passedUpTo || this.#parts.bucket.createdMs !== this.#bucketCreatedMs;
     if (this.#snapshot === undefined) this.#parts.watcher.markerAdded?.(key, storedAt);
-    else if (sequence > this.#passedUpTo) evictOldest(this.#newMarkers.set(key, storedAt), keysMax);
+    else if (this.#hasRead && isNew) evictOldest(this.#newMarkers.set(key, storedAt), keysMax);
   }
 
   #dropRevived({ data }: StoredMessage): void {
