@@ -46,9 +46,9 @@ async function openReader() {
     },
     marker: () => watcher.markerAdded("", new Date(markerMs)),
     deletion: () => watcher.deleted("", true),
-    entry(value, sequence, sentMs) {
+    entry(value, sequence, sentMs, from = sender) {
       const impulse = Impulse.ofValue(Mode, value);
-      impulse.label = { ...originOfText(sender), sequence, hops: 1 };
+      impulse.label = { ...originOfText(from), sequence, hops: 1 };
       impulse.mark({ version: versionAt(sentMs) });
       watcher.stored("", impulse, new Date(markerMs + sentMs));
     },
@@ -124,10 +124,13 @@ test("a value returns if its message and its sender's end have overtaken a delet
   expect(reader.get()).toBe("day");
 });
 
-test("a late message does not replace the next setting of its sender in the bucket", async () => {
+test.each([
+  ["its own", sender, 20],
+  ["another", "0000000000000003", -4],
+])("a late message does not replace a newer setting of %s sender", async (_, from, storedMs) => {
   const reader = await openReader();
-  reader.entry("night", 2, 5);
-  reader.message({ sentMs: -5, storedMs: -4 });
+  reader.entry("night", 2, 5, from);
+  reader.message({ sentMs: -5, storedMs });
   reader.loseSender();
   expect(reader.get()).toBe("night");
 });

@@ -255,7 +255,9 @@ export class ServerValues {
       const { isDurable, durableId } = details;
       const isOlder = isDurable === true && version < (versionOf(impulse) ?? 0);
       const needsNoAge = each.sender === sender || durableId !== undefined;
-      return isOlder && (needsNoAge || each.keptAtMs < keptAtMs + skewMsMax);
+      // A message that has waited in a stream seems younger than it is.
+      const isStoredEarlier = details.storedAtMs !== undefined && details.storedAtMs < storedAtMs;
+      return isOlder && (needsNoAge || isStoredEarlier || each.keptAtMs < keptAtMs + skewMsMax);
     });
   }
 
