@@ -44,7 +44,7 @@ async function openReader() {
       view.put({ key: "", value: "day", sender, sequence, isStale: view.isStale(sender), details });
       stored.markers.messageArrived("", sender);
     },
-    marker: () => watcher.markerAdded("", new Date(markerMs)),
+    marker: () => watcher.markerAdded("", { storedAtMs: markerMs }),
     deletion: () => watcher.deleted("", true),
     entry(value, sequence, sentMs, from = sender) {
       const impulse = Impulse.ofValue(Mode, value);

@@ -4,6 +4,7 @@
  * A stream stores values, but not withdrawals. After an outage it therefore delivers values that have
  * been withdrawn meanwhile. A running sender corrects that itself, but one that has ended cannot.
  */
+import type { Marker } from "../../core/server-store.ts";
 import type { PlexusId } from "../../protocol/kept/control-messages.ts";
 import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
@@ -21,8 +22,7 @@ export type ConfirmationCounter = (sender: PlexusId) => number;
 export class DeleteMarkers {
   readonly #view: SubscriberView<unknown>;
   readonly #confirmationCountOf: ConfirmationCounter;
-  /** When the marker of each deleted key was stored, by the server's clock. */
-  readonly #storedAtMs = new Map<string, number>();
+  readonly #byKey = new Map<string, Marker>();
   /** The values that precede a marker, each with the confirmation count that its sender had then. */
   readonly #doubted = new WeakMap<ViewedValue<unknown>, number>();
   readonly #evictedIds = new Set<string>();
@@ -33,32 +33,31 @@ export class DeleteMarkers {
   }
 
   /** See `StoreWatcher.markerAdded`. */
-  add(key: string, storedAt: Date): void {
-    const markerMs = storedAt.getTime();
-    this.#storedAtMs.delete(key);
-    evictOldest(this.#storedAtMs.set(key, markerMs), markersMax);
-    for (const value of [...this.#view.all(key)]) this.#doubt(value, markerMs);
+  add(key: string, marker: Marker): void {
+    this.#byKey.delete(key);
+    evictOldest(this.#byKey.set(key, marker), markersMax);
+    for (const value of [...this.#view.all(key)]) this.#doubt(value, marker);
   }
 
   /** The bucket has a value for this key again. */
   delete(key: string): void {
-    this.#storedAtMs.delete(key);
+    this.#byKey.delete(key);
   }
 
   /** Call it when the view has taken the value of a message. */
   messageArrived(key: string, sender: PlexusId): void {
-    const markerMs = this.#storedAtMs.get(key);
-    if (markerMs === undefined) return;
+    const marker = this.#byKey.get(key);
+    if (marker === undefined) return;
     const value = this.#view.find(key, sender);
-    if (value?.details.storedAtMs !== undefined) this.#doubt(value, markerMs);
+    if (value?.details.storedAtMs !== undefined) this.#doubt(value, marker);
   }
 
   /** Removes the values that a stale sender has not confirmed since their markers. */
   senderLost(sender: PlexusId): void {
-    if (this.#storedAtMs.size === 0) return;
+    if (this.#byKey.size === 0) return;
     const count = this.#confirmationCountOf(sender);
     for (const value of this.#view.valuesOf(sender)) {
-      if (this.#storedAtMs.has(value.key) && this.#doubted.get(value) === count) this.#evict(value);
+      if (this.#byKey.has(value.key) && this.#doubted.get(value) === count) this.#evict(value);
     }
   }
 
@@ -75,8 +74,9 @@ export class DeleteMarkers {
   }
 
   /** A sender that may be running keeps its value for now, because the marker may be that of another. */
-  #doubt(value: ViewedValue<unknown>, markerMs: number): void {
-    if (value.sender === undefined || !precedes(value, markerMs)) return;
+  #doubt(value: ViewedValue<unknown>, marker: Marker): void {
+    if (value.sender === undefined || !precedes(value, marker.storedAtMs)) return;
+    if (marker.recordVersion !== undefined && (value.version ?? 0) <= marker.recordVersion) return;
     if (value.doubts.sender !== undefined) this.#evict(value);
     else this.#doubted.set(value, this.#confirmationCountOf(value.sender));
   }

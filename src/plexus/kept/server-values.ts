@@ -135,7 +135,7 @@ export class ServerValues {
         this.#owner.withdrawn?.(key);
         if (marker?.writer !== undefined) this.#dropCopies(key, marker.version);
       },
-      markerAdded: (key, storedAt) => this.markers.add(key, storedAt),
+      markerAdded: (key, marker) => this.markers.add(key, marker),
       deleted: (key, isWithdrawal) => {
         const supersedes = isUpToDate && isWithdrawal;
         this.#change(key, undefined, () => {

@@ -8,6 +8,7 @@ import { Plexus } from "../../../src/plexus/plexus.ts";
 import { Relay } from "../../support/relay.ts";
 import { join, streamName } from "./brewery.ts";
 import { startServer } from "./server.ts";
+import { startReplica, Target } from "./settings-site.ts";
 
 const brewery = new Namespace("dev.brewery");
 const keep = ({ tank }) => tank;
@@ -88,4 +89,25 @@ test("a reading that has outlived another sender's withdrawal outlives its own s
   reconnect();
   await readBucket("C");
   expect(state.get("A")?.probe).toBe("spare");
+});
+
+test("a setting returns if an override begins and ends during an outage", async () => {
+  const server = await startServer({ jetstream: true });
+  const { state, received, disconnect, reconnect } = await readerOf(server, Target);
+  const replica = await startReplica(`nats://${server.address}?stream=${streamName}`);
+  const ofPage = replica.page.state(Target);
+  const setting = { value: { degrees: 12 }, isStale: false };
+  await replica.set("A", 12);
+  await expect.poll(() => state.entry("A")).toMatchObject(setting);
+  disconnect();
+  const script = await program(server);
+  await script.transmit(Target, { tank: "A", degrees: 4 });
+  await expect.poll(() => ofPage.get("A")?.degrees).toBe(4);
+  script.withdraw(Target, "A");
+  await script.transmit(Target, { tank: "last", degrees: 4 });
+  await script.close({ lingerMs: 30_000 });
+  await expect.poll(() => ofPage.entry("A")).toMatchObject(setting);
+  reconnect();
+  await expect.poll(() => received).toContain("last");
+  await expect.poll(() => state.entry("A")).toMatchObject(setting);
 });

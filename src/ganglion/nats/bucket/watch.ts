@@ -6,7 +6,7 @@
  */
 
 import type { Impulse } from "../../../core/impulse.ts";
-import type { StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
+import type { Marker, StoreWatch, StoreWatcher } from "../../../core/server-store.ts";
 import { Alarm } from "../../../io/alarm.ts";
 import { BackOff } from "../../../io/back-off.ts";
 import { systemClock } from "../../../io/clock.ts";
@@ -15,7 +15,14 @@ import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { PeerError, StoreError } from "../../../util/errors.ts";
 import { classifyError } from "../server-errors.ts";
 import { type Bucket, isRefusal, refusalMs, retryDelays } from "./bucket.ts";
-import { entryOf, impulseOf, isMarker, isWithdrawalMarker, type StoredMessage } from "./entry.ts";
+import {
+  entryOf,
+  impulseOf,
+  isMarker,
+  isWithdrawalMarker,
+  markerOf,
+  type StoredMessage,
+} from "./entry.ts";
 import { PurgeRecord, purgeRecordToken } from "./purge-record.ts";
 import type { ReaderUser, SharedReaders } from "./shared-readers.ts";
 import { type StoredValue, StreamFallback } from "./stream-fallback.ts";
@@ -47,8 +54,8 @@ export class BucketWatch implements StoreWatch {
   readonly #known = new Map<string, string>();
   /** The values read so far, oldest first; undefined once they have been passed on. */
   #snapshot: Map<string, StoredValue> | undefined;
-  /** By key, the times of the delete markers in that read that have been stored since the previous one. */
-  readonly #newMarkers = new Map<string, Date>();
+  /** By key, the markers in that read that have been stored since the previous one. */
+  readonly #newMarkers = new Map<string, Marker>();
   /** The sequence number of the last entry that was read, and of the last one that was passed on. */
   #readUpTo = 0;
   #passedUpTo = 0;
@@ -134,10 +141,8 @@ export class BucketWatch implements StoreWatch {
     const value = { impulse, storedAtMs: message.storedAtMs, entry: entryOf(message, impulse) };
     const isDeleted = isMarker(message.headers);
     this.#fallback.entryRead(key, value, isDeleted);
-    if (isWithdrawalMarker(message.headers)) {
+    if (isWithdrawalMarker(message.headers))
       this.#parts.watcher.withdrawn?.(key, new Date(message.storedAtMs), value.entry);
-      this.#noteMarker(key, message);
-    }
     const keys = this.#snapshot ?? this.#known;
     if (!isDeleted && keys.size >= keysMax && !keys.has(key)) {
       this.#skip("too many", `a state holds at most ${keysMax} keys`);
@@ -150,15 +155,17 @@ export class BucketWatch implements StoreWatch {
       this.#snapshot.delete(key);
       if (!isDeleted) this.#snapshot.set(key, value);
     }
+    this.#noteMarker(key, markerOf(message, value.entry), message.sequence);
   }
 
-  #noteMarker(key: string, { sequence, storedAtMs }: StoredMessage): void {
-    const storedAt = new Date(storedAtMs);
+  #noteMarker(key: string, marker: Marker | undefined, sequence: number): void {
+    this.#newMarkers.delete(key);
+    if (marker === undefined) return;
     // Sequence numbers restart in a recreated bucket.
     const isNew =
       sequence > this.#passedUpTo || this.#parts.bucket.createdMs !== this.#bucketCreatedMs;
-    if (this.#snapshot === undefined) this.#parts.watcher.markerAdded?.(key, storedAt);
-    else if (this.#hasRead && isNew) evictOldest(this.#newMarkers.set(key, storedAt), keysMax);
+    if (this.#snapshot === undefined) this.#parts.watcher.markerAdded?.(key, marker);
+    else if (this.#hasRead && isNew) evictOldest(this.#newMarkers.set(key, marker), keysMax);
   }
 
   #dropRevived({ data }: StoredMessage): void {
@@ -197,6 +204,7 @@ export class BucketWatch implements StoreWatch {
     this.#parts.bucket.ended(`read ${this.#parts.topic}`);
     if (last !== undefined && last !== "unknown" && this.#fallback.prefers(last)) {
       snapshot.set("", last);
+      this.#newMarkers.delete("");
     }
     const mayBeInStream = last === "unknown" && !this.#fallback.isWithdrawn;
     const reader = this.#reader;
@@ -205,10 +213,6 @@ export class BucketWatch implements StoreWatch {
     this.#bucketCreatedMs = createdMs;
     this.#passedUpTo = this.#readUpTo;
     // The watcher may close this watch at any call.
-    for (const [key, storedAt] of this.#newMarkers) {
-      if (!snapshot.has(key)) this.#parts.watcher.markerAdded?.(key, storedAt);
-    }
-    this.#newMarkers.clear();
     for (const key of [...this.#known.keys()]) {
       const isGone = !snapshot.has(key) && !(key === "" && mayBeInStream);
       if (isGone && reader === this.#reader) this.#passDeletion(key, isSameBucket);
@@ -216,6 +220,8 @@ export class BucketWatch implements StoreWatch {
     for (const [key, value] of snapshot) {
       if (reader === this.#reader) this.#passIfNew(key, value);
     }
+    for (const [key, marker] of this.#newMarkers) this.#parts.watcher.markerAdded?.(key, marker);
+    this.#newMarkers.clear();
     if (reader === this.#reader) this.#parts.watcher.caughtUp?.(true);
     this.#settleReady(true);
   }
