@@ -544,7 +544,7 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
     }
     try {
       if (typeof synapse === "object") {
-        if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message);
+        if (this.#isForState(consumer)) return this.#receiver.toStates(synapse, message, consumer);
         const isPreferred = !this.#prefersOtherConsumer(consumer, synapse, message);
         // A work queue has one copy of each job, for all subscribers.
         const isPaired = consumer.isShared && this.#provisioner.state.retention !== "workqueue";

@@ -299,3 +299,22 @@ test("a sender's timeout costs the same among many senders as among few", () => 
   };
   expect(readsForEach(200)).toBeLessThan(2 * readsForEach(10));
 });
+
+test.each([
+  ["a recent message", (it) => it.handleMessage({ sender: "x", sequence: 2 }, 9_000)],
+  ["a heartbeat", (it) => it.handleHeartbeat({ from: "x", latest: 1, intervalMs: 1_000 }, 9_000)],
+])("old messages from a stream are stale until their sender shows %s", (_, showLife) => {
+  const subscriber = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const staleness = () => [...subscriber.view.values()].map(({ isStale }) => isStale);
+  const receiveOld = (sequence, nowMs) => {
+    subscriber.handleMessage({ sender: "x", sequence }, nowMs, undefined, 60_000);
+    subscriber.put(`key ${sequence}`, sequence, { sender: "x", sequence });
+  };
+  receiveOld(0, 0);
+  expect(staleness()).toEqual([true]);
+  for (const nowMs of [4_900, 5_000]) subscriber.wake(nowMs);
+  receiveOld(1, 8_000);
+  expect(staleness()).toEqual([true, true]);
+  showLife(subscriber);
+  expect(staleness()).toEqual([false, false]);
+});

@@ -66,6 +66,8 @@ interface Sender {
   readonly ages: AgeRequests;
   /** See `confirmationCountOf`. */
   confirmationCount: number;
+  /** See `TopicSubscriber.hasOnlyOldMessages`. */
+  hasOnlyOldMessages: boolean;
   /** See `Snapshot.refusedKeys`. */
   refusedKeys?: readonly string[] | undefined;
 }
@@ -115,6 +117,11 @@ export class TopicSubscriber<T> {
     return this.#senders.get(id)?.liveness.isStale === false;
   }
 
+  /** Whether a sender was unknown or stale, and only old messages from a stream have arrived since. */
+  hasOnlyOldMessages(id: PlexusId): boolean {
+    return this.#senders.get(id)?.hasOnlyOldMessages === true;
+  }
+
   /** Whether anything has arrived from a sender. */
   knows(id: PlexusId): boolean {
     return this.#senders.has(id);
@@ -159,9 +166,16 @@ export class TopicSubscriber<T> {
   /**
    * Records the arrival of an ordinary message.
    * @param version It was not sent after this time, in microseconds by its sender's clock.
+   * @param missedMs How long it has waited in a stream, because this plexus was disconnected.
    * @returns True if the message is new, and must be passed to `put`.
    */
-  handleMessage({ sender: id, sequence }: MessageId, nowMs: number, version?: number): boolean {
+  handleMessage(
+    { sender: id, sequence }: MessageId,
+    nowMs: number,
+    version?: number,
+    missedMs = 0,
+  ): boolean {
+    const countsAsRunning = missedMs === 0 || this.isAlive(id);
     const sender = this.#senderOf(id);
     // `put` will return "full".
     if (sender === undefined) return true;
@@ -170,6 +184,8 @@ export class TopicSubscriber<T> {
       const isLate = liveness.measureMessage(this.view.wallClockMs() - version / 1_000);
       if (isLate) ages.doubtAfter(gaps.announcedUpTo);
     }
+    if (missedMs <= liveness.silenceMs) this.#recentMessageArrived(sender);
+    else if (!countsAsRunning && !liveness.sendsHeartbeats) this.#oldMessageArrived(sender);
     const hasOtherSigns = liveness.sendsHeartbeats || gaps.hasSnapshot;
     this.#updateLiveness(sender, { kind: hasOtherSigns ? "message" : "sign" }, nowMs);
     const isUnseen = gaps.messageArrived(sequence);
@@ -186,7 +202,7 @@ export class TopicSubscriber<T> {
     const sender = this.#senders.get(id.sender);
     if (sender === undefined) return "full";
     const { sequence } = id;
-    const { isStale } = sender.liveness;
+    const isStale = sender.liveness.isStale || sender.hasOnlyOldMessages;
     const result = this.view.put({ key, value, sender: id.sender, sequence, isStale, details });
     const change = sender.gaps.deferredChangeOf(sequence);
     if (change !== undefined) this.#applyChange(sender, sequence, change);
@@ -206,6 +222,7 @@ export class TopicSubscriber<T> {
       return;
     }
     const { liveness, gaps } = sender;
+    sender.hasOnlyOldMessages = false;
     this.#noteStore(from, message.storeId);
     this.#checkPunctuality(sender, message, nowMs);
     if (!liveness.isLate) this.view.conflicts?.heartbeatReceived(from);
@@ -238,6 +255,7 @@ export class TopicSubscriber<T> {
     this.view.setName(id, part.name);
     this.#noteStore(id, part.storeId);
     sender.refusedKeys = part.refusedKeys;
+    sender.hasOnlyOldMessages = false;
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
     gaps.snapshotApplied(part, knownUpTo, nowMs);
@@ -303,6 +321,21 @@ export class TopicSubscriber<T> {
     }
   }
 
+  /**
+   * The sender may have ended long ago, and has left no heartbeat by which to judge its clock. Its values
+   * are stale, but it gets a deadline, because its further messages are on their way; see `covers`.
+   */
+  #oldMessageArrived(sender: Sender): void {
+    sender.hasOnlyOldMessages = true;
+    if (!this.view.isStale(sender.id)) this.view.setStale(sender.id, true, "silent");
+  }
+
+  #recentMessageArrived(sender: Sender): void {
+    if (!sender.hasOnlyOldMessages) return;
+    sender.hasOnlyOldMessages = false;
+    this.#confirm(sender);
+  }
+
   /** True if a sender has reappeared, and its values stay stale until they are confirmed unchanged. */
   #isBack({ id, liveness }: Sender): boolean {
     return !liveness.isStale && this.view.isStale(id);
@@ -310,6 +343,7 @@ export class TopicSubscriber<T> {
 
   /** Makes the values of a sender that has come back fresh, unless their ages are in doubt. */
   #confirm(sender: Sender): void {
+    if (sender.hasOnlyOldMessages) return;
     const isConfirmed = this.#isBack(sender) && sender.ages.timelyUpTo === undefined;
     if (isConfirmed) this.view.setStale(sender.id, false);
   }
@@ -529,6 +563,7 @@ export class TopicSubscriber<T> {
       gaps: new GapRepair(),
       ages: new AgeRequests(),
       confirmationCount: 0,
+      hasOnlyOldMessages: false,
     };
     this.#senders.set(id, sender);
     return sender;

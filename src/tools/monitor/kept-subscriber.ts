@@ -64,7 +64,7 @@ export class KeptSubscriber extends SubscribingPlexus {
     // The replica would replace a missing key, decode a local value, and hold on to a stream's history.
     const isUsable = key !== undefined && !impulse.holdsSentValue && !isReplayed && !isBacklog;
     if (isUsable && kept?.takeMessage(value, impulse) === true) return;
-    const { version, sentAtMs, staleAfterMs, delivery } = impulse;
+    const { version, sentAtMs, staleAfterMs, delivery, missedAtMs } = impulse;
     const metadata = {
       key: key ?? "",
       version,
@@ -73,6 +73,7 @@ export class KeptSubscriber extends SubscribingPlexus {
       delivery,
       isReplayed,
       isBacklog,
+      missedAtMs,
     };
     const copy = Impulse.ofBytes(neuron, value, undefined, label, metadata);
     if (kept?.takeMessage(value, copy) === true) return;

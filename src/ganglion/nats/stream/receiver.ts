@@ -84,7 +84,7 @@ export class StreamReceiver {
    * Delivers a message from the consumer that a program of a service has for a state.
    * @throws {PeerError} if the id is invalid.
    */
-  toStates(synapse: NatsSynapse, message: StoredMessage): undefined {
+  toStates(synapse: NatsSynapse, message: StoredMessage, consumer: StreamConsumer): undefined {
     const { bytes, label, notes } = arrivalOf(message, synapse.topicHash);
     const delivery = this.#deliveryOf(message, 1, synapse.topicHash);
     if (this.#isOwn(label) || this.#forwarded.has(delivery.messageId)) {
@@ -94,10 +94,11 @@ export class StreamReceiver {
     // A state takes each message once, but the ack waits for its queue, which limits the backlog.
     const receipt = new PendingAck(message, 1, () => message.ack());
     const audience = audiences.broadcast;
+    const missedAtMs = consumer.missed.date(message);
     synapse.backlog.take({
       bytes,
       label,
-      notes: { delivery, receipt, audience, staysInProcess: true, ...notes },
+      notes: { delivery, receipt, audience, missedAtMs, staysInProcess: true, ...notes },
     });
     return undefined;
   }
@@ -148,6 +149,7 @@ export class StreamReceiver {
         receipt,
         isReplayed,
         isBacklog,
+        missedAtMs: consumer.missed.date(message),
         audience: isOwn ? audiences.returned : isShare ? audiences.share : undefined,
         staysInProcess: isOwn || pairing?.isMain === false,
         ...notes,

@@ -1,10 +1,12 @@
-/** A state that is cut off from a stream while keys are withdrawn. */
+/** A state that is cut off from a stream while keys are set and withdrawn. */
+import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@nats-io/transport-node";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
+import { silenceMsMax } from "../../../src/protocol/kept/sender-liveness.ts";
 import { Relay } from "../../support/relay.ts";
 import { join, streamName } from "./brewery.ts";
 import { startServer } from "./server.ts";
@@ -35,7 +37,7 @@ async function readerOf(server, neuron) {
     relay.target = undefined;
     relay.cut();
   };
-  return { state, received, disconnect, reconnect };
+  return { plexus, state, received, disconnect, reconnect };
 }
 
 test.each([
@@ -110,4 +112,60 @@ test("a setting returns if an override begins and ends during an outage", async 
   reconnect();
   await expect.poll(() => received).toContain("last");
   await expect.poll(() => state.entry("A")).toMatchObject(setting);
+});
+
+/** The stream dates its messages by the real clock. The margin allows for a stall at the reader's start. */
+const letMessagesAge = () => sleep(silenceMsMax + 2_500);
+
+test.each([
+  ["settings", SetPoint],
+  ["readings", Level],
+])("after a long outage, only the %s of running senders are ever fresh", async (_, neuron) => {
+  const server = await startServer({ jetstream: true });
+  const { plexus, state, received, disconnect, reconnect } = await readerOf(server, neuron);
+  const [freshKeys, handled] = [new Set(), new Map()];
+  state.on("change", ({ key }) => state.entry(key)?.isStale === false && freshKeys.add(key));
+  await plexus.react(neuron, ({ tank, probe }) => handled.set(tank, probe), { kept: true }).ready;
+  const spare = await program(server);
+  await spare.transmit(neuron, { tank: "shared", probe: "spare" });
+  await expect.poll(() => received).toContain("shared");
+  disconnect();
+  const [script, main] = [await program(server), await program(server)];
+  for (const tank of ["shared", "running"]) await main.transmit(neuron, { tank, probe: "main" });
+  for (const tank of ["withdrawn", "again"]) {
+    await script.transmit(neuron, { tank });
+    await script.flush();
+    script.withdraw(neuron, tank);
+  }
+  for (const tank of ["again", "ended"]) await script.transmit(neuron, { tank });
+  await script.close({ lingerMs: 30_000 });
+  await letMessagesAge();
+  reconnect();
+  const keys = ["again", "ended", "running", "shared"];
+  await expect.poll(() => new Set(received)).toEqual(new Set([...keys, "withdrawn"]));
+  await expect.poll(() => [...state.keys()].sort()).toEqual(keys);
+  const ofMain = { value: { probe: "main" }, isStale: false };
+  await expect.poll(() => state.entry("shared")).toMatchObject(ofMain);
+  await expect.poll(() => handled.get("shared")).toBe("main");
+  await expect.poll(() => freshKeys).toEqual(new Set(["running", "shared"]));
+});
+
+test("the reading of a non-plexo sender ages during an outage", async () => {
+  const server = await startServer({ jetstream: true });
+  const { plexus, state, received, disconnect, reconnect } = await readerOf(server, Level);
+  const recent = plexus.state(Level, { staleAfterMs: silenceMsMax });
+  await recent.ready;
+  const reasons = [];
+  recent.on("change", ({ key }) => reasons.push(recent.entry(key).stale?.reason));
+  disconnect();
+  const bare = await connect({ servers: server.address });
+  onTestFinished(() => bare.close());
+  bare.publish(Level.name, JSON.stringify({ tank: "A" }));
+  await bare.flush();
+  await letMessagesAge();
+  reconnect();
+  await expect.poll(() => received).toContain("A");
+  await expect.poll(() => new Set(reasons)).toEqual(new Set(["expired"]));
+  expect(state.entry("A").isStale).toBe(false);
+  expect(state.entry("A").ageMs).toBeGreaterThan(silenceMsMax);
 });
