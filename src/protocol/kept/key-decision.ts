@@ -78,10 +78,9 @@ export function currentOf<V extends { readonly isStale: boolean }>(
 
 /** The stale reason that a value shows. A mismatch comes first, because that value is not just old. */
 export function earliestOf(doubts: Doubts): ViewedStaleness | undefined {
-  const { mismatch, replaced, hidden, own, sender, missed } = doubts;
-  return (
-    mismatch ?? earlierOf(earlierOf(replaced, earlierOf(hidden, own)), earlierOf(sender, missed))
-  );
+  const { mismatch, replaced, hidden, own, sender, unheard, missed } = doubts;
+  const ofSender = earlierOf(earlierOf(sender, unheard), missed);
+  return mismatch ?? earlierOf(earlierOf(replaced, earlierOf(hidden, own)), ofSender);
 }
 
 export function earlierOf(

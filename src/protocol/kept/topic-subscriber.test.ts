@@ -318,3 +318,25 @@ test.each([
   showLife(subscriber);
   expect(staleness()).toEqual([false, false]);
 });
+
+function receive(subscriber, sender, missedMs) {
+  subscriber.handleMessage({ sender, sequence: 0 }, 0, undefined, missedMs);
+  subscriber.put("A", sender, { sender, sequence: 0 });
+}
+
+test("the value of an old message outlives a withdrawal by a sender that is heard first", () => {
+  const subscriber = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  for (const sender of ["x", "y"]) receive(subscriber, sender, 60_000);
+  subscriber.handleHeartbeat({ from: "y", latest: 1, withdrawn: 0, intervalMs: 1_000 }, 10);
+  expect(subscriber.view.current("A")).toMatchObject({ value: "x", isStale: true });
+  subscriber.handleHeartbeat({ from: "x", latest: 0, intervalMs: 1_000 }, 20);
+  expect(subscriber.view.current("A")).toMatchObject({ value: "x", isStale: false });
+});
+
+test("the value of an old message replaces that of a sender that has closed", () => {
+  const subscriber = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  receive(subscriber, "x", 0);
+  subscriber.handleHeartbeat({ from: "x", latest: 0, intervalMs: 0 }, 0);
+  receive(subscriber, "y", 60_000);
+  expect(subscriber.view.all("A").map(({ value }) => value)).toEqual(["y"]);
+});

@@ -66,8 +66,8 @@ interface Sender {
   readonly ages: AgeRequests;
   /** See `confirmationCountOf`. */
   confirmationCount: number;
-  /** See `TopicSubscriber.hasOnlyOldMessages`. */
-  hasOnlyOldMessages: boolean;
+  /** True if it was unknown or stale, and only old messages from a stream have arrived since. */
+  isUnheard: boolean;
   /** See `Snapshot.refusedKeys`. */
   refusedKeys?: readonly string[] | undefined;
 }
@@ -115,11 +115,6 @@ export class TopicSubscriber<T> {
   /** Whether the values of a remote sender count as fresh. */
   isAlive(id: PlexusId): boolean {
     return this.#senders.get(id)?.liveness.isStale === false;
-  }
-
-  /** Whether a sender was unknown or stale, and only old messages from a stream have arrived since. */
-  hasOnlyOldMessages(id: PlexusId): boolean {
-    return this.#senders.get(id)?.hasOnlyOldMessages === true;
   }
 
   /** Whether anything has arrived from a sender. */
@@ -184,8 +179,9 @@ export class TopicSubscriber<T> {
       const isLate = liveness.measureMessage(this.view.wallClockMs() - version / 1_000);
       if (isLate) ages.doubtAfter(gaps.announcedUpTo);
     }
-    if (missedMs <= liveness.silenceMs) this.#recentMessageArrived(sender);
-    else if (!countsAsRunning && !liveness.sendsHeartbeats) this.#oldMessageArrived(sender);
+    // Without an earlier heartbeat, its version cannot show that the message is late.
+    if (missedMs <= liveness.silenceMs) this.#setUnheard(sender, false);
+    else if (!countsAsRunning && !liveness.sendsHeartbeats) this.#setUnheard(sender, true);
     const hasOtherSigns = liveness.sendsHeartbeats || gaps.hasSnapshot;
     this.#updateLiveness(sender, { kind: hasOtherSigns ? "message" : "sign" }, nowMs);
     const isUnseen = gaps.messageArrived(sequence);
@@ -202,8 +198,10 @@ export class TopicSubscriber<T> {
     const sender = this.#senders.get(id.sender);
     if (sender === undefined) return "full";
     const { sequence } = id;
-    const isStale = sender.liveness.isStale || sender.hasOnlyOldMessages;
-    const result = this.view.put({ key, value, sender: id.sender, sequence, isStale, details });
+    const { isStale } = sender.liveness;
+    const { isUnheard } = sender;
+    const arrival = { key, value, sender: id.sender, sequence, isStale, isUnheard, details };
+    const result = this.view.put(arrival);
     const change = sender.gaps.deferredChangeOf(sequence);
     if (change !== undefined) this.#applyChange(sender, sequence, change);
     return result;
@@ -222,7 +220,7 @@ export class TopicSubscriber<T> {
       return;
     }
     const { liveness, gaps } = sender;
-    sender.hasOnlyOldMessages = false;
+    this.#setUnheard(sender, false);
     this.#noteStore(from, message.storeId);
     this.#checkPunctuality(sender, message, nowMs);
     if (!liveness.isLate) this.view.conflicts?.heartbeatReceived(from);
@@ -255,7 +253,7 @@ export class TopicSubscriber<T> {
     this.view.setName(id, part.name);
     this.#noteStore(id, part.storeId);
     sender.refusedKeys = part.refusedKeys;
-    sender.hasOnlyOldMessages = false;
+    this.#setUnheard(sender, false);
     this.#updateLiveness(sender, { kind: "sign" }, nowMs);
     this.#applyValues(part);
     gaps.snapshotApplied(part, knownUpTo, nowMs);
@@ -321,19 +319,11 @@ export class TopicSubscriber<T> {
     }
   }
 
-  /**
-   * The sender may have ended long ago, and has left no heartbeat by which to judge its clock. Its values
-   * are stale, but it gets a deadline, because its further messages are on their way; see `covers`.
-   */
-  #oldMessageArrived(sender: Sender): void {
-    sender.hasOnlyOldMessages = true;
-    if (!this.view.isStale(sender.id)) this.view.setStale(sender.id, true, "silent");
-  }
-
-  #recentMessageArrived(sender: Sender): void {
-    if (!sender.hasOnlyOldMessages) return;
-    sender.hasOnlyOldMessages = false;
-    this.#confirm(sender);
+  /** Its liveness does not change, because nothing shows that it has ended; see `Doubts.unheard`. */
+  #setUnheard(sender: Sender, isUnheard: boolean): void {
+    if (sender.isUnheard === isUnheard) return;
+    sender.isUnheard = isUnheard;
+    this.view.conflicts?.setUnheard(sender.id, isUnheard);
   }
 
   /** True if a sender has reappeared, and its values stay stale until they are confirmed unchanged. */
@@ -343,7 +333,6 @@ export class TopicSubscriber<T> {
 
   /** Makes the values of a sender that has come back fresh, unless their ages are in doubt. */
   #confirm(sender: Sender): void {
-    if (sender.hasOnlyOldMessages) return;
     const isConfirmed = this.#isBack(sender) && sender.ages.timelyUpTo === undefined;
     if (isConfirmed) this.view.setStale(sender.id, false);
   }
@@ -563,7 +552,7 @@ export class TopicSubscriber<T> {
       gaps: new GapRepair(),
       ages: new AgeRequests(),
       confirmationCount: 0,
-      hasOnlyOldMessages: false,
+      isUnheard: false,
     };
     this.#senders.set(id, sender);
     return sender;

@@ -79,6 +79,8 @@ export interface Arrival<T> {
   readonly sequence: number | undefined;
   /** True if its sender is stale. */
   readonly isStale: boolean;
+  /** See `Doubts.unheard`. */
+  readonly isUnheard?: boolean;
   readonly details?: ArrivalDetails | undefined;
 }
 
@@ -86,6 +88,8 @@ export interface Arrival<T> {
 export interface Doubts {
   /** Set while its sender is stale. Only such a value can be evicted. */
   readonly sender?: ViewedStaleness | undefined;
+  /** Set while only old messages of its sender have arrived. That may still run, so the value is not evicted. */
+  readonly unheard?: ViewedStaleness | undefined;
   /** Set for good when the value is marked, or a later one of its sender cannot be used. */
   readonly own?: ViewedStaleness | undefined;
   /** Set for good if its schema gives it another meaning, and as `delayed` while that is expected. */

@@ -150,6 +150,25 @@ test.each([
   await expect.poll(() => freshKeys).toEqual(new Set(["running", "shared"]));
 });
 
+test("a handler follows the state while the sender of a missed reading is lost and returns", async () => {
+  const server = await startServer({ jetstream: true });
+  const { plexus, disconnect, reconnect } = await readerOf(server, Level);
+  const probes = [];
+  await plexus.react(Level, ({ probe }) => probes.push(probe), { kept: true }).ready;
+  const main = await program(server);
+  await main.transmit(Level, { tank: "A", probe: "main" });
+  await expect.poll(() => probes).toEqual(["main"]);
+  disconnect();
+  const mobile = await readerOf(server, SetPoint);
+  await mobile.plexus.transmit(Level, { tank: "A", probe: "mobile" }, { confirm: true });
+  mobile.disconnect();
+  await letMessagesAge();
+  reconnect();
+  await expect.poll(() => probes.slice(-2)).toEqual(["mobile", "main"]);
+  mobile.reconnect();
+  await expect.poll(() => probes.at(-1)).toBe("mobile");
+});
+
 test("the reading of a non-plexo sender ages during an outage", async () => {
   const server = await startServer({ jetstream: true });
   const { plexus, state, received, disconnect, reconnect } = await readerOf(server, Level);
