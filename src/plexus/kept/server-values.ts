@@ -238,7 +238,7 @@ export class ServerValues {
     const value = { ...entry, details, impulse: mismatch ? impulse.copy(mismatch) : impulse };
     this.#hasHadValue = true;
     this.byKey.set(key, value);
-    if (view.all(key).length > 0) this.#hide(key);
+    if (view.all(key).length > 0) this.#hide(value);
     this.#owner.added(value, isForReactants && !wasEvicted);
   }
 
@@ -266,9 +266,9 @@ export class ServerValues {
     return this.#watches.size > 0 && this.#areServersRead !== false;
   }
 
-  #hide(key: string): void {
+  #hide({ key, sender, impulse }: ServerValue): void {
     this.hiddenKeys.add(key);
-    this.#owner.view.conflicts?.outdate(key);
+    this.#owner.view.conflicts?.outdate(key, { origin: sender, version: versionOf(impulse) ?? 0 });
   }
 
   #delete(key: string): boolean {
@@ -318,7 +318,7 @@ export class ServerValues {
     const stored = this.byKey.get(key);
     const hasValues = stored !== undefined && this.#owner.view.all(key).length > 0;
     if (stored && hasValues && this.#isNewest(key, stored.impulse, stored.stale?.sinceMs ?? 0)) {
-      this.#hide(key);
+      this.#hide(stored);
     } else if (!hasValues && this.hiddenKeys.has(key) && this.#learnsOfDeletions) {
       // Only older values have gone. The server reports the deletion of its own.
       this.hiddenKeys.delete(key);

@@ -54,6 +54,7 @@ export function decideKey<T, V extends ViewedValue<T>>(
     const before = value.doubts;
     const isReplaced =
       before.isOutdated === true ||
+      before.storedLater !== undefined ||
       before.isUnproven === true ||
       index < lastMismatch ||
       (onlyFresh !== undefined && !isSameMessage(value, onlyFresh)) ||

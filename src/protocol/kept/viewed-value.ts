@@ -84,6 +84,12 @@ export interface Arrival<T> {
   readonly details?: ArrivalDetails | undefined;
 }
 
+/** Identifies a value that only a server has delivered. */
+export interface StoredLater {
+  readonly origin: PlexusId | undefined;
+  readonly version: number;
+}
+
 /** What speaks against a value. `decideKey` derives the last two members from the other values of its key. */
 export interface Doubts {
   /** Set while its sender is stale. Only such a value can be evicted. */
@@ -98,6 +104,8 @@ export interface Doubts {
   readonly missed?: ViewedStaleness | undefined;
   /** True if a later durable value has gone without a withdrawal. */
   readonly isOutdated?: boolean | undefined;
+  /** Set from when a server has a later value until that arrives from its sender, which may withdraw it. */
+  readonly storedLater?: StoredLater | undefined;
   /** True if a later value has become stale, and this one's sender has sent no heartbeat since that arrived. */
   readonly isUnproven?: boolean | undefined;
   /** True if a later value has been withdrawn, and this one's sender has sent no heartbeat since. */

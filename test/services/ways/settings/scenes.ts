@@ -66,6 +66,8 @@ export const scenes: readonly Scene[] = [
     // A server of 0.7 deletes the setting together with the override's value in the bucket.
     holds: ({ servers, storage }) => servers.name !== "0.7" || storage === "file",
     async run({ site, newKeys }) {
+      // In 0.6, the setting stays stale if the bucket delivers an override before its sender is known.
+      if (site.plan.servers.name === "0.6") await newKeys({ writers: [site.scheduler] }).set(0);
       const keys = newKeys();
       await keys.set(20);
       await keys.set(4, site.scheduler);
