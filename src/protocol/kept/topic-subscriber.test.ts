@@ -340,3 +340,11 @@ test("the value of an old message replaces that of a sender that has closed", ()
   receive(subscriber, "y", 60_000);
   expect(subscriber.view.all("A").map(({ value }) => value)).toEqual(["y"]);
 });
+
+test("the value of an old message shows that its sender has closed", () => {
+  const subscriber = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  receive(subscriber, "x", 60_000);
+  subscriber.handleHeartbeat({ from: "x", latest: 0, intervalMs: 0 }, 10);
+  expect(subscriber.view.current("A").stale.reason).toBe("closed");
+  expect(subscriber.view.current("A").doubts.unheard).toBeUndefined();
+});

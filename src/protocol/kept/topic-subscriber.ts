@@ -217,6 +217,7 @@ export class TopicSubscriber<T> {
       this.view.conflicts?.heartbeatReceived(from);
       this.#stores.set(from, message.storeId);
       this.#updateLiveness(sender, { kind: "close-notice" }, nowMs);
+      this.#setUnheard(sender, false);
       return;
     }
     const { liveness, gaps } = sender;

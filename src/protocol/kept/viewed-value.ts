@@ -104,8 +104,8 @@ export interface Doubts {
   readonly missed?: ViewedStaleness | undefined;
   /** True if a later durable value has gone without a withdrawal. */
   readonly isOutdated?: boolean | undefined;
-  /** Set from when a server has a later value until that arrives from its sender, which may withdraw it. */
-  readonly storedLater?: StoredLater | undefined;
+  /** A server's later values, one for each origin, until they arrive from their senders. Never empty. */
+  readonly storedLater?: readonly StoredLater[] | undefined;
   /** True if a later value has become stale, and this one's sender has sent no heartbeat since that arrived. */
   readonly isUnproven?: boolean | undefined;
   /** True if a later value has been withdrawn, and this one's sender has sent no heartbeat since. */

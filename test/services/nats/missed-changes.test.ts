@@ -175,10 +175,13 @@ test("the reading of a non-plexo sender ages during an outage", async () => {
   const recent = plexus.state(Level, { staleAfterMs: silenceMsMax });
   await recent.ready;
   const reasons = [];
-  recent.on("change", ({ key }) => reasons.push(recent.entry(key).stale?.reason));
-  disconnect();
+  recent.on("change", ({ key }) => key === "A" && reasons.push(recent.entry(key).stale?.reason));
   const bare = await connect({ servers: server.address });
   onTestFinished(() => bare.close());
+  // Gives the reader the server's time once more, in case of a stall at its start.
+  bare.publish(Level.name, JSON.stringify({ tank: "first" }));
+  await expect.poll(() => received).toContain("first");
+  disconnect();
   bare.publish(Level.name, JSON.stringify({ tank: "A" }));
   await bare.flush();
   await letMessagesAge();

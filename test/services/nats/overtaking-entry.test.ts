@@ -51,24 +51,32 @@ async function openRelay({ port }) {
   };
 }
 
-test("a program's setting returns after an override that the bucket has delivered first", async () => {
-  const server = await startServer({ jetstream: true });
-  const relay = await openRelay(server);
-  const [owner, reader] = [await program(relay), await program(server)];
-  const states = [owner.state(Target), reader.state(Target)];
-  await Promise.all(states.map(({ ready }) => ready));
-  const expectFresh = async (degrees) => {
-    const entry = { value: { degrees }, isStale: false };
-    await expect.poll(() => states.map((state) => state.entry("A"))).toMatchObject([entry, entry]);
-  };
-  await owner.transmit(Target, { tank: "A", degrees: 20 });
-  await expectFresh(20);
-  const scheduler = await program(server);
-  relay.hold();
-  await scheduler.transmit(Target, { tank: "A", degrees: 4 });
-  await expect.poll(() => states[0].entry("A").stale?.reason).toBe("restored");
-  relay.release();
-  await expectFresh(4);
-  scheduler.withdraw(Target, "A");
-  await expectFresh(20);
-});
+test.each([1, 2])(
+  "a setting returns after %d overrides that the bucket has delivered first",
+  async (count) => {
+    const server = await startServer({ jetstream: true });
+    const relay = await openRelay(server);
+    const [owner, reader] = [await program(relay), await program(server)];
+    const states = [owner.state(Target), reader.state(Target)];
+    await Promise.all(states.map(({ ready }) => ready));
+    const expectFresh = async (degrees) => {
+      const entry = { value: { degrees }, isStale: false };
+      await expect
+        .poll(() => states.map((state) => state.entry("A")))
+        .toMatchObject([entry, entry]);
+    };
+    await owner.transmit(Target, { tank: "A", degrees: 20 });
+    await expectFresh(20);
+    const schedulers = await Promise.all(Array.from({ length: count }, () => program(server)));
+    relay.hold();
+    for (const [degrees, scheduler] of schedulers.entries()) {
+      await scheduler.transmit(Target, { tank: "A", degrees });
+      const stored = { value: { degrees }, stale: { reason: "restored" } };
+      await expect.poll(() => states[0].entry("A")).toMatchObject(stored);
+    }
+    relay.release();
+    await expectFresh(count - 1);
+    for (const scheduler of schedulers) scheduler.withdraw(Target, "A");
+    await expectFresh(20);
+  },
+);
