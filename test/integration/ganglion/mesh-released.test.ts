@@ -40,6 +40,8 @@ test.for([
     [older, newer],
     [newer, older],
   ] as const) {
+    // Both start together, and a stall can outlast the search of `ask`.
+    await from.plexus.ready(`dev.mesh.To${to.name}.json`);
     expect(await from.plexus.ask(from.questionOf(to.name), "hello")).toBe(`hello, ${to.name}`);
     await from.plexus.transmit(from.Text, from.name);
     await expect.poll(() => to.texts).toContain(from.name);
