@@ -14,7 +14,7 @@ const compilerOptions = {
   module: "ESNext",
   moduleResolution: "bundler",
   jsx: "react-jsx",
-  types: ["node"],
+  types: ["node", "vite/client"],
   skipLibCheck: true,
   noEmit: true,
 };
@@ -38,7 +38,8 @@ test("all TSX of the manual compiles with each connection.ts, and so do the file
   const rendered = blockWith(guide, "emptyStore");
   const app = rendered.replace(/^export const client .*/m, blockWith(guide, "shared.client"));
   expect(app).not.toBe(rendered);
-  const connections = { browser: blockWith(guide, "// connection.ts"), rendered, app };
+  const browser = blockWith(guide, "// connection.ts") + blockWith(guide, "import.meta.hot");
+  const connections = { browser, rendered, app };
   for (const [folder, connection] of Object.entries(connections)) {
     write(`${folder}/types.ts`, blockWith(guide, "// types.ts"));
     write(`${folder}/connection.ts`, connection);

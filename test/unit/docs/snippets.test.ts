@@ -40,8 +40,8 @@ const assumed: Readonly<Record<string, string>> = {
     }`,
   "test/docs/types.ts": `
     import type { Neuron, Question } from "plexo";
+    export declare const Adjust: Question<Reading, Reading>;
     export declare const SetPoint: Neuron<Reading>;
-    export declare const SetTarget: Question<Reading, Reading>;
     export declare const Temperature: Neuron<{ tank: string; celsius: number }>;`,
   "test/docs/released/types.ts": `export * from "../types.js";`,
   "test/docs/reading_pb.ts": `
