@@ -13,9 +13,10 @@ import type { Talk } from "../../core/talk.ts";
 import { systemClock } from "../../io/clock.ts";
 import type { MessageId } from "../../protocol/kept/topic-subscriber.ts";
 import { skewMsMax, versionOf } from "../../protocol/kept/version.ts";
+import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import { UsageError } from "../../util/errors.ts";
 import { type ConfirmationCounter, DeleteMarkers } from "./delete-markers.ts";
-import { RecordOrigins } from "./record-origins.ts";
+import { OutdatedRecords } from "./outdated-records.ts";
 import type { ReplicaView } from "./replica-view.ts";
 
 export interface ServerValue extends SourceEntry<unknown> {
@@ -65,8 +66,8 @@ export class ServerValues {
   /** The keys for which senders have older durable values. */
   readonly hiddenKeys: Set<string> = new Set();
   readonly markers: DeleteMarkers;
+  readonly outdated: OutdatedRecords;
   readonly #owner: ServerValuesOwner;
-  readonly #recordOrigins = new RecordOrigins();
   readonly #watches = new Map<ServerStore, StoreWatch>();
   /** True once there has been a value. A server's last message is not fetched after that. */
   #hasHadValue = false;
@@ -83,6 +84,7 @@ export class ServerValues {
   constructor(owner: ServerValuesOwner) {
     this.#owner = owner;
     this.markers = new DeleteMarkers(owner.view, owner.confirmationCountOf);
+    this.outdated = new OutdatedRecords(owner.view);
   }
 
   /** How many stores owe their values; see `StoreWatch.problem`. */
@@ -126,14 +128,14 @@ export class ServerValues {
     let isUpToDate = false;
     const watch = store.watch(this.#owner.neuron.name, {
       stored: (key, impulse, storedAt, entry) => {
-        this.#recordOrigins.note(entry);
+        this.outdated.note(key, entry);
         this.markers.delete(key);
         const isNewer = isUpToDate;
         this.#change(key, impulse, () => this.#stored(key, impulse, storedAt, isNewer));
       },
       withdrawn: (key, _at, marker) => {
         this.#owner.withdrawn?.(key);
-        if (marker?.writer !== undefined) this.#dropCopies(key, marker.version);
+        this.outdated.deleted(key, marker);
       },
       markerAdded: (key, marker) => this.markers.add(key, marker),
       deleted: (key, isWithdrawal) => {
@@ -156,13 +158,13 @@ export class ServerValues {
     if (!this.#isClosed) this.#owner.caughtUp();
   }
 
-  /** Each server withdraws its copy of a deleted record, but one that is killed or paused cannot. */
-  #dropCopies(key: string, markerVersion: number): void {
-    const { view } = this.#owner;
-    for (const value of [...view.all(key)]) {
-      const { origin, version = Number.POSITIVE_INFINITY } = value;
-      if (version < markerVersion && this.#recordOrigins.has(origin)) view.withdrawEarly(value);
-    }
+  /**
+   * Removes a value of a snapshot that is fresh only because the later record has been deleted.
+   * @returns True if it has done so.
+   */
+  dropLateCopy(value: ViewedValue<unknown>): boolean {
+    const isLaterDue = this.#awaited.has(value.key) || this.#held.has(value.key);
+    return !value.isStale && !isLaterDue && this.outdated.dropIfOutdated(value);
   }
 
   async #fetchLast(carrier: Talk): Promise<void> {
