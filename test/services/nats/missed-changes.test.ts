@@ -1,6 +1,9 @@
 /** A state that is cut off from a stream while keys are set and withdrawn. */
+import { once } from "node:events";
+import { createServer } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect } from "@nats-io/transport-node";
+import { ClientServer } from "plexo/client/server";
 import { expect, onTestFinished, test } from "vitest";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
@@ -10,7 +13,7 @@ import { silenceMsMax } from "../../../src/protocol/kept/sender-liveness.ts";
 import { Relay } from "../../support/relay.ts";
 import { join, streamName } from "./brewery.ts";
 import { startServer } from "./server.ts";
-import { startReplica, Target } from "./settings-site.ts";
+import { pageOf, startReplica, Target } from "./settings-site.ts";
 
 const brewery = new Namespace("dev.brewery");
 const keep = ({ tank }) => tank;
@@ -167,6 +170,34 @@ test("a handler follows the state while the sender of a missed reading is lost a
   await expect.poll(() => probes.slice(-2)).toEqual(["mobile", "main"]);
   mobile.reconnect();
   await expect.poll(() => probes.at(-1)).toBe("mobile");
+});
+
+test("a page that subscribes while a sender is unheard gets its value when it returns", async () => {
+  const server = await startServer({ jetstream: true });
+  const { plexus, state, disconnect, reconnect } = await readerOf(server, Level);
+  const http = createServer().listen(0, "127.0.0.1");
+  onTestFinished(() => void http.close());
+  await once(http, "listening");
+  const pages = new ClientServer(plexus, { server: http, types: [Level] });
+  onTestFinished(() => pages.close());
+  const page = pageOf(`ws://127.0.0.1:${http.address().port}`);
+  await page.state(Level).ready;
+  disconnect();
+  const mobile = await readerOf(server, SetPoint);
+  for (const tank of ["A", "B"])
+    await mobile.plexus.transmit(Level, { tank, percent: 1 }, { confirm: true });
+  mobile.disconnect();
+  await letMessagesAge();
+  reconnect();
+  await expect.poll(() => state.entry("B")?.stale?.reason).toBe("silent");
+  const handled = [];
+  await page.react(Level, (level) => void handled.push(level), { kept: true }).ready;
+  expect(handled).toEqual([]);
+  mobile.reconnect();
+  await expect.poll(() => state.entry("B")?.isStale).toBe(false);
+  await mobile.plexus.transmit(Level, { tank: "B", percent: 2 });
+  await expect.poll(() => handled.at(-1)).toEqual({ tank: "B", percent: 2 });
+  expect(handled.map(({ tank, percent }) => `${tank}${percent}`)).toEqual(["A1", "B1", "B2"]);
 });
 
 test("the reading of a non-plexo sender ages during an outage", async () => {

@@ -1,0 +1,51 @@
+/** Sends the kept values with which a subscription with `kept` begins. */
+import type { SourceEntry } from "../../core/state.ts";
+import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
+import type { MessageFeed, Subscriber } from "./message-feed.ts";
+import type { Judged, StateFeed } from "./state-feed.ts";
+
+/** An entry that comes from a bucket has neither member. */
+type Entry = SourceEntry<Uint8Array> & Partial<Pick<ViewedValue<unknown>, "sequence" | "doubts">>;
+
+/**
+ * Sends the fresh values now. A value whose sender is still unheard after an outage follows when it turns
+ * fresh, because the subscriber has missed its message.
+ * @returns A function that ends the wait for those values; undefined if there are none.
+ */
+export function sendInitialValues(
+  state: StateFeed,
+  feed: MessageFeed,
+  subscriber: Subscriber,
+): (() => void) | undefined {
+  const awaited = new Set<string>();
+  for (const key of state.keysAmong(subscriber.keys)) {
+    for (const value of state.freshOf(key)) send(value, feed, subscriber);
+    for (const entry of state.source.all(key)) if (isUnheard(entry)) awaited.add(idOf(entry));
+  }
+  if (awaited.size === 0) return undefined;
+  const watch = state.source.watch((key) => {
+    if (!state.source.all(key).some((entry) => awaited.has(idOf(entry)))) return;
+    for (const value of state.freshOf(key)) {
+      if (awaited.delete(idOf(value.entry))) send(value, feed, subscriber);
+    }
+    if (awaited.size === 0) watch.unsubscribe();
+  });
+  return () => watch.unsubscribe();
+}
+
+function send(value: Judged, feed: MessageFeed, subscriber: Subscriber): void {
+  const { entry, payload, mismatch, incident } = value;
+  const { key, sender, details } = entry;
+  const members = { sender, key: key || undefined, sentAtMs: details?.sentAtMs };
+  subscriber.output.report(incident);
+  if (payload !== undefined) subscriber.offer(feed.tailOf(payload, members, mismatch));
+  else if (incident === undefined) subscriber.miss();
+}
+
+function isUnheard({ doubts }: Entry): boolean {
+  return doubts?.unheard !== undefined && doubts.sender === undefined;
+}
+
+function idOf({ sender, sequence }: Entry): string {
+  return `${sender} ${sequence}`;
+}
