@@ -87,7 +87,7 @@ export class Expiry {
     const ownMs = this.#staleAfterMs ?? sentMs;
     const staleAfterMs = this.#onlyShortens ? Math.min(ownMs, sentMs) : ownMs;
     if (staleAfterMs === Infinity || this.#expired.has(value)) return Infinity;
-    const ageMs = details.recordedAgeMs?.();
+    const ageMs = details.recordedAgeMs?.(value.keptAtMs);
     const keptAtMs = ageMs === undefined ? value.keptAtMs : nowMs - ageMs;
     const atMs = keptAtMs + (details.age === "unknown" ? 0 : staleAfterMs);
     if (atMs > nowMs + roundingMs) return atMs;

@@ -36,7 +36,7 @@ export interface ValueDetails {
   /** When a stream stored its message, by the server's clock. */
   readonly storedAtMs?: number | undefined;
   /** Its age by the times of a replay or a stream. Unlike `keptAtMs`, it does not order values. */
-  readonly recordedAgeMs?: (() => number) | undefined;
+  readonly recordedAgeMs?: ((keptAtMs: number) => number) | undefined;
   /** `exact` if its sender has measured it just now; `unknown` if it may be of any age. */
   readonly age?: "exact" | "unknown" | undefined;
   /** The age at which its sender wants it to become stale. */
