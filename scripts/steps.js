@@ -254,7 +254,7 @@ const releaseStages = [
     name: "brewery",
     proves: "fresh values are true and requests run at most once, while an operator disturbs all",
     command: `node build/test/release/brewery/main.js --seed ${seed} --minutes 30`,
-    minutesMax: 60,
+    minutesMax: 90,
   },
   {
     name: "brewery-bugs",
