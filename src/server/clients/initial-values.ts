@@ -4,8 +4,8 @@ import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import type { MessageFeed, Subscriber } from "./message-feed.ts";
 import type { Judged, StateFeed } from "./state-feed.ts";
 
-/** An entry that comes from a bucket has neither member. */
-type Entry = SourceEntry<Uint8Array> & Partial<Pick<ViewedValue<unknown>, "sequence" | "doubts">>;
+/** An entry that comes from a bucket has no doubts. */
+type Entry = SourceEntry<Uint8Array> & Partial<Pick<ViewedValue<unknown>, "doubts">>;
 
 /**
  * Sends the fresh values now. A value whose sender is still unheard after an outage follows when it turns

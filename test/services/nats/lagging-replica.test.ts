@@ -19,12 +19,13 @@ async function startSite() {
   const states = [plexus.state(Target), prompt.page.state(Target)];
   const [handled, ...fresh] = [[], [], []];
   for (const [index, state] of states.entries()) {
-    state.on("change", ({ value, isStale }) => {
-      if (value && !isStale && fresh[index].at(-1) !== value.degrees)
+    state.on("change", ({ key, value, isStale }) => {
+      if (key === "A" && value && !isStale && fresh[index].at(-1) !== value.degrees)
         fresh[index].push(value.degrees);
     });
   }
-  await plexus.react(Target, ({ degrees }) => void handled.push(degrees), { kept: true }).ready;
+  const handle = ({ tank, degrees }) => void (tank === "A" && handled.push(degrees));
+  await plexus.react(Target, handle, { kept: true }).ready;
   await Promise.all([...states, lagging.plexus.state(Target)].map(({ ready }) => ready));
   return { relay, socketsToNats, plexus, prompt, lagging, states, handled, fresh };
 }
@@ -48,7 +49,7 @@ test.each(["prompt", "lagging"] as const)(
     await prompt.set("A", 20);
     await expectAll(states, { A: 20 });
     await expect.poll(() => handled).toContain(20);
-    expect([handled, ...fresh]).toEqual(Array(3).fill([1, 9, 20]));
+    for (const values of [handled, ...fresh]) expect(values).toEqual([1, 9, 20]);
   },
 );
 
@@ -59,6 +60,7 @@ test("a copy that arrives after the deletion does not bring the setting back", a
   let probeCount = 0;
   for (const reader of [plexus, prompt.plexus])
     await reader.react(Probe, () => void probeCount++).ready;
+  // The readers know the replica as a sender.
   await lagging.set("B", 0);
   await expectAll(states, { B: 0 });
 
@@ -84,8 +86,8 @@ test("a copy that arrives after the deletion does not bring the setting back", a
   expect(states[0].entry("A")).toBeUndefined();
   release();
 
-  await prompt.set("B", 20);
-  await expectAll(states, { B: 20 });
+  await prompt.set("A", 20);
+  await expectAll(states, { A: 20, B: 0 });
   await expect.poll(() => handled).toContain(20);
-  expect([handled, ...fresh]).toEqual(Array(3).fill([0, 1, 9, 20]));
+  for (const values of [handled, ...fresh]) expect(values).toEqual([1, 9, 20]);
 });

@@ -10,6 +10,7 @@ import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
 import { Plexus } from "../../../src/plexus/plexus.ts";
 import { silenceMsMax } from "../../../src/protocol/kept/sender-liveness.ts";
+import { paceClock } from "../../support/paced-clock.ts";
 import { Relay } from "../../support/relay.ts";
 import { join, streamName } from "./brewery.ts";
 import { startServer } from "./server.ts";
@@ -188,6 +189,8 @@ test("a page that subscribes while a sender is unheard gets its value when it re
     await mobile.plexus.transmit(Level, { tank, percent: 1 }, { confirm: true });
   mobile.disconnect();
   await letMessagesAge();
+  // The page must subscribe before the sender counts as lost.
+  paceClock();
   reconnect();
   await expect.poll(() => state.entry("B")?.stale?.reason).toBe("silent");
   const handled = [];
