@@ -36,14 +36,16 @@ export class OutdatedRecords {
     for (const value of [...this.#view.all(key)]) this.dropIfOutdated(value);
   }
 
+  /** The bucket may return without its data, and a server may then restore an older record. */
+  interrupted(): void {
+    this.#versions.clear();
+  }
+
   /** A server announces a deletion before the bucket has the marker. */
-  withdrawing({ key, origin, version = 0 }: ViewedValue<unknown>): void {
+  withdrawing({ key, version = 0 }: ViewedValue<unknown>): void {
     if (!this.#versions.has(key)) return;
     for (const value of [...this.#view.all(key)]) {
-      if (!this.#isRecordBelow(value, version)) continue;
-      // A server has one value for each key, so this holds even if the bucket's entry is still on its way.
-      if (value.origin === origin) this.#view.withdrawEarly(value);
-      else this.dropIfOutdated(value);
+      if (this.#isRecordBelow(value, version)) this.dropIfOutdated(value);
     }
   }
 

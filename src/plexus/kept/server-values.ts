@@ -147,6 +147,7 @@ export class ServerValues {
         });
       },
       caughtUp: () => void this.#caughtUp(),
+      interrupted: () => this.outdated.interrupted(),
     });
     void watch.ready.then(() => (isUpToDate = true));
     this.#watches.set(store, watch);

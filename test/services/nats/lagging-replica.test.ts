@@ -1,20 +1,28 @@
 /** What readers get when a setting is changed and deleted while one replica lags behind. */
+import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import type { Socket } from "node:net";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
 import { Neuron } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { Relay } from "../../support/relay.ts";
 import { expectAll, startProgram, startReplica, startStream, Target } from "./settings-site.ts";
 
-async function startSite() {
-  const { nats, url } = await startStream();
+async function relayTo({ port }) {
   const relay = await Relay.open();
   onTestFinished(() => relay.close());
-  relay.target = { host: "127.0.0.1", port: Number(nats.address.split(":")[1]) };
+  relay.target = { host: "127.0.0.1", port };
+  return { relay, url: `nats://127.0.0.1:${relay.address.port}?stream=SITE` };
+}
+
+async function startSite() {
+  const { nats, url } = await startStream();
+  const { relay, url: relayedUrl } = await relayTo(nats);
   const socketsToNats: Socket[] = [];
   relay.connected = (socket) => socketsToNats.push(socket);
   const prompt = await startReplica(url);
-  const lagging = await startReplica(`nats://127.0.0.1:${relay.address.port}?stream=SITE`);
+  const lagging = await startReplica(relayedUrl);
   const { plexus } = await startProgram(url);
   const states = [plexus.state(Target), prompt.page.state(Target)];
   const [handled, ...fresh] = [[], [], []];
@@ -90,4 +98,46 @@ test("a copy that arrives after the deletion does not bring the setting back", a
   await expectAll(states, { A: 20, B: 0 });
   await expect.poll(() => handled).toContain(20);
   for (const values of [handled, ...fresh]) expect(values).toEqual([1, 9, 20]);
+});
+
+test("a replica's copy stays when the writer's own plexus withdraws its override", async () => {
+  const { prompt, lagging, states } = await startSite();
+  await prompt.set("A", 1);
+  await expect.poll(() => states[0].all("A")).toHaveLength(2);
+  const sent = prompt.plexus.transmit(Target, { tank: "A", degrees: 9 });
+  prompt.plexus.withdraw(Target, "A");
+  await sent;
+  await prompt.set("B", 0);
+  await expectAll(states, { A: 1, B: 0 });
+  await prompt.plexus.close();
+  await expectAll([states[0], lagging.plexus.state(Target)], { A: 1, B: 0 });
+});
+
+test("a deleted setting returns from a backup after NATS has lost its data", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "plexo-backup-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const [store, backup] = [join(directory, "store"), join(directory, "backup")];
+  const { nats, url } = await startStream();
+  const { relay, url: relayedUrl } = await relayTo(nats);
+  const state = (await startProgram(relayedUrl)).plexus.state(Target);
+  const first = await startReplica(url, { store });
+  await first.set("A", 1);
+  await expectAll([state], { A: 1 });
+  cpSync(store, backup, { recursive: true, filter: (path) => !basename(path).includes("lock") });
+  await first.remove("A");
+  await first.set("B", 0);
+  await first.plexus.close();
+  await expectAll([state], { B: [0, "closed"] });
+
+  const { target } = relay;
+  relay.target = undefined;
+  await nats.stop();
+  rmSync(nats.path("store"), { recursive: true });
+  await nats.restart();
+  const second = await startReplica(url, { store: backup });
+  await expectAll([second.page.state(Target)], { A: 1 });
+  relay.target = target;
+  await expect
+    .poll(() => state.entry("A"))
+    .toMatchObject({ value: { degrees: 1 }, isStale: false });
 });
