@@ -59,6 +59,8 @@ export class Chunk {
   /** By offset. Few messages have one. */
   #placements: Map<number, Placement> | undefined;
   #ages: Map<number, number> | undefined;
+  /** The offsets of messages that have arrived after a newer value of their source. */
+  #outdated: Set<number> | undefined;
 
   constructor(byteCount: number, firstMs: number) {
     // Filling it with zeros would be wasted: only written bytes are read.
@@ -109,6 +111,15 @@ export class Chunk {
   setAge(start: number, ageMs: number): void {
     this.#ages ??= new Map();
     this.#ages.set(start, ageMs);
+  }
+
+  setOutdated(start: number): void {
+    this.#outdated ??= new Set();
+    this.#outdated.add(start);
+  }
+
+  isOutdated(start: number): boolean {
+    return this.#outdated?.has(start) === true;
   }
 
   /** Returns the offsets of the records up to `toMs`; with `sources`, only of theirs. */

@@ -15,6 +15,7 @@ const chunkOverheadBytes = 500;
 const slotBytes = 24;
 const placementBytes = 100;
 const ageBytes = 50;
+const outdatedBytes = 30;
 
 export class MessageLog {
   droppedCount = 0;
@@ -36,6 +37,7 @@ export class MessageLog {
     format: Format,
     payload: Uint8Array,
     placement: Placement | undefined,
+    isOutdated: boolean,
   ): void {
     if (this.droppedUntilMs === Infinity) {
       this.droppedCount += 1;
@@ -67,6 +69,10 @@ export class MessageLog {
       chunk.setAge(source.lastOffset, event.timeMs - readingTimeOf(event));
       this.#charge(chunk, ageBytes);
     }
+    if (isOutdated) {
+      chunk.setOutdated(source.lastOffset);
+      this.#charge(chunk, outdatedBytes);
+    }
     if (placement === undefined) return;
     chunk.place(source.lastOffset, placement);
     this.#charge(chunk, placementBytes);
@@ -89,7 +95,7 @@ export class MessageLog {
     this.droppedUntilMs = Infinity;
   }
 
-  /** Drops the oldest chunk. Each of its sources keeps its last message as `base`. */
+  /** Drops the oldest chunk. Each of its sources keeps its last value as `base`. */
   dropOldest(): void {
     const chunk = this.#chunks.shift();
     if (chunk === undefined) return;
@@ -98,10 +104,12 @@ export class MessageLog {
     this.droppedUntilMs = chunk.read(offsets.at(-1) ?? 0).timeMs;
     for (const offset of offsets.reverse()) {
       const source: Source = chunk.sourceAt(offset);
-      if (source.chunks[0] !== chunk) continue;
+      if (source.chunks[0] !== chunk || chunk.isOutdated(offset)) continue;
       source.chunks.shift();
       source.keepBase(chunk.read(offset));
     }
+    // These have only outdated messages in it.
+    for (const { chunks } of chunk.sources) if (chunks[0] === chunk) chunks.shift();
     this.droppedCount += chunk.count;
     this.#share.charge(-chunk.chargedBytes);
   }

@@ -1,5 +1,5 @@
 /** The messages that one sender has sent with one key, and the status of its kept value. */
-import type { StatusEvent } from "plexo/monitor";
+import type { MessageEvent, StatusEvent } from "plexo/monitor";
 import type { Chunk, Placement, StoredMessage } from "./chunk.ts";
 import { limits } from "./limits.ts";
 import type { Share } from "./pool.ts";
@@ -45,6 +45,9 @@ export class Source {
   isKeyDerived = false;
   /** The time of the first change that has been dropped. */
   #droppedMs: number | undefined;
+  /** The number of its newest message from a stream, and when the stream stored that. */
+  #newestSequence = Number.NEGATIVE_INFINITY;
+  #newestStoredAtMs = Number.NEGATIVE_INFINITY;
   #base: StoredMessage | undefined;
   #share: Share | undefined;
   #bytes = 0;
@@ -77,6 +80,17 @@ export class Source {
     const payload = message.payload.slice(0, bytesMax);
     this.#charge(payload.length - (this.#base?.payload.length ?? -baseOverheadBytes));
     this.#base = { ...message, payload };
+  }
+
+  /** Whether a stream has delivered this message after a newer one, as it can after a lost connection. */
+  isRedelivery({ sequence = Infinity, storedAtMs = Infinity }: MessageEvent): boolean {
+    return sequence < this.#newestSequence && storedAtMs <= this.#newestStoredAtMs;
+  }
+
+  noteNewest({ sequence, storedAtMs }: MessageEvent): void {
+    if (sequence === undefined || storedAtMs === undefined) return;
+    this.#newestSequence = sequence;
+    this.#newestStoredAtMs = storedAtMs;
   }
 
   /** @returns False if an older change had to be dropped. */
@@ -113,13 +127,18 @@ export class Source {
     return last.placement?.rank ?? last.serial;
   }
 
-  /** Returns its last message up to `atMs`; undefined if there was none, or it has been dropped. */
+  /**
+   * Returns its last message up to `atMs` that was not outdated; undefined if there was none, or it
+   * has been dropped.
+   */
   messageAt(atMs: number): StoredMessage | undefined {
     const { chunks, base } = this;
-    if (atMs >= this.lastMs) return chunks.at(-1)?.read(this.lastOffset) ?? base;
+    const last = chunks.at(-1);
+    if (atMs >= this.lastMs && !last?.isOutdated(this.lastOffset))
+      return last?.read(this.lastOffset) ?? base;
     for (let index = countEarly(chunks, ({ firstMs }) => firstMs <= atMs); index > 0; index -= 1) {
       const chunk = chunks[index - 1];
-      const offset = chunk?.offsets(atMs, [this]).at(-1);
+      const offset = chunk?.offsets(atMs, [this]).findLast((each) => !chunk.isOutdated(each));
       if (offset !== undefined) return chunk?.read(offset);
     }
     return base !== undefined && base.timeMs <= atMs ? base : undefined;

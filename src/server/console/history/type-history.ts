@@ -157,7 +157,9 @@ export class TypeHistory {
     if (role === "request") this.hasRequests = true;
     if (role === "snapshot" || key !== undefined) this.seemsKept = true;
     if (role !== "snapshot") sender.rate.add(timeMs, skipped);
-    if (!source.isFresh) {
+    const isOutdated = this.isKept && source.isRedelivery(event);
+    if (!isOutdated) source.noteNewest(event);
+    if (!source.isFresh && !isOutdated) {
       this.#change(source, {
         serial,
         timeMs,
@@ -168,7 +170,7 @@ export class TypeHistory {
     }
     sender.lastMs = timeMs;
     line.lastMs = timeMs;
-    source.lastMs = timeMs;
+    if (!isOutdated) source.lastMs = timeMs;
     this.firstMs ??= timeMs;
     this.messageCount += 1;
     this.payloadBytes += payload.length;
@@ -184,10 +186,11 @@ export class TypeHistory {
     if (!isWhole) this.#resources.store.thinning.note("truncated", this.topic);
     const stored = isWhole ? payload : payload.subarray(0, limits.startBytes);
     const placement = this.#placementOf(source, event);
-    source.rank = placement?.rank ?? serial;
-    this.log.add(event, serial, source, format, stored, placement);
+    if (!isOutdated) source.rank = placement?.rank ?? serial;
+    this.log.add(event, serial, source, format, stored, placement, isOutdated);
 
-    if (line.sources.length > 1) this.#withdrawReplaced(line, source, serial, isNewSource);
+    if (line.sources.length > 1 && !isOutdated)
+      this.#withdrawReplaced(line, source, serial, isNewSource);
     if (!format.decoding?.isLoading && source.undecodedSerial === undefined) {
       this.#plot(format, source, event, payload.length);
     } else {

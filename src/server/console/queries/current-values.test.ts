@@ -184,3 +184,21 @@ test("each field keeps its decimals on its card and at the end of its line", () 
   expect(lineOf(queries, "celsius").lastText).toBe("12.0");
   expect(lineOf(queries, "gravity").lastText).toBe("1.050");
 });
+
+test("a value that a stream redelivers after a newer one is listed, but is not current", () => {
+  const { history, queries, send, status } = openHistory();
+  const stored = (ms, sequence) => ({ key: "A", sequence, storedAtMs: startMs + ms });
+  const currentAt = (ms) => entriesOf(queries, { atMs: startMs + ms })[0];
+  send(0, 1, stored(0, 1));
+  send(8000, 3, stored(8000, 3));
+  send(30_000, 2, stored(1000, 2));
+  expect(currentAt(30_000)).toMatchObject({ text: "3" });
+  expect([...history.events(startMs, Infinity)]).toHaveLength(3);
+  status(31_000, "silent", { key: "A" });
+  const silent = currentAt(31_000);
+  send(32_000, 2, stored(1000, 2));
+  expect(currentAt(32_000)).toEqual(silent);
+  // A sender that starts its numbers again is not held back.
+  send(33_000, 4, stored(33_000, 1));
+  expect([currentAt(30_000).text, currentAt(33_000).text]).toEqual(["3", "4"]);
+});
