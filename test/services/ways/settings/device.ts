@@ -41,6 +41,11 @@ export class Device {
     return this.#changes.get(key) ?? [];
   }
 
+  /** Lets `changes` begin with what it shows now. */
+  restartChanges(key: string): void {
+    this.#changes.set(key, [this.shown(key)]);
+  }
+
   /** The value of each call of its handler. */
   handled(key: string): number[] {
     return valuesOf(this.#handled, key);

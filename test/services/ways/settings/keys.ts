@@ -42,6 +42,10 @@ export class Keys {
     await this.expect("shown", remaining);
   }
 
+  restartChanges(device: Device): void {
+    for (const [key] of this.#owners) device.restartChanges(key);
+  }
+
   /** Expects the handler with `kept: true` to get strictly increasing values, up to the last. */
   async expectKeptToRiseTo(last: number, device: Device): Promise<void> {
     for (const [key] of this.#owners) {

@@ -152,6 +152,8 @@ export const scenes: readonly Scene[] = [
       const [kept, deleted] = [newKeys(), newKeys()];
       const [plexus] = site.devices;
       await kept.set(20);
+      // After the outage of the previous scene, the value may have been stale until its writer replied.
+      kept.restartChanges(plexus);
       await deleted.set(20);
       await deleted.delete();
       for (const replica of site.replicas) {
