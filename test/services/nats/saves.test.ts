@@ -245,6 +245,22 @@ test("a refused write says that it may take effect, and fails no other key", asy
   ]);
 });
 
+test("a handler with kept: true returns to the setting after a refused write", async () => {
+  const { nats, url } = await startStream();
+  const { set } = await startReplica(url);
+  await startReplica(url);
+  const { plexus } = await startProgram(url);
+  const [state, handled] = [plexus.state(Target), []];
+  await plexus.react(Target, ({ degrees }) => void handled.push(degrees), { kept: true }).ready;
+  await set("A", 12);
+  await expect.poll(() => state.all("A")).toHaveLength(2);
+  const { streams } = await manage(nats.address);
+  await streams.update("KV_plexo_SITE", { max_msg_size: 1_000 });
+  const refused = "x".repeat(1_000);
+  await expect(set("A", refused)).rejects.toThrow("has refused");
+  await expect.poll(() => handled).toEqual([12, refused, 12]);
+});
+
 test("a save creates a missing bucket again", async () => {
   const { nats, url } = await startStream();
   const { set } = await startReplica(url);

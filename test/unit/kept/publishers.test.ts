@@ -150,6 +150,31 @@ describe("a durable value", () => {
     expect([late.shown("A"), late.shown("B")]).toEqual(["20 fresh", "20 marked"]);
   });
 
+  describe.each([
+    ["with keys", SetPoint, ["A"]],
+    ["without keys", new Neuron("Limit", brewery, jsonCodec(), { keep: true, durable: true }), []],
+  ])("of a type %s", (_, neuron, key) => {
+    test.each([
+      { reads: false, waitMs: 2_000 },
+      { reads: true, waitMs: 2_000 },
+      { reads: true, waitMs: 0 },
+    ])(
+      "returns to a handler with kept: true after a withdrawal (%j)",
+      async ({ reads, waitMs }) => {
+        const { controller, panel } = network(neuron);
+        const [a, b, early] = [await controller({ reads }), await controller(), await panel()];
+        await a.set(20);
+        for (const celsius of [4, 5]) {
+          void b.plexus.transmit(neuron, { tank: "A", celsius });
+          if (waitMs > 0) await sleep(waitMs);
+          b.plexus.withdraw(neuron, ...key);
+          await sleep(2_000);
+        }
+        expect([early.shown(), early.handled]).toEqual(["20 fresh", [20, 4, 20, 5, 20]]);
+      },
+    );
+  });
+
   test.each([false, true])(
     "stays stale if the newer one is missing after a restart (its sender reads: %s)",
     async (reads) => {

@@ -46,10 +46,16 @@ export class Keys {
     for (const [key] of this.#owners) device.restartChanges(key);
   }
 
-  /** Expects the handler with `kept: true` to get strictly increasing values, up to the last. */
-  async expectKeptToRiseTo(last: number, device: Device): Promise<void> {
-    for (const [key] of this.#owners) {
+  /** Waits until this is the last value that the handler with `kept: true` has got. */
+  async expectKeptToEndAt(last: number, device: Device): Promise<void> {
+    for (const [key] of this.#owners)
       await this.#expect.poll(() => device.handledKept(key).at(-1), { message: key }).toBe(last);
+  }
+
+  /** Expects that handler to get strictly increasing values, up to the last. */
+  async expectKeptToRiseTo(last: number, device: Device): Promise<void> {
+    await this.expectKeptToEndAt(last, device);
+    for (const [key] of this.#owners) {
       const values = device.handledKept(key);
       this.#expect(values, key).toEqual([...new Set(values)].sort((a, b) => a - b));
     }

@@ -72,6 +72,9 @@ export const scenes: readonly Scene[] = [
       await keys.set(20);
       await keys.set(4, site.scheduler);
       await keys.delete(20, site.scheduler);
+      const [plexus] = site.devices;
+      // In the released libraries, such a handler stays at the override.
+      if (site.plan.clients === current) await keys.expectKeptToEndAt(20, plexus);
       await keys.set(21);
       await keys.delete();
       await keys.expect("handled", [20, 4, 21]);
