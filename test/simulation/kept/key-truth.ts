@@ -31,6 +31,8 @@ export interface KeyCase {
   readonly follower: Program;
   readonly subscriber: Subscriber;
   readonly key: string;
+  /** The programs that reach the subscriber. */
+  readonly reachedIds: ReadonlySet<string>;
   /** The values of the senders that reach the subscriber. */
   readonly live: readonly ServedValue[];
   /** What the subscriber may hold, including the values of senders that have gone. */
@@ -90,11 +92,20 @@ function whyStale(keyCase: KeyCase, served: ServedValue): string | undefined {
 /** Whether a durable or unusable value has arrived that may be later. */
 function mayBeStale(keyCase: KeyCase, served: ServedValue): boolean {
   return keyCase.held.some(
-    ({ served: rival, isUnusable }) =>
-      rival.sender !== served.sender &&
-      (keyCase.isDurable || isUnusable) &&
-      !mustBeat(keyCase, served, rival),
+    (rival) =>
+      rival.served.sender !== served.sender &&
+      (keyCase.isDurable || rival.isUnusable) &&
+      (!mustBeat(keyCase, served, rival.served) || seemsLaterForGood(keyCase, rival, served)),
   );
+}
+
+/**
+ * A delayed snapshot of a reading looks like the timely one of a slow clock. If its sender ends after an unusable
+ * value, nobody can tell which it was, and stale is the safe result.
+ */
+function seemsLaterForGood(keyCase: KeyCase, rival: HeldValue, served: ServedValue): boolean {
+  const hasGone = !keyCase.reachedIds.has(rival.served.sender);
+  return !keyCase.isDurable && hasGone && rival.seemsSentMs > served.sent.sentMs;
 }
 
 /** Old never beats new. The same value must win at every subscriber, so early and late ones agree. */

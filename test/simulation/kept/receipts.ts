@@ -9,9 +9,11 @@ interface Receipt {
   isUnusable: boolean;
   /** For an unreadable value: the sender's last readable one, which the subscriber may still hold. */
   readonly readable: ServedValue | undefined;
+  /** When snapshots have made the sender's readable values of the key seem to be sent. A delay makes that later. */
+  seemsSentMs: number;
 }
 
-export type HeldValue = Pick<Receipt, "served" | "isUnusable">;
+export type HeldValue = Pick<Receipt, "served" | "isUnusable" | "seemsSentMs">;
 
 export class Receipts {
   readonly #byKey = new Map<string, Map<string, Receipt>>();
@@ -23,7 +25,7 @@ export class Receipts {
   /** The values of a key that have arrived, and have not been replaced by their senders. */
   heldOf(key: string): HeldValue[] {
     return [...(this.#byKey.get(key)?.values() ?? [])].flatMap((receipt) =>
-      receipt.readable ? [receipt, { served: receipt.readable, isUnusable: true }] : [receipt],
+      receipt.readable ? [receipt, { ...receipt, served: receipt.readable }] : [receipt],
     );
   }
 
@@ -42,6 +44,14 @@ export class Receipts {
     if (before !== undefined && before.sequence >= sequence) return;
     const isUnusable = unreadable !== undefined;
     const readable = isUnusable ? (before?.readable ?? before?.served) : undefined;
-    bySender.set(sender, { served, sequence, isUnusable, readable });
+    const seemsSentMs = before?.seemsSentMs ?? Number.NEGATIVE_INFINITY;
+    bySender.set(sender, { served, sequence, isUnusable, readable, seemsSentMs });
+  }
+
+  /** A snapshot has given the age of a value. */
+  addAge({ sent, sender }: ServedValue, sequence: number, seemsSentMs: number): void {
+    const receipt = this.#byKey.get(sent.key)?.get(sender);
+    if (receipt?.sequence !== sequence || receipt.isUnusable) return;
+    receipt.seemsSentMs = Math.max(receipt.seemsSentMs, seemsSentMs);
   }
 }

@@ -105,7 +105,9 @@ export class Subscriber {
     const sentAfterMs = this.#sentAfterMsOf(sender);
     for (const { sequence, ageMs = 0 } of values) {
       if (ageMs >= unknownAgeMs) continue;
-      this.view.measured({ sender, sequence }, this.#world.nowMs - ageMs, sentAfterMs - ageMs);
+      const seemsSentMs = this.#world.nowMs - ageMs;
+      this.view.measured({ sender, sequence }, seemsSentMs, sentAfterMs - ageMs);
+      this.receipts.addAge(this.#world.servedBy(sender, sequence), sequence, seemsSentMs);
     }
   }
 

@@ -115,7 +115,7 @@ export class Truth {
         const isWithdrawn = ({ sender }: ServedValue): boolean =>
           reachedIds.has(sender) && !live.some((each) => each.sender === sender);
         const held = subscriber.receipts.heldOf(key).filter(({ served }) => !isWithdrawn(served));
-        checkKey({ ...common, key, live, held });
+        checkKey({ ...common, key, reachedIds, live, held });
       }
     }
   }
