@@ -372,6 +372,46 @@ test.for([
 });
 
 test.for([
+  ["is corrected a second later", { corrects: 21 }, 0],
+  ["is corrected while the logger is stalled", { corrects: 26, trouble: "stall" }, 0],
+  ["stays slow long enough to be measured", { corrects: 26 }, 1],
+  ["stays slow, while the logger is new", { corrects: 26, trouble: "down" }, 1],
+  ["was corrected before the message", { corrects: 15 }, 1],
+  ["is set back after the message", { slows: 25, corrects: 26 }, 1],
+  ["is another program's", { corrects: 21, server: "other" }, 1],
+  ["has another error", { corrects: 21, errorMs: -30_000 }, 1],
+])("the brewery test judges a row with the time of a server's slow clock that %s", (row) => {
+  const [, { slows = 12, corrects, trouble, server = "server", errorMs = -60_000 }, count] = row;
+  const { history, sender, send, exportRow } = scene();
+  Object.assign(sender, { server: "server", needs: ["server"] });
+  const run = { ...sender, name: server, place: server };
+  history.add("clockSet", run, { errorMs }, slows * 1_000);
+  history.add("clockSet", run, { errorMs: 0 }, corrects * 1_000);
+  if (trouble === "stall") history.trouble("reader", "stall", 19_000, 26_000);
+  if (trouble === "down") history.trouble("reader", "down", 15_000, 19_000);
+  send(20, 2);
+  exportRow(-40, 2);
+  const check = checks["an exported row has its sender, and the time of the logger's clock"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});
+
+test.for([
+  ["longer than its search of a mesh", "mesh", 10, 1_250, 0],
+  ["shorter than its search of a mesh", "mesh", 10, 500, 1],
+  ["after its search of a mesh", "mesh", 11.5, 1_250, 1],
+  ["on multicast, which waits for a confirmation", "multicast", 10, 1_250, 1],
+])("the brewery test judges an empty, complete state whose link has a delay %s", (row) => {
+  const [, transport, from, linkDelayMs, count] = row;
+  const { history, reader, byReader } = scene();
+  history.transports.push(transport, "nats");
+  Object.assign(reader, { startMs: 9_000, upMs: 10_000 });
+  Object.assign(history.trouble("reader", "fault", from * 1_000, 15_000), { linkDelayMs });
+  byReader("ready", 12, { type: "T", isComplete: true, openedMs: 10_000, keys: [] });
+  const check = checks["a state that is called complete is complete"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});
+
+test.for([
   ["has stopped as the copy started", 11, 0],
   ["has run beside the copy", 18, 1],
   ["still runs", Infinity, 1],

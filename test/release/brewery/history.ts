@@ -31,6 +31,8 @@ export type Trouble = {
   fromMs: number;
   toMs: number;
   isPartial?: boolean;
+  /** By how much the place's incoming data was late; infinite if its link was cut. */
+  linkDelayMs?: number | undefined;
 };
 type Cause = "down" | "fault" | "stall";
 
@@ -156,6 +158,10 @@ export class History {
     const trouble = { place, cause, fromMs, toMs };
     this.troubles.push(trouble);
     return trouble;
+  }
+
+  transportOf(network: string | undefined): string {
+    return this.transports[network === "cellar" ? 0 : 1];
   }
 
   /** @returns A function to call with the time of each heartbeat. They come every 250 ms. */

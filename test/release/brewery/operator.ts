@@ -3,7 +3,7 @@ import { cpSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Random } from "plexo/testing";
 import { thermometers } from "./devices.ts";
-import { nowMs } from "./history.ts";
+import { nowMs, type Trouble } from "./history.ts";
 import type { HostChange } from "./host.ts";
 import { places } from "./places.ts";
 import { devices, folder, history, programs, servers, start, stop, versionsAt } from "./site.ts";
@@ -83,8 +83,12 @@ function deploy(turn: Turn) {
   return replace({ ...turn, ms: 0 }, "SIGTERM", turn.version ?? pick(turn.random, others));
 }
 
-async function fault({ target, ms }: Turn, change: (isOn: boolean) => unknown, isPartial = false) {
-  const trouble = Object.assign(history.trouble(target, "fault"), { isPartial });
+async function fault(
+  { target, ms }: Turn,
+  change: (isOn: boolean) => unknown,
+  details: Pick<Trouble, "isPartial" | "linkDelayMs"> = {},
+) {
+  const trouble = Object.assign(history.trouble(target, "fault"), details);
   await change(true);
   await sleep(ms);
   await change(false);
@@ -108,7 +112,8 @@ function changeHost(turn: Turn, change: HostChange) {
     if (run) history.add("clockSet", run, { errorMs: isOn ? (change.clockErrorMs ?? 0) : 0 });
     return child?.send(isOn ? change : normal, () => {});
   };
-  return fault({ ...turn, target }, send, change.isCut !== true);
+  const linkDelayMs = change.isCut ? Infinity : change.delayMs;
+  return fault({ ...turn, target }, send, { isPartial: !change.isCut, linkDelayMs });
 }
 
 function silence(turn: Turn) {

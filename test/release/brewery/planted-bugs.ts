@@ -66,6 +66,18 @@ export const plantedBugs: readonly PlantedBug[] = [
     code: "if (source.addMessage(event))",
     broken: 'if (source.addMessage(event) && event.role !== "snapshot")',
   },
+  {
+    name: "complete-at-once",
+    check: "a state that is called complete is complete",
+    code: "this.#rejectReady = reject;",
+    broken: "resolve({ isComplete: true, missingCount: 0 });",
+  },
+  {
+    name: "late-message-misdated",
+    check: "an exported row has its sender, and the time of the logger's clock",
+    code: "sender?.clock.delayOf(sentAtMs, arrivedMs) ?? 0",
+    broken: "(sender?.clock.delayOf(sentAtMs, arrivedMs) ?? 0) + 60_000",
+  },
 ];
 
 /**

@@ -110,7 +110,7 @@ export async function open(cellar: string, office: string, random: Random): Prom
 
 /** The versions that a place can run. plexo 0.3 has no mesh. */
 export function versionsAt(place: string): readonly string[] {
-  const isInMesh = history.transports[networkOf.get(place) === "cellar" ? 0 : 1] === "mesh";
+  const isInMesh = history.transportOf(networkOf.get(place)) === "mesh";
   return (places[place].versions ?? [""]).filter((each) => each !== "released" || !isInMesh);
 }
 

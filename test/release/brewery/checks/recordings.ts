@@ -12,6 +12,8 @@ import { type Checks, clientKind, delayMs, describe, type Where } from "./check.
 
 /** A logger notices a step of its clock within this time. */
 const stepMs = 1_500;
+/** A logger knows the error of a sender's clock after two heartbeats, or three if they are less than a second apart. */
+const measuresMs = 3_000;
 /** plexo 0.3 announces a schema within this time, but not when it closes. */
 const releasedAnnouncesMs = 1_000;
 
@@ -101,7 +103,10 @@ export const recordingChecks: Checks = {
       }
       for (const { row, value } of rows) {
         const { run, sender } = row;
-        const isOnTime = fitsClock(truth, row, value, corrections.get(run) ?? 0);
+        const isOnTime = [0, ...unmeasuredErrorsOf(truth, run, value)].some((errorMs) => {
+          const corrected = { ...row, timeMs: row.timeMs - errorMs };
+          return fitsClock(truth, corrected, value, corrections.get(run) ?? 0);
+        });
         const isNamed = sender === value.run.name || !history.runs.some((at) => at.name === sender);
         const lateMs = Math.round(row.timeMs - row.originMs - value.atMs);
         const text = `exports ${describe(value)} from ${sender}, ${lateMs} ms after it was sent`;
@@ -155,6 +160,26 @@ function stepsOf({ history }: Truth, run: Run): Report<"clockSet">[] {
   const steps = history.all("clockSet").filter((each) => each.run === run);
   const first = steps.findIndex(({ errorMs }) => errorMs !== 0);
   return first < 0 ? [] : steps.slice(first);
+}
+
+/**
+ * A server dates its clients' late messages. If its slow clock is corrected before the logger could measure the
+ * error, the logger gets the same as from a queue that has drained.
+ */
+function unmeasuredErrorsOf(truth: Truth, logger: Run, value: Sent): number[] {
+  const path = [value.run.place, ...truth.pathOf(logger, value.run)];
+  const fromMs = Math.max(value.atMs, logger.upMs);
+  const delaysSamples = ({ place, cause }: Trouble) => place !== logger.place || cause !== "down";
+  const steps = truth.history.all("clockSet").filter(({ run }) => run.place === value.run.server);
+  return steps.flatMap(({ errorMs, atMs }, index) => {
+    const correctedMs = steps[index + 1]?.atMs ?? Infinity;
+    // It dates a message that has waited when that arrives.
+    const mayHaveDated =
+      value.atMs < correctedMs + stepMs && truth.calmMs(path, value.atMs, atMs) < stepMs;
+    const troubles = truth.troublesOf(path, fromMs, correctedMs);
+    const isUnmeasured = correctedMs - fromMs < measuresMs || troubles.some(delaysSamples);
+    return errorMs < 0 && correctedMs < Infinity && mayHaveDated && isUnmeasured ? errorMs : [];
+  });
 }
 
 /** A first step ahead moves all earlier rows, once the log has it. @returns 0 unless the row shows that it has. */

@@ -1,7 +1,10 @@
 /** No reader shows a wrong value. */
-import { type History, readingLimitMs } from "../history.ts";
+import { type History, type Run, readingLimitMs } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
 import { type Checks, clientKind, delayMs, describe, silenceMs, type Where } from "./check.ts";
+
+/** How long a new member of a mesh waits for replies to its queries. */
+const meshSearchMs = 1_000;
 
 export const valueChecks: Checks = {
   "a value arrives as it was sent, with its key and unit": {
@@ -171,6 +174,7 @@ export const valueChecks: Checks = {
     judge(truth, expect) {
       for (const ready of truth.history.all("ready").filter(({ isComplete }) => isComplete)) {
         const { run: reader, type, keys, openedMs, atMs: readyMs } = ready;
+        if (mayHaveSearchedAlone(truth, reader, readyMs)) continue;
         const isReachable = ({ run, atMs }: Where) => {
           const path = [
             run.place,
@@ -255,4 +259,14 @@ function isRestoredBackup(
   const copy = history.runs.find(({ name }) => name === shown.senderName);
   if (copy?.place !== "controller-copy" || owner.place !== "controller-a") return false;
   return value.run.place === owner.place && owner.endMs < Math.min(shown.atMs, copy.upMs + delayMs);
+}
+
+/** A mesh without seeds cannot tell an empty network from a link that holds all replies back for its whole search. */
+function mayHaveSearchedAlone({ history }: Truth, reader: Run, readyMs: number): boolean {
+  const searchEndMs = Math.min(readyMs, reader.upMs + meshSearchMs);
+  const wasHeldBack = history.troubles.some(({ place, fromMs, toMs, linkDelayMs = 0 }) => {
+    const isInSearch = fromMs < searchEndMs && toMs > reader.startMs;
+    return place === reader.place && isInSearch && linkDelayMs >= meshSearchMs;
+  });
+  return wasHeldBack && history.transportOf(reader.network) === "mesh";
 }
