@@ -173,6 +173,17 @@ describe("a durable value", () => {
         expect([early.shown(), early.handled]).toEqual(["20 fresh", [20, 4, 20, 5, 20]]);
       },
     );
+
+    test("does not return to that handler from a sender that has gone unnoticed", async () => {
+      const { controller, panel } = network(neuron);
+      const [a, b, early] = [await controller(), await controller(), await panel()];
+      await a.set(20);
+      a.cable.stall();
+      await b.set(4, "A", 100);
+      b.plexus.withdraw(neuron, ...key);
+      await sleep(10_000);
+      expect([early.shown(), early.handled]).toEqual([undefined, [20, 4]]);
+    });
   });
 
   test.each([false, true])(
