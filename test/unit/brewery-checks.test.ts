@@ -375,6 +375,7 @@ test.for([
   ["is corrected a second later", { corrects: 21 }, 0],
   ["is corrected while the logger is stalled", { corrects: 26, trouble: "stall" }, 0],
   ["stays slow long enough to be measured", { corrects: 26 }, 1],
+  ["was measured before the logger stalled", { corrects: 26, trouble: "late stall" }, 1],
   ["stays slow, while the logger is new", { corrects: 26, trouble: "down" }, 1],
   ["was corrected before the message", { corrects: 15 }, 1],
   ["is set back after the message", { slows: 25, corrects: 26 }, 1],
@@ -388,6 +389,7 @@ test.for([
   history.add("clockSet", run, { errorMs }, slows * 1_000);
   history.add("clockSet", run, { errorMs: 0 }, corrects * 1_000);
   if (trouble === "stall") history.trouble("reader", "stall", 19_000, 26_000);
+  if (trouble === "late stall") history.trouble("reader", "stall", 25_000, 26_000);
   if (trouble === "down") history.trouble("reader", "down", 15_000, 19_000);
   send(20, 2);
   exportRow(-40, 2);
@@ -396,17 +398,18 @@ test.for([
 });
 
 test.for([
-  ["longer than its search of a mesh", "mesh", 10, 1_250, 0],
-  ["shorter than its search of a mesh", "mesh", 10, 500, 1],
-  ["after its search of a mesh", "mesh", 11.5, 1_250, 1],
-  ["on multicast, which waits for a confirmation", "multicast", 10, 1_250, 1],
+  ["longer than its search of a mesh", "mesh", [10, 15], 1_250, 0],
+  ["shorter than its search of a mesh", "mesh", [10, 15], 500, 1],
+  ["after the first replies", "mesh", [10.6, 15], 1_250, 1],
+  ["that ends during the search", "mesh", [10, 10.5], Infinity, 1],
+  ["on multicast, which waits for a confirmation", "multicast", [10, 15], 1_250, 1],
 ])("the brewery test judges an empty, complete state whose link has a delay %s", (row) => {
-  const [, transport, from, linkDelayMs, count] = row;
+  const [, transport, [from, to], linkDelayMs, count] = row;
   const { history, reader, byReader } = scene();
   history.transports.push(transport, "nats");
   Object.assign(reader, { startMs: 9_000, upMs: 10_000 });
-  Object.assign(history.trouble("reader", "fault", from * 1_000, 15_000), { linkDelayMs });
-  byReader("ready", 12, { type: "T", isComplete: true, openedMs: 10_000, keys: [] });
+  Object.assign(history.trouble("reader", "fault", from * 1_000, to * 1_000), { linkDelayMs });
+  byReader("ready", 11.05, { type: "T", isComplete: true, openedMs: 10_000, keys: [] });
   const check = checks["a state that is called complete is complete"];
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });

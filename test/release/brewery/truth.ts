@@ -131,9 +131,15 @@ export function truthOf(history: History, endMs: number) {
   }
 
   /** The longest time within a span in which no place had trouble, or was recovering from it. */
-  function calmMs(places: readonly string[], fromMs: number, toMs: number): number {
+  function calmMs(
+    places: readonly string[],
+    fromMs: number,
+    toMs: number,
+    counts = (_: Trouble): boolean => true,
+  ): number {
     let [longestMs, sinceMs] = [0, fromMs];
-    for (const trouble of troublesOf(places, fromMs, toMs).sort((a, b) => a.fromMs - b.fromMs)) {
+    const troubles = troublesOf(places, fromMs, toMs).filter(counts);
+    for (const trouble of troubles.sort((a, b) => a.fromMs - b.fromMs)) {
       longestMs = Math.max(longestMs, trouble.fromMs - sinceMs);
       sinceMs = Math.max(sinceMs, recoveredMs(trouble));
     }

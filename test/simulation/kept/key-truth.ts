@@ -100,7 +100,7 @@ function mayBeStale(keyCase: KeyCase, served: ServedValue): boolean {
 }
 
 /**
- * A delayed snapshot of a reading looks like the timely one of a slow clock. If its sender ends after an unusable
+ * A delayed snapshot of a reading looks like the timely one of a slow clock. If its sender is gone after an unusable
  * value, nobody can tell which it was, and stale is the safe result.
  */
 function seemsLaterForGood(keyCase: KeyCase, rival: HeldValue, served: ServedValue): boolean {

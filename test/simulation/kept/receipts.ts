@@ -9,8 +9,10 @@ interface Receipt {
   isUnusable: boolean;
   /** For an unreadable value: the sender's last readable one, which the subscriber may still hold. */
   readonly readable: ServedValue | undefined;
-  /** When snapshots have made the sender's readable values of the key seem to be sent. A delay makes that later. */
+  /** When the sender's last readable value with an age seems to be sent. Delayed snapshots make that later. */
   seemsSentMs: number;
+  /** False while `seemsSentMs` is that of an earlier value. */
+  hasAge?: boolean;
 }
 
 export type HeldValue = Pick<Receipt, "served" | "isUnusable" | "seemsSentMs">;
@@ -52,6 +54,7 @@ export class Receipts {
   addAge({ sent, sender }: ServedValue, sequence: number, seemsSentMs: number): void {
     const receipt = this.#byKey.get(sent.key)?.get(sender);
     if (receipt?.sequence !== sequence || receipt.isUnusable) return;
-    receipt.seemsSentMs = Math.max(receipt.seemsSentMs, seemsSentMs);
+    receipt.seemsSentMs = receipt.hasAge ? Math.min(receipt.seemsSentMs, seemsSentMs) : seemsSentMs;
+    receipt.hasAge = true;
   }
 }

@@ -164,7 +164,7 @@ function stepsOf({ history }: Truth, run: Run): Report<"clockSet">[] {
 
 /**
  * A server dates its clients' late messages. If its slow clock is corrected before the logger could measure the
- * error, the logger gets the same as from a queue that has drained.
+ * error, the logger gets the same as from a queue that has drained. Any message may be the first with a date.
  */
 function unmeasuredErrorsOf(truth: Truth, logger: Run, value: Sent): number[] {
   const path = [value.run.place, ...truth.pathOf(logger, value.run)];
@@ -176,8 +176,7 @@ function unmeasuredErrorsOf(truth: Truth, logger: Run, value: Sent): number[] {
     // It dates a message that has waited when that arrives.
     const mayHaveDated =
       value.atMs < correctedMs + stepMs && truth.calmMs(path, value.atMs, atMs) < stepMs;
-    const troubles = truth.troublesOf(path, fromMs, correctedMs);
-    const isUnmeasured = correctedMs - fromMs < measuresMs || troubles.some(delaysSamples);
+    const isUnmeasured = truth.calmMs(path, fromMs, correctedMs, delaysSamples) < measuresMs;
     return errorMs < 0 && correctedMs < Infinity && mayHaveDated && isUnmeasured ? errorMs : [];
   });
 }

@@ -1,10 +1,12 @@
 /** No reader shows a wrong value. */
-import { type History, type Run, readingLimitMs } from "../history.ts";
+import { type History, type Report, readingLimitMs } from "../history.ts";
 import { fits, type Sent, type Showing, type Truth } from "../truth.ts";
 import { type Checks, clientKind, delayMs, describe, silenceMs, type Where } from "./check.ts";
 
 /** How long a new member of a mesh waits for replies to its queries. */
 const meshSearchMs = 1_000;
+/** The first replies arrive within this time. */
+const meshReplyMs = 250;
 
 export const valueChecks: Checks = {
   "a value arrives as it was sent, with its key and unit": {
@@ -174,7 +176,7 @@ export const valueChecks: Checks = {
     judge(truth, expect) {
       for (const ready of truth.history.all("ready").filter(({ isComplete }) => isComplete)) {
         const { run: reader, type, keys, openedMs, atMs: readyMs } = ready;
-        if (mayHaveSearchedAlone(truth, reader, readyMs)) continue;
+        if (mayHaveSearchedAlone(truth, ready)) continue;
         const isReachable = ({ run, atMs }: Where) => {
           const path = [
             run.place,
@@ -262,11 +264,14 @@ function isRestoredBackup(
 }
 
 /** A mesh without seeds cannot tell an empty network from a link that holds all replies back for its whole search. */
-function mayHaveSearchedAlone({ history }: Truth, reader: Run, readyMs: number): boolean {
-  const searchEndMs = Math.min(readyMs, reader.upMs + meshSearchMs);
-  const wasHeldBack = history.troubles.some(({ place, fromMs, toMs, linkDelayMs = 0 }) => {
-    const isInSearch = fromMs < searchEndMs && toMs > reader.startMs;
-    return place === reader.place && isInSearch && linkDelayMs >= meshSearchMs;
+function mayHaveSearchedAlone({ history }: Truth, ready: Report<"ready">): boolean {
+  const { run: reader, openedMs, atMs: readyMs } = ready;
+  const searchEndMs = reader.upMs + meshSearchMs;
+  if (history.transportOf(reader.network) !== "mesh" || openedMs > searchEndMs) return false;
+  // The search begins a little after the program is up, and the state is ready when it ends.
+  const firstReplyMs = readyMs - meshSearchMs + meshReplyMs;
+  return history.troubles.some(({ place, fromMs, toMs, linkDelayMs = 0 }) => {
+    const coversSearch = fromMs < firstReplyMs && toMs > searchEndMs;
+    return place === reader.place && coversSearch && linkDelayMs >= meshSearchMs;
   });
-  return wasHeldBack && history.transportOf(reader.network) === "mesh";
 }
