@@ -4,6 +4,7 @@
  */
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import type { MessageEvent, StatusEvent } from "../../monitor/events.ts";
+import { errorMsMax } from "./pending-order.ts";
 
 interface Reading {
   readonly sender: string | undefined;
@@ -24,6 +25,13 @@ export class OvertakenSnapshots {
     this.#hidden.delete(`${sender} ${topic} ${key}`);
   }
 
+  /** The recorder has got a late message. Times alone do not show that, because its clock may be set back. */
+  passLate({ topic, key, sender, timeMs }: MessageEvent): void {
+    const id = `${topic} ${key}`;
+    const reading = this.#readings.get(id);
+    if (reading?.recordedMs === timeMs && reading.sender === sender) this.#readings.delete(id);
+  }
+
   /** True for another sender's snapshot that is older than a reading on its way, and for its statuses. */
   hides(event: MessageEvent | StatusEvent): boolean {
     if (this.#hidden.size === 0 && (event.kind === "status" || event.role !== "snapshot"))
@@ -40,6 +48,8 @@ export class OvertakenSnapshots {
     if (role !== "snapshot" || sentAtMs === undefined) return false;
     const reading = this.#readings.get(`${topic} ${key}`);
     if (reading === undefined || reading.sender === sender) return false;
+    // A reading from the future was recorded before the clock was set back.
+    if (reading.sentMs > timeMs + errorMsMax) return false;
     return sentAtMs < reading.sentMs && timeMs < reading.recordedMs;
   }
 }

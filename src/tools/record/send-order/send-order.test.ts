@@ -303,3 +303,21 @@ test("a moved reading loses only its lateness, and its program is backdated", as
     status(10, "withdrawn"),
   ]);
 });
+
+test.each([
+  ["before its earlier time", [5]],
+  ["after its earlier time", [5, 62.5, 70]],
+])("a clock that is set back hides no snapshot, if the log ends %s", async (_, seconds) => {
+  const snapshots = seconds.map((second) =>
+    live(second, { sender: "b", sequence: 2 * second, role: "snapshot", sentAtMs: at(0) }),
+  );
+  const path = await logOf([
+    live(0),
+    live(1, { timeMs: at(63), ageMs: 1_000, clockStepMs: 60_000 }),
+    live(4, { clockStepMs: -60_000 }),
+    ...snapshots,
+  ]);
+  const events = await eventsOf(path, { bySendTime: true });
+  const times = events.flatMap(({ role, timeMs }) => (role === "snapshot" ? timeMs : []));
+  expect(times).toEqual(seconds.map(at));
+});

@@ -103,7 +103,10 @@ export class SendOrder {
         while (!this.#advanceTo(timeMs, isMoved)) yield await this.#pause(event.timeMs);
         this.#clockStepMs = event.clockStepMs ?? this.#clockStepMs;
         if (!isMoved) this.#add(withoutStep(event), part === undefined);
-        else if (event.kind === "message") this.#sourceOf(event).passLate(event);
+        else if (event.kind === "message") {
+          this.#sourceOf(event).passLate(event);
+          this.#overtaken.passLate(event);
+        }
       }
       yield this.#output.splice(0);
     }
