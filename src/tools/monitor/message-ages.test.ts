@@ -19,3 +19,29 @@ test("a description that follows the first message still dates the next one", ()
   programs.compare({ all: () => [{ sender: "s", value, keptAtMs }] });
   expect(ageOf(1, timeMs - 600)).toBeCloseTo(600, -1);
 });
+
+test.each([
+  ["just before it", 1_000, undefined],
+  // The clock may have been set since, so they prove nothing.
+  ["long before it", 30_000, 60_000],
+])("a first timestamp of a slow clock, with heartbeats %s", (_, pauseMs, ageMs) => {
+  const ignore = () => {};
+  let nowMs = 1e9;
+  const queue = { nowMs: () => nowMs, steppedMs: 0, pause: ignore };
+  const programs = { isReplay: () => false, firstClockOf: ignore };
+  const ages = new MessageAges(queue, undefined, () => programs);
+  const beat = (number, errorMs) =>
+    ages.addHeartbeat({ topic: "t", from: "s", number, sentAtMs: nowMs + errorMs });
+  for (const number of [0, 1, 2]) {
+    nowMs += 1_000;
+    beat(number, -60_000);
+  }
+  nowMs += pauseMs;
+  const [timeMs, sentAtMs] = [nowMs, nowMs - 60_000];
+  const event = { kind: "message", topic: "t", sender: "s", sequence: 0, sentAtMs, timeMs };
+  ages.addMessage(event);
+  nowMs += 500;
+  // The clock is corrected while the message waits.
+  beat(3, 0);
+  expect(ages.complete(event).ageMs).toBe(ageMs);
+});

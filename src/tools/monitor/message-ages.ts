@@ -28,11 +28,19 @@ interface Sender {
   isUnchecked: boolean;
 }
 
+/** A sender of which only heartbeats have arrived. */
+interface Heard {
+  readonly clock: SenderClock;
+  lastMs: number;
+}
+
 export class MessageAges {
   readonly #queue: EventQueue;
   readonly #log: LogHooks | undefined;
   readonly #programs: () => Programs | undefined;
   readonly #senders = new Map<string, Sender>();
+  /** Apart from the senders of timestamps, so that a fleet without them evicts none of those. */
+  readonly #heard = new Map<string, Heard>();
   /** The sum of the steps of the local clock in the completed events. */
   #steppedMs = 0;
 
@@ -43,20 +51,29 @@ export class MessageAges {
   }
 
   addHeartbeat({ topic, from, number, sentAtMs }: Heartbeat): void {
-    // Only senders of timestamps need a clock.
-    const clock = this.#senders.get(from)?.clock;
-    if (sentAtMs === undefined || clock === undefined) return;
-    clock.add({ series: `${topic} heartbeats`, number, sentAtMs, arrivedMs: this.#nowMs() });
+    if (sentAtMs === undefined) return;
+    const arrivedMs = this.#nowMs();
+    const { clock } = this.#senders.get(from) ?? this.#noteHeard(from, arrivedMs);
+    clock.add({ series: `${topic} heartbeats`, number, sentAtMs, arrivedMs });
+  }
+
+  #noteHeard(id: string, lastMs: number): Heard {
+    const heard = obtain(this.#heard, id, () => ({ clock: new SenderClock(), lastMs }));
+    heard.lastMs = lastMs;
+    evictOldest(this.#heard, sendersMax);
+    return heard;
   }
 
   /** Call it before the message is queued. It may make the events wait until the clock is known. */
   addMessage({ topic, sender: id, sequence, sentAtMs, storedAtMs, timeMs }: MessageEvent): void {
     if (sentAtMs === undefined || id === undefined || sequence === undefined) return;
     if (storedAtMs !== undefined || this.#programs()?.isReplay(id)) return;
-    const sender = this.#obtain(id);
-    const { clock } = sender;
     const arrivedMs = timeMs - this.#queue.steppedMs;
-    const delayMs = clock.delayOf(sentAtMs, arrivedMs) ?? Math.abs(timeMs - sentAtMs);
+    // Heartbeats cannot tell a slow link from a wrong clock, so a first message assumes equal clocks.
+    const delayMs =
+      this.#senders.get(id)?.clock.delayOf(sentAtMs, arrivedMs) ?? Math.abs(timeMs - sentAtMs);
+    const sender = this.#obtain(id, arrivedMs);
+    const { clock } = sender;
     clock.add({ series: topic, number: sequence, sentAtMs, arrivedMs });
     const needsWait = delayMs > doubtfulMsMin && !sender.isDoubtful && !sender.isAwaited;
     sender.isDoubtful = delayMs > doubtfulMsMin;
@@ -106,10 +123,15 @@ export class MessageAges {
     return this.#queue.nowMs() - this.#queue.steppedMs;
   }
 
-  #obtain(id: string): Sender {
+  #obtain(id: string, arrivedMs: number): Sender {
     evictOldest(this.#senders, sendersMax);
     return obtain(this.#senders, id, () => {
-      return { clock: new SenderClock(), isDoubtful: false, isAwaited: false, isUnchecked: true };
+      const heard = this.#heard.get(id);
+      this.#heard.delete(id);
+      // Since older heartbeats, the clock may have been set.
+      const isRecent = heard !== undefined && arrivedMs - heard.lastMs <= samplesWaitMs;
+      const clock = isRecent ? heard.clock : new SenderClock();
+      return { clock, isDoubtful: false, isAwaited: false, isUnchecked: true };
     });
   }
 }
