@@ -163,19 +163,20 @@ function stepsOf({ history }: Truth, run: Run): Report<"clockSet">[] {
 }
 
 /**
- * A server dates its clients' late messages. If its slow clock is corrected before the logger could measure the
- * error, the logger gets the same as from a queue that has drained. Any message may be the first with a date.
+ * A sender dates its durable values, and a server its clients' late messages. If a slow clock is corrected before
+ * the logger could measure the error, the logger gets the same as from a queue that has drained.
  */
 function unmeasuredErrorsOf(truth: Truth, logger: Run, value: Sent): number[] {
   const path = [value.run.place, ...truth.pathOf(logger, value.run)];
-  const fromMs = Math.max(value.atMs, logger.upMs);
   const delaysSamples = ({ place, cause }: Trouble) => place !== logger.place || cause !== "down";
-  const steps = truth.history.all("clockSet").filter(({ run }) => run.place === value.run.server);
+  const dates = value.run.server ?? value.run.place;
+  const steps = truth.history.all("clockSet").filter(({ run }) => run.place === dates);
   return steps.flatMap(({ errorMs, atMs }, index) => {
     const correctedMs = steps[index + 1]?.atMs ?? Infinity;
     // It dates a message that has waited when that arrives.
     const mayHaveDated =
       value.atMs < correctedMs + stepMs && truth.calmMs(path, value.atMs, atMs) < stepMs;
+    const fromMs = Math.max(atMs, logger.upMs, value.run.upMs);
     const isUnmeasured = truth.calmMs(path, fromMs, correctedMs, delaysSamples) < measuresMs;
     return errorMs < 0 && correctedMs < Infinity && mayHaveDated && isUnmeasured ? errorMs : [];
   });
