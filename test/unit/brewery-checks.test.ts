@@ -377,15 +377,16 @@ test.for([
   ["stays slow long enough to be measured", { corrects: 26 }, 1],
   ["was measured before the logger stalled", { corrects: 26, trouble: "late stall" }, 1],
   ["stays slow, while the logger is new", { corrects: 26, trouble: "down" }, 1],
-  ["was measured before the message", { slows: 12, corrects: 21 }, 1],
+  ["was measured before the message", { slows: 12, corrects: 21, server: "sender" }, 1],
+  ["is the sender's own", { corrects: 21, server: "sender" }, 0],
   ["was corrected before the message", { slows: 14, corrects: 15 }, 1],
   ["is set back after the message", { slows: 25, corrects: 26 }, 1],
   ["is another program's", { corrects: 21, server: "other" }, 1],
   ["has another error", { corrects: 21, errorMs: -30_000 }, 1],
-])("the brewery test judges a row with the time of a server's slow clock that %s", (row) => {
+])("the brewery test judges a row with the time of a slow clock that %s", (row) => {
   const [, { slows = 19, corrects, trouble, server = "server", errorMs = -60_000 }, count] = row;
   const { history, sender, send, exportRow } = scene();
-  Object.assign(sender, { server: "server", needs: ["server"] });
+  if (server !== "sender") Object.assign(sender, { server: "server", needs: ["server"] });
   const run = { ...sender, name: server, place: server };
   history.add("clockSet", run, { errorMs }, slows * 1_000);
   history.add("clockSet", run, { errorMs: 0 }, corrects * 1_000);

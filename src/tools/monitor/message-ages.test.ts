@@ -21,27 +21,25 @@ test("a description that follows the first message still dates the next one", ()
 });
 
 test.each([
-  ["just before it", 1_000, undefined],
-  // The clock may have been set since, so they prove nothing.
-  ["long before it", 30_000, 60_000],
-])("a first timestamp of a slow clock, with heartbeats %s", (_, pauseMs, ageMs) => {
+  ["a slow clock that is corrected after it", -60_000, -60_000, undefined],
+  ["a fast clock that is corrected before it", 60_000, 0, undefined],
+  ["a queue", 0, -60_000, 60_000],
+])("earlier heartbeats date a first timestamp from %s", (_, heartbeatErrorMs, errorMs, ageMs) => {
   const ignore = () => {};
   let nowMs = 1e9;
   const queue = { nowMs: () => nowMs, steppedMs: 0, pause: ignore };
   const programs = { isReplay: () => false, firstClockOf: ignore };
   const ages = new MessageAges(queue, undefined, () => programs);
-  const beat = (number, errorMs) =>
-    ages.addHeartbeat({ topic: "t", from: "s", number, sentAtMs: nowMs + errorMs });
+  const beat = (number, sentAtMs) => ages.addHeartbeat({ topic: "t", from: "s", number, sentAtMs });
   for (const number of [0, 1, 2]) {
     nowMs += 1_000;
-    beat(number, -60_000);
+    beat(number, nowMs + heartbeatErrorMs);
   }
-  nowMs += pauseMs;
-  const [timeMs, sentAtMs] = [nowMs, nowMs - 60_000];
+  nowMs += 500;
+  const [timeMs, sentAtMs] = [nowMs, nowMs + errorMs];
   const event = { kind: "message", topic: "t", sender: "s", sequence: 0, sentAtMs, timeMs };
   ages.addMessage(event);
   nowMs += 500;
-  // The clock is corrected while the message waits.
-  beat(3, 0);
+  beat(3, nowMs);
   expect(ages.complete(event).ageMs).toBe(ageMs);
 });

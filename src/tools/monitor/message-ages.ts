@@ -7,7 +7,7 @@ import type { EventQueue } from "./event-queue.ts";
 import type { MessageEvent, MonitorEvent } from "./events.ts";
 import type { LogHooks } from "./log-hooks.ts";
 import type { Programs } from "./programs.ts";
-import { SenderClock } from "./sender-clock.ts";
+import { SenderClock, SteadyDelay } from "./sender-clock.ts";
 
 /** A quicker message keeps its time of arrival. */
 const lateMsMin = 250;
@@ -28,19 +28,13 @@ interface Sender {
   isUnchecked: boolean;
 }
 
-/** A sender of which only heartbeats have arrived. */
-interface Heard {
-  readonly clock: SenderClock;
-  lastMs: number;
-}
-
 export class MessageAges {
   readonly #queue: EventQueue;
   readonly #log: LogHooks | undefined;
   readonly #programs: () => Programs | undefined;
   readonly #senders = new Map<string, Sender>();
-  /** Apart from the senders of timestamps, so that a fleet without them evicts none of those. */
-  readonly #heard = new Map<string, Heard>();
+  /** The heartbeats of the senders that have sent no timestamp yet. */
+  readonly #heartbeatDelays = new Map<string, SteadyDelay>();
   /** The sum of the steps of the local clock in the completed events. */
   #steppedMs = 0;
 
@@ -53,28 +47,28 @@ export class MessageAges {
   addHeartbeat({ topic, from, number, sentAtMs }: Heartbeat): void {
     if (sentAtMs === undefined) return;
     const arrivedMs = this.#nowMs();
-    const { clock } = this.#senders.get(from) ?? this.#noteHeard(from, arrivedMs);
-    clock.add({ series: `${topic} heartbeats`, number, sentAtMs, arrivedMs });
-  }
-
-  #noteHeard(id: string, lastMs: number): Heard {
-    const heard = obtain(this.#heard, id, () => ({ clock: new SenderClock(), lastMs }));
-    heard.lastMs = lastMs;
-    evictOldest(this.#heard, sendersMax);
-    return heard;
+    // Only senders of timestamps need a clock.
+    const clock = this.#senders.get(from)?.clock;
+    if (clock === undefined) {
+      obtain(this.#heartbeatDelays, from, () => new SteadyDelay()).add(sentAtMs, arrivedMs);
+      evictOldest(this.#heartbeatDelays, sendersMax);
+    } else clock.add({ series: `${topic} heartbeats`, number, sentAtMs, arrivedMs });
   }
 
   /** Call it before the message is queued. It may make the events wait until the clock is known. */
   addMessage({ topic, sender: id, sequence, sentAtMs, storedAtMs, timeMs }: MessageEvent): void {
     if (sentAtMs === undefined || id === undefined || sequence === undefined) return;
     if (storedAtMs !== undefined || this.#programs()?.isReplay(id)) return;
-    const arrivedMs = timeMs - this.#queue.steppedMs;
-    // Heartbeats cannot tell a slow link from a wrong clock, so a first message assumes equal clocks.
-    const delayMs =
-      this.#senders.get(id)?.clock.delayOf(sentAtMs, arrivedMs) ?? Math.abs(timeMs - sentAtMs);
-    const sender = this.#obtain(id, arrivedMs);
+    const sender = this.#obtain(id);
     const { clock } = sender;
+    const arrivedMs = timeMs - this.#queue.steppedMs;
+    const delayMs = clock.delayOf(sentAtMs, arrivedMs) ?? Math.abs(timeMs - sentAtMs);
     clock.add({ series: topic, number: sequence, sentAtMs, arrivedMs });
+    const heartbeatDelay = this.#heartbeatDelays.get(id);
+    if (heartbeatDelay !== undefined) {
+      clock.noteSteady(heartbeatDelay.add(sentAtMs, arrivedMs));
+      this.#heartbeatDelays.delete(id);
+    }
     const needsWait = delayMs > doubtfulMsMin && !sender.isDoubtful && !sender.isAwaited;
     sender.isDoubtful = delayMs > doubtfulMsMin;
     if (!needsWait) return;
@@ -123,15 +117,10 @@ export class MessageAges {
     return this.#queue.nowMs() - this.#queue.steppedMs;
   }
 
-  #obtain(id: string, arrivedMs: number): Sender {
+  #obtain(id: string): Sender {
     evictOldest(this.#senders, sendersMax);
     return obtain(this.#senders, id, () => {
-      const heard = this.#heard.get(id);
-      this.#heard.delete(id);
-      // Since older heartbeats, the clock may have been set.
-      const isRecent = heard !== undefined && arrivedMs - heard.lastMs <= samplesWaitMs;
-      const clock = isRecent ? heard.clock : new SenderClock();
-      return { clock, isDoubtful: false, isAwaited: false, isUnchecked: true };
+      return { clock: new SenderClock(), isDoubtful: false, isAwaited: false, isUnchecked: true };
     });
   }
 }

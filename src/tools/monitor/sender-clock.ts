@@ -19,6 +19,22 @@ const steadyMs = 5_000;
 const jitterMs = 100;
 const seriesMax = 64;
 
+/** The first of the last samples that had the same delay. */
+export class SteadyDelay {
+  #offsetMs = Number.POSITIVE_INFINITY;
+  #sinceMs = 0;
+
+  /** @returns For how long the delay has been the same. */
+  add(sentAtMs: number, arrivedMs: number): number {
+    const offsetMs = arrivedMs - sentAtMs;
+    if (Math.abs(offsetMs - this.#offsetMs) > jitterMs) {
+      this.#offsetMs = offsetMs;
+      this.#sinceMs = arrivedMs;
+    }
+    return arrivedMs - this.#sinceMs;
+  }
+}
+
 export class SenderClock {
   /** The local time minus the sender's. */
   #offsetMs = Number.POSITIVE_INFINITY;
@@ -29,9 +45,8 @@ export class SenderClock {
   /** The latest local time at which the offset is known to have held. */
   #heldMs = Number.NEGATIVE_INFINITY;
   readonly #lastOfSeries = new Map<string, Sample>();
-  /** The first of the last samples that had the same delay. */
-  #steady = { offsetMs: Number.POSITIVE_INFINITY, sinceMs: 0 };
-  /** The same two before the last step. */
+  readonly #steady = new SteadyDelay();
+  /** `#offsetMs` and `#heldMs` before the last step. */
   #earlier: { readonly offsetMs: number; readonly heldMs: number } | undefined;
 
   add(sample: Sample): void {
@@ -44,12 +59,15 @@ export class SenderClock {
     const isSetAhead = offsetMs < lowestMs - stepMsMin;
     if (isSetBack || isSetAhead) this.#step(sample);
     evictOldest(this.#lastOfSeries.set(series, sample), seriesMax);
-    if (Math.abs(offsetMs - this.#steady.offsetMs) > jitterMs)
-      this.#steady = { offsetMs, sinceMs: arrivedMs };
-    const steadyForMs = arrivedMs - this.#steady.sinceMs;
-    if (steadyForMs >= stepMsMin) this.#isConfirmed = true;
+    const steadyForMs = this.#steady.add(sentAtMs, arrivedMs);
+    this.noteSteady(steadyForMs);
     if (steadyForMs >= steadyMs || offsetMs < this.#offsetMs) this.#offsetMs = offsetMs;
     this.#heldMs = Math.max(this.#heldMs, sentAtMs + this.#offsetMs);
+  }
+
+  /** The last sample has the same delay as one that arrived this much earlier, so it is from no backlog. */
+  noteSteady(forMs: number): void {
+    if (forMs >= stepMsMin) this.#isConfirmed = true;
   }
 
   /** The sender has reported a message's age, which gives the local time at which it was sent. */

@@ -176,7 +176,8 @@ function unmeasuredErrorsOf(truth: Truth, logger: Run, value: Sent): number[] {
     // It dates a message that has waited when that arrives.
     const mayHaveDated =
       value.atMs < correctedMs + stepMs && truth.calmMs(path, value.atMs, atMs) < stepMs;
-    const fromMs = Math.max(atMs, logger.upMs, value.run.upMs);
+    // Earlier heartbeats confirm only a timestamp that is not late, and a client's message has no other.
+    const fromMs = Math.max(value.run.server ? value.atMs : atMs, logger.upMs, value.run.upMs);
     const isUnmeasured = truth.calmMs(path, fromMs, correctedMs, delaysSamples) < measuresMs;
     return errorMs < 0 && correctedMs < Infinity && mayHaveDated && isUnmeasured ? errorMs : [];
   });
