@@ -136,7 +136,7 @@ export class Site {
     // In 0.6, only `plexo serve` deletes a setting by HTTP.
     if (server === "plexo serve" || servers.name !== "0.6")
       this.writers.push(httpWriter("HTTP", replica, "topics", "state"));
-    if (server === "plexo serve") this.writers.push(consoleWriter(replica));
+    if (server === "plexo serve") this.writers.push(consoleWriter(replica, servers.name === "0.6"));
     else if (servers.name === "current")
       this.writers.push(httpWriter("code", replica, "code", "code"));
     const programs = await Promise.all([this.#pythonWriter(replica), this.#plexusWriter()]);
@@ -193,7 +193,8 @@ function httpWriter(
   };
 }
 
-function consoleWriter(replica: Replica): Writer {
+/** @param namesKey After a restart, the console of 0.6 asks for the key until a program has described the type. */
+function consoleWriter(replica: Replica, namesKey: boolean): Writer {
   async function call(name: string, input: object): Promise<void> {
     const text = await replica.request("POST", "/api", [{ name, input }]);
     const [{ error }] = JSON.parse(text) as [{ error?: string }];
@@ -201,7 +202,12 @@ function consoleWriter(replica: Replica): Writer {
   }
   return {
     name: "console",
-    set: ({ name: topic }, reading) => call("send", { topic, json: JSON.stringify(reading) }),
+    set: ({ name: topic }, reading) =>
+      call("send", {
+        topic,
+        json: JSON.stringify(reading),
+        ...(namesKey && { key: reading.tank }),
+      }),
     delete: ({ name: topic }, key) => call("withdraw", { topic, key }),
   };
 }
