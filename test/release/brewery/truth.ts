@@ -135,7 +135,7 @@ export function truthOf(history: History, endMs: number) {
     places: readonly string[],
     fromMs: number,
     toMs: number,
-    counts = (_: Trouble): boolean => true,
+    counts: (trouble: Trouble) => boolean = () => true,
   ): number {
     let [longestMs, sinceMs] = [0, fromMs];
     const troubles = troublesOf(places, fromMs, toMs).filter(counts);
