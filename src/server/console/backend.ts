@@ -77,7 +77,7 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
   const declarations = options.network?.catalog?.declarations;
   const live =
     options.network &&
-    observe(options.network, new Store({ bytesMax, shares, declarations }), isLocal);
+    observe(options.network, new Store({ bytesMax, shares, declarations, isLive: true }), isLocal);
   const givenLog = options.log && new RecordingLoader(options.log, bytesMax, live?.seam);
   const clock = live && (() => live.monitor.nowMs);
   const own = options.ownLog && clock && new OwnLog(options.ownLog, live.eras, clock, bytesMax);

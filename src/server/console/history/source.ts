@@ -45,9 +45,9 @@ export class Source {
   isKeyDerived = false;
   /** The time of the first change that has been dropped. */
   #droppedMs: number | undefined;
-  /** The number of its newest message from a stream, and when the stream stored that. */
+  /** The number of its newest value, and when a stream stored that; Infinity if none did. */
   #newestSequence = Number.NEGATIVE_INFINITY;
-  #newestStoredAtMs = Number.NEGATIVE_INFINITY;
+  #newestStoredAtMs = Number.POSITIVE_INFINITY;
   #base: StoredMessage | undefined;
   #share: Share | undefined;
   #bytes = 0;
@@ -82,13 +82,17 @@ export class Source {
     this.#base = { ...message, payload };
   }
 
-  /** Whether a stream has delivered this message after a newer one, as it can after a lost connection. */
-  isRedelivery({ sequence = Infinity, storedAtMs = Infinity }: MessageEvent): boolean {
+  /**
+   * Whether a newer value has arrived before this message: in a snapshot, through a second bridge, or
+   * before a stream's redelivery.
+   */
+  isOvertaken({ role, sequence = Infinity, storedAtMs = 0 }: MessageEvent): boolean {
+    if (role === "snapshot") return false;
     return sequence < this.#newestSequence && storedAtMs <= this.#newestStoredAtMs;
   }
 
-  noteNewest({ sequence, storedAtMs }: MessageEvent): void {
-    if (sequence === undefined || storedAtMs === undefined) return;
+  noteNewest({ sequence, storedAtMs = Infinity }: MessageEvent): void {
+    if (sequence === undefined) return;
     this.#newestSequence = sequence;
     this.#newestStoredAtMs = storedAtMs;
   }

@@ -17,12 +17,15 @@ export interface StoreOptions {
   readonly shares?: { readonly messages: number; readonly series: number } | undefined;
   /** True if its messages can be read again. A type then keeps all of them or none, which is faster. */
   readonly isSummary?: boolean | undefined;
+  /** True if its events come from a monitor, in the order of their arrival. */
+  readonly isLive?: boolean | undefined;
   /** The types of a server, by topic. Their `staleAfterMs` makes gaps in plots. */
   readonly declarations?: ReadonlyMap<string, Declaration> | undefined;
 }
 
 export class Store {
   readonly isSummary: boolean;
+  readonly isLive: boolean;
   readonly declarations: StoreOptions["declarations"];
   readonly thinning: Thinning = new Thinning();
   readonly schemas: Schemas;
@@ -35,12 +38,14 @@ export class Store {
     bytesMax = bytesMaxDefault,
     shares,
     isSummary = false,
+    isLive = false,
     declarations,
   }: StoreOptions) {
     if (!(Number.isFinite(bytesMax) && bytesMax >= bytesMaxMin)) {
       throw new UsageError(`a history of ${bytesMax} bytes, at least ${bytesMaxMin} needed`);
     }
     this.isSummary = isSummary;
+    this.isLive = isLive;
     this.declarations = declarations;
     this.typesMax = Math.min(limits.typesMax, bytesMax / typeBytesMin);
     this.storedBytesMax = Math.min(limits.storedBytesMax, bytesMax / 16);

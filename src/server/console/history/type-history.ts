@@ -157,8 +157,10 @@ export class TypeHistory {
     if (role === "request") this.hasRequests = true;
     if (role === "snapshot" || key !== undefined) this.seemsKept = true;
     if (role !== "snapshot") sender.rate.add(timeMs, skipped);
-    const isOutdated = this.isKept && source.isRedelivery(event);
-    if (!isOutdated) source.noteNewest(event);
+    // A recording is read by send time, which overrules the numbers of messages that no stream has stored.
+    const goesByNumber = this.#resources.store.isLive || event.storedAtMs !== undefined;
+    const isOutdated = goesByNumber && this.isKept && source.isOvertaken(event);
+    if (goesByNumber && !isOutdated) source.noteNewest(event);
     if (!source.isFresh && !isOutdated) {
       this.#change(source, {
         serial,

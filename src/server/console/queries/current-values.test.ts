@@ -202,3 +202,34 @@ test("a value that a stream redelivers after a newer one is listed, but is not c
   send(33_000, 4, stored(33_000, 1));
   expect([currentAt(30_000).text, currentAt(33_000).text]).toEqual(["3", "4"]);
 });
+
+test.each([
+  ["a snapshot", { role: "snapshot" }, {}],
+  ["a snapshot of a stream's sender", { role: "snapshot" }, { storedAtMs: startMs }],
+  ["a message on a quicker path", {}, {}],
+])("a backlog that %s has overtaken is listed, but is not current", (_, newer, older) => {
+  const { history, queries, send } = openHistory({ isLive: true });
+  send(1000, 3, { key: "A", sequence: 3, ...newer });
+  for (const number of [1, 2]) {
+    send(1000 + number, number, { key: "A", sequence: number, ...older });
+    expect(entriesOf(queries)).toMatchObject([{ text: "3" }]);
+  }
+  expect([...history.events(startMs, Infinity)]).toHaveLength(3);
+  send(2000, 4, { key: "A", sequence: 4, ...older });
+  expect(entriesOf(queries)).toMatchObject([{ text: "4" }]);
+});
+
+test("an overtaken message does not bring a withdrawn key back", () => {
+  const { queries, send, status } = openHistory({ isLive: true });
+  send(0, 3, { key: "A", sequence: 3, role: "snapshot" });
+  status(1, "withdrawn", { key: "A" });
+  send(2, 1, { key: "A", sequence: 1 });
+  expect(entriesOf(queries)).toEqual([]);
+});
+
+test("in a recording, a sleeper's latest reading is current, although an earlier one has a higher number", () => {
+  const { queries, send } = openHistory();
+  send(0, 1, { key: "A", sequence: 5 });
+  send(1000, 2, { key: "A", sequence: 4 });
+  expect(entriesOf(queries)).toMatchObject([{ text: "2" }]);
+});
