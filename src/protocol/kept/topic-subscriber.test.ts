@@ -1,4 +1,4 @@
-import { expect, test, vi } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { SenderLiveness } from "./sender-liveness.ts";
 import { snapshotParts } from "./snapshot-parts.ts";
 import { SubscriberView } from "./subscriber-view.ts";
@@ -347,4 +347,45 @@ test("the value of an old message shows that its sender has closed", () => {
   subscriber.handleHeartbeat({ from: "x", latest: 0, intervalMs: 0 }, 10);
   expect(subscriber.view.current("A").stale.reason).toBe("closed");
   expect(subscriber.view.current("A").doubts.unheard).toBeUndefined();
+});
+
+describe("just after a reconnect, a second sender with a stale sender's store", () => {
+  const beat = { kind: "beat", number: 1, latest: 0, intervalMs: 1_000, storeId: "store" };
+
+  /** The original has sent version 2, and the other sender appears at 20 s. */
+  function subscriberWith({ otherVersion, hasClosed = false, ...overrides }) {
+    const view = new SubscriberView<number>(10, () => {});
+    const subscriber = new TopicSubscriber(view, { ...owner, ...overrides }, 0);
+    const send = (sender, version, nowMs) => {
+      const id = { sender, sequence: 0 };
+      subscriber.handleMessage(id, nowMs);
+      subscriber.put("a", version, id, { isDurable: true, version, durableId: `first.${version}` });
+      subscriber.handleHeartbeat({ ...beat, from: sender }, nowMs);
+    };
+    send("original", 2, 0);
+    if (hasClosed) subscriber.handleHeartbeat({ ...beat, from: "original", intervalMs: 0 }, 0);
+    for (const nowMs of [10_000, 11_000]) subscriber.wake(nowMs);
+    subscriber.reconnected(20_000);
+    send("other", otherVersion, 20_000);
+    const shown = () => `${view.current("a").value} ${view.current("a").stale?.reason ?? "fresh"}`;
+    return { subscriber, shown };
+  }
+
+  test("takes over at once if it has the same value, or if the original has closed", () => {
+    expect(subscriberWith({ otherVersion: 2 }).shown()).toBe("2 fresh");
+    expect(subscriberWith({ otherVersion: 1, hasClosed: true }).shown()).toBe("1 fresh");
+  });
+
+  test("takes over with an older value later, even if a server withholds its heartbeats", () => {
+    const requestResync = vi.fn();
+    const covers = (sender) => (sender === "other" ? true : undefined);
+    const { subscriber, shown } = subscriberWith({ otherVersion: 1, covers, requestResync });
+    expect(shown()).toBe("2 silent");
+    subscriber.wake(28_000);
+    expect(requestResync.mock.calls).toEqual([["other", 0]]);
+    subscriber.handleHeartbeat({ ...beat, from: "other" }, 28_000);
+    expect(shown()).toBe("1 fresh");
+    subscriber.wake(40_000);
+    expect(requestResync).toHaveBeenCalledTimes(1);
+  });
 });

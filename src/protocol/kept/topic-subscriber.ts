@@ -30,6 +30,8 @@ export const sendersMax = 16_384;
 const headStartMs = 500;
 /** The interval of probes for a sender that is stale already. They add to the load that delays it. */
 const lateProbeMs = 5_000;
+/** After a server's outage, other programs may reconnect this much later: they retry every 5 s. */
+const reconnectSpreadMs = 7_000;
 
 /** The parts of a message id that this protocol uses. */
 export interface MessageId {
@@ -70,6 +72,8 @@ interface Sender {
   isUnheard: boolean;
   /** See `Snapshot.refusedKeys`. */
   refusedKeys?: readonly string[] | undefined;
+  /** True while a sender with the same store and later values may still reconnect. */
+  mayBeCopy: boolean;
 }
 
 export class TopicSubscriber<T> {
@@ -90,6 +94,7 @@ export class TopicSubscriber<T> {
   #clockProbe: Probe = { number: Number.POSITIVE_INFINITY, atMs: Number.NEGATIVE_INFINITY };
   /** When to check for senders that have timed out or can be forgotten. */
   #checkAtMs: number;
+  #reconnectedMs = Number.NEGATIVE_INFINITY;
 
   constructor(view: SubscriberView<T>, owner: TopicSubscriberOwner, nowMs: number) {
     this.view = view;
@@ -238,7 +243,7 @@ export class TopicSubscriber<T> {
     if (gaps.hasSnapshot && gaps.upTo >= latest) {
       sender.confirmationCount += 1;
       this.#confirm(sender);
-      this.#evictPredecessors(sender);
+      this.#evictPredecessors(sender, nowMs);
     }
     this.#resyncIfNeeded(sender, latest, due, nowMs);
     this.requestAges(from, nowMs);
@@ -436,7 +441,8 @@ export class TopicSubscriber<T> {
     if (cover === undefined) return;
     // A request makes the server pass heartbeats on again.
     const awaitsHeartbeat =
-      liveness.state.name === "covered" && this.view.conflicts?.awaitsHeartbeat(id) === true;
+      liveness.state.name === "covered" &&
+      (sender.mayBeCopy || this.view.conflicts?.awaitsHeartbeat(id) === true);
     if (liveness.isStale || (awaitsHeartbeat && gaps.startResync(nowMs, liveness.intervalMs))) {
       this.#owner.requestResync(id, gaps.upTo);
     }
@@ -490,13 +496,29 @@ export class TopicSubscriber<T> {
   }
 
   /** A restarted sender has sent all that its store holds, so it has withdrawn or refused any other value. */
-  #evictPredecessors({ id: successor, refusedKeys: listed }: Sender): void {
+  #evictPredecessors(sender: Sender, nowMs: number): void {
+    const { id: successor, refusedKeys: listed } = sender;
+    sender.mayBeCopy = false;
     if (!this.#stores.hasStore(successor) || this.view.isStale(successor)) return;
     const refusedKeys = listed && this.view.hasOtherKeys ? [] : listed;
     for (const id of this.view.staleSendersWithValues()) {
-      if (this.#stores.areOneProgram(successor, id))
-        this.view.conflicts?.evictSender(id, successor, refusedKeys);
+      if (!this.#stores.areOneProgram(successor, id)) continue;
+      const { conflicts } = this.view;
+      if (this.#mayReconnect(id, nowMs) && conflicts?.isAhead(id, successor))
+        sender.mayBeCopy = true;
+      else conflicts?.evictSender(id, successor, refusedKeys);
     }
+  }
+
+  /** Whether a sender may be stale only because of the outage that has just ended here. */
+  #mayReconnect(id: PlexusId, nowMs: number): boolean {
+    if (nowMs >= this.#reconnectedMs + reconnectSpreadMs) return false;
+    return this.#senders.get(id)?.liveness.hasClosed === false;
+  }
+
+  /** The connection to a server is back. */
+  reconnected(nowMs: number): void {
+    this.#reconnectedMs = nowMs;
   }
 
   // The initial sync.
@@ -554,6 +576,7 @@ export class TopicSubscriber<T> {
       ages: new AgeRequests(),
       confirmationCount: 0,
       isUnheard: false,
+      mayBeCopy: false,
     };
     this.#senders.set(id, sender);
     return sender;
