@@ -353,9 +353,9 @@ describe("just after a reconnect, a second sender with a stale sender's store", 
   const beat = { kind: "beat", number: 1, latest: 0, intervalMs: 1_000, storeId: "store" };
 
   /** The original has sent version 2, and the other sender appears at 20 s. */
-  function subscriberWith({ otherVersion, hasClosed = false, ...overrides }) {
+  function subscriberWith({ otherVersion, hasClosed = false }) {
     const view = new SubscriberView<number>(10, () => {});
-    const subscriber = new TopicSubscriber(view, { ...owner, ...overrides }, 0);
+    const subscriber = new TopicSubscriber(view, owner, 0);
     const send = (sender, version, nowMs) => {
       const id = { sender, sequence: 0 };
       subscriber.handleMessage(id, nowMs);
@@ -376,16 +376,28 @@ describe("just after a reconnect, a second sender with a stale sender's store", 
     expect(subscriberWith({ otherVersion: 1, hasClosed: true }).shown()).toBe("1 fresh");
   });
 
-  test("takes over with an older value later, even if a server withholds its heartbeats", () => {
-    const requestResync = vi.fn();
-    const covers = (sender) => (sender === "other" ? true : undefined);
-    const { subscriber, shown } = subscriberWith({ otherVersion: 1, covers, requestResync });
+  test("takes over with an older value after 7 s, despite further reconnects", () => {
+    const { subscriber, shown } = subscriberWith({ otherVersion: 1 });
+    subscriber.reconnected(26_000);
+    subscriber.handleHeartbeat({ ...beat, from: "other" }, 26_000);
+    expect(subscriber.wake(26_999)).toBe(27_000);
     expect(shown()).toBe("2 silent");
-    subscriber.wake(28_000);
-    expect(requestResync.mock.calls).toEqual([["other", 0]]);
-    subscriber.handleHeartbeat({ ...beat, from: "other" }, 28_000);
+    subscriber.wake(27_000);
     expect(shown()).toBe("1 fresh");
-    subscriber.wake(40_000);
-    expect(requestResync).toHaveBeenCalledTimes(1);
+  });
+
+  test("takes over even if it closes during the wait", () => {
+    const { subscriber, shown } = subscriberWith({ otherVersion: 1 });
+    subscriber.handleHeartbeat({ ...beat, from: "other", intervalMs: 0 }, 21_000);
+    subscriber.wake(27_000);
+    expect(shown()).toBe("1 closed");
+  });
+
+  test("does not take over if the original has been heard again, even briefly", () => {
+    const { subscriber, shown } = subscriberWith({ otherVersion: 1 });
+    subscriber.handleHeartbeat({ ...beat, from: "original" }, 21_000);
+    subscriber.handleHeartbeat({ ...beat, from: "other" }, 26_000);
+    for (const nowMs of [26_000, 27_000]) subscriber.wake(nowMs);
+    expect(shown()).toBe("2 silent");
   });
 });

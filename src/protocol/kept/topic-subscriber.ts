@@ -72,8 +72,6 @@ interface Sender {
   isUnheard: boolean;
   /** See `Snapshot.refusedKeys`. */
   refusedKeys?: readonly string[] | undefined;
-  /** True while a sender with the same store and later values may still reconnect. */
-  mayBeCopy: boolean;
 }
 
 export class TopicSubscriber<T> {
@@ -95,6 +93,8 @@ export class TopicSubscriber<T> {
   /** When to check for senders that have timed out or can be forgotten. */
   #checkAtMs: number;
   #reconnectedMs = Number.NEGATIVE_INFINITY;
+  /** The stale senders that may still reconnect, and so show that their successor is a copy. */
+  readonly #deferredEvictions = new Map<PlexusId, { successor: Sender; atMs: number }>();
 
   constructor(view: SubscriberView<T>, owner: TopicSubscriberOwner, nowMs: number) {
     this.view = view;
@@ -426,7 +426,7 @@ export class TopicSubscriber<T> {
       if (!sender.liveness.isStale) this.#deadlinePassed(sender, nowMs);
       else if (!this.view.hasValuesOf(sender.id)) this.#forget(sender);
     }
-    return Math.min(nowMs + rememberedMs, this.#deadlines.nextMs());
+    return Math.min(nowMs + rememberedMs, this.#deadlines.nextMs(), this.#checkEvictions(nowMs));
   }
 
   #deadlinePassed(sender: Sender, nowMs: number): void {
@@ -441,8 +441,7 @@ export class TopicSubscriber<T> {
     if (cover === undefined) return;
     // A request makes the server pass heartbeats on again.
     const awaitsHeartbeat =
-      liveness.state.name === "covered" &&
-      (sender.mayBeCopy || this.view.conflicts?.awaitsHeartbeat(id) === true);
+      liveness.state.name === "covered" && this.view.conflicts?.awaitsHeartbeat(id) === true;
     if (liveness.isStale || (awaitsHeartbeat && gaps.startResync(nowMs, liveness.intervalMs))) {
       this.#owner.requestResync(id, gaps.upTo);
     }
@@ -496,24 +495,41 @@ export class TopicSubscriber<T> {
   }
 
   /** A restarted sender has sent all that its store holds, so it has withdrawn or refused any other value. */
-  #evictPredecessors(sender: Sender, nowMs: number): void {
-    const { id: successor, refusedKeys: listed } = sender;
-    sender.mayBeCopy = false;
-    if (!this.#stores.hasStore(successor) || this.view.isStale(successor)) return;
-    const refusedKeys = listed && this.view.hasOtherKeys ? [] : listed;
+  #evictPredecessors(successor: Sender, nowMs: number): void {
+    if (!this.#stores.hasStore(successor.id) || this.view.isStale(successor.id)) return;
     for (const id of this.view.staleSendersWithValues()) {
-      if (!this.#stores.areOneProgram(successor, id)) continue;
-      const { conflicts } = this.view;
-      if (this.#mayReconnect(id, nowMs) && conflicts?.isAhead(id, successor))
-        sender.mayBeCopy = true;
-      else conflicts?.evictSender(id, successor, refusedKeys);
+      if (!this.#stores.areOneProgram(successor.id, id)) continue;
+      // Further reconnects do not extend the wait.
+      const atMs = this.#deferredEvictions.get(id)?.atMs ?? this.#reconnectedMs + reconnectSpreadMs;
+      if (nowMs < atMs && this.#mayBeOriginal(id, successor)) {
+        this.#deferredEvictions.set(id, { successor, atMs });
+        this.#checkAtMs = Math.min(this.#checkAtMs, atMs);
+      } else this.#evict(id, successor);
     }
   }
 
-  /** Whether a sender may be stale only because of the outage that has just ended here. */
-  #mayReconnect(id: PlexusId, nowMs: number): boolean {
-    if (nowMs >= this.#reconnectedMs + reconnectSpreadMs) return false;
-    return this.#senders.get(id)?.liveness.hasClosed === false;
+  /** Whether a stale sender may still be running, while its successor has an older copy of its store. */
+  #mayBeOriginal(id: PlexusId, successor: Sender): boolean {
+    if (this.#senders.get(id)?.liveness.hasClosed === true) return false;
+    return this.view.conflicts?.isAhead(id, successor.id) === true;
+  }
+
+  /** @returns When the next deferred eviction is due. */
+  #checkEvictions(nowMs: number): number {
+    let nextMs = Number.POSITIVE_INFINITY;
+    for (const [id, { successor, atMs }] of this.#deferredEvictions) {
+      if (nowMs < atMs) nextMs = Math.min(nextMs, atMs);
+      else if (this.isAlive(id) || !this.#stores.areOneProgram(successor.id, id))
+        this.#deferredEvictions.delete(id);
+      else this.#evict(id, successor);
+    }
+    return nextMs;
+  }
+
+  #evict(id: PlexusId, { id: successor, refusedKeys: listed }: Sender): void {
+    this.#deferredEvictions.delete(id);
+    const refusedKeys = listed && this.view.hasOtherKeys ? [] : listed;
+    this.view.conflicts?.evictSender(id, successor, refusedKeys);
   }
 
   /** The connection to a server is back. */
@@ -576,7 +592,6 @@ export class TopicSubscriber<T> {
       ages: new AgeRequests(),
       confirmationCount: 0,
       isUnheard: false,
-      mayBeCopy: false,
     };
     this.#senders.set(id, sender);
     return sender;
