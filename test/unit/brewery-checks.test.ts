@@ -430,3 +430,22 @@ test.for([
   const check = checks["an old value never replaces a newer one"];
   expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
 });
+
+test.for([
+  ["is killed just after it", { place: "server", isKilled: true, endMs: 10_200 }, 0],
+  ["is killed much later", { place: "server", isKilled: true, endMs: 20_000 }, 1],
+  ["was killed before it", { place: "server", isKilled: true, endMs: 9_000 }, 1],
+  ["closes just after it", { place: "server", isKilled: false, endMs: 10_200 }, 1],
+  ["outlives another program", { place: "other", isKilled: true, endMs: 10_200 }, 1],
+])("the brewery test judges a client's uncounted, lost message whose server %s", (row) => {
+  const [, ended, count] = row;
+  const { history, sender, byReader, item, send } = scene();
+  history.runs.push({ ...sender, name: ended.place, ...ended });
+  Object.assign(sender, { server: "server" });
+  byReader("subscribes", 0, { type: "T" });
+  send(10, 2);
+  send(30, 3);
+  for (const value of [1, 3]) byReader("recorded", 30, item(value));
+  const check = checks["a recording counts its gaps"];
+  expect(runCheck(check, truthOf(history, 60_000)).findings).toHaveLength(count);
+});

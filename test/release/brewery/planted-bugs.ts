@@ -61,6 +61,14 @@ export const plantedBugs: readonly PlantedBug[] = [
     broken: "#schemaIn(value) { if (value.id === undefined) return undefined;",
   },
   {
+    name: "recorder-skips-client-messages",
+    check: "a recording counts its gaps",
+    code: "#append(part, given) {",
+    broken: `#append(part, given) {
+      const isOfClient = given.kind === "message" && Buffer.from(given.payload).includes("sensor#");
+      if (isOfClient && Math.random() < 0.2) return undefined;`,
+  },
+  {
     name: "export-omits-snapshots",
     check: "an export has each recorded message once",
     code: "if (source.addMessage(event))",

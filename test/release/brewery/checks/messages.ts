@@ -84,8 +84,8 @@ export const messageChecks: Checks = {
   },
 };
 
-/** How often a client's server was killed while it may have owed the acknowledgement of a message. */
-function crashCountOf({ run, atMs }: Sent, { history, calmMs }: Truth): number {
+/** How often a client's server was killed while it may not yet have acknowledged or forwarded a message. */
+export function crashCountOf({ run, atMs }: Sent, { history, calmMs }: Truth): number {
   return history.runs.filter(
     ({ place, isKilled, endMs }) =>
       place === run.server &&

@@ -9,6 +9,7 @@ import {
 } from "../history.ts";
 import { groupBy, type Sent, type Truth } from "../truth.ts";
 import { type Checks, clientKind, delayMs, describe, type Where } from "./check.ts";
+import { crashCountOf } from "./messages.ts";
 
 /** A logger notices a step of its clock within this time. */
 const stepMs = 1_500;
@@ -42,7 +43,8 @@ export const recordingChecks: Checks = {
 
   "a recording counts its gaps": {
     casesMin: { all: 2 },
-    judge({ history, isConfirmed, calmMs }, expect) {
+    judge(truth, expect) {
+      const { history, isConfirmed, calmMs } = truth;
       const types = new Set(history.all("subscribes").map(({ type }) => type));
       const events = history
         .all("sent")
@@ -60,7 +62,10 @@ export const recordingChecks: Checks = {
         const spans = streams.map((all) =>
           all.slice(all.findIndex(has), all.findLastIndex(endsGap) + 1),
         );
-        const missing = spans.flat().filter((each) => !has(each));
+        // A restarted server numbers a client's messages anew, so nothing shows what its crash has cost.
+        const missing = spans
+          .flat()
+          .filter((each) => !has(each) && crashCountOf(each, truth) === 0);
         const incidents = history.all("incident").filter((each) => each.run === run);
         const lostCount = incidents.reduce((sum, each) => sum + each.lostCount, 0);
         const text = `lacks ${missing.length} messages from ${missing[0]?.serial} on, and counts ${lostCount}`;
