@@ -393,7 +393,7 @@ describe("just after a reconnect, a second sender with a stale sender's store", 
     expect(shown()).toBe("1 closed");
   });
 
-  test("does not take over if the original has been heard again, even briefly", () => {
+  test("does not take over if the original has reconnected, even briefly", () => {
     const { subscriber, shown } = subscriberWith({ otherVersion: 1 });
     subscriber.handleHeartbeat({ ...beat, from: "original" }, 21_000);
     subscriber.handleHeartbeat({ ...beat, from: "other" }, 26_000);
