@@ -7,7 +7,7 @@ import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync }
 import { basename, join, resolve } from "node:path";
 import process from "node:process";
 
-const lastRelease = { version: "0.7.0", commit: "05e4eeb2" };
+const lastRelease = { version: "0.8.0", commit: "034bba3e" };
 
 const [program = "", ...args] = process.argv.slice(2);
 const usage = "usage: node scripts/compare-release.js PROGRAM [ARGUMENT...]";
