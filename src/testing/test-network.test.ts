@@ -60,6 +60,21 @@ describe.each(Object.keys(timers))("with %s", (kind) => {
     expect([targets.get("B"), targets.get("C")]).toEqual([undefined, undefined]);
   });
 
+  test("ownOnly ends an override after a restart, and leaves another program's value", async () => {
+    const Target = new Neuron("Target", "dev.test", jsonCodec(), { keep: true, durable: true });
+    await office.transmit(Target, 20);
+    const first = await network.join({ name: "scheduler" });
+    await first.transmit(Target, 4);
+    await first.close();
+    const scheduler = await network.join({ name: "scheduler" });
+    const target = cellar.state(Target);
+    await network.settle();
+    const withdraw = () => scheduler.withdraw(Target, undefined, { ownOnly: true });
+    expect([target.get(), withdraw(), withdraw()]).toEqual([4, true, false]);
+    await network.settle();
+    expect(target.get()).toBe(20);
+  });
+
   test("a restart restores the last write of the programs that share a name", async () => {
     const Target = new Neuron("Target", "dev.test", jsonCodec(), { keep: "tank", durable: true });
     const join = () => network.join({ name: "cooler" });

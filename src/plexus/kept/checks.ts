@@ -2,6 +2,7 @@
 
 import { checkNeuron, type Neuron } from "../../core/neuron.ts";
 import { hasFunctions, wrongArgument } from "../../util/checks/arguments.ts";
+import { checkOptions } from "../../util/checks/options.ts";
 import { UsageError } from "../../util/errors.ts";
 import type { Store } from "./store.ts";
 
@@ -27,6 +28,16 @@ export function checkKept(call: string, neuron: Neuron): void {
     `${neuron.name} is not kept; give its Neuron the option keep: true, or a function that returns the key`,
     { details: { topic: neuron.name } },
   );
+}
+
+/** Reads the options of `withdraw`. @throws {UsageError} */
+export function isOwnOnly(given: unknown): boolean {
+  // As a callback of `forEach`, `withdraw` also gets an index or a key.
+  if (given === null || typeof given === "number" || typeof given === "string") return false;
+  // "as": checked in the next line.
+  const options = given as { readonly ownOnly?: boolean | undefined } | undefined;
+  checkOptions("withdraw", options, { ownOnly: "a boolean" });
+  return options?.ownOnly === true;
 }
 
 /** @throws {UsageError} */

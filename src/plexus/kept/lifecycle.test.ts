@@ -203,3 +203,17 @@ test("a key has to be given exactly if there are keys", async () => {
   expect(hall.withdraw(Door, "0")).toBe(true);
   await hall.close();
 });
+
+test("withdraw checks its options, and ignores what forEach passes in their place", () => {
+  const hall = new Plexus();
+  const keys = ["front", "back"];
+  for (const each of [keys, new Set(keys)]) {
+    for (const name of keys) void hall.transmit(Door, { name });
+    each.forEach(hall.withdraw.bind(hall, Door));
+    expect(keys.map((key) => hall.markStale(Door, key))).toEqual([false, false]);
+  }
+  // @ts-expect-error A typing mistake must not delete a setting.
+  expect(() => hall.withdraw(Door, "front", { ownonly: true })).toThrow(/did you mean ownOnly/);
+  // @ts-expect-error The option needs its name.
+  expect(() => hall.withdraw(Door, "front", true)).toThrow(/an object with any of: ownOnly/);
+});

@@ -1,0 +1,99 @@
+/** `withdraw` with `ownOnly`. Where no server runs, nothing can put a deleted setting back. */
+import { Neuron, Plexus } from "plexo";
+import { jsonCodec } from "plexo/json";
+import { fileStore } from "plexo/store";
+import { expect, test } from "vitest";
+import { serverStoresOf } from "../../../src/plexus/kept/server-stores.ts";
+import { makeFolder } from "../../support/console/running-serve.ts";
+import { expectAll, startProgram, startReplica, startStream, Target } from "./settings-site.ts";
+
+const ownOnly = { ownOnly: true };
+const Mode = new Neuron("Mode", "dev.brewery", jsonCodec(), { keep: true, durable: true });
+
+/** The degrees that the bucket has. */
+async function storedIn(plexus: Plexus, type: Neuron = Target, key = "A") {
+  const [bucket] = serverStoresOf(plexus.internals.host, type.name);
+  const { impulse } = await bucket.reach(type.name, key);
+  return impulse && Target.codec.decode(impulse.bytes).degrees;
+}
+
+/** Saves a setting through a server, which then stops. */
+async function save(url: string, degrees: number, type: Neuron = Target) {
+  const { clientServer, plexus } = await startReplica(url, { clients: { types: [type] } });
+  await clientServer.transmit(type, { tank: "A", degrees });
+  await plexus.close();
+}
+
+test.each([
+  ["after the override", true],
+  ["in the tick of the override", false],
+])("a withdrawal %s ends it, and further ones change nothing", async (_when, isAwaited) => {
+  const { url } = await startStream();
+  const [server, { plexus, incidents }] = [await startReplica(url), await startProgram(url)];
+  await server.set("A", 20);
+  expect(plexus.withdraw(Target, "A", ownOnly)).toBe(false);
+  const overriding = plexus.transmit(Target, { tank: "A", degrees: 4 });
+  if (isAwaited) await overriding;
+  expect([1, 2].map(() => plexus.withdraw(Target, "A", ownOnly))).toEqual([true, false]);
+  await plexus.flush();
+  await expect.poll(() => storedIn(plexus)).toBe(20);
+  expect(plexus.withdraw(Target, "A", ownOnly)).toBe(false);
+  await plexus.flush();
+  expect(await storedIn(plexus)).toBe(20);
+  await expectAll([plexus.state(Target), server.page.state(Target)], { A: 20 });
+  expect(incidents).toEqual([]);
+});
+
+test.each([
+  ["with keys", Target, "A"],
+  ["without keys", Mode, undefined],
+])("a setting %s that is saved during the override stays", async (_kind, type, key) => {
+  const { url } = await startStream();
+  const { plexus } = await startProgram(url);
+  await plexus.transmit(type, { tank: "A", degrees: 4 });
+  await save(url, 22, type);
+  expect(plexus.withdraw(type, key, ownOnly)).toBe(true);
+  await plexus.flush();
+  expect(await storedIn(plexus, type, key ?? "")).toBe(22);
+});
+
+test("a restarted scheduler ends the override in its store", async () => {
+  const [{ url }, store] = [await startStream(), makeFolder()("store")];
+  const first = await startProgram(url, { store });
+  await first.plexus.transmit(Target, { tank: "A", degrees: 4 });
+  await first.plexus.close();
+  const { plexus } = await startProgram(url, { store });
+  expect(plexus.withdraw(Target, "A", ownOnly)).toBe(true);
+  await plexus.flush();
+  expect(await storedIn(plexus)).toBeUndefined();
+});
+
+test.each([
+  ["ends the override", undefined],
+  ["leaves a setting that was saved before it", 22],
+])("a withdrawal that reaches NATS only in the next run %s", async (_what, degrees) => {
+  const [{ url }, store] = [await startStream(), makeFolder()("store")];
+  const first = await startProgram(url, { store });
+  await first.plexus.transmit(Target, { tank: "A", degrees: 4 });
+  await first.plexus.close();
+  if (degrees !== undefined) await save(url, degrees);
+  const offline = new Plexus({ store: fileStore(store) });
+  expect(offline.withdraw(Target, "A", ownOnly)).toBe(true);
+  await offline.close();
+  const { plexus } = await startProgram(url, { store });
+  await plexus.flush();
+  expect(await storedIn(plexus)).toBe(degrees);
+});
+
+test("another program keeps the value in its file", async () => {
+  const [{ url }, store] = [await startStream(), makeFolder()("store")];
+  const thermostat = await startProgram(url, { store });
+  await thermostat.plexus.transmit(Target, { tank: "A", degrees: 20 });
+  await thermostat.plexus.close();
+  const { plexus } = await startProgram(url);
+  await plexus.transmit(Target, { tank: "A", degrees: 4 });
+  plexus.withdraw(Target, "A", ownOnly);
+  await plexus.flush();
+  await (await startProgram(url, { store })).plexus.flush();
+  expect(await storedIn(plexus)).toBe(20);
+});
