@@ -36,12 +36,21 @@ const windowsMaxDefault = 16_384;
 // Origins remembered per neuron. That covers a fleet of devices, and leaves windows for other neurons.
 const originsMax = 10_000;
 
+/** Nearly all messages have the same sender as the one before. */
+let lastFormatted = { originHigh: 0, originLow: 0, text: "0000000000000000" };
+
 /** Formats the origin of an id as 16 hexadecimal digits. */
 export function textOfOrigin({
   originHigh,
   originLow,
 }: Pick<Label, "originHigh" | "originLow">): string {
-  return [originHigh, originLow].map((half) => (half >>> 0).toString(16).padStart(8, "0")).join("");
+  if (originLow !== lastFormatted.originLow || originHigh !== lastFormatted.originHigh) {
+    const halves = [originHigh, originLow].map((half) =>
+      (half >>> 0).toString(16).padStart(8, "0"),
+    );
+    lastFormatted = { originHigh, originLow, text: halves.join("") };
+  }
+  return lastFormatted.text;
 }
 
 /** The inverse of `textOfOrigin`. */

@@ -5,6 +5,7 @@ import { originOfText } from "../../core/impulse-id.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { systemClock } from "../../io/clock.ts";
+import { KeptReactant } from "./kept-reactant.ts";
 import { Replica } from "./replica.ts";
 
 const Mode = new Neuron("Mode", new Namespace("dev.home"), jsonCodec(), { keep: true });
@@ -16,11 +17,15 @@ const versionAt = (offsetMs) => (markerMs + offsetMs) * 1_000;
 async function openReader() {
   let confirmationCount = 0;
   let arrivedUpTo = -1;
-  const replica = new Replica(Mode, undefined, {
-    contested: () => {},
-    covers: ({ sequence }) => sequence <= arrivedUpTo,
-    confirmationCountOf: () => confirmationCount,
-  });
+  const replica = new Replica(
+    Mode,
+    { delivered: 0 },
+    {
+      contested: () => {},
+      covers: ({ sequence }) => sequence <= arrivedUpTo,
+      confirmationCountOf: () => confirmationCount,
+    },
+  );
   const { view, stored } = replica;
   let watcher;
   const watch = (_, given) => {
@@ -104,12 +109,13 @@ describe.each(["marker", "message"])("if the %s arrives first", (first) => {
   test("a stale sender's value goes at once, and returns if the bucket has it", async () => {
     const reader = await openReader();
     const replayed = [];
-    reader.replica.listen(Mode, (value) => replayed.push(value));
+    reader.replica.addReactant(Mode, new KeptReactant(Mode, (value) => replayed.push(value), {}));
     reader.loseSender();
     receiveBoth(reader, { sentMs: 0, storedMs: 0 });
     expect(reader.get()).toBeUndefined();
     reader.entry("day", 0, 0);
     expect(reader.get()).toBe("day");
+    await Promise.resolve();
     expect(replayed).toEqual([]);
   });
 });

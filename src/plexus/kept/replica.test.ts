@@ -1,16 +1,30 @@
 import { expect, test } from "vitest";
 import { jsonCodec } from "../../codec/json.ts";
 import { Impulse } from "../../core/impulse.ts";
-import { originOfText } from "../../core/impulse-id.ts";
+import { originOfText, textOfOrigin } from "../../core/impulse-id.ts";
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
+import { KeptReactant } from "./kept-reactant.ts";
 import { Replica } from "./replica.ts";
 
+const recorder = { delivered: 0 };
 const owner = { contested: () => {}, notified: (outcome) => outcome };
+
+/** @returns The values that a reactant with `kept` gets, and their senders, and its receptor. */
+function react(replica) {
+  const got = { values: [], senders: [] };
+  const call = (value, { label }) => {
+    got.values.push(value);
+    got.senders.push(label && textOfOrigin(label));
+  };
+  const reactant = new KeptReactant(replica.neuron, call, {});
+  replica.addReactant(replica.neuron, reactant);
+  return { ...got, receptor: reactant.receptor };
+}
 
 test("a value that becomes stale while nothing else happens is told", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: true });
-  const replica = new Replica(Door, undefined, owner);
+  const replica = new Replica(Door, recorder, owner);
   const log = [];
   const source = replica.sourceFor();
   source.watch((key) => log.push(source.current(key).isStale));
@@ -24,13 +38,11 @@ test("a value that becomes stale while nothing else happens is told", async () =
 
 test("a reactant gets no value of a sender that may be gone, unless it is heard again", async () => {
   const Door = new Neuron("Door", new Namespace("dev.home"), jsonCodec(), { keep: (key) => key });
-  const replica = new Replica(Door, undefined, owner);
+  const replica = new Replica(Door, recorder, owner);
   const [gone, there] = ["0000000000000002", "0000000000000003"];
   replica.view.put({ key: "front", value: "front", sender: gone, sequence: 0, isStale: true });
   replica.view.put({ key: "back", value: "back", sender: there, sequence: 0, isStale: false });
-  const got = [];
-  const listener = (value) => got.push(value);
-  replica.listen(Door, listener);
+  const got = react(replica).values;
   await Promise.resolve();
   expect(got).toEqual(["back"]);
   replica.view.setStale(gone, false);
@@ -40,16 +52,15 @@ test("a reactant gets no value of a sender that may be gone, unless it is heard 
 
 test("of equal values, only that of a sender that may be gone waits until it is heard again", async () => {
   const Lamp = new Neuron("Lamp", new Namespace("dev.home"), jsonCodec(), { keep: true });
-  const replica = new Replica(Lamp, undefined, owner);
+  const replica = new Replica(Lamp, recorder, owner);
   const [gone, there] = ["0000000000000002", "0000000000000003"];
   for (const sender of [gone, there]) {
     replica.view.put({ key: "", value: "on", sender, sequence: 0, isStale: false });
   }
-  const waiting = [];
-  const listener = (value, impulse) => waiting.push({ value, impulse });
-  const { isDue } = replica.listen(Lamp, listener);
+  const { senders } = react(replica);
   replica.view.setStale(gone, true);
-  expect(waiting.map(isDue)).toEqual([false, true]);
+  await Promise.resolve();
+  expect(senders).toEqual([there]);
 });
 
 test("a state gets the stored values that a lost sender has not delivered", async () => {
@@ -57,7 +68,7 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
   const Level = new Neuron("Level", new Namespace("dev.home"), jsonCodec(), { keep });
   const sender = "0000000000000002";
   let isAlive = true;
-  const replica = new Replica(Level, undefined, { ...owner, covers: () => isAlive });
+  const replica = new Replica(Level, recorder, { ...owner, covers: () => isAlive });
   let watcher;
   const watch = (_, given) => {
     watcher = given;
@@ -71,8 +82,7 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
     impulse.label = { ...originOfText(sender), sequence, hops: 1 };
     watcher.stored(tank, impulse, new Date());
   };
-  const reacted = [];
-  replica.listen(Level, (value) => reacted.push(value));
+  const reacted = react(replica).values;
   const source = replica.sourceFor();
   const tanks = ["changed", "new", "delivered", "deleted"];
   const sequences = () => tanks.map((tank) => source.current(tank)?.value.sequence);
@@ -88,22 +98,20 @@ test("a state gets the stored values that a lost sender has not delivered", asyn
   expect(source.current("changed").stale.reason).toBe("restored");
   expect(source.current("delivered").stale.reason).toBe("connection-lost");
   expect(reacted).toEqual([]);
+  // No message is on its way to a reactant that starts now.
+  const later = react(replica).values;
+  await expect.poll(() => later.map(({ sequence }) => sequence)).toEqual([1, 2]);
 });
 
-test("a withheld value does not make a reactant get the messages of others again", async () => {
+test("a stale value does not make a reactant get the messages of others again", async () => {
   const Lamp = new Neuron("Lamp", new Namespace("dev.home"), jsonCodec(), { keep: true });
-  const replica = new Replica(Lamp, undefined, owner);
+  const replica = new Replica(Lamp, recorder, owner);
+  const sender = "0000000000000002";
+  replica.view.put({ key: "", value: "on", sender, sequence: 0, isStale: true });
+  const { values, receptor } = react(replica);
+  receptor.take("off", Impulse.ofValue(Lamp, "off"), recorder);
   const message = { key: "", sender: undefined, sequence: undefined, isStale: false };
-  replica.view.put({
-    key: "",
-    value: "on",
-    sender: "0000000000000002",
-    sequence: 0,
-    isStale: true,
-  });
-  const got = [];
-  replica.listen(Lamp, (value) => got.push(value));
   replica.view.put({ ...message, value: "off" });
   await Promise.resolve();
-  expect(got).toEqual([]);
+  expect(values).toEqual(["off"]);
 });

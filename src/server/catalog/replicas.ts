@@ -187,6 +187,15 @@ export class Replica {
     return this.keep === keep && this.hasKeys === (keep !== true);
   }
 
+  /** The key under which it keeps a message; undefined if it finds none. */
+  keyOf(payload: Uint8Array, sentKey: string | undefined): string | undefined {
+    try {
+      return this.#raw.keyOfReceived(payload, sentKey);
+    } catch {
+      return undefined;
+    }
+  }
+
   watchSharedKeys(found: (sender: string) => void): void {
     const source = this.#state?.source;
     source?.watch((key) => {

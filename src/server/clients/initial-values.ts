@@ -1,4 +1,4 @@
-/** Sends the kept values with which a subscription with `kept` begins. */
+/** Sends the kept values with which a subscription with `kept` begins, if its type is not durable. */
 import type { SourceEntry } from "../../core/state.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
 import type { MessageFeed, Subscriber } from "./message-feed.ts";
@@ -19,21 +19,21 @@ export function sendInitialValues(
 ): (() => void) | undefined {
   const awaited = new Set<string>();
   for (const key of state.keysAmong(subscriber.keys)) {
-    for (const value of state.freshOf(key)) send(value, feed, subscriber);
+    for (const value of state.freshOf(key)) sendKept(value, feed, subscriber);
     for (const entry of state.source.all(key)) if (isUnheard(entry)) awaited.add(idOf(entry));
   }
   if (awaited.size === 0) return undefined;
   const watch = state.source.watch((key) => {
     if (!state.source.all(key).some((entry) => awaited.has(idOf(entry)))) return;
     for (const value of state.freshOf(key)) {
-      if (awaited.delete(idOf(value.entry))) send(value, feed, subscriber);
+      if (awaited.delete(idOf(value.entry))) sendKept(value, feed, subscriber);
     }
     if (awaited.size === 0) watch.unsubscribe();
   });
   return () => watch.unsubscribe();
 }
 
-function send(value: Judged, feed: MessageFeed, subscriber: Subscriber): void {
+export function sendKept(value: Judged, feed: MessageFeed, subscriber: Subscriber): void {
   const { entry, payload, mismatch, incident } = value;
   const { key, sender, details } = entry;
   const members = { sender, key: key || undefined, sentAtMs: details?.sentAtMs };

@@ -1,0 +1,66 @@
+/** The values of a replica as a reactant with `kept` gets them. */
+
+import type { Obstacle } from "../../codec/schema.ts";
+import { Impulse } from "../../core/impulse.ts";
+import { originOfText } from "../../core/impulse-id.ts";
+import type { Neuron } from "../../core/neuron.ts";
+import { refusesMismatch } from "../../core/schema-check.ts";
+import type { Synapse } from "../../core/synapse.ts";
+import { earliestOf } from "../../protocol/kept/key-decision.ts";
+import type { SubscriberView } from "../../protocol/kept/subscriber-view.ts";
+import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
+import type { Expiry } from "./expiry.ts";
+import type { ReactantSource } from "./kept-reactant.ts";
+import type { ServerValues } from "./server-values.ts";
+import { ValueSchema } from "./value-schema.ts";
+
+type Value = ViewedValue<unknown>;
+
+/** The members of a `Replica` that its reactants read. */
+interface ReplicaParts {
+  readonly neuron: Neuron;
+  readonly recorder: Synapse;
+  readonly view: SubscriberView<unknown>;
+  readonly stored: ServerValues;
+  readonly checkingOwn: Promise<void> | undefined;
+}
+
+/** @param expiry Applies the `staleAfterMs` of the reactant's own neuron. */
+export function reactantSourceOf(replica: ReplicaParts, expiry: Expiry): ReactantSource {
+  const { neuron, recorder, view, stored, checkingOwn } = replica;
+  return {
+    neuron,
+    recorder,
+    // A handler acts on a value, so it must not get one that another server has deleted.
+    start: checkingOwn,
+    valuesOf: (key) => expiry.all(key),
+    storedOf: (key) => stored.byKey.get(key),
+    isUsable: (value) => !value.isStale || isOnlyMarked(neuron, value),
+    isDisputed: ({ key, sender }) =>
+      sender !== undefined && view.conflicts?.isDisputed(key, sender) === true,
+    impulseOf: (value) => impulseOf(neuron, value),
+  };
+}
+
+/** Handlers get a value with another meaning, as they get its message. */
+function isOnlyMarked(neuron: Neuron, value: Value): boolean {
+  if (refusesMismatch(neuron) || mismatchOf(value) === undefined) return false;
+  return earliestOf({ ...value.doubts, mismatch: undefined }) === undefined;
+}
+
+function mismatchOf({ details: { otherSchema } }: Value): Obstacle | undefined {
+  return otherSchema instanceof ValueSchema ? otherSchema.mismatch : undefined;
+}
+
+function impulseOf(neuron: Neuron, viewed: Value): Impulse {
+  const { key, value, sender, sequence, version, details } = viewed;
+  const impulse = Impulse.ofValue(neuron, value);
+  impulse.mark({
+    key: neuron.hasKeys ? key : undefined,
+    sentAtMs: details.sentAtMs,
+    version,
+    mismatch: mismatchOf(viewed),
+  });
+  if (sender !== undefined) impulse.label = { ...originOfText(sender), sequence, hops: 0 };
+  return impulse;
+}

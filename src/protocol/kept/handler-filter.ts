@@ -1,0 +1,186 @@
+/**
+ * Decides what one handler with `kept` gets, in a plexus or in a client: each new message, and the
+ * state's current value whenever that is not the last one that the handler has got.
+ */
+import { obtain } from "../../util/collections/obtain.ts";
+import type { PlexusId } from "./control-messages.ts";
+import { currentOf } from "./key-decision.ts";
+import type { Doubts, ValueDetails } from "./viewed-value.ts";
+
+/** After this many new pairs of key and sender, the filter forgets those that the state lacks. */
+const addedPairsMax = 100_000;
+
+/** The id and the version of a message. That of a non-plexo program has no sender. */
+export interface KeptMessageId {
+  readonly sender: PlexusId | undefined;
+  readonly sequence: number;
+  readonly version?: number | undefined;
+  readonly details?: Pick<ValueDetails, "durableId" | "isDurable">;
+}
+
+/** One sender's value of a key. */
+export interface StateValue extends KeptMessageId {
+  readonly isStale: boolean;
+  readonly doubts: Doubts;
+}
+
+/** The state that a handler follows. */
+export interface FollowedState<V> {
+  /** Without keys, a handler gets the value of each sender, and the current one last. */
+  readonly hasKeys: boolean;
+  readonly isDurable: boolean;
+  /** The values of a key, in the order in which they were sent. */
+  valuesOf(key: string): readonly V[];
+  /** Whether the value is fresh, or stale only for a reason that the handler accepts. */
+  isUsable(value: V): boolean;
+  /** Whether the place of the value in that order depends on an age that has yet to arrive. */
+  isDisputed(value: V): boolean;
+}
+
+/** The message in which a value was first sent. A copy or a restored value has another id of its own. */
+interface Original {
+  readonly sender: PlexusId | undefined;
+  readonly sequence: number;
+}
+
+/** The last value that the handler has got of a key. */
+interface Last extends Original {
+  readonly version: number | undefined;
+  /** True if the state had no later value when it last had this one. */
+  wasNewest: boolean;
+}
+
+export class HandlerFilter<V extends StateValue> {
+  readonly #state: FollowedState<V>;
+  readonly #last = new Map<string, Last>();
+  /** By sender and key, the highest sequence number that the handler has got. */
+  #highest = new Map<PlexusId | undefined, Map<string, number>>();
+  #addedPairCount = 0;
+
+  constructor(state: FollowedState<V>) {
+    this.#state = state;
+  }
+
+  /** Whether the handler gets a message. It does unless it has got that one, or a later one of its sender. */
+  admitsMessage(key: string, message: KeptMessageId): boolean {
+    const isAdmitted = message.sender === undefined || this.#isNew(key, message);
+    if (isAdmitted) this.#record(key, message);
+    return isAdmitted;
+  }
+
+  /** Whether the handler gets a value that only a broker has. A setting may return in this way. */
+  admitsStored(key: string, stored: KeptMessageId): boolean {
+    if (this.admitsMessage(key, stored)) return true;
+    const last = this.#last.get(key);
+    if (!this.#state.isDurable || (last && isSame(last, stored))) return false;
+    if (this.#isOvertaken(key, stored)) return false;
+    this.#record(key, stored);
+    return true;
+  }
+
+  /** The next value of the state that the handler lacks. The caller must deliver it. */
+  takeNext(key: string): V | undefined {
+    const next = this.#next(key);
+    if (next !== undefined) this.#record(key, next);
+    return next;
+  }
+
+  #next(key: string): V | undefined {
+    const values = this.#state.valuesOf(key);
+    const newest = values.at(-1);
+    const current = currentOf(values);
+    if (newest === undefined || current === undefined) return undefined;
+    const last = this.#last.get(key);
+    const rank = last === undefined ? -1 : values.findLastIndex((each) => isSame(last, each));
+    if (last !== undefined && rank >= 0) last.wasNewest = rank === values.length - 1;
+    // The newest value becomes the current one if its sender is heard.
+    if (newest.doubts.unheard !== undefined && newest.doubts.sender === undefined) return undefined;
+    if (!this.#state.hasKeys) {
+      const lacked = values.find((each) => this.#isNew(key, each) && this.#mayGet(each, last));
+      if (lacked !== undefined) return lacked;
+    }
+    if ((last && isSame(last, current)) || !this.#mayGet(current, last)) return undefined;
+    if (last === undefined || this.#isNew(key, current)) return current;
+    // The handler has got this value before, or a later one that has gone.
+    if (this.#isOvertaken(key, current) || this.#isProvisional(values)) return undefined;
+    // A setting returns when a newer one goes. Any other value may be a command, which must not run again.
+    if (this.#isDurable(current)) return current;
+    const isLater = rank >= 0 ? rank < values.indexOf(current) : hasLaterVersion(current, last);
+    return isLater ? current : undefined;
+  }
+
+  #mayGet(value: V, last: Last | undefined): boolean {
+    // Its sender may be the crashed predecessor of the one that has withdrawn the key. A state
+    // corrects that later, but a handler would keep the value.
+    const awaitsHeartbeat = value.doubts.mayBeWithdrawn === true && this.#isDurable(value);
+    return this.#state.isUsable(value) && !(awaitsHeartbeat && last !== undefined);
+  }
+
+  /** Whether a running sender has yet to give an age that can change the order. */
+  #isProvisional(values: readonly V[]): boolean {
+    return values.some((each) => !each.doubts.sender && this.#state.isDisputed(each));
+  }
+
+  #isDurable({ details }: V): boolean {
+    return this.#state.isDurable || details?.isDurable === true;
+  }
+
+  /** Whether it is later than all values that the handler has got from its original sender. */
+  #isNew(key: string, value: KeptMessageId): boolean {
+    const { sender, sequence } = originalOf(value);
+    const highest = this.#highest.get(sender)?.get(key);
+    return highest === undefined || (sender !== undefined && sequence > highest);
+  }
+
+  /** Whether the handler has got a later value from the sender that now serves this one. */
+  #isOvertaken(key: string, { sender, sequence }: KeptMessageId): boolean {
+    return sender !== undefined && sequence < (this.#highest.get(sender)?.get(key) ?? 0);
+  }
+
+  #record(key: string, value: KeptMessageId): void {
+    if (this.#addedPairCount >= addedPairsMax) this.#forgetGoneValues();
+    const { sender, sequence } = originalOf(value);
+    this.#last.set(key, { sender, sequence, version: value.version, wasNewest: false });
+    this.#raise(key, sender, sequence);
+    if (value.details?.durableId !== undefined) this.#raise(key, value.sender, value.sequence);
+  }
+
+  #raise(key: string, sender: PlexusId | undefined, sequence: number): void {
+    const byKey = obtain(this.#highest, sender, () => new Map<string, number>());
+    const before = byKey.get(key);
+    if (before === undefined) this.#addedPairCount += 1;
+    byKey.set(key, Math.max(before ?? 0, sequence));
+  }
+
+  /** The state's values stay, because the handler would get a forgotten one again. */
+  #forgetGoneValues(): void {
+    const before = this.#highest;
+    this.#highest = new Map();
+    for (const key of this.#last.keys()) {
+      const values = this.#state.valuesOf(key);
+      if (values.length === 0) this.#last.delete(key);
+      for (const { sender } of [...values, ...values.map(originalOf)]) {
+        const sequence = before.get(sender)?.get(key);
+        if (sequence !== undefined) this.#raise(key, sender, sequence);
+      }
+    }
+    this.#addedPairCount = 0;
+  }
+}
+
+function originalOf({ sender, sequence, details }: KeptMessageId): Original {
+  if (details?.durableId === undefined) return { sender, sequence };
+  const [originalSender, number] = details.durableId.split(".");
+  return { sender: originalSender, sequence: Number(number) };
+}
+
+/** Values without an id cannot be told apart, so they count as one. */
+function isSame(last: Last, value: KeptMessageId): boolean {
+  const { sender, sequence } = originalOf(value);
+  return sender === last.sender && (sender === undefined || sequence === last.sequence);
+}
+
+/** For a last value that the state lacks. The state's former order comes first, since it corrects wrong clocks. */
+function hasLaterVersion({ version = 0 }: KeptMessageId, last: Last): boolean {
+  return !last.wasNewest && last.version !== undefined && version > last.version;
+}
