@@ -14,6 +14,7 @@ import { completeQueueOptions, queueOptionTable } from "../core/queue.ts";
 import { type Reactant, type ReactOptions, reactOptionTable } from "../core/reactant.ts";
 import type { ReadableStore } from "../core/readable-store.ts";
 import { checkedKey, State } from "../core/state.ts";
+import { StateLeaks } from "../core/state-leaks.ts";
 import { Registration, type Subscription } from "../core/subscription.ts";
 import type { ConnectionStatus } from "../ganglion/websocket/options.ts";
 import { checkedSocketUrl } from "../ganglion/websocket/socket-url.ts";
@@ -79,6 +80,9 @@ export class Client implements AsyncDisposable {
   readonly #listeners = new Map<Subscription, IncidentListener>();
   /** The neurons in use that were made from a class, by that class. */
   readonly #classes = new Map<unknown, Neuron>();
+  readonly #leaks = new StateLeaks((incident) => {
+    if (!this.#closing) this.#report(incident);
+  });
   #isReporting = false;
   #closing: Promise<void> | undefined;
 
@@ -150,21 +154,24 @@ export class Client implements AsyncDisposable {
     return subscribe(this.#connection, neuron, reactant, options);
   }
 
-  /** Follows the last values of a neuron with `keep`. They are stale while the client is offline. */
+  /**
+   * Follows the last values of a neuron with `keep`. They are stale while the client is offline.
+   * Create a state once, or close it after use. Until its snapshot arrives, it has the values of this
+   * client's open states with the same neuron and `staleAfterMs`.
+   */
   state<T>(neuron: Neuron<T>, options: KeyedStateOptions = {}): State<T> {
     this.#use("state", neuron, true);
     checkOptions("state", options, { keys: "an array", staleAfterMs: "a number" });
     const { staleAfterMs } = options;
     checkRange("staleAfterMs", staleAfterMs ?? 1, 1, Number.MAX_SAFE_INTEGER);
     const keys = options.keys?.map((key) => checkedKey("state", neuron, key));
-    return new State(
-      neuron,
-      new ClientStateSource(this.#connection, neuron, { keys, staleAfterMs }),
-    );
+    const source = new ClientStateSource(this.#connection, neuron, { keys, staleAfterMs });
+    return new State(neuron, source, this.#leaks);
   }
 
   /**
    * Sends a request to one responder. It waits for a connection within its timeout, and is never repeated.
+   * The reply or the timeout waits for the synchronous handlers of earlier messages.
    * @returns The reply; its last part if the handler returns a stream.
    * @throws {AnswerError} (rejects) if the handler has failed.
    * @throws {NoAnswerError} (rejects) if there is no responder, or no reply in time.

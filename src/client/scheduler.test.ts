@@ -14,3 +14,12 @@ test("finished tasks do not count towards the backlog", () => {
   });
   expect(hasRun).toBe(true);
 });
+
+test("a task that a full backlog runs is in the queue's order too", () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const scheduler = new Scheduler(() => {});
+  const seen: boolean[] = [];
+  scheduler.add(() => void seen.push(scheduler.isInTask), 64 * 2 ** 20);
+  expect([...seen, scheduler.isInTask]).toEqual([true, false]);
+});

@@ -10,6 +10,18 @@ import { Deque } from "../util/collections/deque.ts";
  */
 type Task = () => boolean | void;
 
+interface Arrival {
+  readonly task: Task;
+  readonly byteCount: number;
+  readonly deadline: Deadline | undefined;
+}
+
+interface Deadline {
+  readonly atMs: number;
+  /** Called if the task still waits at that time. It must not add a task. */
+  readonly missed: () => void;
+}
+
 export interface ScheduledRequest {
   release(): void;
   remove(): void;
@@ -24,12 +36,16 @@ export const overheadBytes = 256;
 
 export class Scheduler {
   readonly #paused: () => void;
-  readonly #arrivals = new Deque<{ readonly task: Task; readonly byteCount: number }>();
+  readonly #arrivals = new Deque<Arrival>();
   readonly #resumed = new Deque<Task>();
   /** Limited by the `concurrency` of the responders. */
   readonly #requests = new Set<{ readonly task: Task; isHeld: boolean }>();
   #backlogBytes = 0;
+  /** How many of the oldest arrivals have no deadline left to check. */
+  #checkedCount = 0;
   #sliceEndMs: number | undefined;
+  /** How many tasks `add` is running itself, because the backlog is full. */
+  #overflowDepth = 0;
   isRunning = false;
 
   /** @param paused Called when `isRunning` turns false. */
@@ -37,14 +53,32 @@ export class Scheduler {
     this.#paused = paused;
   }
 
+  /** True if the caller is a task, and so sees the client as it was when that task arrived. */
+  get isInTask(): boolean {
+    return this.isRunning || this.#overflowDepth > 0;
+  }
+
   /** Adds a task in order of arrival. Without a backlog, it runs at once. */
-  add(task: Task, payloadBytes = 0): void {
+  add(task: Task, payloadBytes = 0, deadline?: Deadline): void {
     const byteCount = payloadBytes + overheadBytes;
-    this.#arrivals.push({ task, byteCount });
+    this.#arrivals.push({ task, byteCount, deadline });
     this.#backlogBytes += byteCount;
     // Backpressure: the socket is not read meanwhile.
-    while (this.#backlogBytes > backlogBytesMax) this.#take()?.();
+    while (this.#backlogBytes > backlogBytesMax) {
+      this.#overflowDepth += 1;
+      this.#take()?.();
+      this.#overflowDepth -= 1;
+    }
     this.#start();
+  }
+
+  /** Reports the missed deadlines. It runs after each slice of a backlog, so they need no timers. */
+  checkDeadlines(): void {
+    for (; this.#checkedCount < this.#arrivals.length; this.#checkedCount++) {
+      const deadline = this.#arrivals.at(this.#checkedCount)?.deadline;
+      if (deadline && deadline.atMs > systemClock.nowMs()) return;
+      deadline?.missed();
+    }
   }
 
   /** Adds a task for a message or a state change that has already waited, ahead of later arrivals. */
@@ -106,6 +140,7 @@ export class Scheduler {
       if (this.#take()?.()) return void this.#runAfterSettling();
     }
     this.isRunning = false;
+    this.checkDeadlines();
     this.#paused();
   }
 
@@ -140,6 +175,7 @@ export class Scheduler {
 
   #takeArrival(): Task | undefined {
     const arrival = this.#arrivals.shift();
+    if (this.#checkedCount > 0) this.#checkedCount -= 1;
     this.#backlogBytes -= arrival?.byteCount ?? 0;
     return arrival?.task;
   }

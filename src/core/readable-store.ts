@@ -26,12 +26,14 @@ export function subscribeTo<T>(
   listener: (value: T) => unknown,
 ): () => void {
   checkFunction("the listener given to subscribe", listener);
-  let last = getSnapshot();
+  let last: T;
+  // This comes first, because a listener can change what a new state shows.
   const unsubscribe = source.observe(() => {
     const value = getSnapshot();
     return value === last ? undefined : listener((last = value));
   });
   try {
+    last = getSnapshot();
     listener(last);
   } catch (cause) {
     unsubscribe();

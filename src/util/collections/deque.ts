@@ -7,6 +7,11 @@ export class Deque<T> {
     return this.#items.length - this.#head;
   }
 
+  /** @param index From 0, which is the oldest item. */
+  at(index: number): T | undefined {
+    return this.#items[this.#head + index];
+  }
+
   push(item: T): void {
     this.#items.push(item);
   }

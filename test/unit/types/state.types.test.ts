@@ -98,6 +98,8 @@ describe("a state", () => {
       compiled((_, readings) => {
         expectTypeOf(readings.get("A")).toEqualTypeOf<Reading | undefined>();
         expectTypeOf(readings.get()).toEqualTypeOf<Reading | undefined>();
+        expectTypeOf(readings.fresh("A")).toEqualTypeOf<Reading | undefined>();
+        expectTypeOf(readings.fresh()).toEqualTypeOf<Reading | undefined>();
         expectTypeOf(readings.entry("A")).toEqualTypeOf<StateEntry<Reading> | undefined>();
         expectTypeOf(readings.all("A")).toEqualTypeOf<readonly StateEntry<Reading>[]>();
         expectTypeOf([...readings.entries()]).toEqualTypeOf<StateEntry<Reading>[]>();
@@ -108,6 +110,8 @@ describe("a state", () => {
           readings.get(7),
           // @ts-expect-error -- there may be none
           readings.get("A").celsius,
+          // @ts-expect-error -- it may be stale
+          readings.fresh("A").celsius,
           // @ts-expect-error -- there is no such field
           readings.get("A")?.fahrenheit,
           // @ts-expect-error -- there is no such field of an entry
