@@ -92,7 +92,7 @@ async def test_an_incomplete_snapshot_leaves_only_the_unknown_keys(client, remot
     link.cut()
     await until(lambda: state.entry("A").stale)
     # The tokens of plexo serve cannot be limited to keys.
-    state._receive({"op": "ready", "isComplete": False, "unknownKeys": ["B"]}, b"")
+    state._source._receive({"op": "ready", "isComplete": False, "unknownKeys": ["B"]}, b"")
     assert list(state.entries()) == ["B"]
 
 

@@ -5,7 +5,8 @@ from ._blocking_commands import BlockingResponder, BlockingState, BlockingSubscr
 from ._client import Client, connect
 from ._handler import Metadata
 from ._requests import Responder
-from ._state import Entry, State
+from ._state import State
+from ._state_source import Entry
 from ._subscription import Subscription
 from .errors import AnswerError, CodecError, NoAnswerError, PlexoError, RefusedError, TransportError
 from .types import Neuron, Question, Unit

@@ -2,18 +2,19 @@
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from typing import Generic, Self, TypeVar
+from typing import Any, Generic, Self, TypeVar
 
 from ._command import Command
 from ._keys import Key
 from ._requests import Responder
-from ._state import Entry, State
+from ._state import State
+from ._state_source import Entry
 from ._subscription import Subscription
 from ._threads import Portal
 from .errors import TransportError
 from .types import T
 
-Wrapped = TypeVar("Wrapped", bound=Command)
+Wrapped = TypeVar("Wrapped", bound=Command | State[Any])
 
 
 class _BlockingCommand(Generic[Wrapped]):
