@@ -16,7 +16,7 @@ export interface Version {
   readonly pythonEnv: typeof pythonClientEnv;
 }
 
-const commits = { "0.6": "6398ae39", "0.7": "05e4eeb2" } as const;
+const commits = { "0.6": "6398ae39", "0.7": "05e4eeb2", "0.8": "034bba3e" } as const;
 
 export const current: Version = {
   name: "current",
