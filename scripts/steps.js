@@ -166,6 +166,12 @@ const releaseStages = [
     minutesMax: 20,
   },
   {
+    name: "python-releases",
+    proves: "the Python clients and servers of older releases work with the current ones",
+    command: "node scripts/test-python.js --older",
+    minutesMax: 15,
+  },
+  {
     name: "runtimes",
     proves: "all transports without a broker work in Bun and Deno",
     command: "node scripts/test-runtimes.js",
@@ -198,7 +204,6 @@ const releaseStages = [
   ...Object.entries({
     "nats-faults": "no message is lost when NATS servers and programs are killed under load",
     "nats-cluster": "no confirmed setting or job is missing after a leader's crash and a deploy",
-    settings: "settings work with the servers and clients of 0.6 and 0.7, and survive an upgrade",
     "mqtt-bursts": "retained messages arrive from a default mosquitto, or an incident says why not",
     browsers: "pages work in Firefox, with React, Vue and Svelte, and in throttled tabs",
     spreadsheets: "LibreOffice reads exports as they are meant, and finds no formula in them",
@@ -218,6 +223,13 @@ const releaseStages = [
     command: `${vitest} --project release test/release/${name}/`,
     minutesMax: 20,
   })),
+  {
+    name: "settings",
+    proves:
+      "every reader has the last confirmed setting after faults, and settings work with 0.6 to 0.8",
+    command: `TEST_SEED=${seed} ${vitest} --project release test/release/settings/`,
+    minutesMax: 30,
+  },
   {
     name: "workers",
     proves:

@@ -1,6 +1,7 @@
 /**
  * Installs clients/python into a new virtual environment, and runs ruff, mypy and pytest on it.
- * Then tests each released client with the current server, and the current client with each released server.
+ * Then tests the clients of the two newest releases with the current server, and the current client with their servers.
+ * With `--older`, it tests the other releases instead.
  * It needs Python 3.11 or later. The variable PYTHON names another command than python3.
  */
 import { execFileSync, spawnSync } from "node:child_process";
@@ -15,7 +16,9 @@ const environment = resolve(".cache/python-client");
 const python = join(environment, "bin/python");
 const inPackage = /** @type {const} */ ({ cwd: "clients/python", stdio: "inherit" });
 const checks = ["ruff check", "ruff format --check", "mypy", "pytest -q"];
-const releases = { "0.6.0": "6398ae39", "0.7.0": "05e4eeb2" };
+const newestReleases = { "0.7.0": "05e4eeb2", "0.8.0": "034bba3e" };
+const olderReleases = { "0.6.0": "6398ae39" };
+const releases = process.argv.includes("--older") ? olderReleases : newestReleases;
 /** Leaves out the tests that need no server, and those of the current manual. */
 const acrossVersions = "pytest -q --ignore=tests/test_types.py --ignore=tests/test_manual.py";
 

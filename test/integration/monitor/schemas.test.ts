@@ -214,7 +214,7 @@ test("an export and plexo play read two versions of one program, and earlier rel
   expect(lines.map((line) => JSON.parse(line).value.actual)).toEqual([20, 21, 22]);
 
   const readers = await Promise.all(
-    ["4bf95755", "ef526646", "b96e2754", "6398ae39", "05e4eeb2"].map((commit) =>
+    ["4bf95755", "ef526646", "b96e2754", "6398ae39", "05e4eeb2", "034bba3e"].map((commit) =>
       release(commit).load("record/index"),
     ),
   );

@@ -18,6 +18,7 @@ const releases = {
   "0.5": new ReleasedPackage("b96e2754"),
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
+  "0.8": new ReleasedPackage("034bba3e"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -66,7 +67,7 @@ test.each(Object.keys(releases))("%s reads and bridges messages with ids", async
   expect([...sender.incidents, ...bridge.incidents, ...panel.incidents]).toEqual([]);
 });
 
-describe.each(["0.3", "0.4", "0.5", "0.6", "0.7"])("a store of %s", (version) => {
+describe.each(["0.3", "0.4", "0.5", "0.6", "0.7", "0.8"])("a store of %s", (version) => {
   const durable = { keep: true, durable: true };
 
   /** Starts a program with the store, and returns its value and that value's stale reason. */
@@ -108,7 +109,7 @@ test.each([
   );
 });
 
-test.each(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7"])(
+test.each(["0.2", "0.3", "0.4", "0.5", "0.6", "0.7", "0.8"])(
   "%s reads and bridges a snapshot with refused keys",
   async (version) => {
     const folder = mkdtempSync(join(tmpdir(), "plexo-refused-"));

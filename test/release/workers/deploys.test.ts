@@ -11,6 +11,7 @@ const firstVersions = [
   ["0.5", "0.5"],
   ["0.6", "0.6"],
   ["0.7", "0.7"],
+  ["0.8", "0.8"],
   ["this version", undefined],
 ] as const;
 

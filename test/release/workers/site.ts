@@ -16,7 +16,12 @@ import { NatsCluster } from "../../support/nats-cluster.ts";
 import type { NatsServer } from "../../support/nats-server.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 
-const commits = { "0.5": "b96e2754", "0.6": "6398ae39", "0.7": "05e4eeb2" } as const;
+const commits = {
+  "0.5": "b96e2754",
+  "0.6": "6398ae39",
+  "0.7": "05e4eeb2",
+  "0.8": "034bba3e",
+} as const;
 
 /** One release of a worker's code. */
 interface Build {

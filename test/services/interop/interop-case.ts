@@ -43,6 +43,7 @@ const laterReleases = [
   "released-0.5",
   "released-0.6",
   "released-0.7",
+  "released-0.8",
 ] as const;
 const acts: readonly Act[] = ["sender", "responder"];
 

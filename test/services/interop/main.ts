@@ -34,7 +34,7 @@ import { requestCasesOf } from "./requests/cases.ts";
 import { type InteropScene, nameOf as nameOfScene } from "./scenes/scene.ts";
 import { scenesOf } from "./scenes/scenes.ts";
 import { Stage } from "./scenes/stage.ts";
-import { quickSelectionOf } from "./selection.ts";
+import { leftOutRelease, quickSelectionOf } from "./selection.ts";
 import { peerInPython } from "./set-up/in-python.ts";
 import { setUpReleased } from "./set-up/released.ts";
 import { setUpRust } from "./set-up/rust.ts";
@@ -49,6 +49,7 @@ const setUps = {
   "released-0.5": () => setUpReleased("released-0.5"),
   "released-0.6": () => setUpReleased("released-0.6"),
   "released-0.7": () => setUpReleased("released-0.7"),
+  "released-0.8": () => setUpReleased("released-0.8"),
   original: async () => peerInPython("original", await setUpOriginal()),
   pyzmq: async () => peerInPython("pyzmq", await setUpPyzmq(), "envelopes packed by hand"),
   rust: setUpRust,
@@ -68,6 +69,7 @@ const startedMs = performance.now();
 const peers: Peer[] = [ours];
 const missing: CaseResult[] = [];
 for (const [name, setUp] of Object.entries(setUps)) {
+  if (isQuick && name === leftOutRelease) continue;
   const peer = await unlessMissing(name, setUp);
   if (peer !== undefined) peers.push(peer);
 }
@@ -85,7 +87,8 @@ for (const { name, detail } of missing) console.log(`\nleft out: ${name}: ${deta
 
 if (process.argv.includes("--set-up"))
   process.exit(missing.length > 0 && peersArePromised() ? 1 : 0);
-const isWanted = (name: string): boolean => words.every((word) => name.includes(word));
+const isWanted = (name: string): boolean =>
+  words.every((word) => name.includes(word)) && !(isQuick && name.includes(leftOutRelease));
 const cases = (isQuick ? quickSelectionOf(casesOf(peers)) : casesOf(peers)).filter((each) =>
   isWanted(`${each.plot.column}; ${nameOf(each)}`),
 );

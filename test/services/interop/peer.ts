@@ -24,6 +24,7 @@ export interface Peer {
     | "released-0.5"
     | "released-0.6"
     | "released-0.7"
+    | "released-0.8"
     | "original"
     | "pyzmq"
     | "rust";

@@ -35,6 +35,7 @@ const commits = {
   "0.5": "b96e2754",
   "0.6": "6398ae39",
   "0.7": "05e4eeb2",
+  "0.8": "034bba3e",
 } as const;
 const patiently = { timeoutMs: 60_000 };
 
@@ -77,6 +78,7 @@ test.each([
   ["0.5", "NATS"],
   ["0.6", "MQTT"],
   ["0.7", "MQTT"],
+  ["0.8", "a stream"],
 ] as const)("a reader of %s on %s follows a device and a sleeper", async (version, transport) => {
   const { library, kept, question } = await load(version);
   const { plexus, connect } = await startServer();

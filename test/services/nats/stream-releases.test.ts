@@ -18,6 +18,7 @@ const releases = {
   "0.5": new ReleasedPackage("b96e2754"),
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
+  "0.8": new ReleasedPackage("034bba3e"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();
@@ -160,6 +161,7 @@ test.each([
   ["0.4", 1],
   ["0.6", 1],
   ["0.7", 1],
+  ["0.8", 1],
 ] as const)(
   "workers of %s share a service with a current one and run each job once, with attemptsMax %i",
   async (release, attemptsMax) => {
@@ -260,7 +262,9 @@ describe.each([
   ["0.6", "current"],
   ["current", "0.6"],
   ["0.7", "current"],
+  ["0.8", "current"],
   ["current", "0.7"],
+  ["current", "0.8"],
 ] as const)("a requester of %s and a responder of %s", (requesterVersion, responderVersion) => {
   const match = (reply, request) => reply.id === request.id;
 

@@ -65,6 +65,7 @@ const releases = {
   "0.5": new ReleasedPackage("b96e2754"),
   "0.6": new ReleasedPackage("6398ae39"),
   "0.7": new ReleasedPackage("05e4eeb2"),
+  "0.8": new ReleasedPackage("034bba3e"),
 };
 afterAll(() => {
   for (const release of Object.values(releases)) release.remove();

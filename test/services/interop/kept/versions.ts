@@ -17,6 +17,7 @@ const releases = [
   "released-0.5",
   "released-0.6",
   "released-0.7",
+  "released-0.8",
 ] as const;
 
 export function keptVersionCasesOf(servers: Servers): readonly Playable[] {
