@@ -38,7 +38,9 @@ describe.concurrent("every reader has the last confirmed write", () => {
     test(`seed ${seed}, ${files}`, async ({ expect }) => {
       const plan = { version, natsServer, python, hasFiles: files === "with files" };
       const { judgedCount, excusedCount } = await playRounds(plan, seed, count);
-      console.log(`seed ${seed}, ${files}: ${judgedCount} cases judged, ${excusedCount} excused`);
+      process.stdout.write(
+        `seed ${seed}, ${files}: ${judgedCount} judged, ${excusedCount} excused\n`,
+      );
       expect(judgedCount).toBeGreaterThanOrEqual((count * newKeysPerRound) / 2);
     });
   }

@@ -71,7 +71,11 @@ export class Checker {
     const ofFirstState = shownBy(running[0], key);
     const { allowed } = expectation;
     const right = allowed.includes(ofFirstState) ? ofFirstState : allowed[0];
+    const isLost = right === "none" && expectation.limits.includes("lost setting");
     const wrong = views.filter((view) => {
+      // A running state keeps the stale value of a publisher that is gone for good.
+      if (isLost && running.includes(view) && `${view.shown[key]}`.startsWith(`${allowed[0]} (`))
+        return false;
       if (!view.isHandler || typeof right === "number") return shownBy(view, key) !== right;
       // Without a fresh value, a running handler keeps its last one, and a new handler gets none.
       return started.includes(view) && shownBy(view, key) !== "none";

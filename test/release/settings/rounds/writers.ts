@@ -18,7 +18,8 @@ export class Writers {
     site.page.on("incident", ({ kind, message }) => {
       if (kind === "connection-lost" || kind === "connection-failed") return;
       this.#problemCount++;
-      history.note(`the page reports ${kind}: ${message}`);
+      const report = `the page reports ${kind}: ${message}`;
+      if (!history.actions.at(-1)?.endsWith(report)) history.note(report);
     });
   }
 
