@@ -1,0 +1,85 @@
+import { expect, onTestFinished, test } from "vitest";
+import { usedBytes as collectGarbage } from "../../../test/support/memory.ts";
+import { jsonCodec } from "../../codec/json.ts";
+import type { Incident } from "../../core/incident.ts";
+import { Neuron } from "../../core/neuron.ts";
+import { TestNetwork } from "../../testing/index.ts";
+
+const Policy = new Neuron("Policy", "com.parcels", jsonCodec<{ site: string; hours: number }>(), {
+  keep: "site",
+});
+const oslo = { site: "oslo", hours: 24 };
+
+/** The backend already follows the office's policy. */
+async function start() {
+  const network = new TestNetwork();
+  const [office, backend] = [await network.join(), await network.join()];
+  onTestFinished(async () => void (await Promise.all([office.close(), backend.close()])));
+  await office.transmit(Policy, oslo);
+  const policies = backend.state(Policy);
+  await policies.ready;
+  return { office, backend, policies };
+}
+
+test("fresh returns a value only while it is fresh", async () => {
+  const { office, policies } = await start();
+  expect([policies.fresh("oslo"), policies.fresh("rome")]).toEqual([oslo, undefined]);
+  expect(() => policies.fresh()).toThrow("fresh needs a key");
+  const changed = new Promise((resolve) => policies.on("change", resolve));
+  office.markStale(Policy, "oslo");
+  await changed;
+  expect([policies.fresh("oslo"), policies.get("oslo")]).toEqual([undefined, oslo]);
+});
+
+test("a new state has the values that its plexus holds, by its own time limit", async () => {
+  const { backend, policies } = await start();
+  const second = backend.state(Policy);
+  expect([second.fresh("oslo"), second.size]).toEqual([oslo, 1]);
+  expect(second.all("oslo")).toEqual(policies.all("oslo"));
+  const brief = backend.state(Policy, { staleAfterMs: 1 });
+  await expect.poll(() => brief.entry("oslo")?.stale?.reason).toBe("expired");
+  const late = backend.state(Policy, { staleAfterMs: 1 });
+  expect(late.entry("oslo")?.stale?.reason).toBe("expired");
+
+  await late.ready;
+  for (const state of [policies, second, brief, late]) state.close();
+  expect(backend.state(Policy).size).toBe(0);
+});
+
+test("the listeners of a new state get each value once, and not during the call", async () => {
+  const { backend } = await start();
+  const seen: string[] = [];
+  const listened = backend.state(Policy);
+  listened.on("change", ({ key }) => seen.push(key));
+  seen.push(...listened.keys());
+  const sizes: number[] = [];
+  backend.state(Policy).subscribe(({ entries }) => sizes.push(entries.length));
+  expect([seen, sizes]).toEqual([[], [0]]);
+  // React reads a store before it subscribes, and the values must not vanish in between.
+  const shown = backend.state(Policy);
+  const first = shown.getSnapshot();
+  shown.subscribe(() => {});
+  expect(shown.getSnapshot()).toBe(first);
+  await listened.ready;
+  expect([seen, first.get("oslo")]).toEqual([["oslo"], oslo]);
+});
+
+test("only leaked states cause an incident", async () => {
+  const { backend } = await start();
+  const incidents: Incident[] = [];
+  backend.on("incident", (incident) => void incidents.push(incident));
+  const create = () => Array.from({ length: 120 }, () => backend.state(Policy));
+  const useInnocently = (): unknown[] => {
+    for (const state of create()) state.close();
+    for (const state of create()) state.on("change", () => {});
+    // A server holds only the source.
+    return [...create(), ...create().map(({ source }) => source)];
+  };
+  const held = useInnocently();
+  await collectGarbage();
+  expect(incidents).toEqual([]);
+  for (const _ of [1, 2]) create();
+  await collectGarbage();
+  await expect.poll(() => incidents).toMatchObject([{ kind: "never-expires", topic: Policy.name }]);
+  expect(held).toHaveLength(240);
+});
