@@ -66,6 +66,7 @@ export class KeptReactant<T = unknown> {
       isDurable: neuron.isDurable,
       valuesOf: (key) => this.#source?.valuesOf(key) ?? [],
       isUsable: (value) => this.#source?.isUsable(value) === true,
+      isOwn: (value) => this.#source?.isOwn(value) === true,
       isDisputed: (value) => this.#source?.isDisputed(value) === true,
     });
     const call: Reactant<T> = (value, impulse) =>

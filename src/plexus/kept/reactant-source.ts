@@ -25,8 +25,15 @@ interface ReplicaParts {
   readonly checkingOwn: Promise<void> | undefined;
 }
 
-/** @param expiry Applies the `staleAfterMs` of the reactant's own neuron. */
-export function reactantSourceOf(replica: ReplicaParts, expiry: Expiry): ReactantSource {
+/**
+ * @param expiry Applies the `staleAfterMs` of the reactant's own neuron.
+ * @param ownId That of the plexus.
+ */
+export function reactantSourceOf(
+  replica: ReplicaParts,
+  expiry: Expiry,
+  ownId: string,
+): ReactantSource {
   const { neuron, recorder, view, stored, checkingOwn } = replica;
   return {
     neuron,
@@ -36,6 +43,7 @@ export function reactantSourceOf(replica: ReplicaParts, expiry: Expiry): Reactan
     valuesOf: (key) => expiry.all(key),
     storedOf: (key) => stored.byKey.get(key),
     isUsable: (value) => !value.isStale || isOnlyMarked(neuron, value),
+    isOwn: ({ sender }) => sender === ownId,
     isDisputed: ({ key, sender }) =>
       sender !== undefined && view.conflicts?.isDisputed(key, sender) === true,
     impulseOf: (value) => impulseOf(neuron, value),

@@ -33,6 +33,8 @@ export interface FollowedState<V> {
   valuesOf(key: string): readonly V[];
   /** Whether the value is fresh, or stale only for a reason that the handler accepts. */
   isUsable(value: V): boolean;
+  /** Whether the handler's own plexus has sent it. That gets no heartbeats or ages from itself. */
+  isOwn(value: V): boolean;
   /** Whether the place of the value in that order depends on an age that has yet to arrive. */
   isDisputed(value: V): boolean;
 }
@@ -45,9 +47,8 @@ interface Original {
 
 /** The last value that the handler has got of a key. */
 interface Last extends Original {
-  readonly version: number | undefined;
-  /** True if the state had no later value when it last had this one. */
-  wasNewest: boolean;
+  /** Its own version, or the highest of the values that the state has put before it, as after a wrong clock. */
+  version: number | undefined;
 }
 
 export class HandlerFilter<V extends StateValue> {
@@ -92,7 +93,7 @@ export class HandlerFilter<V extends StateValue> {
     if (newest === undefined || current === undefined) return undefined;
     const last = this.#last.get(key);
     const rank = last === undefined ? -1 : values.findLastIndex((each) => isSame(last, each));
-    if (last !== undefined && rank >= 0) last.wasNewest = rank === values.length - 1;
+    if (last !== undefined && rank >= 0) last.version = highestVersionUpTo(rank, values);
     // The newest value becomes the current one if its sender is heard.
     if (newest.doubts.unheard !== undefined && newest.doubts.sender === undefined) return undefined;
     if (!this.#state.hasKeys) {
@@ -102,7 +103,8 @@ export class HandlerFilter<V extends StateValue> {
     if ((last && isSame(last, current)) || !this.#mayGet(current, last)) return undefined;
     if (last === undefined || this.#isNew(key, current)) return current;
     // The handler has got this value before, or a later one that has gone.
-    if (this.#isOvertaken(key, current) || this.#isProvisional(values)) return undefined;
+    if (this.#isOvertaken(key, current)) return undefined;
+    if (this.#awaitsAge(current) || this.#awaitsAge(values[rank])) return undefined;
     // A setting returns when a newer one goes. Any other value may be a command, which must not run again.
     if (this.#isDurable(current)) return current;
     const isLater = rank >= 0 ? rank < values.indexOf(current) : hasLaterVersion(current, last);
@@ -110,15 +112,22 @@ export class HandlerFilter<V extends StateValue> {
   }
 
   #mayGet(value: V, last: Last | undefined): boolean {
-    // Its sender may be the crashed predecessor of the one that has withdrawn the key. A state
-    // corrects that later, but a handler would keep the value.
-    const awaitsHeartbeat = value.doubts.mayBeWithdrawn === true && this.#isDurable(value);
-    return this.#state.isUsable(value) && !(awaitsHeartbeat && last !== undefined);
+    return this.#state.isUsable(value) && !(last !== undefined && this.#awaitsHeartbeat(value));
   }
 
-  /** Whether a running sender has yet to give an age that can change the order. */
-  #isProvisional(values: readonly V[]): boolean {
-    return values.some((each) => !each.doubts.sender && this.#state.isDisputed(each));
+  /**
+   * Its sender may be the crashed predecessor of the one that has withdrawn the key. A state corrects
+   * that later, but a handler would keep the value.
+   */
+  #awaitsHeartbeat(value: V): boolean {
+    const { mayBeWithdrawn = false } = value.doubts;
+    return mayBeWithdrawn && this.#isDurable(value) && !this.#state.isOwn(value);
+  }
+
+  /** A sender that has gone cannot give an age, so the state's order stays. */
+  #awaitsAge(value: V | undefined): boolean {
+    if (value === undefined || value.doubts.sender !== undefined) return false;
+    return this.#state.isDisputed(value) && !this.#state.isOwn(value);
   }
 
   #isDurable({ details }: V): boolean {
@@ -140,7 +149,7 @@ export class HandlerFilter<V extends StateValue> {
   #record(key: string, value: KeptMessageId): void {
     if (this.#addedPairCount >= addedPairsMax) this.#forgetGoneValues();
     const { sender, sequence } = originalOf(value);
-    this.#last.set(key, { sender, sequence, version: value.version, wasNewest: false });
+    this.#last.set(key, { sender, sequence, version: value.version });
     this.#raise(key, sender, sequence);
     if (value.details?.durableId !== undefined) this.#raise(key, value.sender, value.sequence);
   }
@@ -180,7 +189,14 @@ function isSame(last: Last, value: KeptMessageId): boolean {
   return sender === last.sender && (sender === undefined || sequence === last.sequence);
 }
 
-/** For a last value that the state lacks. The state's former order comes first, since it corrects wrong clocks. */
+function highestVersionUpTo(rank: number, values: readonly KeptMessageId[]): number | undefined {
+  let highest = values[rank]?.version;
+  for (let index = 0; index < rank && highest !== undefined; index += 1)
+    highest = Math.max(highest, values[index]?.version ?? 0);
+  return highest;
+}
+
+/** Orders a value and a last one that the state lacks. */
 function hasLaterVersion({ version = 0 }: KeptMessageId, last: Last): boolean {
-  return !last.wasNewest && last.version !== undefined && version > last.version;
+  return last.version !== undefined && version > last.version;
 }

@@ -38,6 +38,7 @@ export class SettingsFollower implements StateReader {
       isDurable: true,
       valuesOf: (key) => state.freshOf(key).flatMap(freshValueOf),
       isUsable: () => true,
+      isOwn: () => false,
       // A dispute seldom outlasts the quiet time, and its result is a further change.
       isDisputed: () => false,
     });

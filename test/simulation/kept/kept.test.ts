@@ -22,6 +22,10 @@ const casesMin: Record<CaseKind, number> = {
   "restarts of the newer sender first": 1,
   evictions: 6,
   "clock steps": 2,
+  "handlers with the current value": 15_000,
+  "corrected handlers": 300,
+  "settings returned to handlers": 10,
+  "commands that do not repeat": 100,
 };
 
 test("followers know what is kept, in at least 13 schedules", { tags: "long" }, () => {

@@ -23,6 +23,10 @@ export const caseKinds = [
   "restarts of the newer sender first",
   "evictions",
   "clock steps",
+  "handlers with the current value",
+  "corrected handlers",
+  "settings returned to handlers",
+  "commands that do not repeat",
 ] as const;
 
 export type CaseKind = (typeof caseKinds)[number];
@@ -67,6 +71,33 @@ export function checkKey(keyCase: KeyCase): void {
     if (keyCase.isDurable || entry?.isStale === false) candidates.push(served);
   }
   checkCurrent(keyCase, candidates);
+  checkHandler(keyCase);
+}
+
+/** A handler ends with the fresh value. Only a command that it has run before a later one does not return. */
+function checkHandler(keyCase: KeyCase): void {
+  const { subscriber, key, live, isDurable, count } = keyCase;
+  const { view, handler } = subscriber;
+  const current = view.current(key);
+  const shown = live.find(({ sender }) => sender === current?.sender);
+  if (view.conflicts === undefined || current?.isStale !== false || shown === undefined) return;
+  handler.becomeIdle();
+  const got = handler.gotOf(key);
+  const last = got.at(-1);
+  if (last?.sent === shown.sent) return count("handlers with the current value");
+  const hasRun = got.some(({ sent }) => sent === shown.sent);
+  const mayBeLater =
+    last && (!mustBeat(keyCase, shown, last) || hasSeemedLater(keyCase, last, shown));
+  if (hasRun && !isDurable && mayBeLater) return count("commands that do not repeat");
+  const numbers = got.map(({ sent }) => sent.number).join(", ");
+  fail(keyCase, `${describe(shown)} is current, but the handler has got [${numbers}]`);
+}
+
+/** Whether a delayed snapshot has made a value seem later, and it has gone before its age was corrected. */
+function hasSeemedLater(keyCase: KeyCase, gone: ServedValue, shown: ServedValue): boolean {
+  const { subscriber, key, live } = keyCase;
+  const receipt = subscriber.receipts.heldOf(key).find(({ served }) => served === gone);
+  return !live.includes(gone) && receipt !== undefined && receipt.seemsSentMs > shown.sent.sentMs;
 }
 
 /** Fresh means current: returns the cause for which a value must be stale, if there is one. */

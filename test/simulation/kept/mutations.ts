@@ -263,6 +263,27 @@ export const keptMutations: readonly Mutation[] = [
       broken: "",
     },
   ),
+  mutation(
+    "handler-stays-older",
+    "a handler is corrected after an older value",
+    "handler-filter.js",
+    {
+      code: "return isLater ? current : undefined;",
+      broken: "return undefined;",
+    },
+  ),
+  mutation("repeated-command", "a command does not return to a handler", "handler-filter.js", {
+    code: "return isLater ? current : undefined;",
+    broken: "return current;",
+  }),
+  mutation("handler-stays-at-override", "a setting returns to a handler", "handler-filter.js", {
+    code: "if (this.#isDurable(current))",
+    broken: "if (false)",
+  }),
+  mutation("own-age-awaited", "a handler waits for no age of its own plexus", "handler-filter.js", {
+    code: "this.#state.isDisputed(value) && !this.#state.isOwn(value)",
+    broken: "this.#state.isDisputed(value)",
+  }),
 ];
 
 function mutation(

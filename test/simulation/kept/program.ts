@@ -234,6 +234,7 @@ export class Program {
   #settle(): void {
     do this.#performOutputs();
     while (this.subscriber?.reportReplacedValues() === true);
+    if (this.#world.valuesCompete) this.subscriber?.handler.eventEnded();
     const { deadlineMs } = this.#talk;
     if (deadlineMs === undefined || deadlineMs === this.#wakeAtMs) return;
     this.#wakeAtMs = deadlineMs;

@@ -9,6 +9,7 @@ import { SubscriberView } from "../../../src/protocol/kept/subscriber-view.ts";
 import type { MessageId } from "../../../src/protocol/kept/topic-subscriber.ts";
 import { unknownAgeMs } from "../../../src/protocol/kept/version.ts";
 import type { ArrivalDetails } from "../../../src/protocol/kept/viewed-value.ts";
+import { Handler } from "./handler.ts";
 import type { Message } from "./network.ts";
 import { contentOf } from "./payload.ts";
 import type { Program } from "./program.ts";
@@ -23,6 +24,7 @@ interface Arrival extends MessageId {
 
 export class Subscriber {
   readonly view: SubscriberView<number>;
+  readonly handler: Handler;
   readonly receipts = new Receipts();
   readonly subscribedMs: number;
   readonly #world: World;
@@ -43,11 +45,21 @@ export class Subscriber {
     this.subscribedMs = world.nowMs;
     const changed = (key: string): void => {
       if (program.store !== undefined) this.#changedKeys.add(key);
+      this.handler.check(key);
     };
     this.view = new SubscriberView<number>(10_000, changed, {
       valuesCompete: world.valuesCompete,
       nowMs: () => world.nowMs,
       wallClockMs: () => program.clock.nowMs,
+      confirmed: (key) => this.handler.check(key),
+      senderLost: (sender) => {
+        for (const { key } of this.view.valuesOf(sender)) this.handler.check(key);
+      },
+    });
+    this.handler = new Handler(world, this.view, {
+      id: program.id,
+      declaresDurable: world.isDurable && program.traits.declaresDurable,
+      busyCount: Number.parseInt(program.id, 16) % 3 === 0 ? 20 : 0,
     });
   }
 
@@ -63,6 +75,8 @@ export class Subscriber {
   /** @param protocolMs The time of the protocol, which stops while the program is paused. */
   messageReceived(message: Message, protocolMs: number): void {
     const { sender, key, version } = message;
+    const served = this.#world.servedBy(sender, message.sequence);
+    if (!this.#program.unreadablePartOf(served)) this.handler.messageReceived(message);
     if (!this.#protocol.handleMessage(topic, message, protocolMs, version)) return;
     const { nowMs } = this.#world;
     const isTaken = this.#put(message, {
@@ -103,10 +117,12 @@ export class Subscriber {
   /** Corrects the ages of the values that it already has. */
   snapshotReceived({ from: sender, values }: Snapshot): void {
     const sentAfterMs = this.#sentAfterMsOf(sender);
+    const disputed = new Set(this.view.conflicts?.disputedOf(sender));
     for (const { sequence, ageMs = 0 } of values) {
       if (ageMs >= unknownAgeMs) continue;
       const seemsSentMs = this.#world.nowMs - ageMs;
-      this.view.measured({ sender, sequence }, seemsSentMs, sentAfterMs - ageMs);
+      const value = this.view.measured({ sender, sequence }, seemsSentMs, sentAfterMs - ageMs);
+      if (value !== undefined && disputed.has(sequence)) this.handler.check(value.key);
       this.receipts.addAge(this.#world.servedBy(sender, sequence), sequence, seemsSentMs);
     }
   }

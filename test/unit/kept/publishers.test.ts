@@ -174,6 +174,17 @@ describe("a durable value", () => {
       },
     );
 
+    test("returns to a handler in the plexus that has sent it", async () => {
+      const { controller } = network(neuron);
+      const [a, b, handled] = [await controller(), await controller(), []];
+      a.plexus.react(neuron, ({ celsius }) => void handled.push(celsius), { kept: true });
+      await a.set(20);
+      await b.set(4);
+      b.plexus.withdraw(neuron, ...key);
+      await sleep(2_000);
+      expect(handled).toEqual([20, 4, 20]);
+    });
+
     test("does not return to that handler from a sender that has gone unnoticed", async () => {
       const { controller, panel } = network(neuron);
       const [a, b, early] = [await controller(), await controller(), await panel()];
@@ -427,4 +438,27 @@ test("whatever controllers do, a running panel shows no other than the last valu
     await Promise.all([early.close(), late.close(), ...all.map((it) => it.stop())]);
   });
   await fc.assert(property, { numRuns: 10 });
+});
+
+test("a handler whose queue has dropped the last message still ends with its value", async () => {
+  const plexus = quietPlexus();
+  const handled = [];
+  const handle = ({ celsius }) => (handled.push(celsius), sleep(100));
+  plexus.react(Level, handle, { kept: true, queue: { limit: 1, policy: "drop-newest" } });
+  await plexus.state(Level).ready;
+  for (const celsius of [1, 2, 3, 4]) await plexus.transmit(Level, { tank: "A", celsius });
+  await sleep(1_000);
+  expect(handled).toEqual([1, 2, 4]);
+});
+
+test("a handler whose neuron has other keys than the state gets each message once", async () => {
+  const plexus = quietPlexus();
+  const ByDegree = new Neuron("Level", brewery, jsonCodec(), { keep: "celsius" });
+  const handled = [];
+  await plexus.state(Level).ready;
+  plexus.react(ByDegree, ({ celsius }) => void handled.push(celsius), { kept: true });
+  await sleep(100);
+  for (const celsius of [1, 2]) await plexus.transmit(Level, { tank: "A", celsius });
+  await sleep(1_000);
+  expect(handled).toEqual([1, 2]);
 });

@@ -24,9 +24,7 @@ export class Device {
     this.ready = Promise.all([
       this.#state.ready,
       program.react(type, (reading) => void this.#handled.push(reading)).ready,
-      name === "plexus" &&
-        program.react(type, (reading) => void this.#handledKept.push(reading), { kept: true })
-          .ready,
+      program.react(type, (reading) => void this.#handledKept.push(reading), { kept: true }).ready,
     ]);
   }
 
@@ -51,7 +49,7 @@ export class Device {
     return valuesOf(this.#handled, key);
   }
 
-  /** The same for the handler with `kept: true`, which only the plexus has. */
+  /** The same for the handler with `kept: true`. */
   handledKept(key: string): number[] {
     return valuesOf(this.#handledKept, key);
   }

@@ -72,9 +72,11 @@ export const scenes: readonly Scene[] = [
       await keys.set(20);
       await keys.set(4, site.scheduler);
       await keys.delete(20, site.scheduler);
-      const [plexus] = site.devices;
-      // In the released libraries, such a handler stays at the override.
+      const [plexus, ...clients] = site.devices;
+      // Such a handler stays at the override in a plexus up to 0.7, and in a client of a server up to 0.8.
       if (site.plan.clients === current) await keys.expectKeptToEndAt(20, plexus);
+      if (site.plan.servers === current)
+        for (const client of clients) await keys.expectKeptToEndAt(20, client);
       await keys.set(21);
       await keys.delete();
       await keys.expect("handled", [20, 4, 21]);

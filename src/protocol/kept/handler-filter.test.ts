@@ -1,0 +1,127 @@
+import { expect, test } from "vitest";
+import { HandlerFilter } from "./handler-filter.ts";
+
+function valueOf(sender, sequence, version, members = {}) {
+  return { sender, sequence, version, isStale: false, doubts: {}, ...members };
+}
+
+function copyOf({ sender, sequence, version }, by, ownSequence) {
+  return valueOf(by, ownSequence, version, { details: { durableId: `${sender}.${sequence}` } });
+}
+
+function follow({ hasKeys = true, isDurable = false } = {}) {
+  const values = new Map();
+  const filter = new HandlerFilter({
+    hasKeys,
+    isDurable,
+    valuesOf: (key) => values.get(key) ?? [],
+    isUsable: ({ isStale }) => !isStale,
+    isOwn: ({ sender }) => sender === "own",
+    isDisputed: ({ isDisputed }) => isDisputed === true,
+  });
+  return {
+    filter,
+    admits: (message) => filter.admitsMessage("A", message),
+    /** Sets the state's values, oldest first, and returns those that the handler then gets. */
+    catchUp(...all) {
+      values.set("A", all);
+      const got = [];
+      for (let next = filter.takeNext("A"); next; next = filter.takeNext("A")) got.push(next);
+      return got;
+    },
+  };
+}
+
+const [first, second] = [valueOf("a", 0, 100), valueOf("b", 0, 200)];
+
+test("a handler gets a setting once, whichever copies and messages follow", () => {
+  const { admits, catchUp } = follow({ isDurable: true });
+  const original = valueOf("a", 5, 100);
+  const copy = copyOf(original, "b", 7);
+  expect(catchUp(copy)).toEqual([copy]);
+  expect(catchUp(copy, original)).toEqual([]);
+  expect([original, valueOf("a", 4, 90), valueOf("b", 6, 80)].filter(admits)).toEqual([]);
+  expect(admits(valueOf("a", 6, 110))).toBe(true);
+});
+
+test.each([true, false])("the current value follows an older message; durable: %s", (isDurable) => {
+  const { admits, catchUp } = follow({ isDurable });
+  expect([second, first].filter(admits)).toHaveLength(2);
+  expect(catchUp(first, second)).toEqual([second]);
+});
+
+test("the current value follows an older message that the state has ignored", () => {
+  const { admits, catchUp } = follow();
+  admits(second);
+  admits(first);
+  expect(catchUp(second)).toEqual([second]);
+});
+
+test.each([
+  ["a setting returns", true, [first]],
+  ["a command does not return", false, []],
+])("%s when a newer value goes", (_, isDurable, expected) => {
+  const { admits, catchUp } = follow({ isDurable });
+  admits(first);
+  admits(second);
+  expect(catchUp(first)).toEqual(expected);
+});
+
+test("a fast clock's command does not return when the later one of a right clock goes", () => {
+  const { admits, catchUp } = follow();
+  admits(second);
+  admits(first);
+  expect(catchUp(second, first)).toEqual([]);
+  expect(catchUp(second)).toEqual([]);
+});
+
+test("the current value follows an older one that came and went during its absence", () => {
+  const { admits, catchUp } = follow();
+  admits(second);
+  expect(catchUp(first)).toEqual([first]);
+  expect(catchUp(second)).toEqual([second]);
+});
+
+test("a command does not return while the age of the last one is requested", () => {
+  const { admits, catchUp } = follow();
+  admits(second);
+  admits(first);
+  expect(catchUp({ ...first, isDisputed: true }, second)).toEqual([]);
+  expect(catchUp(first, second)).toEqual([second]);
+});
+
+test.each([
+  ["another sender's setting returns after its heartbeat", "a", 0],
+  ["the plexus's own setting returns immediately", "own", 1],
+])("%s", (_, sender, count) => {
+  const { admits, catchUp } = follow({ isDurable: true });
+  const setting = valueOf(sender, 0, 100);
+  admits(setting);
+  admits(second);
+  expect(catchUp({ ...setting, doubts: { mayBeWithdrawn: true } })).toHaveLength(count);
+  expect(catchUp(setting)).toHaveLength(1 - count);
+});
+
+test("without keys, a handler gets each sender's value, and the current one last", () => {
+  const { catchUp } = follow({ hasKeys: false });
+  expect(catchUp(second)).toEqual([second]);
+  expect(catchUp(first, second)).toEqual([first, second]);
+});
+
+test("each message and each stored value without an id passes, and the state repeats none", () => {
+  const { filter, admits, catchUp } = follow({ isDurable: true });
+  const message = valueOf(undefined, 0, undefined);
+  expect([message, message].filter(admits)).toHaveLength(2);
+  expect(filter.admitsStored("A", message)).toBe(true);
+  expect(catchUp(valueOf(undefined, 1, undefined))).toEqual([]);
+});
+
+test("keys that come and go are forgotten, but a value of the state does not repeat", () => {
+  const { filter, admits, catchUp } = follow();
+  admits(first);
+  catchUp(first);
+  for (let order = 0; order <= 100_000; order += 1) filter.admitsMessage(`${order}`, second);
+  expect(filter.admitsMessage("0", second)).toBe(true);
+  expect(catchUp(first)).toEqual([]);
+  expect(admits(first)).toBe(false);
+});
