@@ -14,6 +14,8 @@ export interface Replay {
   readonly heardMs?: number | undefined;
   /** True if it only describes a device that has not reported yet. */
   readonly isUnknown?: boolean | undefined;
+  /** Set if its sender has kept this very value before. Handlers recognise the value by that version. */
+  readonly version?: number | undefined;
 }
 
 /** @internal The plexus is the sender of these values. */

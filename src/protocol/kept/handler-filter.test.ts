@@ -125,3 +125,18 @@ test("keys that come and go are forgotten, but a value of the state does not rep
   expect(catchUp(first)).toEqual([]);
   expect(admits(first)).toBe(false);
 });
+
+test.each([true, false])("a restored value does not repeat, if hasKeys is %s", (hasKeys) => {
+  const handler = follow({ hasKeys });
+  const [sent, restored] = [valueOf("a", 0, 100), valueOf("a", 2, 100)];
+  handler.admits(sent);
+  expect(handler.filter.admitsStored("A", restored)).toBe(false);
+  expect(handler.catchUp(restored)).toEqual([]);
+  expect(handler.catchUp(valueOf("a", 3, 101))).toHaveLength(1);
+  expect(handler.admits(valueOf("a", 4, 101))).toBe(true);
+});
+
+test("the values that a broker replays are new, although they share a version", () => {
+  const handler = follow();
+  for (const sequence of [0, 1]) expect(handler.catchUp(valueOf("a", sequence, 2))).toHaveLength(1);
+});

@@ -5,6 +5,7 @@
 import { obtain } from "../../util/collections/obtain.ts";
 import type { PlexusId } from "./control-messages.ts";
 import { currentOf } from "./key-decision.ts";
+import { replayedVersion } from "./version.ts";
 import type { Doubts, ValueDetails } from "./viewed-value.ts";
 
 /** After this many new pairs of key and sender, the filter forgets those that the state lacks. */
@@ -45,6 +46,9 @@ interface Original {
   readonly sequence: number;
 }
 
+/** The latest value that the handler has got of one sender and key. */
+type Highest = Pick<KeptMessageId, "sequence" | "version">;
+
 /** The last value that the handler has got of a key. */
 interface Last extends Original {
   /** Its own version, or the highest of the values that the state has put before it, as after a wrong clock. */
@@ -54,8 +58,8 @@ interface Last extends Original {
 export class HandlerFilter<V extends StateValue> {
   readonly #state: FollowedState<V>;
   readonly #last = new Map<string, Last>();
-  /** By sender and key, the highest sequence number that the handler has got. */
-  #highest = new Map<PlexusId | undefined, Map<string, number>>();
+  /** By sender and key. */
+  #highest = new Map<PlexusId | undefined, Map<string, Highest>>();
   #addedPairCount = 0;
 
   constructor(state: FollowedState<V>) {
@@ -64,13 +68,14 @@ export class HandlerFilter<V extends StateValue> {
 
   /** Whether the handler gets a message. It does unless it has got that one, or a later one of its sender. */
   admitsMessage(key: string, message: KeptMessageId): boolean {
-    const isAdmitted = message.sender === undefined || this.#isNew(key, message);
+    const isAdmitted = message.sender === undefined || this.#hasNewNumber(key, message);
     if (isAdmitted) this.#record(key, message);
     return isAdmitted;
   }
 
   /** Whether the handler gets a value that only a broker has. A setting may return in this way. */
   admitsStored(key: string, stored: KeptMessageId): boolean {
+    if (this.#isRenumbered(key, stored)) return false;
     if (this.admitsMessage(key, stored)) return true;
     const last = this.#last.get(key);
     if (!this.#state.isDurable || (last && isSame(last, stored))) return false;
@@ -136,29 +141,45 @@ export class HandlerFilter<V extends StateValue> {
 
   /** Whether it is later than all values that the handler has got from its original sender. */
   #isNew(key: string, value: KeptMessageId): boolean {
+    return this.#hasNewNumber(key, value) && !this.#isRenumbered(key, value);
+  }
+
+  #hasNewNumber(key: string, value: KeptMessageId): boolean {
     const { sender, sequence } = originalOf(value);
     const highest = this.#highest.get(sender)?.get(key);
-    return highest === undefined || (sender !== undefined && sequence > highest);
+    return highest === undefined || (sender !== undefined && sequence > highest.sequence);
+  }
+
+  /**
+   * A value that a client restores after a reconnect has a new number, but its old version. A value
+   * that is sent again has a higher version.
+   */
+  #isRenumbered(key: string, { sender, version = 0, details }: KeptMessageId): boolean {
+    // All values that a broker replays share a version, and a durable value has an id of its own.
+    if (version <= replayedVersion || this.#state.isDurable || details?.isDurable) return false;
+    return version === this.#highest.get(sender)?.get(key)?.version;
   }
 
   /** Whether the handler has got a later value from the sender that now serves this one. */
   #isOvertaken(key: string, { sender, sequence }: KeptMessageId): boolean {
-    return sender !== undefined && sequence < (this.#highest.get(sender)?.get(key) ?? 0);
+    return sender !== undefined && sequence < (this.#highest.get(sender)?.get(key)?.sequence ?? 0);
   }
 
   #record(key: string, value: KeptMessageId): void {
     if (this.#addedPairCount >= addedPairsMax) this.#forgetGoneValues();
     const { sender, sequence } = originalOf(value);
-    this.#last.set(key, { sender, sequence, version: value.version });
-    this.#raise(key, sender, sequence);
-    if (value.details?.durableId !== undefined) this.#raise(key, value.sender, value.sequence);
+    const { version } = value;
+    this.#last.set(key, { sender, sequence, version });
+    this.#raise(key, sender, { sequence, version });
+    if (value.details?.durableId !== undefined)
+      this.#raise(key, value.sender, { sequence: value.sequence });
   }
 
-  #raise(key: string, sender: PlexusId | undefined, sequence: number): void {
-    const byKey = obtain(this.#highest, sender, () => new Map<string, number>());
+  #raise(key: string, sender: PlexusId | undefined, value: Highest): void {
+    const byKey = obtain(this.#highest, sender, () => new Map<string, Highest>());
     const before = byKey.get(key);
     if (before === undefined) this.#addedPairCount += 1;
-    byKey.set(key, Math.max(before ?? 0, sequence));
+    if (before === undefined || before.sequence <= value.sequence) byKey.set(key, value);
   }
 
   /** The state's values stay, because the handler would get a forgotten one again. */
@@ -169,8 +190,8 @@ export class HandlerFilter<V extends StateValue> {
       const values = this.#state.valuesOf(key);
       if (values.length === 0) this.#last.delete(key);
       for (const { sender } of [...values, ...values.map(originalOf)]) {
-        const sequence = before.get(sender)?.get(key);
-        if (sequence !== undefined) this.#raise(key, sender, sequence);
+        const highest = before.get(sender)?.get(key);
+        if (highest !== undefined) this.#raise(key, sender, highest);
       }
     }
     this.#addedPairCount = 0;

@@ -1,4 +1,5 @@
 /** Publishes the messages of one sender, and holds its kept values and its history. */
+import { Buffer } from "node:buffer";
 import type { Impulse } from "../../../core/impulse.ts";
 import { keyInField, Neuron } from "../../../core/neuron.ts";
 import { lengthOfSchema } from "../../../core/schema-record.ts";
@@ -124,9 +125,25 @@ export class Values implements CacheWatcher {
     // A log needs its time, to restore it after the next restart.
     impulse.mark({ sentAtMs: Math.max(0, Math.round(Date.now() - systemClock.nowMs() + sentMs)) });
     this.keptSilently(type.topic, synapse.sequence - 1);
-    void this.#kept.keep(synapse, impulse, { isStale: false, heardMs: sentMs }, key);
+    const replay = {
+      isStale: false,
+      heardMs: sentMs,
+      version: this.#earlierVersionOf(value, session),
+    };
+    void this.#kept.keep(synapse, impulse, replay, key);
     if (this.#sender.identity.sleeps) this.#noteSource(value, session);
     this.#sender.description.invalidate();
+  }
+
+  /** The version that a restored value had on an earlier connection; undefined if this server has not seen it. */
+  #earlierVersionOf(value: Value, session: Session): number | undefined {
+    const cached = this.#cachedOf(value);
+    if (cached === undefined || Buffer.compare(cached.payload, value.payload) !== 0)
+      return undefined;
+    // Another run of a sleeper may have sent an equal value.
+    if (this.#sender.identity.sleeps && sources.get(cached.payload)?.session !== session)
+      return undefined;
+    return decodeFields(cached.fields).version;
   }
 
   #cachedOf({ type, key }: Value): CachedValue | undefined {
