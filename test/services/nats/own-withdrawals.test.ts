@@ -2,7 +2,9 @@
 import { Neuron, Plexus } from "plexo";
 import { jsonCodec } from "plexo/json";
 import { fileStore } from "plexo/store";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { Bucket } from "../../../src/ganglion/nats/bucket/bucket.ts";
+import { systemClock } from "../../../src/io/clock.ts";
 import { serverStoresOf } from "../../../src/plexus/kept/server-stores.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 import { expectAll, startProgram, startReplica, startStream, Target } from "./settings-site.ts";
@@ -83,6 +85,45 @@ test.each([
   const { plexus } = await startProgram(url, { store });
   await plexus.flush();
   expect(await storedIn(plexus)).toBe(degrees);
+});
+
+test("a later run also says that a withdrawal without the option was the program's own", async () => {
+  const [{ url }, store] = [await startStream(), makeFolder()("store")];
+  const first = await startProgram(url, { store });
+  await first.plexus.transmit(Target, { tank: "A", degrees: 4 });
+  await first.plexus.close();
+  const offline = new Plexus({ store: fileStore(store) });
+  offline.withdraw(Target, "A");
+  await offline.close();
+  const { plexus } = await startProgram(url, { store });
+  await plexus.flush();
+  const [bucket] = serverStoresOf(plexus.internals.host, Target.name);
+  expect(await bucket.read(Target.name, "A")).toMatchObject({ withdrawsOwn: true });
+});
+
+test("a withdrawal without the option leaves a value that is stored while it reads the entry", async () => {
+  const { url } = await startStream();
+  const [cleaner, other] = [await startProgram(url), await startProgram(url)];
+  await other.plexus.transmit(Target, { tank: "A", degrees: 20 });
+  await cleaner.plexus.transmit(Target, { tank: "B", degrees: 20 });
+  const { lastOf } = Bucket.prototype;
+  const reads = vi.spyOn(Bucket.prototype, "lastOf");
+  onTestFinished(() => reads.mockRestore());
+  // The read gives up after a second, which must not depend on the machine's load.
+  const startTimer = systemClock.startTimer.bind(systemClock);
+  const timers = vi.spyOn(systemClock, "startTimer");
+  timers.mockImplementation((delayMs, ring) =>
+    startTimer(delayMs === 1_000 ? 60_000 : delayMs, ring),
+  );
+  onTestFinished(() => timers.mockRestore());
+  reads.mockImplementationOnce(async function (this: Bucket, subject) {
+    const last = await lastOf.call(this, subject);
+    await other.plexus.transmit(Target, { tank: "A", degrees: 22 });
+    return last;
+  });
+  cleaner.plexus.withdraw(Target, "A");
+  await cleaner.plexus.flush();
+  expect(await storedIn(other.plexus)).toBe(22);
 });
 
 test("another program keeps the value in its file", async () => {
