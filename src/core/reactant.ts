@@ -30,8 +30,10 @@ export interface ReactOptions {
    */
   readonly queueBytesMax?: number | undefined;
   /**
-   * For a neuron with `keep`: first delivers the kept values (like retained messages), the last one
-   * of each key and sender. Only on a `Plexus`. Default: false.
+   * For a neuron with `keep`: first delivers the fresh value of each key (like a retained message), or
+   * without keys, that of each sender. The handler then gets the messages, and the state's fresh value
+   * whenever that is not the last one that it has got. A value that is not durable repeats only after
+   * an older one, and never in a client. Only on a `Plexus` or a client. Default: false.
    */
   readonly kept?: boolean | undefined;
 }

@@ -109,7 +109,7 @@ test("a stale value does not make a reactant get the messages of others again", 
   const sender = "0000000000000002";
   replica.view.put({ key: "", value: "on", sender, sequence: 0, isStale: true });
   const { values, receptor } = react(replica);
-  receptor.take("off", Impulse.ofValue(Lamp, "off"), recorder);
+  void receptor.take("off", Impulse.ofValue(Lamp, "off"), recorder);
   const message = { key: "", sender: undefined, sequence: undefined, isStale: false };
   replica.view.put({ ...message, value: "off" });
   await Promise.resolve();

@@ -23,7 +23,7 @@ function follow({ hasKeys = true, isDurable = false } = {}) {
     filter,
     admits: (message) => filter.admitsMessage("A", message),
     /** Sets the state's values, oldest first, and returns those that the handler then gets. */
-    catchUp(...all) {
+    catchUp: (...all) => {
       values.set("A", all);
       const got = [];
       for (let next = filter.takeNext("A"); next; next = filter.takeNext("A")) got.push(next);
@@ -80,6 +80,15 @@ test("the current value follows an older one that came and went during its absen
   admits(second);
   expect(catchUp(first)).toEqual([first]);
   expect(catchUp(second)).toEqual([second]);
+});
+
+test("a reading returns if the sender of a newer one is lost before it was ever heard", () => {
+  const { admits, catchUp } = follow();
+  const missed = (doubts) => ({ ...second, isStale: true, doubts });
+  admits(first);
+  admits(second);
+  expect(catchUp(first, missed({ unheard: {} }))).toEqual([]);
+  expect(catchUp(first, missed({ unheard: {}, sender: {} }))).toEqual([first]);
 });
 
 test("a command does not return while the age of the last one is requested", () => {

@@ -112,6 +112,8 @@ export class HandlerFilter<V extends StateValue> {
     if (this.#awaitsAge(current) || this.#awaitsAge(values[rank])) return undefined;
     // A setting returns when a newer one goes. Any other value may be a command, which must not run again.
     if (this.#isDurable(current)) return current;
+    // The last value came from before an outage, and its sender was never heard, so it was never current.
+    if (values[rank]?.doubts.unheard !== undefined) return current;
     const isLater = rank >= 0 ? rank < values.indexOf(current) : hasLaterVersion(current, last);
     return isLater ? current : undefined;
   }
