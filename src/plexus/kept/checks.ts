@@ -30,12 +30,14 @@ export function checkKept(call: string, neuron: Neuron): void {
   );
 }
 
+interface WithdrawOptions {
+  readonly ownOnly?: boolean | undefined;
+}
+
 /** Reads the options of `withdraw`. @throws {UsageError} */
-export function isOwnOnly(given: unknown): boolean {
+export function isOwnOnly(options: WithdrawOptions | number | string | null | undefined): boolean {
   // As a callback of `forEach`, `withdraw` also gets an index or a key.
-  if (given === null || typeof given === "number" || typeof given === "string") return false;
-  // "as": checked in the next line.
-  const options = given as { readonly ownOnly?: boolean | undefined } | undefined;
+  if (options === null || typeof options === "number" || typeof options === "string") return false;
   checkOptions("withdraw", options, { ownOnly: "a boolean" });
   return options?.ownOnly === true;
 }

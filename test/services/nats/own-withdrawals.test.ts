@@ -7,6 +7,7 @@ import { Bucket } from "../../../src/ganglion/nats/bucket/bucket.ts";
 import { systemClock } from "../../../src/io/clock.ts";
 import { serverStoresOf } from "../../../src/plexus/kept/server-stores.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
+import { Relay } from "../../support/relay.ts";
 import { expectAll, startProgram, startReplica, startStream, Target } from "./settings-site.ts";
 
 const ownOnly = { ownOnly: true };
@@ -74,14 +75,16 @@ test.each([
   ["ends the override", undefined],
   ["leaves a setting that was saved before it", 22],
 ])("a withdrawal that reaches NATS only in the next run %s", async (_what, degrees) => {
-  const [{ url }, store] = [await startStream(), makeFolder()("store")];
-  const first = await startProgram(url, { store });
+  const [{ nats, url }, store] = [await startStream(), makeFolder()("store")];
+  const relay = await Relay.open();
+  relay.target = { host: "127.0.0.1", port: Number(nats.address.split(":")[1]) };
+  const first = await startProgram(`nats://127.0.0.1:${relay.address.port}?stream=SITE`, { store });
   await first.plexus.transmit(Target, { tank: "A", degrees: 4 });
-  await first.plexus.close();
+  await first.plexus.flush();
+  relay.close();
   if (degrees !== undefined) await save(url, degrees);
-  const offline = new Plexus({ store: fileStore(store) });
-  expect(offline.withdraw(Target, "A", ownOnly)).toBe(true);
-  await offline.close();
+  expect(first.plexus.withdraw(Target, "A", ownOnly)).toBe(true);
+  await first.plexus.close({ lingerMs: 0 });
   const { plexus } = await startProgram(url, { store });
   await plexus.flush();
   expect(await storedIn(plexus)).toBe(degrees);
@@ -106,7 +109,6 @@ test("a withdrawal without the option leaves a value that is stored while it rea
   const [cleaner, other] = [await startProgram(url), await startProgram(url)];
   await other.plexus.transmit(Target, { tank: "A", degrees: 20 });
   await cleaner.plexus.transmit(Target, { tank: "B", degrees: 20 });
-  const { lastOf } = Bucket.prototype;
   const reads = vi.spyOn(Bucket.prototype, "lastOf");
   onTestFinished(() => reads.mockRestore());
   // The read gives up after a second, which must not depend on the machine's load.
@@ -117,7 +119,7 @@ test("a withdrawal without the option leaves a value that is stored while it rea
   );
   onTestFinished(() => timers.mockRestore());
   reads.mockImplementationOnce(async function (this: Bucket, subject) {
-    const last = await lastOf.call(this, subject);
+    const last = await this.lastOf(subject);
     await other.plexus.transmit(Target, { tank: "A", degrees: 22 });
     return last;
   });
