@@ -1,6 +1,6 @@
 /** Compares every reader with the history, when all is calm. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Expectation, expectationOf, type Shown } from "./expectation.ts";
+import { type Expectation, expectationOf, redeliveredValuesOf, type Shown } from "./expectation.ts";
 import type { History } from "./history.ts";
 import type { Readers, View } from "./readers.ts";
 import type { Site } from "./site.ts";
@@ -78,7 +78,9 @@ export class Checker {
         return false;
       if (!view.isHandler || typeof right === "number") return shownBy(view, key) !== right;
       // Without a fresh value, a running handler keeps its last one, and a new handler gets none.
-      return started.includes(view) && shownBy(view, key) !== "none";
+      if (running.includes(view)) return false;
+      const late = view.name.includes("client") ? redeliveredValuesOf(this.#history, key) : [];
+      return !["none", ...late].includes(shownBy(view, key));
     });
     return wrong.length === 0 ? [] : [{ key, expectation, wrong, views }];
   }

@@ -12,6 +12,8 @@ export interface Expectation {
 }
 
 const replicas: readonly Member[] = ["replica 1", "replica 2"];
+/** How long a confirmed write may need to reach a connected replica. */
+const lagSecondsMax = 1;
 
 export function expectationOf(history: History, key: string, hasFiles: boolean): Expectation {
   const writes = history.writesOf(key);
@@ -24,6 +26,22 @@ export function expectationOf(history: History, key: string, hasFiles: boolean):
   if (override !== undefined && setting.kind === "delete")
     return afterDeletionOfOverride(history, writes, override, setting);
   return ofSetting(history, writes, setting, hasFiles);
+}
+
+/** The values whose messages a replica may have lost in a cut. The stream delivers them again much later. */
+export function redeliveredValuesOf(history: History, key: string): Shown[] {
+  const isLost = ({ began, ended }: Write): boolean =>
+    history.outages.some(
+      (outage) =>
+        outage.kind === "cut" &&
+        outage.member !== "scheduler" &&
+        outage.began < ended + lagSecondsMax &&
+        began < calmAfter(history, outage.ended),
+    );
+  return history
+    .writesOf(key)
+    .filter((write) => write.value !== undefined && isLost(write))
+    .map(({ value }) => value);
 }
 
 function isOfSite({ kind }: Write): boolean {
@@ -122,7 +140,7 @@ function mayHaveMissed(history: History, member: Member, { began, ended }: Write
   return history.outages.some(
     (outage) =>
       outage.member === member &&
-      outage.began < ended + 1 &&
+      outage.began < ended + lagSecondsMax &&
       began < (outage.kind === "cut" ? calmAfter(history, outage.ended) : outage.ended),
   );
 }
