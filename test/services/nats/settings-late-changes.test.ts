@@ -1,0 +1,64 @@
+/** A change reaches the bucket after a newer one, because its server or program was cut off. */
+import { expect, onTestFinished, test } from "vitest";
+import { serverStoresOf } from "../../../src/plexus/kept/server-stores.ts";
+import { makeFolder } from "../../support/console/running-serve.ts";
+import { Relay } from "../../support/relay.ts";
+import {
+  expectAll,
+  startProgram,
+  startReplica,
+  startStream,
+  Target,
+  topic,
+} from "./settings-site.ts";
+
+async function startSite() {
+  const { nats, url } = await startStream();
+  const { plexus } = await startProgram(url);
+  const state = plexus.state(Target);
+  await state.ready;
+  const [bucket] = serverStoresOf(plexus.internals.host, topic);
+
+  async function openLink() {
+    const relay = await Relay.open();
+    onTestFinished(() => relay.close());
+    relay.target = { host: "127.0.0.1", port: nats.port };
+    return { url: `nats://127.0.0.1:${relay.address.port}?stream=SITE`, relay };
+  }
+
+  async function readEntry() {
+    const { writer, impulse } = await bucket.read(topic, "A");
+    const degrees = impulse ? Target.codec.decode(impulse.bytes).degrees : "deleted";
+    return { isRecord: writer !== undefined, degrees };
+  }
+  const expectEntry = (degrees: number | "deleted", isRecord = true) =>
+    expect.poll(readEntry).toEqual({ isRecord, degrees });
+
+  return { url, state, openLink, expectEntry };
+}
+
+test.each(["save", "save after a deletion"])(
+  "a %s outlasts a deploy, although an older override has reached the bucket later",
+  async (what) => {
+    const { url, state, openLink, expectEntry } = await startSite();
+    const link = await openLink();
+    const replica = await startReplica(url);
+    const { plexus: scheduler } = await startProgram(link.url, { store: makeFolder()("store") });
+    await scheduler.transmit(Target, { tank: "A", degrees: 3 });
+    await expectEntry(3, false);
+
+    // With a file, `transmit` does not wait for the bucket.
+    const release = link.relay.hold();
+    await scheduler.transmit(Target, { tank: "A", degrees: 4 });
+    if (what !== "save") await replica.remove("A");
+    await replica.set("A", 21);
+    release();
+    await scheduler.flush();
+    await expectEntry(21);
+
+    const next = await startReplica(url);
+    await expectAll([next.page.state(Target)], { A: 21 });
+    await replica.plexus.close();
+    await expectAll([state, next.page.state(Target)], { A: 21 });
+  },
+);
