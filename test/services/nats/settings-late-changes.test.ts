@@ -31,8 +31,10 @@ async function startSite() {
     const degrees = impulse ? Target.codec.decode(impulse.bytes).degrees : "deleted";
     return { isRecord: writer !== undefined, degrees };
   }
-  const expectEntry = (degrees: number | "deleted", isRecord = true) =>
-    expect.poll(readEntry).toEqual({ isRecord, degrees });
+
+  async function expectEntry(degrees: number | "deleted", isRecord = true) {
+    await expect.poll(readEntry).toEqual({ isRecord, degrees });
+  }
 
   return { url, state, openLink, expectEntry };
 }
