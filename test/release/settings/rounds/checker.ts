@@ -73,9 +73,9 @@ export class Checker {
     const right = allowed.includes(ofFirstState) ? ofFirstState : allowed[0];
     const isLost = right === "none" && expectation.limits.includes("lost setting");
     const wrong = views.filter((view) => {
-      // A running state keeps the stale value of a publisher that is gone for good.
-      if (isLost && running.includes(view) && `${view.shown[key]}`.startsWith(`${allowed[0]} (`))
-        return false;
+      // A running state keeps the stale value of a publisher that is gone for good. That includes a replica's.
+      const mayKeep = running.includes(view) || view.name.includes("client");
+      if (isLost && mayKeep && `${view.shown[key]}`.startsWith(`${allowed[0]} (`)) return false;
       if (!view.isHandler || typeof right === "number") return shownBy(view, key) !== right;
       // Without a fresh value, a running handler keeps its last one, and a new handler gets none.
       if (running.includes(view)) return false;

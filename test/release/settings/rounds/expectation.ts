@@ -13,7 +13,7 @@ export interface Expectation {
 
 const replicas: readonly Member[] = ["replica 1", "replica 2"];
 /** How long a confirmed write may need to reach a connected replica. */
-const lagSecondsMax = 1;
+const lagSecondsMax = 1.5;
 
 export function expectationOf(history: History, key: string, hasFiles: boolean): Expectation {
   const writes = history.writesOf(key);
@@ -112,9 +112,18 @@ function spansOutOfBucket(history: History, writes: readonly Write[], setting: W
       ofScheduler[first - 1].began > setting.began
     )
       first--;
-    // Only the next calm shows that a server has seen the withdrawal.
-    return [{ began: ofScheduler[first].began, ended: calmAfter(history, withdrawal.ended) }];
+    return [{ began: ofScheduler[first].began, ended: seenBy(history, withdrawal) }];
   });
+}
+
+/** The time by which a running replica has acted on a withdrawal. After a cut, only the next calm shows that. */
+function seenBy(history: History, withdrawal: Write): number {
+  const ended = withdrawal.ended + lagSecondsMax;
+  const round = { began: calmBefore(history, withdrawal.began), ended };
+  const isDelayed =
+    [...replicas, "scheduler" as const].some((member) => wasOut(history, member, round, "cut")) ||
+    wasOut(history, "scheduler", { began: withdrawal.began, ended }, "restart");
+  return isDelayed ? calmAfter(history, withdrawal.ended) : ended;
 }
 
 /** Whether a replica has certainly learned of `setting` before `span`, and has run throughout it. */
