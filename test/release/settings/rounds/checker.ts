@@ -107,10 +107,12 @@ export class Checker {
 
   #describeKey({ key, expectation: { allowed, limits }, wrong, views }: WrongKey): string[] {
     const why = limits.length === 0 ? "" : ` (limits: ${limits.join(", ")})`;
+    const nameOf = (view: View): string =>
+      wrong.includes(view) ? `${view.name} (WRONG)` : view.name;
     const namesByShown = new Map<Shown, string[]>();
-    for (const view of wrong) {
+    for (const view of views) {
       const shown = shownBy(view, key);
-      namesByShown.set(shown, [...(namesByShown.get(shown) ?? []), view.name]);
+      namesByShown.set(shown, [...(namesByShown.get(shown) ?? []), nameOf(view)]);
     }
     return [
       `key ${key} should be ${allowed.join(" or ")}${why}; ${wrong.length} of ${views.length} readers are wrong`,
