@@ -87,7 +87,7 @@ export class KeptReactant<T = unknown> {
   check(key: string): void {
     const source = this.#source;
     if (source === undefined) return;
-    if (source.valuesOf(key).length === 0 && source.storedOf(key) === undefined) {
+    if (!this.#filter.mayLack(key) && source.storedOf(key) === undefined) {
       this.#pending.delete(key);
     } else if (!this.#pending.has(key)) {
       this.#pending.set(key, { context: captureContext() });

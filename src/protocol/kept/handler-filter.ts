@@ -84,6 +84,15 @@ export class HandlerFilter<V extends StateValue> {
     return true;
   }
 
+  /** A quick test for the usual case: false if the state has no value that `takeNext` could return. */
+  mayLack(key: string): boolean {
+    const values = this.#state.valuesOf(key);
+    const [only] = values;
+    if (only === undefined || values.length > 1) return only !== undefined;
+    const last = this.#last.get(key);
+    return last === undefined || last.sender !== only.sender || last.sequence < only.sequence;
+  }
+
   /** The next value of the state that the handler lacks. The caller must deliver it. */
   takeNext(key: string): V | undefined {
     const next = this.#next(key);

@@ -53,7 +53,8 @@ export class Handler {
   }
 
   check(key: string): void {
-    this.#pendingKeys.add(key);
+    if (this.#filter.mayLack(key)) this.#pendingKeys.add(key);
+    else this.#pendingKeys.delete(key);
   }
 
   eventEnded(): void {
