@@ -22,8 +22,15 @@ async function startSite() {
   async function openLink() {
     const relay = await Relay.open();
     onTestFinished(() => relay.close());
-    relay.target = { host: "127.0.0.1", port: nats.port };
-    return { url: `nats://127.0.0.1:${relay.address.port}?stream=SITE`, relay };
+    const restore = () => {
+      relay.target = { host: "127.0.0.1", port: nats.port };
+    };
+    const cut = () => {
+      relay.target = undefined;
+      relay.cut();
+    };
+    restore();
+    return { url: `nats://127.0.0.1:${relay.address.port}?stream=SITE`, relay, cut, restore };
   }
 
   async function readEntry() {
@@ -38,6 +45,37 @@ async function startSite() {
 
   return { url, state, openLink, expectEntry };
 }
+
+test.each(["reconnects", "restarts with its file"])(
+  "a save outlasts an older deletion that another server writes again, if its server %s",
+  async (how) => {
+    const { url, state, openLink, expectEntry } = await startSite();
+    const [writerLink, otherLink] = [await openLink(), await openLink()];
+    const store = how === "reconnects" ? "" : makeFolder()("store");
+    const writer = await startReplica(writerLink.url, { store });
+    const other = await startReplica(otherLink.url);
+    const { plexus: scheduler } = await startProgram(url);
+    await other.set("A", 20);
+    await other.remove("A");
+
+    otherLink.cut();
+    await writer.set("A", 21);
+    await expectEntry(21);
+    await scheduler.transmit(Target, { tank: "A", degrees: 4 });
+    await expectAll([state, writer.page.state(Target)], { A: 4 });
+    if (how === "reconnects") writerLink.cut();
+    else await writer.plexus.close();
+    scheduler.withdraw(Target, "A", { ownOnly: true });
+    await scheduler.flush();
+    otherLink.restore();
+    await expectEntry("deleted");
+
+    if (how === "reconnects") writerLink.restore();
+    else await startReplica(url, { store });
+    await expectEntry(21);
+    await expectAll([state, other.page.state(Target)], { A: 21 });
+  },
+);
 
 test.each(["save", "save after a deletion"])(
   "a %s outlasts a deploy, although an older override has reached the bucket later",
