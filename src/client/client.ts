@@ -137,8 +137,11 @@ export class Client implements AsyncDisposable {
    * @param key Omit it for a neuron with `keep: true`, which has only one value.
    * @returns False if this client keeps no such value. Always true for a durable neuron.
    */
-  withdraw(neuron: Neuron, key?: string): boolean {
+  withdraw(neuron: Neuron, key?: string): boolean;
+  withdraw(neuron: Neuron, key?: string, options?: { readonly ownOnly?: boolean }): boolean {
     this.#use("withdraw", neuron, true);
+    // If the option were ignored, the call could delete the setting that it is meant to protect.
+    if (options?.ownOnly) throw new UsageError("only the withdraw of a plexus takes ownOnly");
     return this.#outbox.withdraw(neuron, checkedKey("withdraw", neuron, key));
   }
 

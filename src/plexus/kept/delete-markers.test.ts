@@ -36,6 +36,7 @@ async function openReader() {
   const source = replica.sourceFor();
   return {
     replica,
+    isStale: () => source.current("")?.isStale,
     get: () => source.current("")?.value,
     /** Without `storedMs`, it does not come from a stream. */
     message({ sentMs, storedMs }) {
@@ -51,11 +52,11 @@ async function openReader() {
     },
     marker: () => watcher.markerAdded("", { storedAtMs: markerMs }),
     deletion: () => watcher.deleted("", true),
-    entry(value, sequence, sentMs, from = sender) {
+    entry(value, sequence, sentMs, from = sender, writer = undefined) {
       const impulse = Impulse.ofValue(Mode, value);
       impulse.label = { ...originOfText(from), sequence, hops: 1 };
       impulse.mark({ version: versionAt(sentMs) });
-      watcher.stored("", impulse, new Date(markerMs + sentMs));
+      watcher.stored("", impulse, new Date(markerMs + sentMs), { writer });
     },
     confirm: () => (confirmationCount += 1),
     loseSender() {
@@ -139,4 +140,14 @@ test.each([
   reader.message({ sentMs: -5, storedMs });
   reader.loseSender();
   expect(reader.get()).toBe("night");
+});
+
+test("a record that returns ends an override whose marker the watch has skipped", async () => {
+  const reader = await openReader();
+  const nowMs = Date.now() - markerMs;
+  reader.entry("night", 0, nowMs, "0000000000000003");
+  reader.message({ sentMs: 0, storedMs: 0 });
+  expect(reader.get()).toBe("night");
+  reader.entry("day", 0, 0, sender, "-");
+  expect([reader.get(), reader.isStale()]).toEqual(["day", false]);
 });

@@ -131,7 +131,10 @@ export class ServerValues {
         this.outdated.note(key, entry);
         this.markers.delete(key);
         const isNewer = isUpToDate;
-        this.#change(key, impulse, () => this.#stored(key, impulse, storedAt, isNewer));
+        this.#change(key, impulse, () => {
+          if (entry?.writer !== undefined) this.#dropEndedOverride(key, impulse);
+          this.#stored(key, impulse, storedAt, isNewer);
+        });
       },
       withdrawn: (key, _at, marker) => {
         this.#owner.withdrawn?.(key);
@@ -152,6 +155,16 @@ export class ServerValues {
     void watch.ready.then(() => (isUpToDate = true));
     this.#watches.set(store, watch);
     return watch;
+  }
+
+  /** After an outage, a watch delivers only the last entry: the record that has returned, without the marker before it. */
+  #dropEndedOverride(key: string, record: Impulse): void {
+    const override = this.byKey.get(key);
+    const version = override && versionOf(override.impulse);
+    if (version === undefined || version <= (versionOf(record) ?? version)) return;
+    this.#delete(key);
+    this.#owner.view.conflicts?.revokeOutdating(key, { origin: override?.sender, version });
+    this.#owner.removed(key);
   }
 
   async #caughtUp(): Promise<void> {

@@ -268,6 +268,7 @@ describe("refusals", () => {
     expect(() => client.state(Tick)).toThrow("option keep");
     expect(() => client.state(Temperature, { keys: [1 as never] })).toThrow(UsageError);
     expect(() => client.withdraw(Temperature)).toThrow("needs a key");
+    expect(() => client.withdraw(Temperature, "A", { ownOnly: true })).toThrow("of a plexus");
     expect(() => client.answer(new Question(Bytes, Tick), () => 1, { keys: [] })).toThrow(
       "option key",
     );

@@ -102,3 +102,26 @@ test.each(["save", "save after a deletion"])(
     await expectAll([state, next.page.state(Target)], { A: 21 });
   },
 );
+
+test("a state that misses the marker of an override shows the returned setting", async () => {
+  const { url, openLink, expectEntry } = await startSite();
+  const link = await openLink();
+  const replica = await startReplica(url);
+  const store = makeFolder()("store");
+  const { plexus: scheduler } = await startProgram(url, { store });
+  await replica.set("A", 21);
+  await scheduler.transmit(Target, { tank: "A", degrees: 4 });
+  await expectAll([replica.page.state(Target)], { A: 4 });
+  // Its override is now only in the bucket.
+  await scheduler.close();
+  const reader = (await startProgram(link.url)).plexus.state(Target);
+  await expect.poll(() => reader.entry("A")?.stale?.reason).toBe("restored");
+
+  link.cut();
+  const { plexus: next } = await startProgram(url, { store });
+  next.withdraw(Target, "A", { ownOnly: true });
+  await next.flush();
+  await expectEntry(21);
+  link.restore();
+  await expectAll([reader], { A: 21 });
+});
