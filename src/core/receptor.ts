@@ -79,6 +79,8 @@ export class Receptor {
   pattern: string | undefined;
   /** The messages that wait for the comparison of a schema, before they are decoded. */
   held: HeldActions | undefined;
+  /** Called with each message that its queue drops. */
+  onDropped: ((impulse: Impulse) => void) | undefined;
 
   constructor(
     neuron: Neuron | undefined,
@@ -161,8 +163,10 @@ export class Receptor {
         waitingMax: Number.POSITIVE_INFINITY,
         countOf: ({ byteCount }) => byteCount,
       },
-      dropped: ({ recorder: queuedBy, impulse: { receipt } }, reason, cause) => {
+      dropped: ({ recorder: queuedBy, impulse: dropped }, reason, cause) => {
+        const { receipt } = dropped;
         queuedBy.queueDepth -= 1;
+        this.onDropped?.(dropped);
         queuedBy.dropped(reason, 1, cause);
         // The subscriber chose a dropping policy, so the server need not redeliver the message.
         if (reason !== "queue-full") receipt?.failed(noRoomError(reason));

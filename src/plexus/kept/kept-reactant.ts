@@ -17,6 +17,11 @@ import {
   type KeptMessageId,
 } from "../../protocol/kept/handler-filter.ts";
 import type { ViewedValue } from "../../protocol/kept/viewed-value.ts";
+import { evictOldest } from "../../util/collections/evict-oldest.ts";
+import { durableIdOf } from "./store.ts";
+
+/** As many as a state has values. */
+const declinedMax = 100_000;
 
 type Value = ViewedValue<unknown>;
 
@@ -55,6 +60,8 @@ export class KeptReactant<T = unknown> {
   readonly #pending = new Map<string, PendingKey>();
   /** The stored values that the reactant has got, or must not get. */
   readonly #passed = new WeakSet<ReplayedValue>();
+  /** The ids of the messages that its codec has refused or its queue has dropped. It does not get their values. */
+  readonly #declined = new Set<string>();
   /** The message that is being replayed, and has passed the filter. */
   #replayed: Impulse | undefined;
   #isCatchingUp = false;
@@ -65,7 +72,7 @@ export class KeptReactant<T = unknown> {
       hasKeys: neuron.hasKeys,
       isDurable: neuron.isDurable,
       valuesOf: (key) => this.#source?.valuesOf(key) ?? [],
-      isUsable: (value) => this.#source?.isUsable(value) === true,
+      isUsable: (value) => this.#source?.isUsable(value) === true && !this.#hasDeclined(value),
       isOwn: (value) => this.#source?.isOwn(value) === true,
       isDisputed: (value) => this.#source?.isDisputed(value) === true,
     });
@@ -73,7 +80,10 @@ export class KeptReactant<T = unknown> {
       impulse === this.#replayed || this.#admits(value, impulse)
         ? reactant(value, impulse)
         : undefined;
-    this.receptor = new Receptor(neuron, call, options);
+    const decline = (impulse: Impulse): void => this.#decline(impulse);
+    this.receptor = new Receptor(neuron, call, options, decline);
+    // The program has chosen to drop commands or readings. It must still end with the right setting.
+    if (!neuron.isDurable) this.receptor.onDropped = decline;
     this.receptor.role = roles.state;
   }
 
@@ -87,7 +97,7 @@ export class KeptReactant<T = unknown> {
   check(key: string): void {
     const source = this.#source;
     if (source === undefined) return;
-    if (!this.#filter.mayLack(key) && source.storedOf(key) === undefined) {
+    if (!this.#filter.observe(key) && source.storedOf(key) === undefined) {
       this.#pending.delete(key);
     } else if (!this.#pending.has(key)) {
       this.#pending.set(key, { context: captureContext() });
@@ -115,6 +125,16 @@ export class KeptReactant<T = unknown> {
     return true;
   }
 
+  #decline(impulse: Impulse): void {
+    const { sender, sequence } = messageIdOf(impulse);
+    evictOldest(this.#declined.add(durableIdOf(sender, sequence)), declinedMax);
+  }
+
+  #hasDeclined({ sender, sequence, details }: Value): boolean {
+    if (this.#declined.size === 0) return false;
+    return this.#declined.has(details.durableId ?? durableIdOf(sender, sender ? sequence : 0));
+  }
+
   #keyOf(value: T, { key }: Impulse): string {
     try {
       return (this.#source?.neuron ?? this.#neuron).keyOfReceived(value, key);
@@ -130,8 +150,11 @@ export class KeptReactant<T = unknown> {
     // This always yields, so the state and the reactant both have the message that is being delivered.
     await source.start;
     for (const key of this.#pending.keys()) {
-      // Messages whose schema has just arrived go first. Those that still lack it hold up nothing.
-      if (receptor.held?.isEmpty === false) await nextImmediate();
+      if (receptor.held?.isEmpty === false) {
+        // Messages whose schema has just arrived go first. Those that still lack it hold up nothing,
+        // unless the state has another neuron, and so may already have their values.
+        await (source.neuron === this.#neuron ? nextImmediate() : receptor.held.idle());
+      }
       while (receptor.isBusy) await receptor.callsEnded();
       if (receptor.isClosed) return;
       this.#replayNext(source, key);

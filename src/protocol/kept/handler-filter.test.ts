@@ -91,6 +91,23 @@ test("a reading returns if the sender of a newer one is lost before it was ever 
   expect(catchUp(first, missed({ unheard: {}, sender: {} }))).toEqual([first]);
 });
 
+test("a command does not return if the last one's sender goes without giving its age", () => {
+  const { admits, catchUp } = follow();
+  const gone = { isDisputed: true, isStale: true, doubts: { sender: {}, unheard: {} } };
+  admits(second);
+  admits(first);
+  expect(catchUp({ ...first, ...gone }, second)).toEqual([]);
+  expect(catchUp(second)).toEqual([]);
+});
+
+test("a client's handler loses no message that the state has overtaken", () => {
+  const { filter, catchUp } = follow({ isDurable: true });
+  const [older, newer] = [valueOf("a", 0, 100), valueOf("a", 1, 101)];
+  expect(catchUp(newer)).toEqual([newer]);
+  expect([newer, older].filter((each) => filter.admitsAnyOther("A", each))).toEqual([older]);
+  expect(catchUp(newer)).toEqual([newer]);
+});
+
 test("a command does not return while the age of the last one is requested", () => {
   const { admits, catchUp } = follow();
   admits(second);

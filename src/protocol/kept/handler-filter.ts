@@ -53,6 +53,8 @@ type Highest = Pick<KeptMessageId, "sequence" | "version">;
 interface Last extends Original {
   /** Its own version, or the highest of the values that the state has put before it, as after a wrong clock. */
   version: number | undefined;
+  /** True if the state was waiting for its age when it last had this value. */
+  isDisputed: boolean;
 }
 
 export class HandlerFilter<V extends StateValue> {
@@ -73,6 +75,14 @@ export class HandlerFilter<V extends StateValue> {
     return isAdmitted;
   }
 
+  /** Like `admitsMessage`, for a handler that must lose no message. It is corrected after an older one. */
+  admitsAnyOther(key: string, message: KeptMessageId): boolean {
+    const last = this.#last.get(key);
+    const isAdmitted = message.sender === undefined || last === undefined || !isSame(last, message);
+    if (isAdmitted) this.#record(key, message);
+    return isAdmitted;
+  }
+
   /** Whether the handler gets a value that only a broker has. A setting may return in this way. */
   admitsStored(key: string, stored: KeptMessageId): boolean {
     if (this.#isRenumbered(key, stored)) return false;
@@ -84,13 +94,18 @@ export class HandlerFilter<V extends StateValue> {
     return true;
   }
 
-  /** A quick test for the usual case: false if the state has no value that `takeNext` could return. */
-  mayLack(key: string): boolean {
+  /**
+   * Call it at each change of a key, also while the handler is busy.
+   * @returns False if the state has no value that `takeNext` could return, as after most messages.
+   */
+  observe(key: string): boolean {
     const values = this.#state.valuesOf(key);
-    const [only] = values;
-    if (only === undefined || values.length > 1) return only !== undefined;
     const last = this.#last.get(key);
-    return last === undefined || last.sender !== only.sender || last.sequence < only.sequence;
+    const [first] = values;
+    if (first === undefined || last === undefined) return first !== undefined;
+    if (values.length === 1 && last.sender === first.sender) return last.sequence < first.sequence;
+    this.#locate(last, values);
+    return true;
   }
 
   /** The next value of the state that the handler lacks. The caller must deliver it. */
@@ -106,8 +121,7 @@ export class HandlerFilter<V extends StateValue> {
     const current = currentOf(values);
     if (newest === undefined || current === undefined) return undefined;
     const last = this.#last.get(key);
-    const rank = last === undefined ? -1 : values.findLastIndex((each) => isSame(last, each));
-    if (last !== undefined && rank >= 0) last.version = highestVersionUpTo(rank, values);
+    const rank = last === undefined ? -1 : this.#locate(last, values);
     // The newest value becomes the current one if its sender is heard.
     if (newest.doubts.unheard !== undefined && newest.doubts.sender === undefined) return undefined;
     if (!this.#state.hasKeys) {
@@ -121,10 +135,22 @@ export class HandlerFilter<V extends StateValue> {
     if (this.#awaitsAge(current) || this.#awaitsAge(values[rank])) return undefined;
     // A setting returns when a newer one goes. Any other value may be a command, which must not run again.
     if (this.#isDurable(current)) return current;
-    // The last value came from before an outage, and its sender was never heard, so it was never current.
-    if (values[rank]?.doubts.unheard !== undefined) return current;
+    // The newest value came from an outage, and its sender was never heard, so it was never current.
+    if (values[rank] === newest && newest.doubts.unheard !== undefined) return current;
+    // If its sender has gone without giving the age, the last value may be the later one of a slow clock.
+    if (last.isDisputed) return undefined;
     const isLater = rank >= 0 ? rank < values.indexOf(current) : hasLaterVersion(current, last);
     return isLater ? current : undefined;
+  }
+
+  /** Notes what the state knows of the last value, which may go. @returns Its index, or -1. */
+  #locate(last: Last, values: readonly V[]): number {
+    const rank = values.findLastIndex((each) => isSame(last, each));
+    const found = values[rank];
+    if (found === undefined) return -1;
+    last.version = highestVersionUpTo(rank, values);
+    last.isDisputed = this.#state.isDisputed(found) && !this.#state.isOwn(found);
+    return rank;
   }
 
   #mayGet(value: V, last: Last | undefined): boolean {
@@ -180,7 +206,7 @@ export class HandlerFilter<V extends StateValue> {
     if (this.#addedPairCount >= addedPairsMax) this.#forgetGoneValues();
     const { sender, sequence } = originalOf(value);
     const { version } = value;
-    this.#last.set(key, { sender, sequence, version });
+    this.#last.set(key, { sender, sequence, version, isDisputed: false });
     this.#raise(key, sender, { sequence, version });
     if (value.details?.durableId !== undefined)
       this.#raise(key, value.sender, { sequence: value.sequence });

@@ -53,7 +53,7 @@ export class Handler {
   }
 
   check(key: string): void {
-    if (this.#filter.mayLack(key)) this.#pendingKeys.add(key);
+    if (this.#filter.observe(key)) this.#pendingKeys.add(key);
     else this.#pendingKeys.delete(key);
   }
 

@@ -2,6 +2,7 @@
 /** Which value counts when several programs publish one key, restart, or have wrong clocks. */
 import fc from "fast-check";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import * as z from "zod";
 import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace } from "../../../src/core/namespace.ts";
 import { Neuron } from "../../../src/core/neuron.ts";
@@ -440,15 +441,29 @@ test("whatever controllers do, a running panel shows no other than the last valu
   await fc.assert(property, { numRuns: 10 });
 });
 
-test("a handler whose queue has dropped the last message still ends with its value", async () => {
-  const plexus = quietPlexus();
+test.each([
+  ["gets the last setting", SetPoint, [1, 2, 4]],
+  ["gets no dropped command", Level, [1, 2]],
+])("a handler whose queue drops messages %s", async (_, neuron, expected) => {
+  const plexus = quietPlexus({ store: memoryStore() });
   const handled = [];
   const handle = ({ celsius }) => (handled.push(celsius), sleep(100));
-  plexus.react(Level, handle, { kept: true, queue: { limit: 1, policy: "drop-newest" } });
-  await plexus.state(Level).ready;
-  for (const celsius of [1, 2, 3, 4]) await plexus.transmit(Level, { tank: "A", celsius });
+  plexus.react(neuron, handle, { kept: true, queue: { limit: 1, policy: "drop-newest" } });
+  await plexus.state(neuron).ready;
+  for (const celsius of [1, 2, 3, 4]) await plexus.transmit(neuron, { tank: "A", celsius });
   await sleep(1_000);
-  expect(handled).toEqual([1, 2, 4]);
+  expect(handled).toEqual(expected);
+});
+
+test("a handler does not get the state's value of a message that its codec has refused", async () => {
+  const { controller, panel } = network(Level);
+  const [sender, { plexus, shown }, handled] = [await controller(), await panel(), []];
+  const cool = jsonCodec(z.object({ tank: z.string(), celsius: z.number().max(30) }));
+  const Cool = new Neuron("Level", brewery, cool, { keep: "tank" });
+  plexus.react(Cool, ({ celsius }) => void handled.push(celsius), { kept: true });
+  await sender.set(20);
+  await sender.set(95);
+  expect([shown(), handled]).toEqual(["95 fresh", [20]]);
 });
 
 test("a handler whose neuron has other keys than the state gets each message once", async () => {
