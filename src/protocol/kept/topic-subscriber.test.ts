@@ -401,3 +401,20 @@ describe("just after a reconnect, a second sender with a stale sender's store", 
     expect(shown()).toBe("2 silent");
   });
 });
+
+test("a program that restarts during a repeated sync is no copy, and replaces its predecessor", () => {
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), owner, 0);
+  const beat = { kind: "beat", number: 1, latest: 0, intervalMs: 1_000, storeId: "store" };
+  following.handleMessage({ sender: "x", sequence: 0 }, 0);
+  following.put("a", 4, { sender: "x", sequence: 0 });
+  following.handleHeartbeat({ ...beat, from: "x" }, 0);
+  following.handleHeartbeat({ ...beat, from: "x", intervalMs: 0 }, 100);
+  for (const nowMs of [2_000, 6_000]) following.wake(nowMs);
+  expect(following.isNew).toBe(false);
+
+  following.restartSync(6_500);
+  const told = { kind: "told", from: "y", to: ["me"], values: [], isLast: true, storeId: "store" };
+  following.handleSnapshot({ ...told, after: -1, upTo: 0, latest: 0 }, 6_600);
+  following.handleHeartbeat({ ...beat, from: "y" }, 6_600);
+  expect([...following.view.keys]).toEqual([]);
+});

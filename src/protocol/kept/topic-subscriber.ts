@@ -87,6 +87,8 @@ export class TopicSubscriber<T> {
   /** The same time by the view's clock. */
   readonly #subscribedMs: number;
   #initialSync: InitialSync | undefined;
+  /** True once a finished sync has been repeated. */
+  #hasBeenReady = false;
   #routeProbe: RouteProbe | undefined;
   /** The last probe for senders that seem late. */
   #clockProbe: Probe = { number: Number.POSITIVE_INFINITY, atMs: Number.NEGATIVE_INFINITY };
@@ -491,7 +493,7 @@ export class TopicSubscriber<T> {
 
   #noteStore(id: PlexusId, storeId: string | undefined): void {
     if (storeId !== undefined && !this.#stores.hasStore(id)) this.view.conflicts?.setDurable(id);
-    this.#stores.setRunning(id, storeId, this.isNew);
+    this.#stores.setRunning(id, storeId, this.isNew && !this.#hasBeenReady);
   }
 
   /** A restarted sender has sent all that its store holds, so it has withdrawn or refused any other value. */
@@ -541,6 +543,7 @@ export class TopicSubscriber<T> {
 
   /** The subscriber wants further keys, so further senders may reply. `ready` is reported again. */
   restartSync(nowMs: number): void {
+    this.#hasBeenReady ||= !this.isNew;
     this.outcome = undefined;
     this.#initialSync = new InitialSync(nowMs, this.#owner.isInternal);
   }

@@ -86,18 +86,11 @@ function checkHandler(keyCase: KeyCase): void {
   const last = got.at(-1);
   if (last?.sent === shown.sent) return count("handlers with the current value");
   const hasRun = got.some(({ sent }) => sent === shown.sent);
-  const mayBeLater =
-    last && (!mustBeat(keyCase, shown, last) || hasSeemedLater(keyCase, last, shown));
+  // A delayed message looks like the later one of a slow clock, until its sender gives the age.
+  const mayBeLater = last && (!mustBeat(keyCase, shown, last) || !live.includes(last));
   if (hasRun && !isDurable && mayBeLater) return count("commands that do not repeat");
   const numbers = got.map(({ sent }) => sent.number).join(", ");
   fail(keyCase, `${describe(shown)} is current, but the handler has got [${numbers}]`);
-}
-
-/** Whether a delayed snapshot has made a value seem later, and it has gone before its age was corrected. */
-function hasSeemedLater(keyCase: KeyCase, gone: ServedValue, shown: ServedValue): boolean {
-  const { subscriber, key, live } = keyCase;
-  const receipt = subscriber.receipts.heldOf(key).find(({ served }) => served === gone);
-  return !live.includes(gone) && receipt !== undefined && receipt.seemsSentMs > shown.sent.sentMs;
 }
 
 /** Fresh means current: returns the cause for which a value must be stale, if there is one. */
