@@ -52,7 +52,7 @@ async function openReader() {
     },
     marker: () => watcher.markerAdded("", { storedAtMs: markerMs }),
     deletion: () => watcher.deleted("", true),
-    entry(value, sequence, sentMs, from = sender, writer = undefined) {
+    entry(value, sequence, sentMs, from = sender, { writer } = {}) {
       const impulse = Impulse.ofValue(Mode, value);
       impulse.label = { ...originOfText(from), sequence, hops: 1 };
       impulse.mark({ version: versionAt(sentMs) });
@@ -148,6 +148,6 @@ test("a record that returns ends an override whose marker the watch has skipped"
   reader.entry("night", 0, nowMs, "0000000000000003");
   reader.message({ sentMs: 0, storedMs: 0 });
   expect(reader.get()).toBe("night");
-  reader.entry("day", 0, 0, sender, "-");
+  reader.entry("day", 0, 0, sender, { writer: "-" });
   expect([reader.get(), reader.isStale()]).toEqual(["day", false]);
 });

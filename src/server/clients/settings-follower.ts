@@ -149,7 +149,8 @@ export class SettingsFollower implements StateReader {
 
   #catchUp(subscriber: Subscriber, key: string): void {
     const filter = this.#filters.get(subscriber);
-    while (filter?.observe(key)) {
+    if (filter === undefined) return;
+    while (filter.observe(key)) {
       if (subscriber.isFull) return this.changed(key);
       const next = filter.takeNext(key);
       if (next === undefined) return;
