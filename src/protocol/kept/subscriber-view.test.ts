@@ -338,3 +338,17 @@ test("a new description removes the stale ones of its key", () => {
   view.put(arrival("new", 0));
   expect(valuesOf(view)).toEqual(["running0", "new0"]);
 });
+
+test("the copy of an older value does not take the age of its writer's later value", () => {
+  const view = viewOf();
+  const put = (sender, sequence, value, keptAtMs, durableId?: string) => {
+    const version = value * 1_000_000;
+    const details = { version, keptAtMs, durableId, isDurable: true, age: "exact" } as const;
+    view.put({ key: "a", value, sender, sequence, isStale: false, details });
+  };
+  put("writer", 1, 21, 21_000);
+  put("replica", 0, 20, 20_000, "writer.0");
+  // After an override, the writer publishes its value again, with a rounded age.
+  put("writer", 3, 21, 20_999.5, "writer.1");
+  expect(view.current("a")).toMatchObject({ value: 21, isStale: false });
+});

@@ -125,3 +125,31 @@ test("a state that misses the marker of an override shows the returned setting",
   link.restore();
   await expectAll([reader], { A: 21 });
 });
+
+test.each(["save", "deletion"])(
+  "a %s outlasts an override that begins and ends while its server is cut off",
+  async (change) => {
+    const { url, state, openLink, expectEntry } = await startSite();
+    const link = await openLink();
+    const replica = await startReplica(link.url, { store: makeFolder()("store") });
+    const other = await startReplica(url);
+    const { plexus: scheduler } = await startProgram(url);
+    const states = [state, replica.page.state(Target), other.page.state(Target)];
+    await replica.set("A", 20);
+    await expectAll(states, { A: 20 });
+    await expectEntry(20);
+
+    link.cut();
+    if (change === "save") await replica.clientServer.transmit(Target, { tank: "A", degrees: 21 });
+    else await replica.clientServer.withdraw(Target, "A");
+    await scheduler.transmit(Target, { tank: "A", degrees: 4 });
+    scheduler.withdraw(Target, "A", { ownOnly: true });
+    await scheduler.flush();
+    // The other server restores the entry that the first one has read last.
+    await expectEntry(20);
+
+    link.restore();
+    await expectEntry(change === "save" ? 21 : "deleted");
+    await expectAll(states, change === "save" ? { A: 21 } : {});
+  },
+);

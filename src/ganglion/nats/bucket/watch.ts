@@ -308,7 +308,11 @@ export class BucketWatch implements StoreWatch {
   }
 }
 
-/** Identifies a value. Sequence numbers do not, because they restart in a recreated bucket. */
-function versionOf({ impulse: { label }, storedAtMs }: StoredValue): string {
-  return label ? `${label.originHigh} ${label.originLow} ${label.sequence}` : `${storedAtMs}`;
+/**
+ * Identifies an entry. Sequence numbers do not, because they restart in a recreated bucket.
+ * A record that returns after an override keeps its id, and only its entry gets a higher version.
+ */
+function versionOf({ impulse: { label }, storedAtMs, entry }: StoredValue): string {
+  const id = label ? `${label.originHigh} ${label.originLow} ${label.sequence}` : `${storedAtMs}`;
+  return entry?.writer === undefined ? id : `${id} ${entry.version}`;
 }
