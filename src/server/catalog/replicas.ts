@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { keyInField, Neuron, type NeuronOptions } from "../../core/neuron.ts";
 import { identityOf } from "../../core/schema-identity.ts";
-import { State, type StateReadiness } from "../../core/state.ts";
+import { type SourceEntry, State, type StateReadiness } from "../../core/state.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { SubscribingPlexus } from "../../plexus/subscribing-plexus.ts";
 import { computedKeys } from "../../protocol/client/frames.ts";
@@ -194,6 +194,11 @@ export class Replica {
     } catch {
       return undefined;
     }
+  }
+
+  /** The value of each sender. */
+  entriesOf(key: string): readonly SourceEntry<Uint8Array>[] {
+    return this.#state?.source.all(key) ?? [];
   }
 
   watchSharedKeys(found: (sender: string) => void): void {

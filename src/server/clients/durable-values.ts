@@ -6,6 +6,7 @@ import type { Plexus } from "../../plexus/plexus.ts";
 import { Refusal } from "../../protocol/client/check-header.ts";
 import {
   type DurableChange,
+  type DurableValue,
   prepareStore,
   reportRemainingValue,
 } from "../store/durable-changes.ts";
@@ -32,7 +33,9 @@ export async function storeValue(
   const change = prepare(hub, value, session, seq);
   const ownField = type.keep === true ? undefined : type.keep;
   const keyField = access.keyReader === undefined ? ownField : access.keyReader.field;
-  await hub.catalog.store({ ...change, payload, keyField, schema: type.schema }, (key) =>
+  const shownOf: DurableValue["shownOf"] = (key) =>
+    type.keep === undefined ? [] : (hub.replicaOf(access)?.entriesOf(key) ?? []);
+  await hub.catalog.store({ ...change, payload, keyField, schema: type.schema, shownOf }, (key) =>
     checkKey(access, key, "key"),
   );
 }

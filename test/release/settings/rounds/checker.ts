@@ -1,6 +1,12 @@
 /** Compares every reader with the history, when all is calm. */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Expectation, expectationOf, redeliveredValuesOf, type Shown } from "./expectation.ts";
+import {
+  type Expectation,
+  expectationOf,
+  redeliveredValuesOf,
+  type Shown,
+  silentValueOf,
+} from "./expectation.ts";
 import type { History } from "./history.ts";
 import type { Readers, View } from "./readers.ts";
 import type { Site } from "./site.ts";
@@ -72,7 +78,10 @@ export class Checker {
     const { allowed } = expectation;
     const right = allowed.includes(ofFirstState) ? ofFirstState : allowed[0];
     const isLost = right === "none" && expectation.limits.includes("lost setting");
+    const silent = silentValueOf(this.#history, key);
     const wrong = views.filter((view) => {
+      const isSilent = view.name === "state of a running plexus" && shownBy(view, key) === silent;
+      if (isSilent && silent === `${right} (silent)`) return false;
       // A running state keeps the stale value of a publisher that is gone for good. That includes a replica's.
       const mayKeep = running.includes(view) || view.name.includes("client");
       if (isLost && mayKeep && `${view.shown[key]}`.startsWith(`${allowed[0]} (`)) return false;

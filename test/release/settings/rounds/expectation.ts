@@ -44,6 +44,20 @@ export function redeliveredValuesOf(history: History, key: string): Shown[] {
     .map(({ value }) => value);
 }
 
+/** What a running plexus may show if the last save was in flight when all replicas were killed. */
+export function silentValueOf(history: History, key: string): Shown | undefined {
+  const setting = history.writesOf(key).findLast(isOfSite);
+  if (setting?.kind !== "save") return undefined;
+  const [one, other] = replicas.map((replica) =>
+    history.outages.find(
+      ({ member, kind, began }) =>
+        member === replica && kind === "restart" && setting.began < began && began < setting.ended,
+    ),
+  );
+  const areTogether = one && other && one.began < other.ended && other.began < one.ended;
+  return areTogether ? `${setting.value} (silent)` : undefined;
+}
+
 function isOfSite({ kind }: Write): boolean {
   return kind === "save" || kind === "delete";
 }
