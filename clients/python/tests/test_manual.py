@@ -31,7 +31,7 @@ cooler, pump, read_celsius = Output("cooler"), Output("pump"), itertools.count(2
 
 @pytest.mark.usefixtures("child_pid")
 @pytest.mark.parametrize(
-    "program", PROGRAMS, ids=["sensor", "sleeper", "asyncio", "private server"]
+    "program", PROGRAMS, ids=["sensor", "sleeper", "save", "asyncio", "private server"]
 )
 def test_a_snippet_prints_what_it_says(server, program):
     module = MODULE.replace("ws://127.0.0.1:5590", server.url)
