@@ -7,9 +7,10 @@ import type { Impulse } from "../../core/impulse.ts";
 import type { SourceEntry } from "../../core/state.ts";
 import { waitAtMost } from "../../core/wait-at-most.ts";
 import { systemClock } from "../../io/clock.ts";
+import type { PlexusHost } from "../../plexus/host.ts";
 import { serverStoresOf } from "../../plexus/kept/server-stores.ts";
-import type { Plexus } from "../../plexus/plexus.ts";
 import { decodeFields } from "../../protocol/compact/fields.ts";
+import type { CachedValue } from "../../protocol/kept/topic-cache.ts";
 import { skewMsMax } from "../../protocol/kept/version.ts";
 import { isSame } from "../../util/collections/is-same.ts";
 import { obtain } from "../../util/collections/obtain.ts";
@@ -20,7 +21,6 @@ export type ShownPayload = Pick<SourceEntry<Uint8Array>, "value" | "details"> & 
 };
 
 interface LateSave {
-  readonly topic: string;
   readonly key: string;
   readonly payload: Uint8Array;
   /** When its program made it, by the monotonic clock. */
@@ -29,14 +29,17 @@ interface LateSave {
 
 const readMsMax = 1_000;
 /** By topic. The saves of a burst share a read. */
-const readsByPublisher = new WeakMap<Plexus, Map<string, Promise<Impulse | undefined>>>();
+const readsByPublisher = new WeakMap<PlexusHost, Map<string, Promise<Impulse | undefined>>>();
 
 /** A server that has started after an attempt finds it only in the stream. Never rejects. */
-export function readLastMessage(publisher: Plexus, topic: string): Promise<Impulse | undefined> {
+export function readLastMessage(
+  publisher: PlexusHost,
+  topic: string,
+): Promise<Impulse | undefined> {
   const reads = readsByPublisher.get(publisher) ?? new Map<string, Promise<Impulse | undefined>>();
   readsByPublisher.set(publisher, reads);
   return obtain(reads, topic, async () => {
-    const [server] = serverStoresOf(publisher.internals.host, topic);
+    const [server] = serverStoresOf(publisher, topic);
     let message: Impulse | undefined;
     const read = async (): Promise<void> => {
       message = await server?.lastMessageOf?.(topic);
@@ -47,10 +50,13 @@ export function readLastMessage(publisher: Plexus, topic: string): Promise<Impul
   });
 }
 
-/** The highest version with which a server has published this save; 0 if none is known. */
+/**
+ * The highest version with which a server has published this save; 0 if none is known.
+ * @param own The value that this server publishes for the key.
+ */
 export function attemptedVersionOf(
-  publisher: Plexus,
-  { topic, key, payload, sentMs }: LateSave,
+  { key, payload, sentMs }: LateSave,
+  own: CachedValue | undefined,
   shown: readonly ShownPayload[],
   lastMessage: Impulse | undefined,
 ): number {
@@ -61,7 +67,6 @@ export function attemptedVersionOf(
       details: lastMessage,
       version: lastMessage.version,
     });
-  const own = publisher.internals.cache().topics.get(topic)?.byKey.get(key);
   if (own !== undefined) {
     const details = decodeFields(own.fields);
     candidates.push({ value: own.payload, details, version: details.version });
