@@ -298,9 +298,10 @@ export const bridgeHelp: string = `
 "plexo help" lists the URLs of the transports. The bridge does not decode
 messages, so it needs no types. Duplicates and loops are detected by message id.
 
-With an MQTT broker, ?discover adds the devices that announce themselves to Home
-Assistant, and --routes adds devices with topics of their own. The routes apply
-to the first MQTT URL. The bridge is then the sender of the devices' values.
+With an MQTT broker, ?devices adds Tasmota, Shelly, iSpindel and the devices
+that announce themselves to Home Assistant; ?discover adds only the last. For
+your own devices, --routes adds routes to the first MQTT URL. The bridge is then
+the sender of the devices' values.
 
 An http:// or https:// URL with ?bind is a gateway for other languages: they
 publish, ask and read state there, and Prometheus reads /metrics. Beyond
@@ -316,5 +317,5 @@ its totals, and exits with 0.
 Examples:
   npx plexo bridge multicast:// nats://127.0.0.1 --topic "dev.brewery.>"
   npx plexo bridge "http://127.0.0.1:8080?bind" multicast://
-  npx plexo bridge "mqtt://127.0.0.1?discover" --topic "plexo.devices.>"
+  npx plexo bridge "mqtt://127.0.0.1?devices" --topic "plexo.devices.>"
   npx plexo bridge mqtt://broker --routes routes.mjs --topic "plexo.devices.>"`;

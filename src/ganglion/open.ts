@@ -51,8 +51,9 @@ type OpenableOf<Url extends string> = Url extends `${infer Scheme extends keyof 
  *   `interface=NAME`, `port=NUMBER`, `key=FILE` and `discovery=off`.
  * - `mqtt://HOST:PORT`, `mqtts://HOST:PORT`: connects to an MQTT broker; see `MqttGanglion`. The default
  *   ports are 1883 and 8883. Parameters: `prefix=TOPIC`, `group=NAME` (a shared subscription), `qos=1`,
- *   `user=NAME&passwordFile=FILE`, `ca=FILE`, `cert=FILE&key=FILE`, `waitForServer`, and `discover`,
- *   which reads the devices that announce themselves to Home Assistant.
+ *   `user=NAME&passwordFile=FILE`, `ca=FILE`, `cert=FILE&key=FILE`, `waitForServer`, `discover`,
+ *   which reads the devices that announce themselves to Home Assistant, and `devices`, which also
+ *   reads Tasmota, Shelly and iSpindel.
  * - `nats://HOST:PORT,HOST:PORT`: connects to one of these NATS servers; see `NatsGanglion`. The
  *   default port is 4222. Parameters: `prefix=SUBJECT` is prepended to all topics. Ganglia with the
  *   same `group=NAME` form a queue group and share the messages. `credentials=FILE` and `nkey=FILE`

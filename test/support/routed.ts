@@ -76,6 +76,7 @@ export function startAdapter(
     plexus,
     clock,
     adapter,
+    broker,
     published,
     incidents,
     dropped,

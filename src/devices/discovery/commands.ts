@@ -52,6 +52,7 @@ export function prepare(
     return { reason: "unavailable", why: "the broker is not connected" };
   const entity = targets.get(key);
   if (entity === undefined) return { reason: "unknown-entity", why: "no such entity is announced" };
+  if (entity.whyMissing !== undefined) return { reason: "unknown-entity", why: entity.whyMissing };
   const { command, description } = entity.definition;
   if (command?.neuron !== neuron) {
     const why = command ? `it takes ${command.neuron.typeName}` : description.problem;

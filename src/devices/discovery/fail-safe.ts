@@ -56,7 +56,7 @@ const repeatMs = 30_000;
 const ranking = ["armed", "not-armed", "refused", "unknown"];
 
 /**
- * Commands a device so that it fails safe. Its adapter, such as a program with `?discover`, sends `fallback`
+ * Commands a device so that it fails safe. Its adapter, such as a program with `?devices`, sends `fallback`
  * when this program closes, dies or falls silent, and when it closes itself.
  *
  * ```ts

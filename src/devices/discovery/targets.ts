@@ -19,6 +19,8 @@ export interface Target {
     /** Undefined if the device never reports. */
     readonly state: object | undefined;
   };
+  /** Present if its device is known not to have this entity. */
+  readonly whyMissing?: string | undefined;
   readonly isAvailable: boolean;
   /** How often its device has been reported offline. */
   readonly outageCount: number;

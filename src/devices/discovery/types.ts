@@ -1,4 +1,4 @@
-/** The fixed types in which `mqtt://broker?discover` presents devices, and their commands. */
+/** The fixed types in which `?devices` and `?discover` present devices, and their commands. */
 import { Namespace } from "../../core/namespace.ts";
 import { Neuron } from "../../core/neuron.ts";
 import { flatCodec } from "./flat-codec.ts";

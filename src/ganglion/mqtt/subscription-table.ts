@@ -151,9 +151,9 @@ export class SubscriptionTable {
   }
 
   /** Whether a device subscriber gets the messages of this topic name. */
-  isOfDevice(name: string): boolean {
+  isOfDevice(name: string, ignored: readonly Subscriber[] = []): boolean {
     return this.#matching(name).some(({ subscribers }) =>
-      [...subscribers.keys()].some(({ kind }) => kind === "device"),
+      [...subscribers.keys()].some((each) => each.kind === "device" && !ignored.includes(each)),
     );
   }
 

@@ -27,6 +27,7 @@ test.each([
   ["?discover&staleAfter=soon", {}, "such as 90s"],
   ["?staleAfter=1m", {}, "needs discover"],
   ["?discover", { staleAfterMs: -1 }, "staleAfterMs is -1"],
+  ["?devices&discover=false", {}, "devices includes discover"],
   ["?retain", {}, "retain is unknown"],
   ["/topic", {}, "nothing else"],
   ["", { password: "a" }, "without a user"],

@@ -3,6 +3,7 @@ import { Namespace } from "../../../core/namespace.ts";
 import { Neuron } from "../../../core/neuron.ts";
 import type { Route } from "../route.ts";
 import { routeIn } from "../route-in.ts";
+import { routesOfFirmware } from "./firmware.ts";
 import { flatCodec } from "./neurons.ts";
 
 /** One report of an iSpindel. Its key is `device`. A field is absent if the report lacks it. */
@@ -34,12 +35,12 @@ export const ISpindelReading: Neuron<HydrometerReading> = new Neuron(
   { keep: ({ device }) => device },
 );
 
-/** What a DS18B20 driver returns for a disconnected probe. */
-const disconnectedCelsius = -127;
+/** A DS18B20 measures no less. Without a probe, drivers give -127 or -273, plus any calibration. */
+const celsiusMin = -55;
 
 /** The route for all iSpindels on a broker. A value is stale after two missed reports. */
 export function ispindelRoutes(): Route[] {
-  return [
+  const routes = [
     routeIn("ispindel/{device}/{part}", ISpindelReading, {
       gather: "part",
       read: (parts, { device }) => {
@@ -63,6 +64,7 @@ export function ispindelRoutes(): Route[] {
       staleAfterMs: ({ intervalSeconds = 900 }) => (2 * Math.max(0, intervalSeconds) + 200) * 1_000,
     }),
   ];
+  return routesOfFirmware({ family: "ispindel", routes });
 }
 
 function celsiusOf(temperature: number | undefined, unit: unknown): number | undefined {
@@ -72,5 +74,5 @@ function celsiusOf(temperature: number | undefined, unit: unknown): number | und
   if (unit === "K") celsius = temperature - 273.15;
   // Rounding removes the noise of the conversion. The probe's resolution is 0.0625.
   const rounded = Math.round(celsius * 10_000) / 10_000;
-  return rounded === disconnectedCelsius ? undefined : rounded;
+  return rounded < celsiusMin ? undefined : rounded;
 }

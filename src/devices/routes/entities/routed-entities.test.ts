@@ -1,0 +1,351 @@
+import { describe, expect, test } from "vitest";
+import { startAdapter, startRoutes } from "../../../../test/support/routed.ts";
+import { CommandRefused, Flag, Reading, SetFlag } from "../../discovery/types.ts";
+import { routesAdapter } from "../adapter.ts";
+import {
+  ISpindelReading,
+  ispindelRoutes,
+  SetTasmotaRelay,
+  shellyRoutes,
+  TasmotaReading,
+  tasmotaRoutes,
+} from "../index.ts";
+import { entityRoutesFor } from "./firmwares.ts";
+
+const [beer, wort] = ["00000566CC39", "0000059352D4"];
+const settle = () => new Promise((resolve) => setImmediate(resolve));
+
+function start({ routes = [], limitMs = Infinity, options = {} } = {}) {
+  const scene = startAdapter(
+    (clock) => routesAdapter(routes, clock, limitMs, entityRoutesFor(routes)),
+    options,
+  );
+  const refusals = [];
+  scene.plexus.react(CommandRefused, (each) => void refusals.push([each.reason, each.message]));
+  return {
+    ...scene,
+    refusals,
+    values: (neuron = Reading) => scene.kept(neuron, ({ value }) => value),
+    /** Lets time pass, and returns what the adapter has published meanwhile. */
+    after: async (ms) => {
+      scene.clock.advance(ms);
+      await settle();
+      return scene.published.splice(0);
+    },
+    set: async (entity, value) => {
+      await settle();
+      await scene.plexus.transmit(SetFlag, { entity, value });
+      await settle();
+      return scene.published.splice(0);
+    },
+  };
+}
+
+const probes = (...list) => ({
+  ...Object.fromEntries(
+    list.map(([Id, Temperature], at) => [
+      list.length === 1 ? "DS18B20" : `DS18B20-${at + 1}`,
+      { Id, Temperature },
+    ]),
+  ),
+  TempUnit: "C",
+});
+const statusRequest = (prefix) => [
+  `${prefix}/rpc`,
+  `{"id":0,"src":"${prefix}/status","method":"Shelly.GetStatus"}`,
+];
+const status = {
+  sys: { uptime: 5 },
+  "switch:0": { id: 0, output: true },
+  "temperature:100": { id: 100, tC: 11.2 },
+};
+const reply = (result = status) => ({ id: 0, src: "shelly1g3-020000aabb01", result });
+
+describe("keys", () => {
+  test("a Tasmota's key follows its probe when the probes are renumbered", async () => {
+    const { send, values } = start();
+    send("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
+    send("tele/fridge/LWT", "Offline");
+    send("tele/fridge/LWT", "Online");
+    send("stat/fridge/STATUS10", { StatusSNS: probes([wort, 18.2]) });
+    expect(await values()).toEqual({
+      [`tasmota/fridge/DS18B20-${beer}/Temperature`]: { stale: 9.9 },
+      [`tasmota/fridge/DS18B20-${wort}/Temperature`]: 18.2,
+    });
+  });
+
+  test("a probe that its owner has named keeps that name", async () => {
+    const { send, values } = start();
+    send("tele/fridge/SENSOR", { Wort: { Id: wort, Temperature: 18 }, TempUnit: "C" });
+    expect(await values()).toEqual({ "tasmota/fridge/Wort/Temperature": 18 });
+  });
+
+  test("a first Shelly's probes have numbers only until it sends their ids", async () => {
+    const { send, values } = start();
+    const report = (hwID, tC) => {
+      send("shellies/uni/ext_temperature/0", `${tC}`);
+      send("shellies/uni/ext_temperature_f/0", "50");
+      if (hwID) send("shellies/uni/ext_temperatures", { 0: { hwID, tC } });
+    };
+    report(undefined, 10);
+    expect(await values()).toMatchObject({ "shelly/uni/ext_temperature:0/ext_temperature": 10 });
+    report("28a1", 10);
+    report("28b2", 18);
+    report("28a1", 999);
+    expect(await values()).toEqual({
+      "shelly/uni/probe-28a1/ext_temperature": { stale: 10 },
+      "shelly/uni/probe-28b2/ext_temperature": 18,
+    });
+  });
+
+  test("a field that an iSpindel's report lacks is stale", async () => {
+    const { send, values, after } = start();
+    for (const temperature of ["18.25", "-273"]) {
+      send("ispindel/float/temperature", temperature);
+      send("ispindel/float/gravity", "1.048");
+      await after(1_000);
+    }
+    expect(await values()).toEqual({
+      "ispindel/float/celsius": { stale: 18.25 },
+      "ispindel/float/gravity": 1.048,
+    });
+  });
+
+  test("a number without a known meaning is never a flag", async () => {
+    const { send, values } = start();
+    send("tele/fridge/SENSOR", { Switch1: "ON", Level: 17 });
+    expect([await values(), await values(Flag)]).toEqual([
+      { "tasmota/fridge/Level/State": 17 },
+      { "tasmota/fridge/Switch1/State": true },
+    ]);
+  });
+
+  test("given routes keep their types, supply the topics, and send a command once", async () => {
+    const routes = tasmotaRoutes({ fullTopic: "%topic%/%prefix%/" });
+    const { send, values, after, set, plexus, published } = start({ routes });
+    send("fridge/tele/LWT", "Online");
+    send("fridge/tele/SENSOR", probes([beer, 9.9]));
+    send("tele/other/SENSOR", probes([wort, 18]));
+    expect([await values(), await values(TasmotaReading)]).toEqual([
+      { [`tasmota/fridge/DS18B20-${beer}/Temperature`]: 9.9 },
+      { "fridge/DS18B20/Temperature": 9.9 },
+    ]);
+    expect((await after(1_000)).map(([topic]) => topic)).toEqual(
+      Array(2).fill("fridge/cmnd/STATUS"),
+    );
+    expect(await set("tasmota/fridge/1", true)).toEqual([["fridge/cmnd/POWER1", "ON"]]);
+    await plexus.transmit(SetTasmotaRelay, { device: "fridge", isOn: false });
+    expect(published).toEqual([["fridge/cmnd/POWER", "OFF"]]);
+  });
+});
+
+describe("names", () => {
+  const cardOf = async ({ kept }) => {
+    const pick = ({ name, category }) => [name.replace(/^\S+ /, ""), category];
+    const rows = Object.values({ ...(await kept(Reading, pick)), ...(await kept(Flag, pick)) });
+    const namesOf = (wanted) => rows.flatMap(([name, is]) => (is === wanted ? name : [])).sort();
+    return { main: namesOf(undefined), folded: namesOf("diagnostic") };
+  };
+
+  test("a Tasmota plug with a probe", async () => {
+    const scene = start();
+    const ENERGY = { Total: 3.1, Today: 0.2, Power: 88, ApparentPower: 90, Factor: 0.9 };
+    scene.send("tele/a/SENSOR", { ...probes([beer, 9.9]), ENERGY, ESP32: { Temperature: 41 } });
+    scene.send("tele/a/SENSOR", { SCD30: { eCO2: 500, DewPoint: 3, CarbonDioxide: 480 } });
+    scene.send("tele/a/STATE", { POWER: "ON" });
+    expect(await cardOf(scene)).toEqual({
+      main: [
+        "Carbon dioxide (SCD30)",
+        "Energy",
+        "Power",
+        "Relay 1",
+        "Temperature (566CC39)",
+        "eCO2 (SCD30)",
+      ],
+      folded: [
+        "Apparent power",
+        "Device temperature",
+        "Dew point (SCD30)",
+        "Energy today",
+        "Power factor",
+      ],
+    });
+  });
+
+  test("a Shelly with a meter and an add-on", async () => {
+    const scene = start();
+    const meter = { apower: 88, freq: 50, ret_aenergy: { total: 0 }, aenergy: { total: 2 } };
+    const result = {
+      "input:0": { id: 0, state: false },
+      "switch:0": { id: 0, output: true, ...meter, temperature: { tC: 41 } },
+      "temperature:100": { id: 100, tC: 11.2, tF: 52.2 },
+    };
+    scene.send("plug/status/rpc", reply(result));
+    expect(await cardOf(scene)).toEqual({
+      main: ["Energy", "Input", "Power", "Relay 0", "Temperature 100"],
+      folded: ["Device temperature", "Frequency", "Returned energy total", "Temperature in °F 100"],
+    });
+  });
+});
+
+describe("a missing relay", () => {
+  test("is refused once a Tasmota has listed its relays, and until it restarts", async () => {
+    const { send, set, refusals } = start();
+    send("tele/fridge/LWT", "Online");
+    send("stat/fridge/RESULT", { POWER1: "ON" });
+    expect(await set("tasmota/fridge/3", true)).toEqual([["cmnd/fridge/POWER3", "ON"]]);
+    send("stat/fridge/STATUS11", { StatusSTS: { POWER1: "ON", POWER2: "OFF" } });
+    expect(await set("tasmota/fridge/3", true)).toEqual([]);
+    expect(await set("tasmota/fridge/0", true)).toEqual([]);
+    expect(await set("tasmota/fridge/2", true)).toHaveLength(1);
+    expect(refusals).toEqual([
+      ["unknown-entity", expect.stringContaining("its device has no relay 3, only 1, 2")],
+      ["unknown-entity", expect.anything()],
+    ]);
+    send("tele/fridge/LWT", "Offline");
+    send("tele/fridge/LWT", "Online");
+    expect(await set("tasmota/fridge/3", true)).toHaveLength(1);
+  });
+
+  test("is refused for a later Shelly, whose command is followed by a status request", async () => {
+    const { send, set, refusals } = start();
+    send("plug/online", "true");
+    send("plug/status/rpc", reply());
+    expect([await set("shelly/plug/1", true), refusals.length]).toEqual([[], 1]);
+    expect((await set("shelly/plug/0", false)).slice(-2)).toEqual([
+      ["plug/rpc", expect.stringContaining('"Switch.Set","params":{"id":0,"on":false}')],
+      statusRequest("plug"),
+    ]);
+  });
+
+  test("is refused for a first Shelly only after it was asked", async () => {
+    const { send, set, after, refusals } = start({ routes: shellyRoutes({ generation: 1 }) });
+    send("shellies/two/relay/0", "on");
+    send("shellies/two/online", "true");
+    expect(await set("shelly/two/2", true)).toHaveLength(1);
+    expect(await after(1_000)).toEqual([["shellies/two/command", "update"]]);
+    send("shellies/two/relay/1", "off");
+    expect([await set("shelly/two/2", true), refusals.length]).toEqual([[], 1]);
+  });
+});
+
+describe("status requests", () => {
+  const name = "shelly1g3-020000aabb01";
+
+  test("a Tasmota is asked once each time it comes online", async () => {
+    const { replay, send, after, incidents } = start({ limitMs: 6_000 });
+    const requests = ["10", "11"].map((payload) => ["cmnd/fridge/STATUS", payload]);
+    replay("tele/fridge/LWT", "Online");
+    replay("tele/gone/LWT", "Offline");
+    expect(await after(1_000)).toEqual(requests);
+    send("tele/fridge/SENSOR", probes([beer, 9.9]));
+    expect(await after(600_000)).toEqual([]);
+    send("tele/fridge/LWT", "Online");
+    expect([await after(1_000), incidents]).toEqual([requests, []]);
+  });
+
+  test.each([
+    [900_000, 300_000],
+    [6_000, 2_000],
+    [Infinity, 300_000],
+  ])("with a limit of %d ms, a steady Shelly is asked every %d ms", async (limitMs, intervalMs) => {
+    const { replay, send, after, values } = start({ limitMs });
+    replay(`${name}/online`, "true");
+    expect(await after(1_000)).toEqual([statusRequest(name)]);
+    for (let count = 0; count < 5; count++) {
+      send(`${name}/status/rpc`, reply());
+      expect(await after(intervalMs - 1)).toEqual([]);
+      expect(await after(1)).toEqual([statusRequest(name)]);
+    }
+    expect(await values()).toEqual({ [`shelly/${name}/temperature:100/tC`]: 11.2 });
+    send(`${name}/online`, "false");
+    expect(await after(10 * intervalMs)).toEqual([]);
+  });
+
+  test("a device with another name is asked only after it has proved to be a Shelly", async () => {
+    const { replay, send, after } = start();
+    for (const each of ["garage", "chiller"]) replay(`${each}/online`, "true");
+    expect(await after(1_000)).toEqual([["shellies/command", "announce"]]);
+    send("chiller/announce", { id: name, gen: 3 });
+    send("garage/announce", "hello");
+    send("garage/status/door", { gen: 2 });
+    expect(await after(1_000)).toEqual([statusRequest("chiller")]);
+    expect(await after(300_000)).toEqual([statusRequest("chiller")]);
+  });
+
+  test("two requests without a reply end the asking, until the device reports", async () => {
+    const { send, after, incidents } = start({ limitMs: 6_000 });
+    send(`${name}/online`, "true");
+    for (const count of [1, 1, 0, 0]) expect(await after(2_000)).toHaveLength(count);
+    expect(incidents).toEqual([expect.stringMatching(/has not replied.*"RPC over MQTT"/)]);
+    send(`${name}/status/rpc`, reply());
+    expect(await after(0)).toEqual([statusRequest(name)]);
+  });
+
+  test("two failures at the broker end the asking, also after a reconnect", async () => {
+    const { replay, after, incidents, broker, setConnected } = start();
+    let attemptCount = 0;
+    broker.publish = async () => {
+      attemptCount += 1;
+      setConnected(false);
+      throw new Error("the connection was lost");
+    };
+    for (let count = 0; count < 4; count++) {
+      setConnected(true);
+      replay(`${name}/online`, "true");
+      await after(1_000);
+    }
+    expect([attemptCount, incidents]).toEqual([2, [expect.stringContaining(`"${name}/rpc"`)]]);
+  });
+
+  test("a passive program, a closed adapter and released routes ask nothing", async () => {
+    const [passive, closed] = [start({ options: { watches: "messages" } }), start()];
+    const released = startRoutes([...tasmotaRoutes(), ...shellyRoutes()]);
+    for (const scene of [passive, closed, released]) {
+      scene.send("tele/fridge/LWT", "Online");
+      for (const each of [name, "garage"]) scene.send(`${each}/online`, "true");
+      if (scene === closed) scene.adapter.close();
+      scene.clock.advance(600_000);
+      await settle();
+      expect(scene.published).toEqual([]);
+    }
+  });
+});
+
+describe("the included routes", () => {
+  test("report once that another probe has a Tasmota's numbered key", () => {
+    const { send, replay, incidents } = startRoutes(tasmotaRoutes());
+    replay("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
+    send("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
+    expect(incidents).toEqual([]);
+    for (const each of [send, send]) each("tele/fridge/SENSOR", probes([wort, 18], ["A1", 20]));
+    replay("tele/fridge/SENSOR", probes([beer, 9.9], [wort, 18.1]));
+    expect(incidents).toEqual([
+      expect.stringContaining(`DS18B20-1" was DS18B20-${beer}, and is now DS18B20-${wort}`),
+      expect.stringContaining("DS18B20-2"),
+    ]);
+  });
+
+  test("report the same for a first Shelly, and give no value for the ids", async () => {
+    const { send, incidents, dropped } = startRoutes(shellyRoutes());
+    for (const hwID of ["28a1", "28b2"])
+      send("shellies/uni/ext_temperatures", { 0: { hwID, tC: 10 } });
+    expect([incidents, dropped]).toEqual([[expect.stringContaining("28b2")], { unclaimed: 2 }]);
+  });
+
+  test.each([
+    ["-273", "C", undefined],
+    ["-459.4", "F", undefined],
+    ["-126.5", "C", undefined],
+    ["85", "C", 85],
+    ["-20", "C", -20],
+  ])("read a hydrometer's %s °%s as %s", async (temperature, unit, expected) => {
+    const { send, clock, kept } = startRoutes(ispindelRoutes());
+    for (const [part, text] of Object.entries({ temperature, temp_units: unit, gravity: "1.05" }))
+      send(`ispindel/float/${part}`, text);
+    clock.advance(1_000);
+    expect(await kept(ISpindelReading, ({ celsius }) => celsius)).toStrictEqual({
+      float: expected,
+    });
+  });
+});

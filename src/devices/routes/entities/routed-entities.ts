@@ -1,0 +1,123 @@
+/** The option `devices`: presents the devices of the included routes as entities. */
+
+import { evictOldest } from "../../../util/collections/evict-oldest.ts";
+import { entitiesMax } from "../../discovery/limits.ts";
+import { Reading } from "../../discovery/types.ts";
+import { type Firmware, type FirmwareMessage, firmwareOf } from "../devices/firmware.ts";
+import type { HydrometerReading } from "../devices/ispindel.ts";
+import type { RelayState, SensorReading } from "../devices/neurons.ts";
+import type { Route } from "../route.ts";
+import type { RouteView } from "../route-reader.ts";
+import type { RoutedKeys } from "../routed-keys.ts";
+import { hydrometerEntities, type PresentedEntity, relayEntity, sensorEntity } from "./entities.ts";
+import type { StatusRequests } from "./status-requests.ts";
+
+/** The relays that a device has reported since it last came online. */
+interface Relays {
+  readonly firmware: Firmware;
+  readonly channels: Set<number>;
+  /** True if one message has listed them all. */
+  readonly isListed: boolean;
+}
+
+/** Far more than the probes of one bus. */
+const numberedKeysMax = 64;
+
+export class RoutedEntities {
+  readonly #keys: RoutedKeys;
+  readonly #requests: StatusRequests;
+  /** By `deviceId`. */
+  readonly #relays = new Map<string, Relays>();
+  /** By `deviceId`: the keys of its numbered probes, until it has sent a probe's id. */
+  readonly #numberedKeys = new Map<string, Set<string> | "has ids">();
+
+  constructor(keys: RoutedKeys, requests: StatusRequests) {
+    this.#keys = keys;
+    this.#requests = requests;
+  }
+
+  /** Undefined for a route that is not an included one. */
+  viewOf(route: Route): RouteView | undefined {
+    const firmware = firmwareOf(route);
+    if (firmware === undefined) return undefined;
+    const { family } = firmware;
+    return {
+      present: (values, message, isReplay) => {
+        this.#requests.noteMessage(firmware, message, { hasValues: values.length > 0, isReplay });
+        // "as": these are the types of the included routes.
+        if (family === "ispindel")
+          return (values as readonly HydrometerReading[]).flatMap(hydrometerEntities);
+        if (route.neuron.typeName === "Reading")
+          return this.#readings(firmware, values as readonly SensorReading[], message);
+        const relays = values as readonly RelayState[];
+        if (!isReplay) this.#noteRelays(firmware, relays, message);
+        return relays.map((each) => relayEntity(family, each));
+      },
+      presenceChanged: (device, isOnline) => {
+        // A device restarts when its relays are configured.
+        if (!isOnline) this.#relays.delete(`${family}/${device}`);
+        this.#requests.notePresence(firmware, device, isOnline);
+      },
+    };
+  }
+
+  /** All relays of a device. Undefined while it may have further ones. */
+  channelsOf(family: string, device: string): ReadonlySet<number> | undefined {
+    const relays = this.#relays.get(`${family}/${device}`);
+    if (relays === undefined) return undefined;
+    const { firmware, channels, isListed } = relays;
+    const isComplete = firmware.listsRelays ? isListed : this.#requests.wasAsked(firmware, device);
+    return isComplete ? channels : undefined;
+  }
+
+  connectionLost(): void {
+    this.#relays.clear();
+    this.#requests.connectionLost();
+  }
+
+  #noteRelays(firmware: Firmware, states: readonly RelayState[], message: FirmwareMessage): void {
+    const isListed = firmware.listsRelays?.(message) === true;
+    if (states.length === 0 && !isListed) return;
+    const deviceId = `${firmware.family}/${message.captures["device"]}`;
+    const known = isListed ? undefined : this.#relays.get(deviceId);
+    const relays = known ?? { firmware, channels: new Set<number>(), isListed };
+    for (const { channel } of states) relays.channels.add(channel);
+    evictOldest(this.#relays.set(deviceId, relays), entitiesMax);
+  }
+
+  #readings(
+    { family, probes }: Firmware,
+    readings: readonly SensorReading[],
+    message: FirmwareMessage,
+  ): PresentedEntity[] {
+    if (readings.length === 0) return [];
+    const names = probes?.namesIn(message);
+    return readings.flatMap((reading) => {
+      const probe = names?.get(reading.sensor);
+      const entity = sensorEntity(family, reading, probe);
+      if (!probes?.numbered.test(reading.sensor)) return [entity];
+      const deviceId = `${family}/${reading.device}`;
+      if (probe !== undefined) this.#noteIds(deviceId);
+      return probe !== undefined || this.#admitNumbered(deviceId, entity.value.entity)
+        ? [entity]
+        : [];
+    });
+  }
+
+  /** A Shelly of the first generation sends each probe by number, and again with its id. */
+  #noteIds(deviceId: string): void {
+    const numbered = this.#numberedKeys.get(deviceId);
+    if (numbered === "has ids") return;
+    for (const key of numbered ?? []) this.#keys.withdrawKey(Reading, key);
+    evictOldest(this.#numberedKeys.set(deviceId, "has ids"), entitiesMax);
+  }
+
+  /** A probe keeps its number only if its device sends no ids. */
+  #admitNumbered(deviceId: string, key: string): boolean {
+    const numbered = this.#numberedKeys.get(deviceId) ?? new Set<string>();
+    if (numbered === "has ids") return false;
+    evictOldest(numbered.add(key), numberedKeysMax);
+    evictOldest(this.#numberedKeys.set(deviceId, numbered), entitiesMax);
+    return true;
+  }
+}

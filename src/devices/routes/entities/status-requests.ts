@@ -1,0 +1,205 @@
+/** Asks a device for its state when it comes online, and regularly if it may report only changes. */
+
+import type { DeviceHost } from "../../../ganglion/mqtt/devices.ts";
+import type { Clock, ClockTimer } from "../../../io/clock.ts";
+import { evictOldest } from "../../../util/collections/evict-oldest.ts";
+import { because } from "../../../util/text/failure-reason.ts";
+import type { Message } from "../../discovery/definition.ts";
+import { entitiesMax } from "../../discovery/limits.ts";
+import { quoted } from "../../discovery/template/values.ts";
+import type { Firmware, FirmwareMessage, StatusProtocol } from "../devices/firmware.ts";
+
+/** Tasmota reports that it is online before it has subscribed. */
+const firstDelayMs = 1_000;
+const intervalMsMin = 500;
+const intervalMsMax = 300_000;
+/** A broker may end the connection at each forbidden request. One failure may be an outage. */
+const failuresMax = 2;
+const encoder = new TextEncoder();
+
+interface Device {
+  readonly name: string;
+  readonly protocol: StatusProtocol;
+  /** True once it is known to have this firmware. No other device gets a request. */
+  isIdentified: boolean;
+  isOnline: boolean;
+  /** True if the broker has taken a request since the device came online. */
+  wasAsked: boolean;
+  /** The requests since its last message. */
+  unansweredCount: number;
+  /** When it was last asked. Undefined before the first request since it came online. */
+  askedMs: number | undefined;
+  timer: ClockTimer | undefined;
+}
+
+export class StatusRequests {
+  readonly #host: DeviceHost;
+  readonly #clock: Clock;
+  /** By name. */
+  readonly #devices = new Map<Firmware, Map<string, Device>>();
+  /** By topic: how often in a row the broker has not taken a request. */
+  readonly #failures = new Map<string, number>();
+  /** One broadcast serves all devices that have come online since it was planned. */
+  #broadcastTimer: ClockTimer | undefined;
+  #intervalMs = intervalMsMax;
+  #isClosed = false;
+
+  constructor(host: DeviceHost, clock: Clock) {
+    this.#host = host;
+    this.#clock = clock;
+  }
+
+  /** A device stays fresh even if one request or reply is lost. */
+  setSilenceLimit(limitMs: number): void {
+    this.#intervalMs = Math.max(intervalMsMin, Math.min(limitMs / 3, intervalMsMax));
+    for (const device of this.#all())
+      if (device.timer !== undefined && device.askedMs !== undefined) this.#plan(device);
+  }
+
+  notePresence(firmware: Firmware, name: string, isOnline: boolean): void {
+    const device = this.#deviceOf(firmware, name);
+    if (device === undefined) return;
+    reset(device);
+    if (!isOnline) return;
+    device.isOnline = true;
+    if (device.isIdentified) this.#plan(device);
+    else this.#planBroadcast(device.protocol);
+  }
+
+  /** Takes each message on the topics of a firmware's values. */
+  noteMessage(
+    firmware: Firmware,
+    message: FirmwareMessage,
+    { hasValues, isReplay }: { readonly hasValues: boolean; readonly isReplay: boolean },
+  ): void {
+    if (!hasValues && !firmware.status?.identification?.isMessageProof(message)) return;
+    const device = this.#deviceOf(firmware, message.captures["device"] ?? "");
+    if (device === undefined) return;
+    device.isIdentified = true;
+    if (!isReplay) {
+      // By default, a Shelly of the first generation does not retain its presence.
+      device.isOnline = true;
+      if (hasValues) device.unansweredCount = 0;
+    }
+    if (device.isOnline && device.timer === undefined && device.unansweredCount === 0)
+      this.#plan(device);
+  }
+
+  wasAsked(firmware: Firmware, name: string): boolean {
+    return this.#devices.get(firmware)?.get(name)?.wasAsked === true;
+  }
+
+  /** The next connection replays the presence of each device. */
+  connectionLost(): void {
+    for (const device of this.#all()) reset(device);
+    this.#broadcastTimer?.cancel();
+    this.#broadcastTimer = undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.connectionLost();
+  }
+
+  #all(): Device[] {
+    return [...this.#devices.values()].flatMap((devices) => [...devices.values()]);
+  }
+
+  #deviceOf(firmware: Firmware, name: string): Device | undefined {
+    const protocol = firmware.status;
+    if (protocol === undefined || this.#isClosed) return undefined;
+    const devices = this.#devices.get(firmware) ?? new Map<string, Device>();
+    const known = devices.get(name);
+    if (known !== undefined) return known;
+    const device: Device = {
+      name,
+      protocol,
+      isIdentified: protocol.identification?.isNameProof(name) ?? true,
+      isOnline: false,
+      wasAsked: false,
+      unansweredCount: 0,
+      askedMs: undefined,
+      timer: undefined,
+    };
+    this.#devices.set(firmware, devices.set(name, device));
+    evictOldest(devices, entitiesMax, (oldest) => {
+      devices.get(oldest)?.timer?.cancel();
+      devices.delete(oldest);
+    });
+    return device;
+  }
+
+  /** Starts the timer of the next request, if there is one. */
+  #plan(device: Device): void {
+    const { askedMs, protocol } = device;
+    if (askedMs !== undefined && protocol.repeated === undefined) return;
+    const leftMs =
+      askedMs === undefined ? firstDelayMs : askedMs + this.#intervalMs - this.#clock.nowMs();
+    device.timer?.cancel();
+    device.timer = this.#clock.startTimer(Math.max(0, leftMs), () => this.#ask(device));
+    device.timer.unref();
+  }
+
+  #ask(device: Device): void {
+    const { name, protocol } = device;
+    const requests = protocol.requestsOf(name);
+    device.timer = undefined;
+    device.askedMs = this.#clock.nowMs();
+    if (!this.#maySend(requests)) return;
+    if (device.unansweredCount >= failuresMax) {
+      const what = `${quoted(name)} is online, but has not replied to ${failuresMax} requests for its state`;
+      const message = `${what}, and is not asked again until it reports or reconnects; ${protocol.repeated?.remedy}`;
+      this.#host.report({ kind: "status-request-failed", message });
+      return;
+    }
+    device.unansweredCount += 1;
+    this.#plan(device);
+    void this.#send(requests).then((isSent) => {
+      if (isSent && device.isOnline) device.wasAsked = true;
+    });
+  }
+
+  #planBroadcast({ identification }: StatusProtocol): void {
+    if (identification === undefined || this.#broadcastTimer !== undefined) return;
+    this.#broadcastTimer = this.#clock.startTimer(firstDelayMs, () => {
+      this.#broadcastTimer = undefined;
+      const isNeeded = this.#all().some(({ isOnline, isIdentified }) => isOnline && !isIdentified);
+      const requests = [identification.broadcast];
+      if (isNeeded && this.#maySend(requests)) void this.#send(requests);
+    });
+    this.#broadcastTimer.unref();
+  }
+
+  #maySend([first]: readonly Message[]): boolean {
+    if (first === undefined || this.#host.sender.isPassive()) return false;
+    return (this.#failures.get(first.topic) ?? 0) < failuresMax;
+  }
+
+  /** @param requests All have the same topic. @returns Whether the broker has taken them. */
+  async #send(requests: readonly Message[]): Promise<boolean> {
+    const topic = requests[0]?.topic ?? "";
+    try {
+      for (const { payload } of requests)
+        await this.#host.broker.publish(topic, encoder.encode(payload));
+      this.#failures.delete(topic);
+      return true;
+    } catch (cause) {
+      const count = (this.#failures.get(topic) ?? 0) + 1;
+      evictOldest(this.#failures.set(topic, count), entitiesMax);
+      if (count !== failuresMax || this.#isClosed) return false;
+      const what = because(`${failuresMax} requests for a device's state have failed`, cause);
+      const message = `${what}; permit this program to publish on ${quoted(topic)}, and restart it`;
+      this.#host.report({ kind: "status-request-failed", message, cause });
+      return false;
+    }
+  }
+}
+
+function reset(device: Device): void {
+  device.timer?.cancel();
+  device.timer = undefined;
+  device.isOnline = false;
+  device.wasAsked = false;
+  device.unansweredCount = 0;
+  device.askedMs = undefined;
+}

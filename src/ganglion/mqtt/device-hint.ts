@@ -1,0 +1,76 @@
+/** Reports once that the broker has a device which `discover` does not read, and `devices` would. */
+
+import { quoted } from "../../devices/discovery/template/values.ts";
+import { type Family, firmwareOf } from "../../devices/routes/devices/firmware.ts";
+import type { Route } from "../../devices/routes/route.ts";
+import type { DeviceHost } from "./devices.ts";
+import type { MqttLink } from "./link.ts";
+import type { Subscriber } from "./subscription-table.ts";
+
+interface Sign {
+  readonly family: Family;
+  readonly what: string;
+  readonly filter: string;
+  /** Narrows a filter that other devices match too. */
+  readonly pattern?: RegExp;
+}
+
+const signs: readonly Sign[] = [
+  { family: "tasmota", what: "a Tasmota", filter: "tasmota/discovery/+/config" },
+  { family: "shelly", what: "a Shelly", filter: "shellies/+/online" },
+  { family: "shelly", what: "a Shelly", filter: "+/online", pattern: /^shelly/i },
+  { family: "ispindel", what: "an iSpindel", filter: "ispindel/+/gravity" },
+];
+
+export class DeviceHint {
+  readonly #host: DeviceHost;
+  readonly #link: MqttLink;
+  #subscribers: readonly Subscriber[];
+  /** The subscriptions that the broker has not answered yet. */
+  #pendingCount = 0;
+
+  /** @param routes A family whose included routes are among them needs no hint. */
+  constructor(host: DeviceHost, link: MqttLink, routes: readonly Route[]) {
+    this.#host = host;
+    this.#link = link;
+    this.#subscribers = signs
+      .filter(({ family }) => !routes.some((route) => firmwareOf(route)?.family === family))
+      .map((sign) => ({
+        kind: "device",
+        filter: sign.filter,
+        receive: ({ topic, payload }) => {
+          if (payload.length > 0 && sign.pattern?.test(topic) !== false) this.#found(sign, topic);
+        },
+        settled: () => {
+          this.#pendingCount -= 1;
+        },
+      }));
+  }
+
+  /** Call it when discovery has subscribed to the topics of its devices. */
+  subscribe(): void {
+    // Under MQTT 3.1.1, a broker may end the connection at a forbidden subscription.
+    if (this.#link.connection?.isVersion5 !== true || this.#host.sender.isPassive()) return;
+    this.#pendingCount = this.#subscribers.length;
+    for (const each of this.#subscribers) this.#link.subscriptions.add(each);
+  }
+
+  /** A broker that has ended the connection at these subscriptions would do so again. */
+  connectionLost(): void {
+    if (this.#pendingCount > 0) this.close();
+  }
+
+  close(): void {
+    for (const each of this.#subscribers) void this.#link.subscriptions.remove(each);
+    this.#subscribers = [];
+  }
+
+  #found({ what }: Sign, topic: string): void {
+    const own = this.#subscribers;
+    // Discovery or a route of the program may read the device.
+    if (own.length === 0 || this.#link.subscriptions.isOfDevice(topic, own)) return;
+    this.close();
+    const message = `${what} has published on ${quoted(topic)}, but ?discover reads only devices that announce themselves to Home Assistant; unless a route reads it already, write ?devices`;
+    this.#host.report({ kind: "device-ignored", message });
+  }
+}
