@@ -33,7 +33,7 @@ export function Card({ card: { title, rows, rowCount, removal }, onRemove }: Pro
             type="button"
             class="button"
             aria-haspopup="dialog"
-            title={`Remove the stale values of ${title}`}
+            title={`Remove values of ${title}`}
             onClick={onRemove}
           >
             Remove

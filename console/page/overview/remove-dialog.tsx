@@ -1,4 +1,4 @@
-/** Asks before it removes a card's stale values, and offers to delete the card's settings. */
+/** Asks before it removes a card's stale values and abandoned fallbacks, and offers to delete the card's settings. */
 import type { VNode } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { NamedValue, OverviewCard, RowId } from "../../../src/server/console/api.ts";
@@ -12,7 +12,8 @@ interface Props {
 }
 
 export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNode {
-  const { stale = [], settings = [] } = removal ?? {};
+  const { stale = [], fallbacks = [], settings = [] } = removal ?? {};
+  const unused = [...stale, ...fallbacks];
   const [chosen, setChosen] = useState<readonly NamedValue[]>([]);
   const [problem, setProblem] = useState<string | undefined>(undefined);
   const [isBusy, setBusy] = useState(false);
@@ -29,7 +30,7 @@ export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNod
     setBusy(true);
     setProblem(undefined);
     try {
-      await command("remove", { stale: stale.map(idOf), settings: chosen.map(idOf) });
+      await command("remove", { stale: unused.map(idOf), settings: chosen.map(idOf) });
       untick([...stale, ...chosen]);
       dialog.current?.close("removed");
     } catch (error) {
@@ -56,6 +57,19 @@ export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNod
             ))}
           </ul>
           <p class="faint">Their history stays, and a new reading brings them back.</p>
+        </div>
+      )}
+      {fallbacks.length > 0 && (
+        <div>
+          <h3>Fail-safes</h3>
+          <ul>
+            {fallbacks.map(({ key, label, warning }) => (
+              <li key={key}>
+                {warning === undefined ? label : <strong>{`${label}: ${warning}`}</strong>}
+              </li>
+            ))}
+          </ul>
+          <p class="faint">Their controllers are gone. A rest that has begun continues.</p>
         </div>
       )}
       {settings.length > 0 && (
@@ -88,7 +102,7 @@ export function RemoveDialog({ card: { title, removal }, onClose }: Props): VNod
         <button
           type="button"
           class="button go"
-          disabled={stale.length + chosen.length === 0}
+          disabled={unused.length + chosen.length === 0}
           aria-disabled={isBusy}
           onClick={() => void remove()}
         >

@@ -14,7 +14,7 @@ import { type Demand, Output } from "./output.ts";
 import type { Value } from "./platforms.ts";
 import type { Targets } from "./targets.ts";
 import { SetFlag, SetNumber, SetText } from "./types.ts";
-import type { Observation, WantedValue } from "./wanted-value.ts";
+import { type Observation, reports, type WantedValue } from "./wanted-value.ts";
 
 const checkIntervalMs = 250;
 /** A closing adapter waits this long for its devices: enough for one repeat, and less than the default `lingerMs`. */
@@ -47,6 +47,8 @@ interface Armed {
   hasFired?: boolean;
   /** Only the first failure to send is reported. */
   hasFailed?: boolean;
+  /** When its status was withdrawn. Its rest still holds, and its device still gets the fallback. */
+  withdrawnMs?: number | undefined;
 }
 
 /** By plexus: its adapters, which share one handler, since a plexus has one for each question. */
@@ -81,6 +83,19 @@ export class Fallbacks {
     groups.set(sender.id, { members: members.add(this), responder });
     this.#leases = responder && sender.state(FallbackLease);
     this.#leases?.on("change", () => this.#check());
+  }
+
+  /**
+   * Withdraws the status of a triggered fallback, until a controller arms it again.
+   * Does nothing unless the plexus with this id has its adapter in this process.
+   */
+  static withdraw(plexusId: string, entity: string): void {
+    for (const each of groups.get(plexusId)?.members ?? []) {
+      const armed = each.#armed.get(entity);
+      if (armed?.trigger === undefined) continue;
+      armed.withdrawnMs = systemClock.nowMs();
+      each.#targets.host.sender.withdraw(Fallback, entity);
+    }
   }
 
   /** Fires all fallbacks. Resolves when the devices have them, or after `closingMs`. */
@@ -248,7 +263,10 @@ export class Fallbacks {
       });
     }
     const state = stateOf(armed, wanted, seen);
-    if (JSON.stringify(state) !== JSON.stringify(armed.state)) this.#publish(armed, state);
+    const isBack = runsAfterWithdrawal(armed, seen);
+    if (isBack) armed.withdrawnMs = undefined;
+    if (isBack || JSON.stringify(state) !== JSON.stringify(armed.state))
+      this.#publish(armed, state);
   }
 
   async #send(armed: Armed, wanted: WantedValue, seen: Observation): Promise<void> {
@@ -266,6 +284,7 @@ export class Fallbacks {
     const { host } = this.#targets;
     const isNewDifference = state.isDiffering && !armed.state.isDiffering;
     armed.state = state;
+    if (armed.withdrawnMs !== undefined) return;
     if (isNewDifference) {
       const message = `${state.entity} does not follow its commands: ${state.reason}`;
       host.report({ kind: "device-differs", message });
@@ -281,6 +300,13 @@ export class Fallbacks {
 function mayHaveMissed(sent: Observation, seen: Observation): boolean {
   const isRecent = seen.nowMs <= sent.nowMs + outageNoticedMs;
   return !seen.canReport && isRecent && seen.outageCount > sent.outageCount;
+}
+
+/** Whether the device has reported another value than its fallback since the status was withdrawn. */
+function runsAfterWithdrawal({ withdrawnMs, demand }: Armed, seen: Observation): boolean {
+  const { heardMs, value = null } = seen.report ?? {};
+  if (withdrawnMs === undefined || heardMs === undefined || value === null) return false;
+  return heardMs > withdrawnMs && !reports(seen, demand.fallback);
 }
 
 function restsAfterFiring({ hasFired, output, demand }: Armed, seen: Observation): boolean {

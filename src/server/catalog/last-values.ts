@@ -19,7 +19,7 @@ export interface Removal {
   readonly key: string;
   /** By the clock of the observer's events. */
   timeMs: number;
-  /** Of the payloads that only a reader's type may have made stale. They can look fresh after a restart. */
+  /** Of the payloads that can look fresh: a fallback, and those that only a reader's type may have made stale. */
   readonly digests: readonly string[];
   /** Those of the removed values. A snapshot that has waited makes them seem newer than the removal. */
   readonly messages?: readonly Pick<Entry, "sender" | "sequence">[];
@@ -56,7 +56,7 @@ export class LastValues {
   /** @throws {StoreError} (rejects) and leaves the values in the view. */
   async remove(place: Omit<Removal, "digests">, values: readonly Candidate[]): Promise<void> {
     const digests = values
-      .filter(({ stale }) => stale && reasonsOfReader.includes(stale.reason))
+      .filter(({ stale }) => stale === undefined || reasonsOfReader.includes(stale.reason))
       .map(({ entry }) => digestOf(entry));
     const messages = values.flatMap(({ entry: { sender, sequence } }) =>
       sender === undefined || sequence === undefined ? [] : { sender, sequence },

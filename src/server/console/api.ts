@@ -45,8 +45,11 @@ export interface Commands {
   send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
   /** Returns false if the console no longer keeps a value for this key, and a warning if another remains. */
   withdraw(command: RowId): boolean | { readonly warning: string };
-  /** Removes stale values from this server, and then deletes settings. Fails if one of `stale` is fresh. */
-  remove(command: Removal<RowId>): null;
+  /**
+   * Removes stale values and abandoned fallbacks from this server, and then deletes settings.
+   * Fails if one of `stale` is in use.
+   */
+  remove(command: { readonly stale: readonly RowId[]; readonly settings: readonly RowId[] }): null;
   ask(command: Topic & { readonly json: string }): Asked;
 }
 
@@ -218,19 +221,23 @@ export interface OverviewCard {
   /** The first 60. */
   readonly rows: readonly OverviewRow[];
   readonly rowCount: number;
-  /** Present if the card has a stale value. It covers the whole card, whatever the search. */
+  /** Present if the card has something to remove. It covers the whole card, whatever the search. */
   readonly removal?: Removal | undefined;
 }
 
-/** Each list has at most 200 values. */
-export interface Removal<Value = NamedValue> {
-  readonly stale: readonly Value[];
+/** It has at most 200 settings, and 200 other values. */
+export interface Removal {
+  readonly stale: readonly NamedValue[];
+  /** Those whose controllers are gone. Absent if there are none. */
+  readonly fallbacks?: readonly NamedValue[] | undefined;
   /** The durable values, whether fresh or stale. */
-  readonly settings: readonly Value[];
+  readonly settings: readonly NamedValue[];
 }
 
 export interface NamedValue extends RowId {
   readonly label: string;
+  /** What the user must know before removing it. */
+  readonly warning?: string | undefined;
 }
 
 export interface OverviewRow extends RowId {

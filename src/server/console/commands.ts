@@ -8,6 +8,7 @@ import { idOfSchema } from "../../core/schema-identity.ts";
 import { reasonOf } from "../../util/text/failure-reason.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { deviceCommandOf, isDeviceState } from "../catalog/device-states.ts";
+import { fallbackTopic, heldFallbackText } from "../catalog/fallbacks.ts";
 import { Rejection } from "../catalog/rejection.ts";
 import type { Encoded, ServedType } from "../catalog/served-type.ts";
 import { outlivesDeletion } from "../store/durable-changes.ts";
@@ -99,9 +100,12 @@ async function remove(
   { catalog, monitor }: CommandOptions,
 ): Promise<null> {
   if (catalog.lastValues === undefined) throw new Error("only plexo serve can remove values");
-  const freshOf = ({ topic, key = "" }: RowId) =>
-    catalog.values?.judge(topic, key).find((each) => each.stale === undefined);
-  if (stale.some(freshOf)) throw new Error("nothing was removed: a fresh value has arrived");
+  const freshOf = ({ topic, key }: RowId) => catalog.valueInUse(topic, key);
+  const used = stale.find(freshOf);
+  if (used !== undefined) {
+    const why = used.topic === fallbackTopic ? heldFallbackText : "a fresh value has arrived";
+    throw new Error(`nothing was removed: ${why}`);
+  }
   // Without the site's setting, a running program's older value would take effect.
   for (const { topic, key = "" } of settings) {
     const other = catalog.values

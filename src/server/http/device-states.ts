@@ -4,6 +4,7 @@ import type { State } from "../../core/state.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
 import { evictOldest } from "../../util/collections/evict-oldest.ts";
 import { fieldsOf } from "../catalog/device-states.ts";
+import { fallbackTopic } from "../catalog/fallbacks.ts";
 import { Problem } from "./problem.ts";
 
 type Fields = Partial<Record<"entity" | "command" | "device" | "sensor" | "quantity", string>>;
@@ -16,7 +17,7 @@ const decoder = new TextDecoder();
 
 /** Whether only a device adapter publishes the topic, whatever the key. */
 export function isOnlyReported(topic: string): boolean {
-  return relayTopic.test(topic) || topic === "plexo.devices.Fallback.json";
+  return relayTopic.test(topic) || topic === fallbackTopic;
 }
 
 export class DeviceStates {

@@ -5,6 +5,7 @@ import { Plexus } from "plexo";
 import { ClientServer } from "plexo/client/server";
 import { HttpGateway } from "plexo/http";
 import { WebSocketServerGanglion } from "plexo/websocket/server";
+import { Fallbacks } from "../../../devices/discovery/fallbacks.ts";
 import { isLoopback } from "../../../ganglion/websocket/request-filter.ts";
 import { Catalog } from "../../../server/catalog/catalog.ts";
 import { paceDescriptions, paceFirstMessages } from "../../../server/catalog/pacing.ts";
@@ -68,6 +69,7 @@ export async function serve(
     if (flags.log !== undefined) log = await Log.open(flags.log, flags, shell);
     const sessions = flags.log === undefined ? [] : await readSessions(flags.log, shell);
     const catalog = Catalog.share(plexus, { types, ignored });
+    catalog.withdrawFallback = (plexusId, entity) => Fallbacks.withdraw(plexusId, entity);
     lastValues = new LastValueKeeper(catalog, log, (text) => report(shell, text));
     await lastValues.restore();
     const store = attachStore(catalog, urls, flags, shell);

@@ -178,3 +178,29 @@ test("a card offers each stale value and each setting for removal, whatever the 
     settings: [{ topic: "dev.SetPoint.json", key: "A", label: "Set point: 9" }],
   });
 });
+
+test("a card with nothing but settings offers them for removal", async () => {
+  const { keep, describe, query } = openOverview();
+  describe(0, { topic: "dev.SetPoint.json", kept: { ...keptByTank, isDurable: true } });
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  expect((await query()).cards[0].removal).toEqual({
+    stale: [],
+    settings: [{ topic: "dev.SetPoint.json", key: "A", label: "Set point: 9" }],
+  });
+});
+
+test("a triggered fallback is offered for removal only while its lease is gone", async () => {
+  const { keep, status, query } = openOverview();
+  keep("dev.Tank", "A", { tank: "A", entities: { cooling: "switch/unreported" } });
+  keep("plexo.devices.FallbackLease", "x", { lease: "x" });
+  keep("plexo.devices.Fallback", "switch/unreported", { lease: "x", status: "fired" });
+  expect((await query()).cards[0].removal).toBeUndefined();
+  status(1, "closed", { topic: "plexo.devices.FallbackLease.json", key: "x" });
+  expect((await query()).cards[0].removal?.fallbacks).toEqual([
+    { topic: "plexo.devices.Fallback.json", key: "switch/unreported", label: "Cooling" },
+  ]);
+  keep("plexo.devices.Flag", "switch/unreported", { value: true });
+  expect((await query()).cards[0].removal?.fallbacks).toMatchObject([
+    { label: "Cooling", warning: "the device is on, and stays on" },
+  ]);
+});

@@ -1,10 +1,14 @@
 /** Lists what the Remove button of a card offers. */
 import type { NamedValue, OverviewRow, Removal } from "../../api.ts";
 import { rowsMax } from "../../calls.ts";
+import type { Context } from "../context.ts";
 import type { Link } from "./current.ts";
+import { entityOf } from "./device-rows.ts";
+import { abandonedFallbackOf } from "./relays.ts";
 
-/** Undefined if the card has no stale value. */
+/** Undefined unless the card has a stale value, an abandoned fallback, or nothing but settings. */
 export function removalOf(
+  context: Context,
   rows: readonly OverviewRow[],
   links: readonly Link[],
   durableTopics: ReadonlySet<string>,
@@ -19,11 +23,31 @@ export function removalOf(
     ),
     ...links.map(({ placeholder }) => ({ ...placeholder, name: "List of devices" })),
   ];
-  if (!all.some(({ stale }) => stale)) return undefined;
+  const isSetting = ({ topic }: OverviewRow): boolean => durableTopics.has(topic);
+  const fallbacks = fallbacksOf(context, rows, links);
+  if (!all.some(({ stale }) => stale) && fallbacks.length === 0 && !all.every(isSetting))
+    return undefined;
+  const stale = valuesOf(all.filter((row) => row.stale && !isSetting(row)));
   return {
-    stale: valuesOf(all.filter(({ topic, stale }) => stale && !durableTopics.has(topic))),
-    settings: valuesOf(all.filter(({ topic }) => durableTopics.has(topic))),
+    stale: stale.slice(0, rowsMax - fallbacks.length),
+    ...(fallbacks.length > 0 && { fallbacks }),
+    settings: valuesOf(all.filter(isSetting)).slice(0, rowsMax),
   };
+}
+
+function fallbacksOf(
+  context: Context,
+  rows: readonly OverviewRow[],
+  links: readonly Link[],
+): NamedValue[] {
+  const byEntity = new Map<string | undefined, OverviewRow>([
+    // A linked entity can have a fallback although no device reports it any more.
+    ...links.map(({ entity, placeholder }) => [entity, placeholder] as const),
+    ...rows.map((row) => [entityOf(row), row] as const),
+  ]);
+  return [...byEntity]
+    .flatMap(([entity, row]) => (entity && abandonedFallbackOf(context, entity, row)) || [])
+    .slice(0, rowsMax);
 }
 
 /** A value with several rows is named after the first. */
@@ -34,5 +58,5 @@ function valuesOf(rows: readonly OverviewRow[]): NamedValue[] {
     const label = hasValue ? `${name}: ${text} ${unit}`.trim() : name;
     if (!values.has(id)) values.set(id, { topic, key, label });
   }
-  return [...values.values()].slice(0, rowsMax);
+  return [...values.values()];
 }
