@@ -57,7 +57,7 @@ function scoreOf(type: TypeHistory, field: FieldNode): number {
   // It has no unit, because that depends on the calibration.
   if (type.topic === hydrometerTopic && field.path === "gravity") score += 8;
   if (primary.test(word)) score += word === "value" ? 8 : 2.5;
-  if (secondary.test(word)) score -= 2;
+  if (secondary.test(word) || holdsUnit(field)) score -= 2;
   if (bookkeeping.test(word) || field.isTime) score -= 10;
   return score - field.names.length / 100;
 }
@@ -72,6 +72,12 @@ export function namesItsType({ topic }: TypeHistory, field: FieldNode): boolean 
 export function isDiagnostic(name: string): boolean {
   const words = wordsOf(name);
   return bookkeeping.test(words.at(-1) ?? "") || words.some((word) => diagnostic.test(word));
+}
+
+/** True for a text such as `temp_units: "C"`. A number of that name is a count. */
+export function holdsUnit({ kind, name }: FieldNode): boolean {
+  const isText = kind === "text" || kind === "state";
+  return isText && wordsOf(name).some((word) => /^(?:units?|uom)$/.test(word));
 }
 
 export function wordsOf(name: string): readonly string[] {

@@ -3,13 +3,16 @@ import type { OverviewRow } from "../../api.ts";
 import { capitalize, formatLine } from "../../format.ts";
 import { memberOf } from "../../history/schema-hints.ts";
 import type { Context } from "../context.ts";
-import { hydrometerTopic, isDiagnostic } from "../fields.ts";
+import { hydrometerTopic, isDiagnostic, wordsOf } from "../fields.ts";
 import { type CardPart, type Current, fieldRow, textIn } from "./current.ts";
 import { controlOf } from "./relays.ts";
 
 const discoveredTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
 const routedTopic = /^plexo\.devices\.(tasmota|shelly)\.(Reading|Relay)\.json$/;
 const openingClass = /^(?:door|garage_door|opening|window)$/;
+/** By the first word of their names, the readings that begin and that end a device's card. */
+const firstReadings = ["gravity", "temperature", "humidity"];
+const lastReadings = ["energy", "input", "battery"];
 
 /** Of plexo's own types, only those with the values of devices are shown. */
 export function isShown(topic: string): boolean {
@@ -22,6 +25,19 @@ export function entityOf({ topic, key }: OverviewRow): string | undefined {
   if (discoveredTopic.test(topic)) return key;
   const family = routedTopic.exec(topic)?.[1];
   return family && `${family}/${key}`;
+}
+
+export function isFlag({ topic }: OverviewRow): boolean {
+  return /\.(?:Flag|Relay)\.json$/.test(topic);
+}
+
+/** Orders a device's card: its on/off states, its main readings, and then all others. */
+export function rankOnDevice(row: OverviewRow): number {
+  if (entityOf(row) === undefined) return 0;
+  const [word = ""] = wordsOf(row.name);
+  if (lastReadings.includes(word)) return 1 + lastReadings.indexOf(word);
+  if (isFlag(row)) return -firstReadings.length - 1;
+  return firstReadings.includes(word) ? firstReadings.indexOf(word) - firstReadings.length : 0;
 }
 
 /** Undefined for a value of another type. */

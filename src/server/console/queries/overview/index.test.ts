@@ -204,3 +204,60 @@ test("a triggered fallback is offered for removal only while its lease is gone",
     { label: "Cooling", warning: "the device is on, and stays on" },
   ]);
 });
+
+test.each([
+  [undefined, "restored", "On"],
+  ["expired", "restored", "On"],
+  [undefined, "closed", "On"],
+  [undefined, undefined, "On"],
+  ["restored", "expired", "Off"],
+  ["restored", undefined, "Off"],
+] as const)("of a Flag that is %s and a Relay that is %s, a tank shows %s", async (...row) => {
+  const [flagStatus, relayStatus, shown] = row;
+  const { keep, status, texts } = openOverview();
+  const entity = "tasmota/fridge/1";
+  keep("dev.Tank", "A", { tank: "A", entities: { cooling: entity } });
+  keep("plexo.devices.Flag", entity, { device: "fridge", name: "fridge Relay 1", value: true });
+  keep("plexo.devices.tasmota.Relay", "fridge/1", { device: "fridge", channel: 1, isOn: false });
+  if (flagStatus) status(1, flagStatus, { topic: "plexo.devices.Flag.json", key: entity });
+  if (relayStatus)
+    status(1, relayStatus, { topic: "plexo.devices.tasmota.Relay.json", key: "fridge/1" });
+  expect(await texts()).toEqual([
+    ["Tank A", `Cooling = ${shown}`],
+    ["fridge", `Relay 1 = ${shown === "On" ? "Off" : "On"}`],
+  ]);
+});
+
+test("a text that only names a unit is folded, after the numbers", async () => {
+  const { keep, texts } = openOverview();
+  const value = { name: "A", temp_units: "C", gravity: 1.052, units: 3, battery: 4, rssi: -70 };
+  keep("dev.Gravity", "A", value);
+  expect(await texts()).toEqual([
+    [
+      "A",
+      "Gravity = 1.052",
+      "Gravity: units = 3",
+      "> Gravity: battery = 4",
+      "> Gravity: rssi = -70",
+      "> Gravity: temp units = C",
+    ],
+  ]);
+});
+
+test("a device's card has its switches and main readings first", async () => {
+  const { keep, query } = openOverview();
+  const device = "Box";
+  for (const name of ["Battery", "Energy", "Power", "Temperature 1", "Gravity"])
+    keep("plexo.devices.Reading", `${name.length}${name}`, { device, name, value: 1 });
+  for (const name of ["Input", "Relay 1"])
+    keep("plexo.devices.Flag", name, { device, name, value: true });
+  expect((await query()).cards[0].rows.map(({ name }) => name)).toEqual([
+    "Relay 1",
+    "Gravity",
+    "Temperature 1",
+    "Power",
+    "Energy",
+    "Input",
+    "Battery",
+  ]);
+});
