@@ -73,8 +73,10 @@ function discoveredPart(context: Context, current: Current): CardPart {
       isSwitch ? { topic: "plexo.devices.SetFlag.json", target: { entity } } : undefined,
     ),
   };
-  const id = `device ${textIn(value, "deviceId") ?? device ?? ""}`;
+  const deviceId = textIn(value, "deviceId") ?? device ?? "";
   const title = device ?? "Other devices";
+  // An iSpindel's name is a key, as in its routed type, so the hydrometer "A" joins "Tank A".
+  const id = deviceId === `ispindel/${device}` ? `key ${device}` : `device ${deviceId}`;
   return { id, title, absorbs: `named ${title}`, rows: [row] };
 }
 

@@ -261,3 +261,11 @@ test("a device's card has its switches and main readings first", async () => {
     "Battery",
   ]);
 });
+
+test("an iSpindel joins the card of the tank whose key is its name", async () => {
+  const { keep, texts } = openOverview();
+  keep("dev.SetPoint", "A", { tank: "A", celsius: 9 });
+  const gravity = { device: "A", deviceId: "ispindel/A", name: "A Gravity", value: 1.048 };
+  keep("plexo.devices.Reading", "ispindel/A/gravity", gravity);
+  expect(await texts()).toEqual([["Tank A", "Set point = 9", "Gravity = 1.048"]]);
+});
