@@ -31,7 +31,7 @@ in that way. serve waits for brokers, and a full disk stops only the log.
 Examples:
   npx plexo serve mesh://
   npx plexo serve mesh:// --log log.mcap --max-size 20GB --token-file token
-  npx plexo serve "mqtt://127.0.0.1?discover" mesh:// --token-file token`;
+  npx plexo serve "mqtt://127.0.0.1?devices" mesh:// --token-file token`;
 
 /** @param finish Called with the exit code when the command has ended. */
 export function addServe(program: Command, shell: Shell, finish: (exitCode: number) => void): void {

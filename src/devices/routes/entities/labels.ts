@@ -103,7 +103,7 @@ function tasmotaSuffixOf({ sensor, quantity }: SensorReading): string {
 /** Shelly counts components from 0, and add-ons from 100. The first needs no number. */
 function shellySuffixOf(sensor: string): string {
   const number = /:([1-9]\d*)$/.exec(sensor)?.[1];
-  return number === undefined ? "" : ` ${number}`;
+  return number === undefined ? "" : ` (${number})`;
 }
 
 /** `ret_aenergy.total` gives "Returned energy total", and `DewPoint` "Dew point". */

@@ -182,8 +182,13 @@ describe("names", () => {
     };
     scene.send("plug/status/rpc", reply(result));
     expect(await cardOf(scene)).toEqual({
-      main: ["Energy", "Input", "Power", "Relay 0", "Temperature 100"],
-      folded: ["Device temperature", "Frequency", "Returned energy total", "Temperature in °F 100"],
+      main: ["Energy", "Input", "Power", "Relay 0", "Temperature (100)"],
+      folded: [
+        "Device temperature",
+        "Frequency",
+        "Returned energy total",
+        "Temperature in °F (100)",
+      ],
     });
   });
 });

@@ -7,6 +7,11 @@ import { hydrometerTopic, isDiagnostic, wordsOf } from "../fields.ts";
 import { type CardPart, type Current, fieldRow, textIn } from "./current.ts";
 import { controlOf } from "./relays.ts";
 
+interface RoutedDevice {
+  readonly id: string;
+  readonly hasOwnType: boolean;
+}
+
 const discoveredTopic = /^plexo\.devices\.(?:Reading|Flag|Text)\.json$/;
 const routedTopic = /^plexo\.devices\.(tasmota|shelly)\.(Reading|Relay)\.json$/;
 const openingClass = /^(?:door|garage_door|opening|window)$/;
@@ -25,6 +30,17 @@ export function entityOf({ topic, key }: OverviewRow): string | undefined {
   if (discoveredTopic.test(topic)) return key;
   const family = routedTopic.exec(topic)?.[1];
   return family && `${family}/${key}`;
+}
+
+/** The family and the name of a Tasmota, Shelly or iSpindel, and whether the row has the type of its routes. */
+export function routedDeviceOf({ topic, key = "" }: OverviewRow): RoutedDevice | undefined {
+  if (discoveredTopic.test(topic)) {
+    const id = /^(?:tasmota|shelly|ispindel)\/[^/]+/.exec(key)?.[0];
+    return id === undefined ? undefined : { id, hasOwnType: false };
+  }
+  const family = topic === hydrometerTopic ? "ispindel" : routedTopic.exec(topic)?.[1];
+  if (family === undefined) return undefined;
+  return { id: `${family}/${key.split("/", 1)[0]}`, hasOwnType: true };
 }
 
 export function isFlag({ topic }: OverviewRow): boolean {
