@@ -12,7 +12,7 @@ import { startHouse } from "../mqtt/house.ts";
 import { EmptyProject } from "../package/empty-project.ts";
 import { textOf } from "./console/fixture.ts";
 import { expectText, expectTexts, openType, sizes } from "./console/page-steps.ts";
-import { press } from "./console/panels.ts";
+import { fill, press } from "./console/panels.ts";
 import { screenshot, useBrowser } from "./harness.ts";
 
 const browser = useBrowser("chromium");
@@ -99,20 +99,18 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
     expect.stringMatching(/^koji.* 31\.5$/),
   ]);
 
-  await openType(tab, "dev.brewery.Adjust.json");
-  await expectText(tab, "#send", /Ask.*Goes to thermostat\./);
-  await tab.$eval('#send [name="/celsius"]', (input) => (input.focus(), input.select()));
-  await tab.keyboard.type("12.5");
-  await press(tab, "#send .go");
-  await expectText(tab, "#send .outcome", /12\.5.*thermostat replied/);
+  await expectText(tab, ".tree", "SetPoint");
   await openType(tab, "dev.brewery.SetPoint.json");
+  await fill(tab, '#send [name="/tank"]', "A");
+  await fill(tab, '#send [name="/celsius"]', "12.5");
+  await press(tab, "#send .go");
   await expectText(tab, ".card:not(.is-stale)", /12\.5 ?°C/);
+  const hasSetPoint = /^tank A stays off until it has a fresh/m;
+  await expect.poll(controller.output, patience).toMatch(hasSetPoint);
 
   await controller.stop("SIGKILL");
-  expect(controller.output().match(/^set-point.*/gm)).toEqual(["set-point of A: 12.5 °C"]);
-  await expectText(tab, ".card.is-stale", "12.5");
   controller = start("node thermostat.mjs");
-  await expectText(tab, ".card:not(.is-stale)", /12\.5 ?°C/);
+  await expect.poll(controller.output, patience).toMatch(hasSetPoint);
 
   await send("zigbee2mqtt/cellar/availability", { state: "offline" }, true);
   await openType(tab, "plexo.devices.Reading.json");
@@ -142,7 +140,7 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
 
   // A wall tablet cannot send, and stays logged in when the server and its browser restart.
   const tablet = await logIn("read.token");
-  await openType(tablet, "dev.brewery.Adjust.json");
+  await openType(tablet, "dev.brewery.SetPoint.json");
   await expectText(tablet, "#send", /read-only/);
   expect(await server.stop("SIGINT")).toBe(0);
   await expectText(tablet, ".notices", /connection to the console is lost/);
@@ -158,5 +156,10 @@ test("a brewer gets from two sensors to a spreadsheet", { timeout: 600_000 }, as
     .toBeGreaterThan(1);
   await screenshot(restarted, "serve-tablet");
   expect(await restarted.browserContext().cookies()).toEqual([]);
-  expect(controller.output()).not.toContain("set-point");
+  const lastOfTankA = () =>
+    controller
+      .output()
+      .match(/^tank A .*/gm)
+      ?.at(-1);
+  await expect.poll(lastOfTankA, patience).toMatch(hasSetPoint);
 });

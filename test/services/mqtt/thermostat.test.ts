@@ -1,4 +1,7 @@
-/** The thermostat and the server of docs/raspberry-pi.md as real processes: the relay goes off whenever one of them cannot know better. */
+/**
+ * The thermostat and the server of docs/raspberry-pi.md as real processes: the relay goes off whenever one of them cannot know better.
+ * The thermostat that the guide printed in 0.8 keeps working too.
+ */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -9,20 +12,29 @@ import { jsonCodec } from "../../../src/codec/json.ts";
 import { Namespace, Neuron, openGanglion, Question } from "../../../src/index.ts";
 import { fileStore } from "../../../src/store/index.ts";
 import { endWithUs } from "../../support/end-with-us.ts";
+import { freePort } from "../../support/free-port.ts";
 import { Relay } from "../../support/relay.ts";
 import { ReleasedPackage } from "../../support/released-package.ts";
 import { quietPlexus } from "../../support/wired.ts";
 import { connectDevices, discover, startHouse } from "./house.ts";
 
 const page = readFileSync("docs/raspberry-pi.md", "utf8");
-const program = /^```js\n(.*?)^```/ms.exec(page)[1];
 const deviceUrl = /^npx plexo serve "(.*?)"/m.exec(page)[1];
-const [thermometer, relay] = ["thermometer", "relay"].map(
-  (name) => new RegExp(`${name}: "(.*?)"`).exec(program)[1],
-);
+const [thermometer, relay] = ["sensor/cellar/beer", "switch/cellar/chiller"];
+const tankA = { temperature: thermometer, cooling: relay };
+const current = /^```js\n(.*?)^```/ms
+  .exec(page)[1]
+  .replace(/tanks = \{.*?^\}/ms, `tanks = ${JSON.stringify({ A: tankA })}`);
 const [asked, answered] = ["Adjust", "Adjusted"].map(
   (name) => new Neuron(name, new Namespace("dev.brewery"), jsonCodec()),
 );
+
+/** The thermostat of 0.8, with further tanks. */
+function thermostatOf08(otherTanks: object = { B: { thermometer, relay: "switch/b" } }): string {
+  const tanks = JSON.stringify({ A: { thermometer, relay }, ...otherTanks });
+  const program = readFileSync("test/golden/thermostat-034bba3e.txt", "utf8");
+  return program.replace(/tanks = \{.*?^\}/ms, `tanks = ${tanks}`);
+}
 
 function soon(read: () => unknown) {
   return expect.poll(read, { timeout: 60_000, interval: 20 });
@@ -40,10 +52,7 @@ function start(cwd: string, args: readonly string[]) {
 }
 
 /** The programs share one broker. The controller reaches it over a link that the test can stall. */
-async function startCellar(
-  restMs = 0,
-  otherTanks: object = { B: { thermometer, relay: "switch/b" } },
-) {
+async function startCellar(program: string, restMs = 0) {
   const house = await startHouse();
   await house.announce(thermometer, { stat_t: "tank", unit_of_meas: "°C" });
   await house.announce(relay, { cmd_t: "chiller/set" });
@@ -56,10 +65,7 @@ async function startCellar(
   // Within the repository, where the program finds its packages.
   const folder = mkdtempSync(resolve("build", "thermostat-"));
   const url = `mqtt://127.0.0.1:${link.address.port}`;
-  const adapted = program
-    .replace("mesh://", url)
-    .replace(/restMs = .*;/, `restMs = ${restMs};`)
-    .replace("tanks = {", `$& ...${JSON.stringify(otherTanks)},`);
+  const adapted = program.replace("mesh://", url).replace(/restMs = .*;/, `restMs = ${restMs};`);
   writeFileSync(join(folder, "controller.mjs"), adapted);
   const tank: { celsius?: number } = { celsius: 14 };
   const timer = setInterval(() => {
@@ -90,20 +96,29 @@ async function startCellar(
 }
 
 test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, async () => {
-  const { broker, link, tank, folder, startController, adjust, expectRelay, expectHeld } =
-    await startCellar();
+  const { broker, link, tank, folder, startController, expectRelay, expectHeld } =
+    await startCellar(current);
   const url = deviceUrl.replace("mqtt://127.0.0.1", broker.url).replace("=15m", "=2s");
-  const args = ["serve", url, "--port", "0"];
+  const port = await freePort();
+  const args = ["serve", url, "--port", `${port}`, "--token-file", "admin.token"];
   const bridge = start(folder, [resolve("dist/cli/main.js"), ...args]);
   let controller = startController();
   await expectRelay("OFF");
-  await adjust();
+  const token = readFileSync(join(folder, "admin.token"), "utf8").trim();
+  const post = () =>
+    fetch(`http://127.0.0.1:${port}/topics/dev.brewery.SetPoint.json`, {
+      method: "POST",
+      headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+      body: JSON.stringify({ tank: "A", celsius: 12 }),
+    }).then((response) => response.json());
+  await soon(post).toMatchObject({ kept: true, key: "A" });
   await expectRelay("ON");
 
   tank.celsius = undefined;
   controller.output = "";
   await expectRelay("OFF");
-  await soon(() => controller.output).toContain(`a fresh reading in °C from ${thermometer}`);
+  await soon(() => controller.output).toContain(`reading in °C from ${thermometer}`);
+  await expectHeld(85, "OFF");
   tank.celsius = 14;
   await expectRelay("ON");
 
@@ -130,20 +145,22 @@ test("the thermostat holds its band, and fails safe", { timeout: 240_000 }, asyn
   await expectRelay("OFF");
 });
 
-test("the thermostat cools with Tasmota and Shelly devices, and names a missing thermometer", async () => {
+test("the thermostat of 0.8 cools with Tasmota and Shelly devices, and names a missing thermometer", async () => {
   const tanks = {
     B: { thermometer: "tasmota/fridge/DS18B20/Temperature", relay: "tasmota/fridge/1" },
     C: { thermometer: "shelly/one/ext_temperature:0/ext_temperature", relay: "shelly/one/0" },
     D: { thermometer: "shelly/plus/temperature:100/tC", relay: "shelly/plus/0" },
   };
-  const { broker, folder, startController, adjust } = await startCellar(0, tanks);
-  const routes = /^```js\n(.*?)^```/ms.exec(readFileSync("docs/devices.md", "utf8"))[1];
+  const { broker, folder, startController, adjust } = await startCellar(thermostatOf08(tanks));
+  const routes = `
+    import { ispindelRoutes, shellyRoutes, tasmotaRoutes } from "plexo/mqtt";
+    export default [...tasmotaRoutes(), ...shellyRoutes(), ...ispindelRoutes()];`;
   writeFileSync(join(folder, "routes.mjs"), routes);
   const devices = await connectDevices(broker);
   await devices.retain("tele/fridge/LWT", "Online");
   for (const device of ["shellies/one", "plus"]) await devices.retain(`${device}/online`, "true");
   const messages = await devices.record("#");
-  const url = deviceUrl.replace("mqtt://127.0.0.1", broker.url);
+  const url = `${broker.url}?discover&staleAfter=15m`;
   start(folder, [
     resolve("dist/cli/main.js"),
     "serve",
@@ -173,7 +190,9 @@ test("the thermostat cools with Tasmota and Shelly devices, and names a missing 
 }, 120_000);
 
 test("a bridge of plexo 0.3 sends the commands, and the thermostat reports that it is not armed", async () => {
-  const { broker, folder, startController, adjust, expectRelay } = await startCellar();
+  const { broker, folder, startController, adjust, expectRelay } = await startCellar(
+    thermostatOf08(),
+  );
   const released = new ReleasedPackage("4bf95755");
   onTestFinished(() => released.remove());
   const urls = [`${broker.url}?discover`, broker.url];
@@ -187,7 +206,7 @@ test("a bridge of plexo 0.3 sends the commands, and the thermostat reports that 
 
 test("a set-point that was stored without a tank cools tank A alone, after a rest", async () => {
   const { broker, folder, startController, expectRelay, commands, otherCommands } =
-    await startCellar(500);
+    await startCellar(thermostatOf08(), 500);
   const options = { keep: true, durable: true };
   const SetPoint = new Neuron("SetPoint", new Namespace("dev.brewery"), jsonCodec(), options);
   const earlier = quietPlexus({ store: fileStore(join(folder, "state")) });
@@ -204,7 +223,10 @@ test("a set-point that was stored without a tank cools tank A alone, after a res
 }, 120_000);
 
 test("a bridge of plexo 0.4 starts no chiller that needs a rest, and the thermostat says why", async () => {
-  const { broker, folder, startController, adjust, expectHeld } = await startCellar(1);
+  const { broker, folder, startController, adjust, expectHeld } = await startCellar(
+    thermostatOf08(),
+    1,
+  );
   const released = new ReleasedPackage("ef526646");
   onTestFinished(() => released.remove());
   start(folder, [released.file("cli/main"), "serve", `${broker.url}?discover`, "--port", "0"]);
