@@ -210,7 +210,8 @@ const releaseStages = [
     clients: "generated Python, Go and TypeScript clients work, and schemathesis finds no mismatch",
     jest: "the manual's settings let Jest test a CommonJS project that uses plexo",
     alarms: "the example alerts of Prometheus fire at a webhook, and resolve",
-    "raspberry-pi": "the guide's brewery works on two hosts, through failures and a power cut",
+    "raspberry-pi":
+      "the guide's brewery works on two hosts and four firmwares, through a power cut",
     outages:
       "the log has each reading once and on time after link drops, kills and old clocks; settings and cards survive power cuts",
     diagnosis: "`doctor` and `why` find firewalls and other causes between hosts",

@@ -1,34 +1,92 @@
-/** The cellar's devices and the webhook. It takes a temperature, "dead", "deaf" or "listening" on each line, and prints what it receives. */
+/**
+ * The cellar's three tanks with their devices, and the webhook.
+ * Each line of input changes tanks, as in `{"A":{"hasProbe":false}}`. It prints the tanks at each tick and each switch, and the alerts.
+ */
 import { createServer } from "node:http";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { json } from "node:stream/consumers";
-import { connect } from "mqtt";
+import {
+  bootEspHome,
+  bootISpindel,
+  bootShelly,
+  bootTasmota,
+  type Device,
+  type Wiring,
+} from "./firmwares.ts";
 
-const [thermometer, relay] = process.argv.slice(2);
-const client = connect("mqtt://127.0.0.1", { reconnectPeriod: 200, queueQoSZero: false });
-let celsius = "14";
-let isDeaf = false;
+export interface Tank {
+  celsius: number;
+  /** How far the temperature falls at each tick while the chiller runs, and rises otherwise. */
+  drift: number;
+  isCooling: boolean;
+  hasProbe: boolean;
+  hasPower: boolean;
+  /** The relay ignores commands. */
+  isStuck: boolean;
+}
 
-client.on("error", () => {});
-client.on("connect", () => {
-  const announce = (path: string, config: object) =>
-    client.publish(`homeassistant/${path}/config`, JSON.stringify(config), { retain: true });
-  announce(thermometer, { name: "tank", stat_t: "tank", unit_of_meas: "°C" });
-  announce(relay, { cmd_t: "chiller/set", stat_t: "chiller" });
-  client.subscribe("chiller/set");
-});
-client.on("message", (_, payload) => {
-  if (isDeaf) return;
-  console.log(`chiller ${String(payload)}`);
-  client.publish("chiller", payload, { retain: true });
-});
-setInterval(() => celsius !== "dead" && client.publish("tank", celsius), 300);
+export type TankName = "A" | "B" | "C";
+export type Tanks = Record<TankName, Tank>;
+
+const tickMs = 500;
+const firmwares = { A: [bootTasmota], B: [bootEspHome, bootISpindel], C: [bootShelly] };
+const names = ["A", "B", "C"] as const;
+const initial: Tank = {
+  celsius: 14,
+  drift: 0,
+  isCooling: false,
+  hasProbe: true,
+  hasPower: true,
+  isStuck: false,
+};
+const tanks: Tanks = { A: { ...initial }, B: { ...initial }, C: { ...initial } };
+const running = new Map<TankName, readonly Device[]>();
+
+function print(): void {
+  console.log(`tanks ${JSON.stringify(tanks)}`);
+}
+
+function wiringOf(tank: Tank): Wiring {
+  return {
+    readCelsius: () => (tank.hasProbe ? tank.celsius : undefined),
+    isOn: () => tank.isCooling,
+    switchTo: (isOn) => {
+      if (tank.isStuck || tank.isCooling === isOn) return;
+      tank.isCooling = isOn;
+      print();
+    },
+  };
+}
+
+function applyPower(name: TankName): void {
+  const tank = tanks[name];
+  if (tank.hasPower === running.has(name)) return;
+  if (tank.hasPower) {
+    const devices = firmwares[name].map((boot) => boot(wiringOf(tank)));
+    running.set(name, devices);
+    return;
+  }
+  for (const { client } of running.get(name) ?? []) client.end(true);
+  running.delete(name);
+  tank.isCooling = false;
+}
+
+for (const name of names) applyPower(name);
+setInterval(() => {
+  for (const tank of Object.values(tanks))
+    tank.celsius += tank.isCooling ? -tank.drift : tank.drift;
+  for (const { measure } of [...running.values()].flat()) measure();
+  print();
+}, tickMs);
 createInterface(process.stdin).on("line", (line) => {
-  if (line === "deaf" || line === "listening") {
-    isDeaf = line === "deaf";
-    console.log(`relay ${line}`);
-  } else celsius = line;
+  const changes: Partial<Record<TankName, Partial<Tank>>> = JSON.parse(line);
+  for (const name of names) {
+    Object.assign(tanks[name], changes[name]);
+    applyPower(name);
+  }
+  print();
+  console.log("changed");
 });
 
 createServer((request, response) => {

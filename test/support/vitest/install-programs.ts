@@ -94,7 +94,7 @@ async function installServices(project: TestProject, isSelected: IsSelected): Pr
   }
   if (isSelected("alarms", "raspberry-pi/")) await setUpAlerting();
   if (isSelected("spreadsheets", "outages/second-month")) await setUpLibreOffice();
-  if (isSelected("browsers")) await installBrowser("chromium");
+  if (isSelected("browsers", "raspberry-pi/")) await installBrowser("chromium");
   if (isSelected("browsers/firefox")) await installBrowser("firefox");
 }
 
