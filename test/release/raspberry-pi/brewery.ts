@@ -33,6 +33,10 @@ export function shortened(text: string): string {
   return text.replace(/\b(?:15|30)s\b/g, "1s").replace(/\b[15]m\b/g, "3s");
 }
 
+export function expectSoon(read: () => unknown, message?: string) {
+  return expect.poll(read, { message });
+}
+
 export interface Program {
   readonly child: ChildProcessWithoutNullStreams;
   output: string;
@@ -95,7 +99,7 @@ export class Brewery {
     const { pi } = this.projects;
     const unit = readFileSync(pi.path(name), "utf8");
     const setting = (key: string) => new RegExp(`^${key}=(.*)$`, "m").exec(unit)[1];
-    expect(setting("WorkingDirectory")).toBe(pi.folder);
+    if (setting("WorkingDirectory") !== pi.folder) throw new Error(`${name} has another folder`);
     return this.start(["sh", "-c", `exec env ${setting("Environment")} ${setting("ExecStart")}`]);
   }
 
@@ -114,9 +118,9 @@ export class Brewery {
     await once(cable.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => void cable.close());
     const origin = `http://127.0.0.1:${(cable.address() as AddressInfo).port}/`;
-    await expect
-      .poll(() => this.sh("pi", "curl -sf --unix-socket serve.sock http://127.0.0.1:5590/"))
-      .toContain("<html");
+    await expectSoon(() =>
+      this.sh("pi", "curl -sf --unix-socket serve.sock http://127.0.0.1:5590/"),
+    ).toContain("<html");
     // The page stays open through a power cut.
     const tab = await browser.open(origin, { expectedErrors: /^Failed to load resource: net::/ });
     await tab.setViewport(sizes.desktop);

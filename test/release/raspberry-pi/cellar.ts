@@ -1,8 +1,7 @@
 /** Changes the tanks of devices.ts, and judges at their relays. */
 import { resolve } from "node:path";
 import process from "node:process";
-import { expect } from "vitest";
-import type { Brewery, Program } from "./brewery.ts";
+import { type Brewery, expectSoon, type Program } from "./brewery.ts";
 import type { Tank, TankName, Tanks } from "./devices.ts";
 
 export class Cellar {
@@ -15,13 +14,13 @@ export class Cellar {
 
   /** Each state of the tanks so far: two a second, and one for each switch and change. */
   get history(): Tanks[] {
-    return this.#linesOf("tanks ").map((line) => JSON.parse(line));
+    return this.#linesOf("tanks ").map((line) => JSON.parse(line) as Tanks);
   }
 
   async change(changes: Partial<Record<TankName, Partial<Tank>>>): Promise<void> {
     const count = this.#linesOf("changed").length;
     this.#program.child.stdin.write(`${JSON.stringify(changes)}\n`);
-    await expect.poll(() => this.#linesOf("changed").length).toBe(count + 1);
+    await expectSoon(() => this.#linesOf("changed").length).toBe(count + 1);
   }
 
   /** @returns A function that gives a tank's states from now on. */
@@ -31,9 +30,9 @@ export class Cellar {
   }
 
   async expectChiller(name: TankName, state: "on" | "off"): Promise<void> {
-    await expect
-      .poll(() => this.history.at(-1)?.[name], { message: `tank ${name}` })
-      .toMatchObject({ isCooling: state === "on" });
+    await expectSoon(() => this.history.at(-1)?.[name], `tank ${name}`).toMatchObject({
+      isCooling: state === "on",
+    });
   }
 
   /** @returns A function that gives the statuses of an alert that the webhook gets from now on. */

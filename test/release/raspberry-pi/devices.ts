@@ -80,7 +80,7 @@ setInterval(() => {
   print();
 }, tickMs);
 createInterface(process.stdin).on("line", (line) => {
-  const changes: Partial<Record<TankName, Partial<Tank>>> = JSON.parse(line);
+  const changes = JSON.parse(line) as Partial<Record<TankName, Partial<Tank>>>;
   for (const name of names) {
     Object.assign(tanks[name], changes[name]);
     applyPower(name);

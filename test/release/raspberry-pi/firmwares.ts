@@ -21,6 +21,13 @@ interface Presence {
   readonly offline: string;
 }
 
+interface RpcRequest {
+  readonly id: number;
+  readonly src: string;
+  readonly method: string;
+  readonly params?: { readonly on?: boolean };
+}
+
 function connectDevice(presence?: Presence) {
   const client = connect("mqtt://127.0.0.1", {
     protocolVersion: 4,
@@ -51,7 +58,7 @@ export function bootTasmota({ readCelsius, isOn, switchTo }: Wiring): Device {
     { id: "000005937C90", read: () => 22.5 },
   ].filter(({ read }) => read() !== undefined);
   const sensors = (): object => {
-    const members = probes.flatMap(({ id, read }, index) => {
+    const members = probes.flatMap(({ id, read }, index): [string, object][] => {
       const celsius = read();
       if (celsius === undefined) return [];
       return [[`DS18B20-${index + 1}`, { Id: id, Temperature: rounded(celsius) }]];
@@ -117,20 +124,20 @@ export function bootShelly({ readCelsius, isOn, switchTo }: Wiring): Device {
   };
   const notify = (params: object): void =>
     send("lager/events/rpc", { src, dst: "lager/events", method: "NotifyStatus", params });
-  const call = (method: string, params: { on: boolean }): object | undefined => {
+  const call = ({ method, params }: RpcRequest): object | undefined => {
     if (method === "Shelly.GetStatus")
       return { "switch:0": relay(), "temperature:100": probe(), sys: { uptime: 60 } };
     if (method !== "Switch.Set") return undefined;
     const wasOn = isOn();
-    switchTo(params.on);
+    switchTo(params?.on === true);
     if (isOn() !== wasOn) notify({ "switch:0": relay() });
     return { was_on: wasOn };
   };
   client.on("connect", () => client.subscribe(["lager/rpc", "shellies/command"]));
   client.on("message", (topic, payload) => {
     if (topic === "lager/rpc") {
-      const request = JSON.parse(String(payload));
-      const result = call(request.method, request.params);
+      const request = JSON.parse(String(payload)) as RpcRequest;
+      const result = call(request);
       const outcome = result ? { result } : { error: { code: 404, message: "No handler" } };
       send(`${request.src}/rpc`, { id: request.id, src, dst: request.src, ...outcome });
     } else if (String(payload) === "announce") {

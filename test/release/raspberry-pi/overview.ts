@@ -38,7 +38,7 @@ export async function expectCards(
   try {
     await expectTexts(tab, ".tiles h2", titles);
     await expectTexts(tab, ".tiles .tile:has(.is-warning) h2", problems);
-    const count = expect.stringMatching(`^${problems.length} ?problem`);
+    const count: unknown = expect.stringMatching(`^${problems.length} ?problem`);
     await expectTexts(tab, "#problems", problems.length === 0 ? [] : [count]);
   } finally {
     for (const size of ["phone", "desktop"] as const) {
