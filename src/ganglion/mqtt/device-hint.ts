@@ -3,8 +3,10 @@
 import { quoted } from "../../devices/discovery/template/values.ts";
 import { type Family, firmwareOf } from "../../devices/routes/devices/firmware.ts";
 import type { Route } from "../../devices/routes/route.ts";
+import { type ClockTimer, systemClock } from "../../io/clock.ts";
 import type { DeviceHost } from "./devices.ts";
 import type { MqttLink } from "./link.ts";
+import type { MqttOptions } from "./options.ts";
 import type { Subscriber } from "./subscription-table.ts";
 
 interface Sign {
@@ -22,12 +24,32 @@ const signs: readonly Sign[] = [
   { family: "ispindel", what: "an iSpindel", filter: "ispindel/+/gravity" },
 ];
 
+/** A program's first commands go out before, and a short program never subscribes. */
+const delayMs = 1_000;
+
+/**
+ * A login may have an ACL, and some brokers end the connection at a forbidden subscription. A route
+ * of the program's own may read the device already.
+ */
+export function wantsDeviceHint({
+  discover,
+  devices,
+  user,
+  tls,
+  routes = [],
+}: MqttOptions): boolean {
+  if (discover === undefined || discover === false || devices === true) return false;
+  const hasLogin = (user ?? tls?.certFile) !== undefined;
+  return !hasLogin && routes.every((route) => firmwareOf(route) !== undefined);
+}
+
 export class DeviceHint {
   readonly #host: DeviceHost;
   readonly #link: MqttLink;
   #subscribers: readonly Subscriber[];
   /** The subscriptions that the broker has not answered yet. */
   #pendingCount = 0;
+  #timer: ClockTimer | undefined;
 
   /** @param routes A family whose included routes are among them needs no hint. */
   constructor(host: DeviceHost, link: MqttLink, routes: readonly Route[]) {
@@ -48,7 +70,13 @@ export class DeviceHint {
   }
 
   /** Call it when discovery has subscribed to the topics of its devices. */
-  subscribe(): void {
+  start(): void {
+    if (this.#subscribers.length === 0) return;
+    this.#timer = systemClock.startTimer(delayMs, () => this.#subscribe());
+    this.#timer.unref();
+  }
+
+  #subscribe(): void {
     // Under MQTT 3.1.1, a broker may end the connection at a forbidden subscription.
     if (this.#link.connection?.isVersion5 !== true || this.#host.sender.isPassive()) return;
     this.#pendingCount = this.#subscribers.length;
@@ -61,16 +89,17 @@ export class DeviceHint {
   }
 
   close(): void {
+    this.#timer?.cancel();
     for (const each of this.#subscribers) void this.#link.subscriptions.remove(each);
     this.#subscribers = [];
   }
 
   #found({ what }: Sign, topic: string): void {
     const own = this.#subscribers;
-    // Discovery or a route of the program may read the device.
+    // Discovery may read the device.
     if (own.length === 0 || this.#link.subscriptions.isOfDevice(topic, own)) return;
     this.close();
-    const message = `${what} has published on ${quoted(topic)}, but ?discover reads only devices that announce themselves to Home Assistant; unless a route reads it already, write ?devices`;
+    const message = `${what} has published on ${quoted(topic)}, but ?discover reads only devices that announce themselves to Home Assistant; unless another program has its routes, write ?devices`;
     this.#host.report({ kind: "device-ignored", message });
   }
 }

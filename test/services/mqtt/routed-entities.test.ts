@@ -5,6 +5,7 @@ import {
   CommandRefused,
   FailSafe,
   Reading,
+  routeIn,
   SetFlag,
   tasmotaRoutes,
 } from "../../../src/ganglion/mqtt.ts";
@@ -26,10 +27,10 @@ async function startDevices({ url }) {
     const text = String(bytes);
     if (topic === "shellies/command") send("chiller/announce", { id: "shelly1g3-a1", gen: 3 });
     else if (topic === "chiller/rpc") {
-      const { src, method, params } = JSON.parse(text);
+      const { id, src, method, params } = JSON.parse(text);
       if (method === "Switch.Set") commands.push(`chiller ${(output = params.on)}`);
       const status = { "switch:0": { output }, "temperature:100": { tC: 11.2 } };
-      send(`${src}/rpc`, { result: method === "Switch.Set" ? {} : status });
+      send(`${src}/rpc`, { id, result: method === "Switch.Set" ? {} : status });
     } else if (topic !== "cmnd/fridge/STATUS") {
       commands.push(`${topic} ${text}`);
       if (topic === "cmnd/fridge/POWER1") send("stat/fridge/RESULT", { POWER: (POWER = text) });
@@ -96,31 +97,36 @@ test("a request that the broker forbids is reported with its topic", async () =>
   await expectSoon(() => incidents).toEqual([expect.stringContaining('on "shelly1-a1/rpc"')]);
 });
 
-test.each([
-  ["a Tasmota", "tasmota/discovery/020000AABB01/config"],
-  ["a Shelly", "shellies/shelly1-A1/online"],
-  ["a Shelly", "shellyplus1-a1/online"],
-  ["an iSpindel", "ispindel/float/gravity"],
-])("discover names the option devices for %s on %s", async (what, topic) => {
-  const { broker, retain, announce } = await startHouse();
-  await retain("garage/online", "true");
-  await announce("switch/a", { cmd_t: "a", avty_t: "shellies/discovered/online" });
-  await retain("shellies/discovered/online", "true");
-  await retain(topic, "1");
-  const plexus = quietPlexus();
-  const incidents = incidentsOf(plexus, "device-ignored");
-  plexus.infuse(await openGanglion(`${broker.url}?discover`));
-  await expectSoon(() => incidents).toEqual([
-    expect.stringMatching(new RegExp(`^${what} has published on "${topic}".*write \\?devices$`)),
+test("discover names the option devices once, unless something reads the device or may be forbidden", async () => {
+  const ownRoute = routeIn("tele/{entity}/SENSOR", SetFlag, { field: "value" });
+  const tasmota = "tasmota/discovery/020000AABB01/config";
+  const hintsFor = async (topics, options = {}) => {
+    const { broker, retain, announce } = await startHouse();
+    await announce("switch/a", { cmd_t: "a", avty_t: "shellies/discovered/online" });
+    for (const topic of ["garage/online", "shellies/discovered/online", ...topics])
+      await retain(topic, "true");
+    const plexus = quietPlexus();
+    const incidents = incidentsOf(plexus, "device-ignored");
+    plexus.infuse(await openGanglion(`${broker.url}?discover`, options));
+    await plexus.state(Reading).ready;
+    return incidents;
+  };
+  // These start first, so they would have their hints before the others.
+  const silent = await Promise.all([
+    hintsFor([]),
+    hintsFor([tasmota], { routes: [ownRoute] }),
+    hintsFor([tasmota], { user: "brewer" }),
   ]);
-});
-
-test("a family with routes gets no hint", async () => {
-  const { broker, retain } = await startHouse();
-  await retain("tasmota/discovery/020000AABB01/config", "{}");
-  await retain("ispindel/float/gravity", "1");
-  const plexus = quietPlexus();
-  const incidents = incidentsOf(plexus, "device-ignored");
-  plexus.infuse(await openGanglion(`${broker.url}?discover`, { routes: tasmotaRoutes() }));
-  await expectSoon(() => incidents).toEqual([expect.stringMatching(/^an iSpindel/)]);
+  const hinted = await Promise.all([
+    hintsFor([tasmota, "ispindel/float/gravity"]),
+    hintsFor(["shellies/shelly1-A1/online"]),
+    hintsFor(["shellyplus1-a1/online"]),
+    hintsFor([tasmota, "ispindel/float/gravity"], { routes: tasmotaRoutes() }),
+  ]);
+  await expectSoon(() => hinted).toEqual(
+    ["a Tasmota", "a Shelly", "a Shelly", "an iSpindel"].map((what) => [
+      expect.stringMatching(new RegExp(`^${what} has published on .*write \\?devices$`)),
+    ]),
+  );
+  expect(silent).toEqual([[], [], []]);
 });

@@ -13,7 +13,9 @@ import {
 import { entityRoutesFor } from "./firmwares.ts";
 
 const [beer, wort] = ["00000566CC39", "0000059352D4"];
-const settle = () => new Promise((resolve) => setImmediate(resolve));
+async function settle() {
+  for (const _ of [1, 2]) await new Promise((resolve) => setImmediate(resolve));
+}
 
 function start({ routes = [], limitMs = Infinity, options = {} } = {}) {
   const scene = startAdapter(
@@ -91,9 +93,10 @@ describe("keys", () => {
     expect(await values()).toMatchObject({ "shelly/uni/ext_temperature:0/ext_temperature": 10 });
     report("28a1", 10);
     report("28b2", 18);
-    report("28a1", 999);
+    report("28a1", 11);
+    report(undefined, 999);
     expect(await values()).toEqual({
-      "shelly/uni/probe-28a1/ext_temperature": { stale: 10 },
+      "shelly/uni/probe-28a1/ext_temperature": { stale: 11 },
       "shelly/uni/probe-28b2/ext_temperature": 18,
     });
   });
@@ -272,7 +275,9 @@ describe("status requests", () => {
     for (const each of ["garage", "chiller"]) replay(`${each}/online`, "true");
     expect(await after(1_000)).toEqual([["shellies/command", "announce"]]);
     send("chiller/announce", { id: name, gen: 3 });
-    send("garage/announce", "hello");
+    send("shellies/announce", { id: name, gen: 3 });
+    send("garage/online", "true");
+    send("garage/announce", { gen: 2 });
     send("garage/status/door", { gen: 2 });
     expect(await after(1_000)).toEqual([statusRequest("chiller")]);
     expect(await after(300_000)).toEqual([statusRequest("chiller")]);
@@ -303,6 +308,29 @@ describe("status requests", () => {
     expect([attemptCount, incidents]).toEqual([2, [expect.stringContaining(`"${name}/rpc"`)]]);
   });
 
+  test.each([
+    [["a"], ["a", "a", "b", "c", "d"]],
+    [
+      ["b", "c", "d"],
+      ["a", "b", "a", "b", "a", "c", "a", "a"],
+    ],
+  ])("a broker that ends the connection at %j is asked for %j", async (forbidden, expected) => {
+    const { replay, after, broker, setConnected } = start();
+    const attempts = [];
+    broker.publish = async (topic) => {
+      attempts.push(/shelly-(.)/.exec(topic)[1]);
+      if (!forbidden.includes(attempts.at(-1))) return;
+      setConnected(false);
+      throw new Error("the connection was lost");
+    };
+    for (let count = 0; count < 5 && attempts.length < expected.length; count++) {
+      setConnected(true);
+      for (const each of "abcd") replay(`shelly-${each}/online`, "true");
+      await after(1_000);
+    }
+    expect(attempts).toEqual(expected);
+  });
+
   test("a passive program, a closed adapter and released routes ask nothing", async () => {
     const [passive, closed] = [start({ options: { watches: "messages" } }), start()];
     const released = startRoutes([...tasmotaRoutes(), ...shellyRoutes()]);
@@ -329,6 +357,12 @@ describe("the included routes", () => {
       expect.stringContaining(`DS18B20-1" was DS18B20-${beer}, and is now DS18B20-${wort}`),
       expect.stringContaining("DS18B20-2"),
     ]);
+  });
+
+  test("skip a Shelly's status that is no reply to a request", () => {
+    const { send, dropped } = startRoutes(shellyRoutes());
+    send("plug/status/rpc", { result: status });
+    expect(dropped).toEqual({ unclaimed: 1 });
   });
 
   test("report the same for a first Shelly, and give no value for the ids", async () => {

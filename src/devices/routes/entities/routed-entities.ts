@@ -3,7 +3,12 @@
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
 import { entitiesMax } from "../../discovery/limits.ts";
 import { Reading } from "../../discovery/types.ts";
-import { type Firmware, type FirmwareMessage, firmwareOf } from "../devices/firmware.ts";
+import {
+  type Family,
+  type Firmware,
+  type FirmwareMessage,
+  firmwareOf,
+} from "../devices/firmware.ts";
 import type { HydrometerReading } from "../devices/ispindel.ts";
 import type { RelayState, SensorReading } from "../devices/neurons.ts";
 import type { Route } from "../route.ts";
@@ -20,16 +25,24 @@ interface Relays {
   readonly isListed: boolean;
 }
 
+/** A Shelly of the first generation sends each probe by number, and again with its id. */
+interface Probes {
+  /** The keys that it has until its first id arrives. */
+  readonly numberedKeys: Set<string>;
+  /** By numbered sensor: the probe that last had this number. */
+  readonly names: Map<string, string>;
+}
+
 /** Far more than the probes of one bus. */
-const numberedKeysMax = 64;
+const probesMax = 64;
 
 export class RoutedEntities {
   readonly #keys: RoutedKeys;
   readonly #requests: StatusRequests;
   /** By `deviceId`. */
   readonly #relays = new Map<string, Relays>();
-  /** By `deviceId`: the keys of its numbered probes, until it has sent a probe's id. */
-  readonly #numberedKeys = new Map<string, Set<string> | "has ids">();
+  /** By `deviceId`. */
+  readonly #probes = new Map<string, Probes>();
 
   constructor(keys: RoutedKeys, requests: StatusRequests) {
     this.#keys = keys;
@@ -92,32 +105,37 @@ export class RoutedEntities {
   ): PresentedEntity[] {
     if (readings.length === 0) return [];
     const names = probes?.namesIn(message);
-    return readings.flatMap((reading) => {
-      const probe = names?.get(reading.sensor);
-      const entity = sensorEntity(family, reading, probe);
-      if (!probes?.numbered.test(reading.sensor)) return [entity];
-      const deviceId = `${family}/${reading.device}`;
-      if (probe !== undefined) this.#noteIds(deviceId);
-      return probe !== undefined || this.#admitNumbered(deviceId, entity.value.entity)
-        ? [entity]
-        : [];
-    });
-  }
-
-  /** A Shelly of the first generation sends each probe by number, and again with its id. */
-  #noteIds(deviceId: string): void {
-    const numbered = this.#numberedKeys.get(deviceId);
-    if (numbered === "has ids") return;
-    for (const key of numbered ?? []) this.#keys.withdrawKey(Reading, key);
-    evictOldest(this.#numberedKeys.set(deviceId, "has ids"), entitiesMax);
+    return readings.flatMap((reading) =>
+      probes?.numbered.test(reading.sensor)
+        ? this.#probeEntities(family, reading, names?.get(reading.sensor))
+        : sensorEntity(family, reading, undefined),
+    );
   }
 
   /** A probe keeps its number only if its device sends no ids. */
-  #admitNumbered(deviceId: string, key: string): boolean {
-    const numbered = this.#numberedKeys.get(deviceId) ?? new Set<string>();
-    if (numbered === "has ids") return false;
-    evictOldest(numbered.add(key), numberedKeysMax);
-    evictOldest(this.#numberedKeys.set(deviceId, numbered), entitiesMax);
-    return true;
+  #probeEntities(
+    family: Family,
+    reading: SensorReading,
+    probe: string | undefined,
+  ): PresentedEntity[] {
+    const deviceId = `${family}/${reading.device}`;
+    const known = this.#probes.get(deviceId) ?? { numberedKeys: new Set(), names: new Map() };
+    evictOldest(this.#probes.set(deviceId, known), entitiesMax);
+    const { numberedKeys, names } = known;
+    if (probe !== undefined) {
+      for (const key of numberedKeys) this.#keys.withdrawKey(Reading, key);
+      numberedKeys.clear();
+      evictOldest(names.set(reading.sensor, probe), probesMax);
+      return [sensorEntity(family, reading, probe)];
+    }
+    if (names.size === 0) {
+      const entity = sensorEntity(family, reading, undefined);
+      evictOldest(numberedKeys.add(entity.value.entity), probesMax);
+      return [entity];
+    }
+    // The number may have passed to another probe, so it can make a key stale, but gives it no value.
+    const last = names.get(reading.sensor);
+    const hasFailed = last !== undefined && Number.isNaN(reading.value);
+    return hasFailed ? [sensorEntity(family, reading, last)] : [];
   }
 }

@@ -3,19 +3,15 @@
 import type { DeviceHost } from "../../../ganglion/mqtt/devices.ts";
 import type { Clock, ClockTimer } from "../../../io/clock.ts";
 import { evictOldest } from "../../../util/collections/evict-oldest.ts";
-import { because } from "../../../util/text/failure-reason.ts";
-import type { Message } from "../../discovery/definition.ts";
 import { entitiesMax } from "../../discovery/limits.ts";
 import { quoted } from "../../discovery/template/values.ts";
 import type { Firmware, FirmwareMessage, StatusProtocol } from "../devices/firmware.ts";
+import { failuresMax, RequestQueue } from "./request-queue.ts";
 
 /** Tasmota reports that it is online before it has subscribed. */
 const firstDelayMs = 1_000;
 const intervalMsMin = 500;
 const intervalMsMax = 300_000;
-/** A broker may end the connection at each forbidden request. One failure may be an outage. */
-const failuresMax = 2;
-const encoder = new TextEncoder();
 
 interface Device {
   readonly name: string;
@@ -37,8 +33,7 @@ export class StatusRequests {
   readonly #clock: Clock;
   /** By name. */
   readonly #devices = new Map<Firmware, Map<string, Device>>();
-  /** By topic: how often in a row the broker has not taken a request. */
-  readonly #failures = new Map<string, number>();
+  readonly #queue: RequestQueue;
   /** One broadcast serves all devices that have come online since it was planned. */
   #broadcastTimer: ClockTimer | undefined;
   #intervalMs = intervalMsMax;
@@ -47,6 +42,7 @@ export class StatusRequests {
   constructor(host: DeviceHost, clock: Clock) {
     this.#host = host;
     this.#clock = clock;
+    this.#queue = new RequestQueue(host);
   }
 
   /** A device stays fresh even if one request or reply is lost. */
@@ -59,6 +55,8 @@ export class StatusRequests {
   notePresence(firmware: Firmware, name: string, isOnline: boolean): void {
     const device = this.#deviceOf(firmware, name);
     if (device === undefined) return;
+    // Another kind of device may repeat its presence as a heartbeat.
+    if (isOnline && device.isOnline && !device.isIdentified) return;
     reset(device);
     if (!isOnline) return;
     device.isOnline = true;
@@ -92,12 +90,14 @@ export class StatusRequests {
   /** The next connection replays the presence of each device. */
   connectionLost(): void {
     for (const device of this.#all()) reset(device);
+    this.#queue.clear();
     this.#broadcastTimer?.cancel();
     this.#broadcastTimer = undefined;
   }
 
   close(): void {
     this.#isClosed = true;
+    this.#queue.close();
     this.connectionLost();
   }
 
@@ -142,20 +142,24 @@ export class StatusRequests {
 
   #ask(device: Device): void {
     const { name, protocol } = device;
-    const requests = protocol.requestsOf(name);
     device.timer = undefined;
     device.askedMs = this.#clock.nowMs();
-    if (!this.#maySend(requests)) return;
     if (device.unansweredCount >= failuresMax) {
       const what = `${quoted(name)} is online, but has not replied to ${failuresMax} requests for its state`;
       const message = `${what}, and is not asked again until it reports or reconnects; ${protocol.repeated?.remedy}`;
       this.#host.report({ kind: "status-request-failed", message });
       return;
     }
-    device.unansweredCount += 1;
-    this.#plan(device);
-    void this.#send(requests).then((isSent) => {
-      if (isSent && device.isOnline) device.wasAsked = true;
+    this.#queue.add(protocol.requestsOf(name), protocol, {
+      sending: () => {
+        device.unansweredCount += 1;
+      },
+      ended: (isSent) => {
+        if (!device.isOnline || device.askedMs === undefined) return;
+        if (isSent) device.wasAsked = true;
+        else device.unansweredCount = 0;
+        this.#plan(device);
+      },
     });
   }
 
@@ -164,34 +168,9 @@ export class StatusRequests {
     this.#broadcastTimer = this.#clock.startTimer(firstDelayMs, () => {
       this.#broadcastTimer = undefined;
       const isNeeded = this.#all().some(({ isOnline, isIdentified }) => isOnline && !isIdentified);
-      const requests = [identification.broadcast];
-      if (isNeeded && this.#maySend(requests)) void this.#send(requests);
+      if (isNeeded) this.#queue.add([identification.broadcast], identification);
     });
     this.#broadcastTimer.unref();
-  }
-
-  #maySend([first]: readonly Message[]): boolean {
-    if (first === undefined || this.#host.sender.isPassive()) return false;
-    return (this.#failures.get(first.topic) ?? 0) < failuresMax;
-  }
-
-  /** @param requests All have the same topic. @returns Whether the broker has taken them. */
-  async #send(requests: readonly Message[]): Promise<boolean> {
-    const topic = requests[0]?.topic ?? "";
-    try {
-      for (const { payload } of requests)
-        await this.#host.broker.publish(topic, encoder.encode(payload));
-      this.#failures.delete(topic);
-      return true;
-    } catch (cause) {
-      const count = (this.#failures.get(topic) ?? 0) + 1;
-      evictOldest(this.#failures.set(topic, count), entitiesMax);
-      if (count !== failuresMax || this.#isClosed) return false;
-      const what = because(`${failuresMax} requests for a device's state have failed`, cause);
-      const message = `${what}; permit this program to publish on ${quoted(topic)}, and restart it`;
-      this.#host.report({ kind: "status-request-failed", message, cause });
-      return false;
-    }
   }
 }
 
