@@ -175,7 +175,8 @@ export class FailSafe<T extends boolean | number | string> implements Disposable
       if (cause instanceof ClosedError) this.close();
       if (signal.aborted) return this.#status;
       const isUnanswered = cause instanceof NoAnswerError;
-      const why = "no program with ?discover or routes replies, or it does not support fallbacks";
+      const why =
+        "no program with ?devices, ?discover or routes replies, or it does not support fallbacks";
       this.#setStatus("not-armed", isUnanswered ? why : reasonOf(cause));
       // Only plexo 0.3 executes a plain command with a fallback, so a newer adapter sends no late one.
       const plain = value === fallback ? { entity, value } : { entity, value, fallback };
