@@ -51,6 +51,13 @@ export async function freeBytesBeside(path: string): Promise<number> {
   return disk.bsize * (process.geteuid?.() === 0 ? disk.bfree : disk.bavail);
 }
 
+/** The size of the disk of `path`. Infinite if the file system does not tell. */
+export async function diskBytesBeside(path: string): Promise<number> {
+  const disk = await statfs(dirname(path)).catch(() => undefined);
+  if (disk === undefined || disk.blocks === 0) return Number.POSITIVE_INFINITY;
+  return disk.bsize * disk.blocks;
+}
+
 export async function removeFile(path: string): Promise<void> {
   await rm(path, { force: true });
 }

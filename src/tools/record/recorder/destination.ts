@@ -3,6 +3,7 @@
 import { lockFileName } from "../../../io/file-name-lock.ts";
 import {
   checkDirectoryOf,
+  diskBytesBeside,
   exists,
   freeBytesBeside,
   pathsBeside,
@@ -13,10 +14,9 @@ import { explainSystemError, hasErrorCode } from "../../../io/system-error.ts";
 import { PlexoError, StoreError, UsageError } from "../../../util/errors.ts";
 import { magic } from "../file/layout.ts";
 import { parsePartPath, partPath } from "../file/part-names.ts";
+import { DeletedDays } from "./deleted-days.ts";
+import { DiskShare, type Usage } from "./disk-share.ts";
 import { partBytesMin, type Settings } from "./options.ts";
-
-/** With a total limit, a small disk keeps room for three parts of at least this size. */
-const reserveBytes = 64e6;
 
 export class Destination {
   /** As in the settings, or a tenth of a disk that is too small for the total limit. */
@@ -26,8 +26,8 @@ export class Destination {
   readonly #settings: Settings;
   readonly #release: () => void;
   #lastNumber = 0;
-  /** The largest total in this run. */
-  #peakBytes = 0;
+  readonly #share: DiskShare;
+  readonly #deletedDays: DeletedDays;
   #hasWarned = false;
   /** The sizes of finished parts, so that thousands of them are not read again for each new one. */
   readonly #sizes = new Map<string, number>();
@@ -36,6 +36,8 @@ export class Destination {
     this.#settings = settings;
     this.#release = release;
     this.partBytesMax = settings.partBytesMax;
+    this.#share = new DiskShare(settings.totalBytesMax);
+    this.#deletedDays = new DeletedDays(settings);
   }
 
   /** @throws {StoreError} if another recorder has the name. @throws {UsageError} if it is taken. */
@@ -91,12 +93,21 @@ export class Destination {
       parts.shift();
     }
     const sizes = await this.#measure(parts);
-    const roomBytes = sum(sizes) + (await freeBytesBeside(path));
-    if (totalBytesMax !== Number.POSITIVE_INFINITY && roomBytes < totalBytesMax) {
-      this.#warnOfRoom(roomBytes);
-      this.partBytesMax = Math.min(this.partBytesMax, Math.max(roomBytes / 10, 5 * partBytesMin));
-    }
+    if (totalBytesMax === Number.POSITIVE_INFINITY) return [...sizes.keys()];
+    const usage = await this.#usageOf(sizes, 0);
+    this.#fitParts(usage);
+    this.#share.start({ ...usage, partBytes: this.partBytesMax }, await diskBytesBeside(path));
+    const roomBytes = usage.totalBytes + usage.freeBytes;
+    if (roomBytes < totalBytesMax && !this.#share.isFullSinceStart) this.#warnOfRoom(roomBytes);
     return [...sizes.keys()];
+  }
+
+  #fitParts({ totalBytes, freeBytes }: Usage): void {
+    const { partBytesMax, totalBytesMax } = this.#settings;
+    const roomBytes = totalBytes + freeBytes;
+    const fittingBytes = Math.max(roomBytes / 10, 5 * partBytesMin);
+    this.partBytesMax =
+      roomBytes < totalBytesMax ? Math.min(partBytesMax, fittingBytes) : partBytesMax;
   }
 
   /** Makes room for a whole part, and returns its path. No part may be open. */
@@ -128,23 +139,27 @@ export class Destination {
     this.#lastNumber = Math.max(this.#lastNumber, parts.at(-1)?.number ?? 0);
     if (totalBytesMax === Number.POSITIVE_INFINITY) return;
     const sizes = await this.#measure(parts);
-    let totalBytes = sum(sizes);
-    this.#peakBytes = Math.max(this.#peakBytes, totalBytes);
-    const largest = [...sizes.values()].reduce((one, other) => Math.max(one, other), reserveBytes);
-    // For the next part, and for the copy that packs the previous one.
-    const wantedBytes = 3 * Math.min(freeBytes, largest);
-    const diskBytesMax = totalBytes + (await freeBytesBeside(path)) - wantedBytes;
-    for (const [oldest, size] of sizes) {
-      // A program that keeps filling the disk must not cost the whole log.
-      const yields =
-        isLogger && totalBytes > diskBytesMax && totalBytes - size >= this.#peakBytes / 2;
-      if ((totalBytes + freeBytes <= totalBytesMax && !yields) || sizes.size === 1) return;
-      if (totalBytes + freeBytes <= totalBytesMax) this.#warnOfRoom(Math.max(0, diskBytesMax));
-      await this.beforeDeletion?.(oldest);
-      // Checked again, because months may have passed.
-      if ((await sizeIfStartsWith(oldest, magic)) !== undefined) await removeFile(oldest);
-      sizes.delete(oldest);
-      totalBytes -= size;
+    const usage = await this.#usageOf(sizes, freeBytes);
+    const wasFull = this.#share.isFullSinceStart;
+    const { bytesMax, bytesMin } = this.#share.decide(usage);
+    // The parts were fitted to a room that another program had taken.
+    if (wasFull && !this.#share.isFullSinceStart) this.#fitParts(usage);
+    let { totalBytes } = usage;
+    try {
+      for (const [oldest, size] of sizes) {
+        const isWithinLimit = totalBytes + freeBytes <= totalBytesMax;
+        const yields = isLogger && totalBytes > bytesMax && totalBytes - size >= bytesMin;
+        if ((isWithinLimit && !yields) || sizes.size === 1) return;
+        await this.beforeDeletion?.(oldest);
+        if (isWithinLimit) {
+          this.#warnOfRoom(Math.max(0, bytesMax));
+          await this.#deletedDays.add(oldest, () => removePart(oldest));
+        } else await removePart(oldest);
+        sizes.delete(oldest);
+        totalBytes -= size;
+      }
+    } finally {
+      this.#deletedDays.report();
     }
   }
 
@@ -162,6 +177,12 @@ export class Destination {
     );
   }
 
+  async #usageOf(sizes: ReadonlyMap<string, number>, partBytes: number): Promise<Usage> {
+    const largestPartBytes = [...sizes.values()].reduce((one, other) => Math.max(one, other), 0);
+    const freeBytes = await freeBytesBeside(this.#settings.path);
+    return { totalBytes: sum(sizes), largestPartBytes, partBytes, freeBytes };
+  }
+
   async #measure(parts: readonly { path: string }[]): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
     for (const { path } of parts) {
@@ -173,6 +194,13 @@ export class Destination {
     for (const path of this.#sizes.keys()) if (!sizes.has(path)) this.#sizes.delete(path);
     return sizes;
   }
+}
+
+/** @returns False if the file is no longer a part. Months may have passed since it was measured. */
+async function removePart(path: string): Promise<boolean> {
+  if ((await sizeIfStartsWith(path, magic)) === undefined) return false;
+  await removeFile(path);
+  return true;
 }
 
 function sum(sizes: ReadonlyMap<string, number>): number {

@@ -23,7 +23,7 @@ export interface RecorderOptions {
   readonly totalBytesMax?: number | undefined;
   /** Writes to the disk this often. A longer time spares an SD card, and a crash loses more. Default: 500. */
   readonly flushMs?: number | undefined;
-  /** Called when the disk is full or too small, or a part cannot be packed. Default: prints a warning. */
+  /** Called when the disk is full or too small, parts are deleted for that reason, or a part cannot be packed. Default: prints a warning. */
   readonly onWarning?: ((text: string) => void) | undefined;
   /** Holds only the events of this last period, in memory, and writes them when `save` is called. */
   readonly lastMs?: number | undefined;

@@ -27,6 +27,7 @@ import { needs } from "../../../support/platform.ts";
 import { eventsOf, message, startMs } from "../../../support/recording-files.ts";
 
 const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
 let folder;
 let path;
 let warnings;
@@ -53,6 +54,9 @@ const range = (count, from = 0) => Array.from({ length: count }, (_, at) => from
 const open = (options) => createRecorder({ path, onWarning: (w) => warnings.push(w), ...options });
 const sizes = () => readdirSync(folder).map((name) => statSync(join(folder, name)).size);
 const noise = (sequence) => message(sequence, { sequence, payload: randomBytes(1_000) });
+const dayOfNoise = (day) => message(day * dayMs, { sequence: day, payload: randomBytes(10_000) });
+const dateOf = (day) => new Date(startMs + day * dayMs).toISOString().slice(0, 10);
+const deleted = (first, last) => `from ${dateOf(first)} to ${dateOf(last)} (UTC), were deleted`;
 const messagesOf = async (file) => (await eventsOf(file)).filter(({ kind }) => kind === "message");
 const infoOf = async (file) => (await openRecording(file, { verify: true })).info;
 
@@ -83,15 +87,15 @@ async function writeSlowly(number, events, packing) {
   return partPath(path, number);
 }
 
-function mountDisk(context) {
+function mountDisk(context, size = "600k") {
   needs("Linux", context);
-  const mount = () => spawnSync("mount", ["-t", "tmpfs", "-o", "size=600k", "tmpfs", folder]);
+  const mount = () => spawnSync("mount", ["-t", "tmpfs", "-o", `size=${size}`, "tmpfs", folder]);
   context.skip(process.getuid() !== 0 || mount().status !== 0, "needs root, to mount a tmpfs");
 }
 
 function fillDisk() {
   const other = join(folder, "other");
-  expect(() => writeFileSync(other, Buffer.alloc(1e6), { flag: "a" })).toThrow("ENOSPC");
+  expect(() => writeFileSync(other, Buffer.alloc(1e7), { flag: "a" })).toThrow("ENOSPC");
   return () => rmSync(other);
 }
 
@@ -201,7 +205,10 @@ test("a full disk pauses the logger, which deletes nothing and counts exactly wh
 test("a limit that exceeds the disk gets a warning, and the oldest parts make room in time", async (context) => {
   mountDisk(context);
   const status = await recordAll({ totalBytesMax: 20e9 }, range(1_500).map(noise));
-  expect(warnings).toEqual([expect.stringMatching(/room for 0.6 MB .* limit of 20000.0 MB/)]);
+  expect(warnings).toEqual([
+    expect.stringMatching(/room for 0.6 MB .* limit of 20000.0 MB/),
+    expect.stringContaining(deleted(0, 0)),
+  ]);
   expect(status).toMatchObject({ messageCount: 1_500, lostCount: 0 });
   const numbers = (await messagesOf(path)).map(({ sequence }) => sequence);
   expect(numbers.length).toBeGreaterThan(300);
@@ -284,7 +291,71 @@ test("parts that give way to another program are not deleted silently", async (c
   for (const number of range(300)) await recorder.write(noise(number));
   await recorder.close();
   expect(readdirSync(folder)).not.toContain(partPath("log", 1));
-  expect(warnings).toEqual([expect.stringContaining("will be deleted sooner")]);
+  expect(warnings).toEqual([
+    expect.stringContaining("will be deleted sooner"),
+    expect.stringContaining(deleted(0, 0)),
+  ]);
+});
+
+/** Prunes as a paused logger does, while another program takes all room. */
+async function pruneWhileFull(destination) {
+  for (const _ of range(10)) {
+    fillDisk();
+    await destination.prune(destination.partBytesMax);
+  }
+}
+
+async function startLogger(options) {
+  const onWarning = (text) => warnings.push(text);
+  const destination = await Destination.claim(settingsOf({ path, onWarning, ...options }));
+  onTestFinished(() => destination.release());
+  await destination.recover();
+  return destination;
+}
+
+test.for(["while the logger runs", "before a restart"])(
+  "a disk that is filled %s costs a small log nothing",
+  async (when, context) => {
+    mountDisk(context, "3m");
+    await recordAll({ partMs: dayMs }, range(20).map(dayOfNoise));
+    if (when === "before a restart") fillDisk();
+    const destination = await startLogger({ totalBytesMax: 20e9 });
+    await destination.prune(destination.partBytesMax);
+    warnings = [];
+    await pruneWhileFull(destination);
+    expect([(await messagesOf(path)).length, warnings]).toEqual([20, []]);
+    rmSync(join(folder, "other"));
+    await destination.prune(destination.partBytesMax);
+    expect(destination.partBytesMax).toBeGreaterThan(300_000);
+  },
+);
+
+test("a larger log shrinks to a tenth of its room, and names the days that it deletes", async (context) => {
+  mountDisk(context, "1500k");
+  await recordAll({ partMs: dayMs }, range(20).map(dayOfNoise));
+  const destination = await startLogger({ totalBytesMax: 20e9 });
+  await destination.prune(destination.partBytesMax);
+  warnings = [];
+  await pruneWhileFull(destination);
+  const [{ sequence: firstDay }] = await messagesOf(path);
+  const logBytes = sizes().reduce((sum, size) => sum + size) - statSync(join(folder, "other")).size;
+  expect(logBytes / 150_000).toSatisfy((ratio) => ratio >= 1 && ratio < 1.1);
+  expect(warnings).toEqual([expect.stringContaining(deleted(0, firstDay - 1))]);
+});
+
+test("a log that was started on a full disk rotates once it has a little room", async (context) => {
+  mountDisk(context, "8m");
+  await recordAll({ partMs: dayMs }, range(5).map(dayOfNoise));
+  fillDisk();
+  const recorder = await open({ totalBytesMax: 20e9 });
+  await expect.poll(() => warnings).toEqual([expect.stringContaining("is full")]);
+  const other = join(folder, "other");
+  truncateSync(other, statSync(other).size - 500_000);
+  const events = range(1_000).map((n) => ({ ...noise(n), timeMs: startMs + 5 * dayMs + n }));
+  for (const event of events) await recorder.write(event);
+  await recorder.close();
+  expect(recorder.status).toMatchObject({ messageCount: 1_000, lostCount: 0 });
+  expect(warnings.join()).toContain(`from ${dateOf(0)} to`);
 });
 
 test("the name of a new part is synced, and so is that of its packed copy", async (context) => {

@@ -1,0 +1,64 @@
+/** Decides how far a logger shrinks when its disk is short of room. It does no I/O. */
+
+/** A small disk keeps room for three parts of at least this size. */
+const reserveBytes = 64e6;
+
+/** The log and its disk, at one moment. */
+export interface Usage {
+  readonly totalBytes: number;
+  readonly largestPartBytes: number;
+  /** The size of the next part. */
+  readonly partBytes: number;
+  readonly freeBytes: number;
+}
+
+export interface Share {
+  /** With more, the log leaves the disk less than its reserve. */
+  readonly bytesMax: number;
+  /** The log never shrinks below this. It pauses when the disk is full. */
+  readonly bytesMin: number;
+}
+
+export class DiskShare {
+  readonly #limitBytes: number;
+  /** The largest total in this run. */
+  #peakBytes = 0;
+  /** The most room that the log has had in this run. */
+  #bestRoomBytes = 0;
+  /** The size of a disk that was full at the start, until it has room. Otherwise 0. */
+  #fullDiskBytes = 0;
+
+  constructor(limitBytes: number) {
+    this.#limitBytes = limitBytes;
+  }
+
+  /** True while the room that the log normally has is unknown. */
+  get isFullSinceStart(): boolean {
+    return this.#fullDiskBytes > 0;
+  }
+
+  /**
+   * A logger leaves room for three parts, so less than one is the work of another program. The log
+   * may normally have the whole disk then.
+   */
+  start(usage: Usage, diskBytes: number): void {
+    if (usage.freeBytes < wantedBytesOf(usage) / 3) this.#fullDiskBytes = diskBytes;
+  }
+
+  decide(usage: Usage): Share {
+    const { totalBytes, freeBytes } = usage;
+    const wantedBytes = wantedBytesOf(usage);
+    this.#peakBytes = Math.max(this.#peakBytes, totalBytes);
+    this.#bestRoomBytes = Math.max(this.#bestRoomBytes, totalBytes + freeBytes);
+    if (wantedBytes > 0 && freeBytes >= wantedBytes) this.#fullDiskBytes = 0;
+    const roomBytes = Math.max(this.#bestRoomBytes, this.#fullDiskBytes);
+    // A small log has not filled the disk, and a program that keeps filling it must not cost all.
+    const bytesMin = Math.max(Math.min(roomBytes, this.#limitBytes) / 10, this.#peakBytes / 2);
+    return { bytesMax: totalBytes + freeBytes - wantedBytes, bytesMin };
+  }
+}
+
+/** For the next part, and for the copy that packs the previous one. */
+function wantedBytesOf({ partBytes, largestPartBytes }: Usage): number {
+  return 3 * Math.min(partBytes, Math.max(largestPartBytes, reserveBytes));
+}
