@@ -1,8 +1,9 @@
 /** The file of last values beside a log; see docs/protocols/last-values.md. */
 import { Buffer } from "node:buffer";
-import { readFile, writeFile } from "node:fs/promises";
-import { promisify } from "node:util";
-import { gunzip, gzip } from "node:zlib";
+import { createReadStream } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
+import { createGunzip, createGzip } from "node:zlib";
 import type { SchemaText } from "../../../../codec/schema.ts";
 import { flushEntry } from "../../../../io/durable-file.ts";
 import { fileExists } from "../../../../io/large-file.ts";
@@ -10,9 +11,11 @@ import { renameRetrying } from "../../../../io/rename.ts";
 import type { KeptDescription } from "../../../../plexus/network/description.ts";
 import type { Removal } from "../../../../server/catalog/last-values.ts";
 import { obtain } from "../../../../util/collections/obtain.ts";
+import { jsonPiecesOf, parseJsonPieces } from "./json-pieces.ts";
 import type { LastValue } from "./table.ts";
 
 const version = 1;
+const zlibOptions = { chunkSize: 262_144 };
 
 /** What held at one place in the log. */
 export interface Saved {
@@ -24,8 +27,8 @@ export interface Saved {
   readonly removals: readonly Removal[];
 }
 
-interface StoredValue extends Omit<LastValue, "payload" | "schema"> {
-  readonly payload: string;
+/** Its payload is base64 only in the file, because strings take room in the heap. */
+interface StoredValue extends Omit<LastValue, "schema"> {
   readonly schema: number | undefined;
 }
 
@@ -43,11 +46,14 @@ export function savedPathOf(logPath: string): string {
 export async function readSaved(path: string): Promise<Saved | undefined> {
   if (!(await fileExists(path))) return undefined;
   // "as": gzip has a checksum, and the version is checked next.
-  const stored = JSON.parse(String(await promisify(gunzip)(await readFile(path)))) as Stored;
+  const stored = (await pipeline(
+    createReadStream(path),
+    createGunzip(zlibOptions),
+    (chunks: AsyncIterable<Buffer>) => parseJsonPieces(chunks, decodePayload),
+  )) as Stored;
   if (stored.version !== version) throw new TypeError(`its version is not ${version}`);
   const values = stored.values.map((value) => ({
     ...value,
-    payload: new Uint8Array(Buffer.from(value.payload, "base64")),
     schema: value.schema === undefined ? undefined : stored.schemas[value.schema],
   }));
   return { ...stored, values };
@@ -56,16 +62,33 @@ export async function readSaved(path: string): Promise<Saved | undefined> {
 /** Replaces the file atomically. Calls must not overlap. */
 export async function writeSaved(path: string, saved: Saved): Promise<void> {
   const indexes = new Map<SchemaText, number>();
+  // Copies, because a clock step during the write changes the times.
   const values = saved.values.map((value) => ({
     ...value,
-    payload: Buffer.from(value.payload).toString("base64"),
     schema: value.schema && obtain(indexes, value.schema, () => indexes.size),
   }));
-  const stored: Stored = { version, ...saved, schemas: [...indexes.keys()], values };
-  const bytes = await promisify(gzip)(JSON.stringify(stored));
+  const removals = saved.removals.map((removal) => ({ ...removal }));
+  const { partNumber, timeMs, types } = saved;
+  const pieces = jsonPiecesOf(
+    { version, partNumber, timeMs },
+    { types, schemas: indexes.keys(), values: encodePayloads(values), removals },
+  );
   // The name is fixed, so that power cuts leave at most one such file.
   const temporaryPath = `${path}.new`;
-  await writeFile(temporaryPath, bytes, { mode: 0o600, flush: true });
+  await pipeline(pieces, createGzip(zlibOptions), (chunks) =>
+    writeFile(temporaryPath, chunks, { mode: 0o600, flush: true }),
+  );
   await renameRetrying(temporaryPath, path);
   await flushEntry(path);
+}
+
+function* encodePayloads(values: readonly StoredValue[]): Generator<object> {
+  for (const value of values)
+    yield { ...value, payload: Buffer.from(value.payload).toString("base64") };
+}
+
+function decodePayload(element: unknown): unknown {
+  if (typeof element !== "object" || element === null) return element;
+  if (!("payload" in element) || typeof element.payload !== "string") return element;
+  return { ...element, payload: new Uint8Array(Buffer.from(element.payload, "base64")) };
 }

@@ -65,6 +65,7 @@ export class LastValueKeeper {
       this.#warn(`some last values of the log are not restored: ${reasonOf(cause)}`);
     await this.#read(this.#log).catch(fail);
     this.#table.endRun();
+    this.#reportEvicted("this start");
     await this.#restoreValues().catch(fail);
     await this.#saver.save().catch(() => {});
   }
@@ -236,16 +237,22 @@ export class LastValueKeeper {
     }
   }
 
+  #reportEvicted(start: string): void {
+    const { evictedCount, isLimitedByHeap } = this.#table;
+    if (evictedCount === 0) return;
+    this.#table.evictedCount = 0;
+    const remedy = isLimitedByHeap ? "; raise --max-old-space-size in NODE_OPTIONS" : "";
+    this.#warn(
+      `there are too many last values, so ${start} loses the oldest ${evictedCount}${remedy}`,
+    );
+  }
+
   /** @throws {StoreError} (rejects) */
   async #write(): Promise<void> {
     const [table, { removals }] = [this.#table, this.#view];
     evictOldest(removals, keptByBridge.keysMax);
     if (this.#log === undefined) return;
-    if (table.evictedCount > 0)
-      this.#warn(
-        `there are too many last values, so a restart loses the oldest ${table.evictedCount}`,
-      );
-    table.evictedCount = 0;
+    this.#reportEvicted("a restart");
     this.#unsavedCount = 0;
     this.#savedPartPath = this.#log.recorder.status.path;
     const path = savedPathOf(this.#log.path);

@@ -1,6 +1,7 @@
 /** The last value of each key, from the events of a monitor or a log. */
 import { Buffer } from "node:buffer";
 import { hostname } from "node:os";
+import { getHeapStatistics } from "node:v8";
 import type { SchemaText } from "../../../../codec/schema.ts";
 import { keyInField } from "../../../../core/neuron.ts";
 import type { KeptDescription } from "../../../../plexus/network/description.ts";
@@ -37,7 +38,9 @@ export interface LastValue {
 
 type Sender = Pick<LastValue, "senderName" | "isOwn" | "isOfProgram">;
 
-const { keysMax, bytesMax } = keptByBridge;
+const { keysMax } = keptByBridge;
+/** The console and the gateway decode restored values into the heap. */
+const bytesMax = Math.min(keptByBridge.bytesMax, getHeapStatistics().heap_size_limit / 3);
 const topicsMax = 10_000;
 /** The limits for messages whose type may turn out to be kept. */
 const early = { countMax: 1_024, payloadBytesMax: 65_536 };
@@ -49,6 +52,7 @@ export class LastValueTable {
   evictedCount = 0;
   /** False while a log is read, whose snapshots may only repeat old messages. */
   isLive = false;
+  #hasExceededBytes = false;
   readonly #serverName: string;
   /** By `idOf`, in the order of their last updates. */
   readonly #values = new Map<string, LastValue>();
@@ -58,6 +62,11 @@ export class LastValueTable {
 
   constructor(serverName: string) {
     this.#serverName = serverName;
+  }
+
+  /** True if a larger heap would hold more values. */
+  get isLimitedByHeap(): boolean {
+    return bytesMax < keptByBridge.bytesMax && this.#hasExceededBytes;
   }
 
   /** Without the site's settings, which have a store. */
@@ -84,6 +93,7 @@ export class LastValueTable {
     this.delete(id);
     this.#values.set(id, value);
     this.byteCount += id.length + value.payload.length;
+    this.#hasExceededBytes ||= this.byteCount > bytesMax;
     while (this.#values.size > keysMax || this.byteCount > bytesMax) {
       evictOldest(this.#values, Math.max(0, this.#values.size - 1), (oldest) => {
         this.delete(oldest);
