@@ -202,6 +202,21 @@ test("an unrelated class is reported only if it has or inherits methods", async 
   expect(await lossesOf(anyJson, [new Data(), new Keg()])).toEqual(["Keg"]);
 });
 
+test("a neuron without a class reports nested instances, but not the root", async () => {
+  class Keg {
+    spare: Keg | null = null;
+    drain(): void {}
+  }
+  const neuron = new Neuron<unknown>("Stock", "dev", jsonCodec());
+  const report = vi.fn<(incident: { message: string }) => void>();
+  for (const value of [new Keg(), Object.assign(new Keg(), { spare: new Keg() })])
+    checkClasses(neuron, value, encodeValue(neuron, value), { report });
+  await Promise.resolve();
+  expect(report.mock.calls).toMatchObject([
+    [{ message: expect.stringContaining('Keg in "spare"') }],
+  ]);
+});
+
 test("the incident says how to keep the class", async () => {
   const neuron = new Neuron<unknown>(Alarm, "dev", anyJson);
   const advice = await new Promise((resolve) => {

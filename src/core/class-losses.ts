@@ -45,7 +45,8 @@ export function checkClasses<T>(
   instances.plainValue = undefined;
   if (isPlain || !isObject(value) || isFlat(value, neuron.type) || !isStateless(neuron.codec))
     return;
-  if (!searchValue(neuron, value, bytes, false).needsComparison) return;
+  if (ArrayBuffer.isView(value) || !searchValue(neuron, value, bytes, false).needsComparison)
+    return;
   for (const loss of searchValue(neuron, value, bytes, true).losses)
     reportLostClass(neuron.name, loss, reporter);
 }
@@ -78,8 +79,10 @@ function searchValue<T>(
     // Receivers report an undecodable message.
   }
   try {
-    // `restore` gives the root the neuron's own class, or reports why it cannot.
-    if (classOf(value) === neuron.type) search.visitParts(value, received, "", 0);
+    // `restore` gives the root the neuron's own class, or reports why it cannot. A neuron without a
+    // class promises none there.
+    if (neuron.type === undefined || classOf(value) === neuron.type)
+      search.visitParts(value, received, "", 0);
     else search.visit(value, received, "", 0);
   } catch {
     // A getter that the codec does not read must not make the message fail.
