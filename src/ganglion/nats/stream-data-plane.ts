@@ -11,6 +11,7 @@ import { noRoomError } from "../../core/delivery.ts";
 import type { SubscribeState } from "../../core/ganglion.ts";
 import type { Impulse } from "../../core/impulse.ts";
 import { Origin } from "../../core/impulse-id.ts";
+import type { Incident } from "../../core/incident.ts";
 import { failureIncident } from "../../core/incident.ts";
 import { closeWithin } from "../../core/linger.ts";
 import type { Patience } from "../../core/queue.ts";
@@ -328,7 +329,17 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
       subject.endsWith(`.${this.#options.name}`)
     )
       return true;
-    return this.#publisher.refused(subject, cause);
+    return this.#isLastUpdate(subject) || this.#publisher.refused(subject, cause);
+  }
+
+  /** A consumer that ends saves its position if it may, and works without that. */
+  #isLastUpdate(subject: string): boolean {
+    const [, name] =
+      /^\$JS\..*?\bCONSUMER\.(?:DURABLE\.)?CREATE\.[^.]+\.([^.]+)/.exec(subject) ?? [];
+    if (name === undefined) return false;
+    return [...this.#consumers, ...this.#leaving].some(
+      (each) => each.isEnding && each.name === name,
+    );
   }
 
   flushed(signal?: AbortSignal): Promise<void> {
@@ -501,6 +512,11 @@ export class StreamDataPlane implements DataPlane, ConsumerOwner {
   /** For its consumers. */
   failed(what: string, cause: unknown): void {
     this.#owner.failed(what, cause);
+  }
+
+  /** For its consumers. */
+  report(incident: Incident): void {
+    this.#owner.report(incident);
   }
 
   /** For its consumers. */

@@ -82,6 +82,28 @@ test("a starting worker reports that retention has passed its service", async ()
   expect(incidents).toEqual([loss]);
 });
 
+test("clean restarts after a rare job report nothing, but a later loss is reported", async () => {
+  const { incidents, work, store, info, untilPolled, untilPulling } = await openShop();
+  let worker = await work();
+  await store(Order.name, 1);
+  await expect.poll(info).toMatchObject({ ack_floor: { consumer_seq: 1 } });
+  for (let restart = 0; restart < 2; restart++) {
+    await store("shop.Reading", 10);
+    await untilPolled();
+    await untilPulling();
+    await worker.close({ lingerMs: 60_000 });
+    await store("shop.Reading", 3);
+    worker = await work();
+  }
+  expect(incidents).toEqual([]);
+
+  await worker.close({ lingerMs: 60_000 });
+  await store(Order.name, 1);
+  await store("shop.Reading", 5);
+  await work();
+  expect(incidents).toEqual([loss]);
+});
+
 test("a busy worker reports once that retention has passed it", async () => {
   const { incidents, work, store, untilPolled } = await openShop();
   await work(() => new Promise(() => {}));

@@ -21,9 +21,13 @@ test("a distant worker names the round trip as the cause of its backlog", async 
     `nats://127.0.0.1:${port}?stream=SHOP&service=billing&from=all`,
   );
   const incidents: string[] = [];
-  worker.on("incident", ({ message }) => incidents.push(message));
+  worker.on("incident", ({ kind, message }) => incidents.push(`${kind} ${message}`));
   worker.react(Order, () => {});
   await expect
     .poll(() => incidents)
-    .toEqual([expect.stringMatching(/\d+ jobs are waiting.*round trips of \d+ ms.*concurrency/)]);
+    .toEqual([
+      expect.stringMatching(
+        /^slow-handler .*\d+ jobs are waiting.*round trips of \d+ ms.*concurrency/,
+      ),
+    ]);
 });

@@ -57,6 +57,21 @@ test("a user who may subscribe only to his own inbox can use a stream", async ()
   expect(incidents).toEqual([]);
 });
 
+test("a worker that may not change its consumer closes without an incident", async () => {
+  const server = await serverWith(
+    'publish: { deny: ["$JS.API.CONSUMER.CREATE.>", "$JS.API.CONSUMER.DURABLE.>"] }',
+  );
+  const creator = await join(server, { service: "billing" }, owner);
+  await creator.ganglion.react(countNeuron, () => {}).ready;
+  await creator.ganglion.close();
+  const { ganglion, incidents } = await join(server, { service: "billing" }, brewer);
+  await ganglion.react(countNeuron, () => {}).ready;
+  await ganglion.transmitRaw("dev.Other.json", new Uint8Array());
+  await ganglion.flush();
+  await ganglion.close();
+  expect(incidents).toEqual([]);
+});
+
 test.each(["$JS.ACK", "$JS.API.CONSUMER.MSG.NEXT"])(
   "an incident says that a stream needs %s",
   async (subject) => {

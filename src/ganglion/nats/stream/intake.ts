@@ -6,7 +6,6 @@
 import type { ConsumerInfo } from "@nats-io/jetstream";
 import { Alarm } from "../../../io/alarm.ts";
 import { systemClock } from "../../../io/clock.ts";
-import { TransportError } from "../../../util/errors.ts";
 import type { NatsLink } from "../link.ts";
 import { abandonedDelayMs, deliveriesMaxOf, signalsPerAckWait } from "./in-flight.ts";
 import { JobQueue, type StartedJob } from "./job-queue.ts";
@@ -26,6 +25,8 @@ export interface IntakeOwner {
   newInbox(): string;
   start(job: Job): StartedJob | undefined;
   failed(what: string, cause: unknown): void;
+  /** Nothing has failed, but jobs wait longer than they need to. */
+  slow(advice: string): void;
 }
 
 export class Intake {
@@ -146,12 +147,12 @@ export class Intake {
 
   #reportRoundTrip(roundTripMs: number, waitingCount: number): void {
     const isCapped = this.#jobs?.slotCount === this.#options.inFlightMax;
-    const cause = new TransportError(
-      `the worker spends most of its time on round trips of ${Math.round(roundTripMs)} ms to the server; ` +
+    this.#owner.slow(
+      `${waitingCount} jobs are waiting: ` +
+        `the worker spends most of its time on round trips of ${Math.round(roundTripMs)} ms to the server; ` +
         `use an async handler with a higher concurrency${isCapped ? " and inFlightMax" : ""}, ` +
         "or move the worker closer if its jobs must run in order",
     );
-    this.#owner.failed(`${waitingCount} jobs are waiting`, cause);
   }
 
   #watchWaiting(): void {

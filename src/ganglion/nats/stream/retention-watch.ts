@@ -19,6 +19,8 @@ const absenceMs = 2_500;
 const holdMsMax = 1_000;
 /** Further retries are not watched. Retention usually removes the earlier ones first. */
 const retriesMax = 4_096;
+/** The entry in a consumer's metadata for a position that the server does not report. */
+const reachedKey = "plexo.reached";
 const unreached = "messages that the service had not reached";
 
 export interface RetentionWatchOwner {
@@ -26,6 +28,8 @@ export interface RetentionWatchOwner {
   streamState(): Promise<StreamState | undefined>;
   /** Asks the server. Undefined if that fails. */
   info(): Promise<ConsumerInfo | undefined>;
+  /** Replaces the consumer's metadata. Does nothing if that fails, as before nats-server 2.10. */
+  setMetadata(metadata: Record<string, string>): Promise<unknown>;
   /** Whether the worker has an open pull request. */
   isPulling(): boolean;
   /** The worker may pull again. */
@@ -47,6 +51,8 @@ export class RetentionWatch {
   #withoutPullMs: number | undefined;
   /** When the worker last pulled or checked. */
   #presentAtMs = systemClock.nowMs();
+  /** When the worker stopped, if the server had its pull request until then. */
+  #pulledUntilMs = Number.NEGATIVE_INFINITY;
   #isHolding = false;
   /** The most skipped messages that have caused a check since the last poll. */
   #skippedCountMax = 0;
@@ -60,15 +66,37 @@ export class RetentionWatch {
   constructor(info: ConsumerInfo, owner: RetentionWatchOwner) {
     this.#owner = owner;
     this.#polled = info;
-    this.#position = info.delivered.stream_seq;
+    this.#position = positionOf(info);
     // The connection decides whether the process stays alive.
     this.#alarm.unref();
     this.#alarm.set(systemClock.nowMs() + checkMs);
   }
 
+  /** Call it before the pull requests end. */
   stop(): void {
+    if (this.#isStopped) return;
     this.#isStopped = true;
     this.#alarm.set(undefined);
+    const nowMs = systemClock.nowMs();
+    const isPresent = nowMs - this.#presentAtMs <= absenceMs;
+    if (isPresent && this.#owner.isPulling()) this.#pulledUntilMs = nowMs;
+  }
+
+  /**
+   * Stores the position for the next worker, which would take the messages after the last job for a gap.
+   * Call it after the last ack.
+   */
+  async savePosition(): Promise<void> {
+    const state = await this.#owner.streamState();
+    if (state === undefined) return;
+    const hasJustPulled = systemClock.nowMs() - this.#pulledUntilMs < checkMs;
+    const info = await this.#owner.info();
+    // A worker that still pulls saves it later. A job that awaits its retry may yet be removed.
+    if (info === undefined || info.num_waiting > 0 || info.num_ack_pending > 0) return;
+    const hasNoGap = hasJustPulled || this.#position + 1 >= state.first_seq;
+    const reached = hasNoGap && info.num_pending === 0 ? state.last_seq : this.#position;
+    if (reached > positionOf(info))
+      await this.#owner.setMetadata({ ...info.config.metadata, [reachedKey]: String(reached) });
   }
 
   /** Call it before the first pull of an existing consumer, and then regularly. */
@@ -76,7 +104,7 @@ export class RetentionWatch {
     const previous = this.#polled;
     this.#polled = info;
     this.#skippedCountMax = 0;
-    this.#position = Math.max(this.#position, info.delivered.stream_seq);
+    this.#position = Math.max(this.#position, positionOf(info));
     if (previous.created === info.created && jobCountOf(info) < jobCountOf(previous))
       await this.#reportIfRemoved(previous.delivered.stream_seq + 1);
     if (!isIdle(info) || this.#retries.size > 0) await this.#check();
@@ -179,7 +207,7 @@ export class RetentionWatch {
     // The service may have taken those messages meanwhile.
     const info = await this.#owner.info();
     if (info === undefined) return;
-    const reached = isIdle(info) ? state.last_seq : info.delivered.stream_seq;
+    const reached = isIdle(info) ? state.last_seq : positionOf(info);
     this.#position = Math.max(this.#position, reached);
     if (isBehind(this.#position)) {
       this.#report(unreached);
@@ -210,6 +238,10 @@ export class RetentionWatch {
     this.#hasReported = true;
     this.#owner.removed(what);
   }
+}
+
+function positionOf({ delivered, config }: ConsumerInfo): number {
+  return Math.max(delivered.stream_seq, Number(config.metadata?.[reachedKey]) || 0);
 }
 
 /** A waiting worker gets each job at once, although its position lags behind other subjects. */
