@@ -33,6 +33,15 @@ export interface Compared {
   readonly field?: string | undefined;
 }
 
+/** The ends of an axis as the user has entered them; empty for automatic. */
+export interface AxisLimit {
+  readonly low: string;
+  readonly high: string;
+}
+
+/** By the name of the lane. */
+export type AxisLimits = ReadonlyMap<string, AxisLimit>;
+
 interface View {
   /** Undefined until the user chooses one. */
   readonly page: Signal<Page | undefined>;
@@ -47,6 +56,9 @@ interface View {
   readonly compared: Signal<readonly Compared[]>;
   /** The text field by which lines are split. */
   readonly by: Signal<string | undefined>;
+  /** Of the selected type's plot, and of the overview's. */
+  readonly limits: Signal<AxisLimits>;
+  readonly tickedLimits: Signal<AxisLimits>;
   readonly span: Signal<Span>;
   /** The length of a range that the user has zoomed to or entered. It overrides `span`, and ends at `atMs`. */
   readonly rangeMs: Signal<number | undefined>;
@@ -68,6 +80,8 @@ export const view: View = {
   field: signal(undefined),
   compared: signal([]),
   by: signal(undefined),
+  limits: signal(new Map()),
+  tickedLimits: signal(new Map()),
   span: signal("15m"),
   rangeMs: signal(undefined),
   atMs: signal(undefined),
@@ -81,6 +95,7 @@ export function select(topic: string, key?: string): void {
     if (topic !== view.topic.value) {
       view.field.value = view.by.value = undefined;
       view.compared.value = [];
+      view.limits.value = new Map();
     }
     view.topic.value = topic;
     view.key.value = key;
@@ -113,18 +128,35 @@ export function showSpan(span: Span = view.span.value): void {
   });
 }
 
-/** Accepts what a URL or a drop contains, which may be anything. */
-export function parseCompared(json: string): Compared | undefined {
+/** The texts of a JSON array. Accepts what a URL or a drop contains, which may be anything. */
+function parseTexts(json: string): readonly (string | undefined)[] {
   try {
     const parts: unknown = JSON.parse(json);
-    if (!Array.isArray(parts)) return undefined;
-    const [topic, key, field] = parts.map((part: unknown) =>
-      typeof part === "string" ? part : undefined,
-    );
-    return topic === undefined ? undefined : { topic, key, field };
+    if (!Array.isArray(parts)) return [];
+    return parts.map((part: unknown) => (typeof part === "string" ? part : undefined));
   } catch {
-    return undefined;
+    return [];
   }
+}
+
+export function parseCompared(json: string): Compared | undefined {
+  const [topic, key, field] = parseTexts(json);
+  return topic === undefined ? undefined : { topic, key, field };
+}
+
+function parseLimits(texts: readonly string[]): AxisLimits {
+  const limits = new Map<string, AxisLimit>();
+  const endOf = (text = ""): string => (Number.isFinite(Number(text)) ? text : "");
+  for (const [lane, low, high] of texts.map(parseTexts)) {
+    if (lane !== undefined) limits.set(lane, { low: endOf(low), high: endOf(high) });
+  }
+  return limits;
+}
+
+function limitTexts(limits: AxisLimits): string[] {
+  return [...limits]
+    .filter(([, { low, high }]) => low !== "" || high !== "")
+    .map(([lane, { low, high }]) => JSON.stringify([lane, low, high]));
 }
 
 export function comparedText({ topic, key, field }: Compared): string {
@@ -180,6 +212,8 @@ function read(): void {
   view.key.value = parameters.get("key") ?? undefined;
   view.field.value = parameters.get("field") ?? undefined;
   view.by.value = parameters.get("by") ?? undefined;
+  view.limits.value = parseLimits(parameters.getAll("axis"));
+  view.tickedLimits.value = parseLimits(parameters.getAll("plot-axis"));
   view.rangeMs.value = rangeMs >= rangeMsMin && rangeMs <= rangeMsMax ? rangeMs : undefined;
   view.tab.value = oneOf("tab", tabs);
   view.span.value = oneOf("span", spans);
@@ -200,6 +234,7 @@ function fragment(): string {
   };
   add("page", view.page.value);
   for (const row of view.ticked.value) add("plot", comparedText(row));
+  for (const text of limitTexts(view.tickedLimits.value)) add("plot-axis", text);
   add("filter", view.filter.value, "");
   add("topic", view.topic.value);
   add("key", view.key.value);
@@ -207,6 +242,7 @@ function fragment(): string {
   add("field", view.field.value);
   for (const compared of view.compared.value) add("compare", comparedText(compared));
   add("by", view.by.value);
+  for (const text of limitTexts(view.limits.value)) add("axis", text);
   add("span", view.span.value, spans[0]);
   add("range", view.rangeMs.value);
   add("at", view.atMs.value);

@@ -11,7 +11,7 @@ import { useSize } from "../use-size.ts";
 import { type Compared, comparedText, parseCompared, view } from "../view.ts";
 import { AxisRanges } from "./axis-ranges.tsx";
 import { Chart } from "./chart.tsx";
-import { type AxisLimits, makeScene } from "./scene.ts";
+import { makeScene } from "./scene.ts";
 import { RangeChip, SpanControls } from "./span-controls.tsx";
 import { usePlots } from "./use-plots.ts";
 
@@ -144,7 +144,7 @@ function Drawing({ detail, field }: Props): VNode {
   const element = useRef<HTMLDivElement>(null);
   const size = useSize(element);
   const compared = view.compared.value;
-  const [limits, setLimits] = useState<AxisLimits>(new Map());
+  const limits = view.limits.value;
   const sources = [{ topic: detail.topic, key: view.key.value, field: field.path }, ...compared];
   const plots = usePlots(sources, size.width, view.by.value);
   const nameOf = ({ topic, key, field: path }: Compared): string => {
@@ -215,7 +215,7 @@ function Drawing({ detail, field }: Props): VNode {
         <RangeChip />
       </div>
       {main && <Thinning plots={[main]} />}
-      <AxisRanges scene={scene} limits={limits} onChange={setLimits} />
+      <AxisRanges scene={scene} limits={view.limits} />
     </>
   );
 }

@@ -1,13 +1,12 @@
 /** Turns plots into lines and scales, which the canvas and the labels above it share. */
 import { type Signal, signal } from "@preact/signals";
 import type { Field, Plot, PlotLine, TypeDetail } from "../../../src/server/console/api.ts";
-import { formatNumber, shorten } from "../../../src/server/console/format.ts";
+import { formatNumber, plotMsMin, shorten } from "../../../src/server/console/format.ts";
 import { tintOf } from "../theme.ts";
 import type { Size } from "../use-size.ts";
-import { view } from "../view.ts";
+import { type AxisLimit, type AxisLimits, view } from "../view.ts";
 import { withHolds } from "./aligned-data.ts";
 import { type Tick, valueTicks } from "./ticks.ts";
-import { spanMinMs } from "./use-plots.ts";
 
 export interface Trace extends Pick<PlotLine, "label" | "times" | "values" | "lastText" | "stale"> {
   readonly field: Field;
@@ -36,15 +35,6 @@ interface Lane {
   readonly bottom: number;
   readonly ticks: readonly Tick[];
 }
-
-/** The ends of an axis as the user has entered them; empty for automatic. */
-interface AxisLimit {
-  readonly low: string;
-  readonly high: string;
-}
-
-/** By the name of the lane. */
-export type AxisLimits = ReadonlyMap<string, AxisLimit>;
 
 export interface Scene extends Size, Required<Pick<Plot, "unrecorded">> {
   readonly field: Field;
@@ -181,9 +171,20 @@ function courseOf(
   };
 }
 
+/** Lines that are younger than the span fill the width, unless the log may still add earlier values. */
+export function startOf(
+  { fromMs, toMs, isLoading }: Plot,
+  lines: readonly Pick<PlotLine, "times">[],
+): number {
+  if (isLoading) return fromMs;
+  return Math.max(
+    fromMs,
+    Math.min(toMs - plotMsMin, ...lines.map(({ times }) => times[0] ?? toMs)),
+  );
+}
+
 function sceneOf(main: Plot, traces: readonly Trace[], size: Size, limits: AxisLimits): Scene {
   const { toMs, field, unrecorded = [] } = main;
-  const firstMs = Math.min(toMs - spanMinMs, ...traces.map(({ times }) => times[0] ?? toMs));
   const { lanes, heightMin } = layOut(traces, size.height, limits);
   const axisLabels = [...lanes.values()].flatMap(({ ticks }) => ticks.map(({ label }) => label));
   const areNamesInside = size.width < 500 && traces.some(({ shortLabel }) => shortLabel.length > 6);
@@ -193,7 +194,7 @@ function sceneOf(main: Plot, traces: readonly Trace[], size: Size, limits: AxisL
     field,
     traces,
     unrecorded,
-    fromMs: view.rangeMs.value === undefined ? Math.max(main.fromMs, firstMs) : main.fromMs,
+    fromMs: view.rangeMs.value === undefined ? startOf(main, traces) : main.fromMs,
     toMs,
     lanes,
     areNamesInside,

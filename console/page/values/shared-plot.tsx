@@ -1,13 +1,14 @@
 /** One plot and one download for fields of any types. */
 import type { VNode } from "preact";
-import { useMemo, useRef, useState } from "preact/hooks";
+import { useMemo, useRef } from "preact/hooks";
 import type { NamedField } from "../../../src/server/console/api.ts";
 import { SpreadsheetButtons } from "../downloads.tsx";
 import { useSize } from "../use-size.ts";
+import { view } from "../view.ts";
 import { AxisRanges } from "./axis-ranges.tsx";
 import { Chart } from "./chart.tsx";
 import { Thinning } from "./plot-section.tsx";
-import { type AxisLimits, makeSharedScene } from "./scene.ts";
+import { makeSharedScene } from "./scene.ts";
 import { RangeChip, SpanControls } from "./span-controls.tsx";
 import { usePlots } from "./use-plots.ts";
 
@@ -19,7 +20,7 @@ export const plotRowsMax = 12;
 export function SharedPlot({ rows }: { readonly rows: readonly PlotRow[] }): VNode {
   const element = useRef<HTMLDivElement>(null);
   const size = useSize(element);
-  const [limits, setLimits] = useState<AxisLimits>(new Map());
+  const limits = view.tickedLimits.value;
   const plots = usePlots(rows, size.width);
   const names = rows.map(({ name }) => name);
   const scene = useMemo(
@@ -50,7 +51,7 @@ export function SharedPlot({ rows }: { readonly rows: readonly PlotRow[] }): VNo
       )}
       {absent.length > 0 && <p class="faint small">No values in this span: {absent.join(", ")}.</p>}
       <Thinning plots={plots.flatMap((plot) => plot ?? [])} />
-      <AxisRanges scene={scene} limits={limits} onChange={setLimits} />
+      <AxisRanges scene={scene} limits={view.tickedLimits} />
     </div>
   );
 }

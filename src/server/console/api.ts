@@ -351,7 +351,7 @@ export interface PlotQuery extends RowId, Split {
   readonly toMs?: number | undefined;
   /** Default: the whole history. */
   readonly spanMs?: number | undefined;
-  /** A line has at most the minimum and the maximum of each of this many intervals. */
+  /** A line has at most the minimum and the maximum of each of this many intervals. They divide the span from the first value on. */
   readonly bucketCount: number;
 }
 
@@ -367,6 +367,8 @@ export interface Plot {
   /** How many stored values the lines stand for. Where `isThinned`, only extremes are stored. */
   readonly pointCount: number;
   readonly isThinned: boolean;
+  /** True while the log may still add values to the span. */
+  readonly isLoading?: true;
   /** The breaks of the log within the span; absent without a log. */
   readonly unrecorded?: readonly { readonly fromMs: number; readonly toMs: number }[];
   /** Each value holds until the next one. */

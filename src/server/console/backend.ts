@@ -108,10 +108,12 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
     ...queries.handlers,
     async status(query) {
       const fileProblem = options.ownLog?.problem() ?? own?.problem;
+      const isOpening = own?.isOpening;
       const status = await queries.handlers.status(query);
       return {
         ...status,
         runId,
+        ...(isOpening && { loadedShare: 0 }),
         ...live?.status(),
         ...(fileProblem !== undefined && { fileProblem }),
       };
@@ -137,7 +139,12 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
       await counters?.renew();
       return await use(() => runCall(access === "full" ? full : readOnly, call));
     },
-    download: (request, signal, send) => use(() => downloads.run(request, signal, send)),
+    download: (request, signal, send) =>
+      use(async () => {
+        // A query shows what has loaded so far, but a file must be whole.
+        await own?.opened();
+        await downloads.run(request, signal, send);
+      }),
     async close() {
       counters?.close();
       await Promise.all([live?.close(), givenLog?.close(), own?.close(), downloads.settled()]);

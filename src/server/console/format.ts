@@ -1,6 +1,8 @@
 /** Numbers, times, sizes and texts as the console writes them, in the page and in its server. */
 export const hourMs = 3_600_000;
 export const dayMs: number = 24 * hourMs;
+/** The plot of a type that has just begun is this long. */
+export const plotMsMin = 10_000;
 
 const english = (options: Intl.NumberFormatOptions) => new Intl.NumberFormat("en-US", options);
 const whole = english({ maximumFractionDigits: 0 });

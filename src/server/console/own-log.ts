@@ -61,6 +61,7 @@ export class OwnLog {
   /** The events' clock minus the monotonic one, when the seam was chosen. */
   #offsetMs: number;
   #opening: Promise<void> | undefined;
+  #isOpening = false;
   /** True once the live history may have messages that the log lacks. It then stays. */
   #hasGap = false;
   #userCount = 0;
@@ -93,11 +94,21 @@ export class OwnLog {
     this.#late.lastMs = nowMs;
   }
 
-  /** Opens the log if necessary, and changes no history until `work` has ended. */
+  /** True until every part has been opened, which takes seconds for a year. */
+  get isOpening(): boolean {
+    return this.#isOpening;
+  }
+
+  /** Resolves when `loader` is the log, or `problem` says why not. Call it within `use`. */
+  async opened(): Promise<void> {
+    await this.#opening;
+  }
+
+  /** Begins to open the log if necessary, and removes no history until `work` has ended. */
   async use<T>(work: () => Promise<T>): Promise<T> {
     this.#userCount += 1;
     try {
-      await (this.#opening ??= this.#open());
+      this.#opening ??= this.#open();
       return await work();
     } finally {
       this.#userCount -= 1;
@@ -118,23 +129,25 @@ export class OwnLog {
     const { firstMs, messageCount } = recording.info;
     if (messageCount === 0 || firstMs >= timeMs) return undefined;
     const { declarations } = this.#live.store;
-    const options = { ...this.#options, recording, span: {}, declarations };
+    const options = { ...this.#options, recording, span: {}, declarations, isOwn: true };
     const seam = { ...seamOf(() => history, timeMs), isRecorded };
     return new RecordingLoader(options, this.#bytesMax, seam);
   }
 
   async #open(): Promise<void> {
+    this.#isOpening = true;
     try {
       this.loader = await this.#load(this.#boundary);
     } catch (error) {
       this.problem = `It cannot be read: ${reasonOf(error)}.`;
       this.#retryAtMs = performance.now() + retryMs;
     }
+    this.#isOpening = false;
   }
 
   #check(renewMs: number): void {
     this.#hasGap ||= this.#options.problem() !== undefined;
-    if (this.#userCount > 0) return;
+    if (this.#userCount > 0 || this.#isOpening) return;
     const nowMs = performance.now();
     const hasStepped = Math.abs(this.#clock() - nowMs - this.#offsetMs) > stepMsMin;
     if (this.#takeover !== undefined) this.#finishTakeover(this.#takeover);

@@ -19,6 +19,8 @@ export interface LogOptions extends Pick<StoreOptions, "declarations"> {
   readonly reopen: (signal: AbortSignal) => Promise<Recording>;
   /** The names of its files. */
   readonly names: readonly string[];
+  /** True if this process writes it. `reopen` then flushes it, and its logger completes cut parts. */
+  readonly isOwn?: boolean;
   /** The part to show. */
   readonly span: { readonly fromMs?: number | undefined; readonly toMs?: number | undefined };
 }
@@ -63,6 +65,10 @@ export const rollupMsMin = 900_000;
 const recentCount = 15_000;
 /** A logger may flush rarely. The waits for it double, and add up to 17 minutes. */
 const seamTriesMax = 10;
+/** These waits outlast the seam, after which a flushed log has all of it. */
+const ownSeamTriesMax = 3;
+/** A span ends within a part, whose rollup is then of no use. So it has at least this many parts. */
+const spanPartsMin = 64;
 /** Of cut files, and of warnings. */
 const listedMax = 5;
 const repairHint = "The page shows what can be read; plexo repair makes a whole file of that.";
@@ -91,10 +97,12 @@ export class RecordingLoader {
   /** The span that a page has last plotted. It is loaded before the rest. */
   visible: Span | undefined;
   #share: number | undefined = 0;
+  /** The spans that are not yet loaded, the newest first. */
+  #pending: Span[];
 
   constructor(options: LogOptions, bytesMax: number, seam?: Seam) {
     const { recording, span } = options;
-    const { firstMs, lastMs, periods, messageCount } = recording.info;
+    const { firstMs, lastMs, periods, messageCount, files } = recording.info;
     this.#options = options;
     this.#recording = recording;
     this.#seam = seam;
@@ -104,7 +112,7 @@ export class RecordingLoader {
     // Only a plot can tell whether late readings have filled a break.
     const isLeftToPlots = seam || recording.info.breaks.every((each) => each.hasLateReadings);
     const warnings = isLeftToPlots || ofBreaks === undefined ? ofParts : [...ofParts, ofBreaks];
-    this.#problems = new Set(problemsOf({ ...recording.info, warnings }));
+    this.#problems = new Set(problemsOf(options.isOwn ? [] : files, warnings));
     this.#clockNote = seam || ofSteps === undefined ? undefined : `Note: ${ofSteps}.`;
     // A run in the future had a wrong clock, but the last run may have had one, too.
     const ends = periods.map((each) => each.lastMs).filter((each) => each <= Date.now());
@@ -130,12 +138,13 @@ export class RecordingLoader {
     this.recent = this.#erasWith(isWhole ? undefined : { messages: 0.1, series: 0.05 });
     this.older = this.#erasWith({ messages: 0.02, series: 0.12 }, { isSummary: true });
     this.seam = new Eras(this.recent.store);
-    // Each further span would cut a part, whose rollup is then of no use.
-    const spans = spansOf(this.span, recentMs, isRolledUp ? 2 : Infinity);
+    const leastMs = isRolledUp ? (spanPartsMin * (endMs - firstMs)) / files.length : undefined;
+    this.#pending = spansOf(this.span, recentMs, leastMs);
     this.#ended = Promise.all([
-      this.#reporting(this.#load(spans, isDetailed ? this.recent : this.older, rollupMs)).finally(
-        () => (this.#share = undefined),
-      ),
+      this.#reporting(this.#load(isDetailed ? this.recent : this.older, rollupMs)).finally(() => {
+        this.#share = undefined;
+        this.#pending = [];
+      }),
       seam && span.toMs === undefined && this.#reporting(this.#closeSeam(seam)),
     ]);
   }
@@ -146,6 +155,11 @@ export class RecordingLoader {
       ...(this.#share !== undefined && { loadedShare: this.#share }),
       ...(this.#problems.size > 0 && { fileProblem: [...this.#problems].join(" ") }),
     };
+  }
+
+  /** Whether a part of this span is still to be loaded. */
+  isLoading(span: Span): boolean {
+    return this.#pending.some((each) => overlap(each, span));
   }
 
   get hasClockSteps(): boolean {
@@ -243,19 +257,22 @@ export class RecordingLoader {
   }
 
   /** @param rest Gets all but the newest span. */
-  async #load(pending: Span[], rest: Eras, rollupMs: number): Promise<void> {
+  async #load(rest: Eras, rollupMs: number): Promise<void> {
     const { fromMs: firstMs, toMs: lastMs } = this.span;
-    const isVisible = ({ fromMs, toMs }: Span): boolean =>
-      this.visible !== undefined && fromMs <= this.visible.toMs && toMs >= this.visible.fromMs;
+    const pending = this.#pending;
+    const isVisible = (span: Span): boolean =>
+      this.visible !== undefined && overlap(span, this.visible);
     let doneMs = 0;
     for (let span = pending[0]; span; span = pending.find(isVisible) ?? pending[0]) {
       const { fromMs, toMs } = span;
-      pending.splice(pending.indexOf(span), 1);
       const eras = toMs === lastMs ? this.recent : rest;
       await this.#read(span, eras, eras === this.older ? { rollupMs } : {}, (timeMs) => {
         const share = (doneMs + timeMs - fromMs) / (lastMs - firstMs || 1);
         this.#share = Math.min(1, Math.max(this.#share ?? 0, share));
+        // A page is waiting for an excerpt, so that goes first.
+        return this.#lastExcerpt;
       });
+      pending.splice(pending.indexOf(span), 1);
       doneMs += toMs - fromMs;
     }
   }
@@ -264,10 +281,11 @@ export class RecordingLoader {
   async #closeSeam(seam: Seam): Promise<void> {
     const { signal } = this.#stop;
     const endMs = seam.timeMs + seamMs;
-    for (let tries = 0; tries < seamTriesMax && this.span.toMs < endMs; tries += 1) {
+    const triesMax = this.#options.isOwn ? ownSeamTriesMax : seamTriesMax;
+    for (let tries = 0; tries < triesMax && this.span.toMs < endMs; tries += 1) {
       await setTimeout(1_000 * 2 ** tries, undefined, { signal });
-      // A recording holds no file open between reads, so the previous one needs no closing.
-      this.#recording = await this.#options.reopen(signal);
+      // Opening reads every part. A recording holds no file open, so the previous one needs no closing.
+      if (this.#recording.info.lastMs < endMs) this.#recording = await this.#options.reopen(signal);
       const { lastMs, files } = this.#recording.info;
       const span = { fromMs: this.span.toMs + tickMs, toMs: Math.min(lastMs, endMs) };
       if (span.toMs >= span.fromMs) {
@@ -282,7 +300,7 @@ export class RecordingLoader {
     span: Span,
     eras: Eras,
     { topic, rollupMs }: Detail,
-    onPause?: (timeMs: number) => void,
+    onPause?: (timeMs: number) => Promise<unknown>,
   ): Promise<boolean> {
     const pauses = new Pauses();
     let [isWhole, count] = [true, 0];
@@ -297,7 +315,7 @@ export class RecordingLoader {
         // A type may need a codec library. Its messages would be dropped unplotted while that loads.
         if (eras.store.schemas.isLoading) await eras.store.schemas.settled();
         if (++count % 64 !== 0 || !pauses.isDue) continue;
-        onPause?.(event.timeMs);
+        await onPause?.(event.timeMs);
         await eras.current.settled();
         await pauses.pause();
         this.#stop.signal.throwIfAborted();
@@ -323,11 +341,23 @@ function extremesOf(rollupMs = 0): Rollups {
   return { accepts: (widthMs) => widthMs <= rollupMs, hasExtremes: true };
 }
 
-/** Newest first. Each span is as long as all before it, so a log of any length has few. */
-function spansOf(whole: Span, recentMs: number, countMax: number): Span[] {
+function overlap(one: Span, other: Span): boolean {
+  return one.fromMs <= other.toMs && one.toMs >= other.fromMs;
+}
+
+/**
+ * Newest first. Each span is at least as long as all before it, so a log of any length has few.
+ * @param leastMs Of a span that is read from rollups. Each cut costs time then, so they grow faster.
+ */
+function spansOf(whole: Span, recentMs: number, leastMs: number | undefined): Span[] {
   const spans: Span[] = [];
   for (let { toMs } = whole; toMs >= whole.fromMs; ) {
-    const lengthMs = spans.length + 1 < countMax ? Math.max(recentMs, whole.toMs - toMs) : Infinity;
+    const doneMs = whole.toMs - toMs;
+    let lengthMs = Math.max(recentMs, doneMs);
+    if (leastMs !== undefined && spans.length > 0) {
+      lengthMs = Math.max(leastMs, 3 * doneMs);
+      if (2 * lengthMs > toMs - whole.fromMs) lengthMs = Infinity;
+    }
     const fromMs = Math.max(whole.fromMs, toMs - lengthMs);
     spans.push({ fromMs, toMs });
     toMs = fromMs - tickMs;
@@ -348,7 +378,7 @@ function warningsOf({ warnings, periods, breaks }: Recording["info"]): Warnings 
   return { ofParts, ofSteps, ofBreaks };
 }
 
-function problemsOf({ files, warnings }: Recording["info"]): string[] {
+function problemsOf(files: Recording["info"]["files"], warnings: readonly string[]): string[] {
   const cut = files.flatMap(({ path, isComplete, isBeingWritten }) =>
     isComplete || isBeingWritten ? [] : basename(path),
   );

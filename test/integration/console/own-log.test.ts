@@ -9,6 +9,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import * as z from "zod";
 import { createBackend } from "../../../src/server/console/backend.ts";
 import { seamMs } from "../../../src/server/console/queries/pieces.ts";
+import { makeLatch } from "../../../src/util/waiting/latch.ts";
 import { level, namespace } from "../../support/console/brewery.ts";
 import { makeFolder } from "../../support/console/running-serve.ts";
 
@@ -177,4 +178,39 @@ test("a plot gets the readings that the log has fetched, and is never emptied", 
   expect(lines).toEqual([[0, 1, 2, 3]]);
   await sender.transmit(Count, { n: 4 });
   await expect.poll(plotted).toEqual([[0, 1, 2, 3, 4]]);
+});
+
+test("the overview does not wait until the log is open, and a download does", async () => {
+  const { name: topic } = new Neuron("Count", namespace, jsonCodec(schema));
+  const path = makeFolder()("log.mcap");
+  const recorder = await createRecorder({ path });
+  const [payload, timeMs] = [Buffer.from('{"n":4711}'), Date.now() - 3_600_000];
+  await recorder.write({ kind: "message", role: "message", topic, payload, timeMs });
+  await recorder.close();
+  const plexus = new Plexus({ visibility: "hidden" });
+  const disk = makeLatch();
+  const reopen = () => disk.opened.then(() => openRecording(path));
+  const backend = createBackend(
+    {
+      historyBytesMax: 2 ** 24,
+      network: { plexus, places: [], troubles: () => [] } as never,
+      ownLog: { names: [], problem: () => undefined, reopen },
+    },
+    true,
+  );
+  onTestFinished(async () => {
+    disk.open();
+    await Promise.all([backend.close(), plexus.close()]);
+  });
+  let text = "";
+  const request = { format: "csv", topic };
+  const downloaded = backend.download(request, new AbortController().signal, async (file) => {
+    text = await readFile(file.path, "utf8");
+  });
+  const call = (name: string, input = {}) => backend.call({ name, input }, "full");
+  expect(await call("overview", { search: "", limit: 9, selected: [] })).toHaveProperty("output");
+  expect(await call("status")).toMatchObject({ output: { loadedShare: 0 } });
+  disk.open();
+  await downloaded;
+  expect(text).toContain("4711");
 });

@@ -12,7 +12,7 @@ import { graph } from "./graph.ts";
 import { type PresentQueries, presentQueries, type QueriesOptions } from "./index.ts";
 import { messages } from "./messages.ts";
 import { type Piece, piecesOf } from "./pieces.ts";
-import { holesIn, plotSteps, spanOf } from "./plot.ts";
+import { fitted, holesIn, plotSteps, spanOf } from "./plot.ts";
 import { rowOf } from "./rows.ts";
 import { timeline } from "./timeline.ts";
 import { values } from "./values.ts";
@@ -91,6 +91,8 @@ export class EraQueries {
   get span(): { readonly firstMs: number; readonly nowMs: number } {
     const { firstMs, nowMs } = this.#present.context;
     const starts = this.#histories.flatMap((each) => each.firstMs ?? []);
+    const { log } = this.#options;
+    if (log?.isLoading(log.span)) starts.push(log.span.fromMs);
     return { firstMs: Math.min(firstMs, ...starts.filter((each) => each >= plausibleMs)), nowMs };
   }
 
@@ -213,10 +215,13 @@ export class EraQueries {
 
   async #plot(query: Input<"plot">): Promise<Plot> {
     const { live, log } = this.#options;
-    const span = spanOf(query, this.span);
-    const { fromMs, toMs, widthMs } = span;
-    if (log !== undefined) log.visible = span;
+    const asked = spanOf(query, this.span);
+    if (log !== undefined) log.visible = asked;
+    // Until the span has loaded, its first value is unknown, and its counts are too low.
+    const isLoading = log?.isLoading(asked) === true;
     let contexts = this.#all;
+    const span = isLoading ? asked : fitted(asked, query, contexts);
+    const { fromMs, toMs, widthMs } = span;
     const logged = contexts.filter(
       ({ history, firstMs }) =>
         !live?.all.includes(history) && firstMs <= toMs && history.endMs >= fromMs,
@@ -228,13 +233,11 @@ export class EraQueries {
       readCount += within * history.rate.readShare;
     }
     const rollupMs = rollupMsFor(count, widthMs);
-    // Until the log has loaded, the counts are too low, and the span of a whole plot keeps growing.
-    const isLoaded = log?.status.loadedShare === undefined;
     const isCoarse = ({ series }: Piece): boolean =>
       series.thinnedUntilMs >= fromMs &&
-      (isLoaded || series.rollupMs === 0) &&
       (count <= quickCount ? series.thinnedMs > widthMs : series.rollupMs > rollupMs);
     if (
+      !isLoading &&
       readCount <= excerptCountMax &&
       logged.some((each) => piecesOf(each, query, toMs).some(isCoarse))
     ) {
@@ -250,7 +253,11 @@ export class EraQueries {
         const unrecorded = log
           ?.breaksIn(span)
           .flatMap((each) => (each.hasLateReadings ? holesIn(each, step.value) : each));
-        return { ...step.value, ...(unrecorded && { unrecorded }) };
+        return {
+          ...step.value,
+          ...(unrecorded && { unrecorded }),
+          ...(isLoading && { isLoading }),
+        };
       }
       if (pauses.isDue) await pauses.pause();
     }

@@ -1,6 +1,7 @@
 /** The lines of one field over a span of time. */
 import { isUsualPause } from "plexo/monitor";
 import type { Plot, PlotLine, PlotQuery } from "../api.ts";
+import { plotMsMin } from "../format.ts";
 import type { Line, Reading } from "../history/line.ts";
 import type { Source } from "../history/source.ts";
 import type { Span } from "../recording-loader.ts";
@@ -30,10 +31,23 @@ export interface PlotSpan {
 export function spanOf(query: PlotQuery, stored: { firstMs: number; nowMs: number }): PlotSpan {
   const toMs = Math.min(query.toMs ?? Infinity, stored.nowMs);
   const fromMs = query.spanMs === undefined ? Math.min(stored.firstMs, toMs) : toMs - query.spanMs;
+  return { fromMs, toMs, widthMs: widthOf(toMs - fromMs, query) };
+}
+
+/** Values that are younger than the span fill the page's width, so they need finer intervals. */
+export function fitted(span: PlotSpan, query: PlotQuery, contexts: readonly Context[]): PlotSpan {
+  const { fromMs, toMs } = span;
+  const firstMs = contexts
+    .flatMap((context) => piecesOf(context, query, toMs))
+    .reduce((least, { series }) => Math.min(least, series.firstMs), toMs - plotMsMin);
+  return { fromMs, toMs, widthMs: widthOf(toMs - Math.max(fromMs, firstMs), query) };
+}
+
+function widthOf(spanMs: number, { bucketCount }: PlotQuery): number {
   // The span begins and ends within an interval.
-  const exactMs = Math.max(toMs - fromMs, 0.01) / Math.max(1, query.bucketCount - 1);
+  const exactMs = Math.max(spanMs, 0.01) / Math.max(1, bucketCount - 1);
   // Rounded up to one of a few steps, so that the intervals of a growing plot stay in place.
-  return { fromMs, toMs, widthMs: 2 ** (Math.ceil(4 * Math.log2(exactMs)) / 4) };
+  return 2 ** (Math.ceil(4 * Math.log2(exactMs)) / 4);
 }
 
 /** Plots several histories as one. It yields wherever other work may run. */
