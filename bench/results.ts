@@ -29,6 +29,7 @@ const runs = [
   "console",
   "record",
   "history",
+  "year",
   "catch-up",
   "multicast throughput ready quiet",
   "mesh",

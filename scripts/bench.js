@@ -54,6 +54,7 @@ const others = {
   console: { about: "the console in Chromium with 1,000 types and 50,000 messages/s (Linux)" },
   record: { about: "recording 100,000 messages/s over TCP, beside a bare McapWriter" },
   history: { about: "exports of a log of 3 and of 30 days, beside DuckDB on Parquet (Linux)" },
+  year: { about: "the start and the pages of plexo serve with a log of 365 days (Linux)" },
   "catch-up": {
     about: "a restarted logger gets a day of readings, beside a persistent session of MQTT",
     command: ["--expose-gc", "build/bench/catch-up.js"],
@@ -86,9 +87,10 @@ ${linesOf(others)}
 
 Options:
   --quick         short runs, not saved in .cache/bench/ (all but agreement-cost and results)
-  --publish       quickstart, workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, catch-up, mesh: replace their tables in bench/RESULTS.md
+  --publish       quickstart, workers, validated, websocket, devices, kept-types, settings, python-client, console, record, history, year, catch-up, mesh: replace their tables in bench/RESULTS.md
   --minutes N     console: how long the load lasts (default: 1)
   --seconds N     record: how long the recording lasts (default: 40)
+  --folder DIR    year: keep the generated log there, and use it again
   --saved         results: fill the page from the saved results, without measuring
 
 The comment at the top of bench/NAME.ts lists the parts and further options of a benchmark.`;

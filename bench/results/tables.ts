@@ -16,6 +16,7 @@ import { validatedTable } from "../validated/table.ts";
 import { npmVersion } from "../versions.ts";
 import { clientsTable, webSocketTable } from "../websocket/table.ts";
 import { workersTable } from "../workers/table.ts";
+import { yearTitle } from "../year/table.ts";
 import { type Comparison, ResultReader } from "./reader.ts";
 
 const { steady, bursts } = quickstartTitles;
@@ -130,6 +131,7 @@ export function pageTables(results: ReadonlyMap<string, Result>): Readonly<Recor
       .join("\n\n"),
     record: read.text(recordTitle),
     history: read.text(historyTitle),
+    year: read.text(yearTitle),
     "python-client": read.text(pythonClientTitle),
     "catch-up": read.text(catchUpTitle),
     multicast: read.matrix("transport", {
