@@ -10,6 +10,7 @@ import { plotRowsMax } from "../values/shared-plot.tsx";
 import { staleReasons } from "../values/stale-reasons.ts";
 import { comparedText, view } from "../view.ts";
 import { NumberEditor } from "./number-editor.tsx";
+import { RepairForm } from "./repair-form.tsx";
 import { tickIndexOf, toggleTick } from "./state.ts";
 import { Switch } from "./switch.tsx";
 
@@ -55,10 +56,11 @@ export function Card({ card: { title, rows, rowCount, removal }, onRemove }: Pro
 }
 
 function Row({ row, label }: { readonly row: OverviewRow; readonly label: string }): VNode {
-  const { text, unit, stale, warning, command, durableJson } = row;
+  const { text, unit, stale, warning, command, durableJson, repair } = row;
   const index = tickIndexOf(row);
   const isFull = index < 0 && view.ticked.value.length >= plotRowsMax;
   const isConnected = connection.value === "open";
+  const mayChange = mayControl() && status.value?.isService;
   return (
     <div
       class="tile-row"
@@ -94,7 +96,8 @@ function Row({ row, label }: { readonly row: OverviewRow; readonly label: string
         {unit !== undefined && <span> {unit}</span>}
       </b>
       {mayControl() && command && <Switch row={row} command={command} label={label} />}
-      {mayControl() && status.value?.isService && durableJson !== undefined && (
+      {mayChange && repair && <RepairForm row={row} repair={repair} label={label} />}
+      {mayChange && !repair && durableJson !== undefined && (
         <NumberEditor row={row} json={durableJson} label={label} />
       )}
     </div>

@@ -12,7 +12,7 @@ interface Props {
 }
 
 export function NumberEditor({
-  row: { topic, key, field, unit },
+  row: { topic, key, field, unit, durableSchema },
   json,
   label,
 }: Props): VNode | null {
@@ -46,6 +46,7 @@ export function NumberEditor({
         topic,
         json: changed,
         ...(key !== undefined && { key }),
+        ...(durableSchema !== undefined && { schema: durableSchema }),
       });
       close(sent.warnings?.join("; "));
       hurry("overview");

@@ -42,7 +42,10 @@ export interface Commands {
   check(
     command: Topic & { readonly json: string },
   ): readonly { readonly pointer: string; readonly detail: string }[];
-  send(command: Topic & { readonly json: string; readonly key?: string }): Sent;
+  /** `schema` is the JSON Schema by which the user has entered the value. A declared type overrides it. */
+  send(
+    command: Topic & { readonly json: string; readonly key?: string; readonly schema?: string },
+  ): Sent;
   /** Returns false if the console no longer keeps a value for this key, and a warning if another remains. */
   withdraw(command: RowId): boolean | { readonly warning: string };
   /**
@@ -263,6 +266,18 @@ export interface OverviewRow extends RowId {
   readonly command?: SwitchCommand | undefined;
   /** For a number in a durable value: that whole value. */
   readonly durableJson?: string;
+  /** The JSON Schema of that value, if only the store decides on the type. */
+  readonly durableSchema?: string | undefined;
+  /** Present in the first row of a stored value that a running program refuses. */
+  readonly repair?: Repair | undefined;
+}
+
+export interface Repair {
+  /** The JSON Schema of that program. */
+  readonly schema: string;
+  /** The stored value, and its JSON Schema. */
+  readonly json: string;
+  readonly storedSchema?: string | undefined;
 }
 
 /** The message is `target`, with the wanted state in the row's `field`. */

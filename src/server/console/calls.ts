@@ -84,7 +84,7 @@ const inputChecks: { readonly [Name in keyof Api]: Record<keyof Input<Name>, Che
   timeline: { bucketCount: count(10_000) },
   code: { topic: optional(name) },
   check: { topic: name, json },
-  send: { ...row, json },
+  send: { ...row, json, schema: optional(json) },
   withdraw: row,
   remove: { stale: rows, settings: rows },
   ask: { topic: name, json },

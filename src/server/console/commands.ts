@@ -67,7 +67,9 @@ async function send(
   }
   const { network } = monitor;
   const type = await typeOf(topic, catalog);
-  const encoded = await catalog.check(type, input.json, input.key);
+  const schema =
+    input.schema === undefined ? undefined : { notation: "json-schema", text: input.schema };
+  const encoded = await catalog.check(type, input.json, input.key, schema);
   const { key } = encoded;
   // A kept value needs no receiver yet.
   if (type.kept === undefined) {

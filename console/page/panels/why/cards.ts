@@ -110,7 +110,10 @@ function arrivalLine(findings: readonly Finding[], topic: string): Line | undefi
   if (namesBefore(` keeps ${topic}`).length === findings.length) {
     return { tone: "note", title: "Kept; idle now" };
   }
+  const followers = namesBefore(` follows ${topic}`);
   const names = namesBefore(" has received ");
+  if (followers.length > 0)
+    return { tone: "ok", title: `${withVerb([...followers, ...names], "follow")} it; idle now` };
   return names.length === 0
     ? undefined
     : { tone: "ok", title: `${listOf(names)} got it; idle now` };
@@ -153,7 +156,7 @@ function nearMissCard(finding: Finding, own: GraphType, graph: Graph): Card | un
 /** A capital letter would falsify a name or a command, so only known words get one. */
 function sentencesOf(...texts: readonly (string | undefined)[]): readonly string[] {
   const word =
-    /^(?:a|the|it|its|they|in|no|only|share|give|check|make|start|compare|change|correct|use) /;
+    /^(?:a|the|it|its|they|in|no|only|share|give|check|make|start|compare|change|correct|use|save) /;
   return texts.flatMap((text) => {
     if (text === undefined) return [];
     const end = text.endsWith("?") ? "" : ".";

@@ -21,12 +21,22 @@ const noSubscriptions = {
   isSecret: () => false,
 };
 
+/** Builds descriptions, and stores them in its cache. */
+type Describer = Pick<Announcer, "cache" | "isCounting"> & {
+  update(nowMs: number, isRequested: boolean): unknown;
+};
+
 export class Description {
   readonly #sender: Sender;
-  #announcer: Announcer | undefined;
+  #announcer: Describer | undefined;
 
   constructor(sender: Sender) {
     this.#sender = sender;
+  }
+
+  /** For a sender that is no client, and so describes no node. Call it before `start`. */
+  replaceAnnouncer(announcer: Describer): void {
+    this.#announcer = announcer;
   }
 
   /** @returns A promise until observers have the name and the clock, which must precede the first message. */

@@ -67,6 +67,11 @@ export class Link extends Plexus {
     this.#parentRouter?.sendOutwards(topic, this, heartbeats);
   }
 
+  /** The id of the server's node. */
+  get parentId(): string {
+    return this.parts.host.outermost().origin.text;
+  }
+
   /** Undefined once it has closed. */
   get routeToParent(): ChannelRoute | undefined {
     const channel = this.parts.control.services?.router.channelOf(undefined, undefined);

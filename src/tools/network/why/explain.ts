@@ -4,6 +4,7 @@ import type { Network } from "../network.ts";
 import { findingsAt } from "./arrival-findings.ts";
 import { slowSubscriberFindings } from "./backpressure-findings.ts";
 import type { Finding, FindingCause, Obstacles } from "./finding.ts";
+import { findingsOfReaders } from "./follower-findings.ts";
 import { missingSideFindings } from "./missing-side-findings.ts";
 import { nearPatterns } from "./pattern-findings.ts";
 import { requesterFinding, requestTopicOf } from "./request-findings.ts";
@@ -48,7 +49,7 @@ export function explain(
 
 function findingsOf(snapshot: TopicSnapshot, obstacles: Obstacles): readonly Finding[] {
   const { from, listeners } = snapshot;
-  const arrivals = listeners.flatMap((each) => findingsAt(each, snapshot, obstacles));
+  const arrivals = findingsOfReaders(snapshot, (each) => findingsAt(each, snapshot, obstacles));
   if (from.length === 0) return missingSideFindings("sender", snapshot, arrivals);
   const requests = from.flatMap((each) => requesterFinding(each, snapshot) ?? []);
   if (listeners.length === 0)

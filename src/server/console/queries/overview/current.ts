@@ -58,6 +58,11 @@ function decode(message: StoredMessage | undefined): unknown {
   }
 }
 
+export function jsonSchemaOf({ reading }: Current): string | undefined {
+  const schema = reading.message?.format.schema?.text;
+  return schema?.notation === "json-schema" ? schema.text : undefined;
+}
+
 export function textIn(value: unknown, name: string): string | undefined {
   const member = memberOf(value, name);
   return typeof member === "string" && member.trim() !== "" ? member : undefined;

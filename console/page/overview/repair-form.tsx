@@ -1,0 +1,115 @@
+/** Changes a stored value that a program refuses. The form has the fields and units of that program. */
+import type { VNode } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import type { OverviewRow, Repair } from "../../../src/server/console/api.ts";
+import { command, hurry } from "../client.ts";
+import { membersOf } from "../panels/json-text.ts";
+import { type Shape, shapeOf } from "../panels/schema/shape.ts";
+import { type Draft, draftOf, jsonOf, type Problems } from "../panels/send/draft.ts";
+import { Fields } from "../panels/send/fields.tsx";
+
+interface Props {
+  readonly row: OverviewRow;
+  readonly repair: Repair;
+  readonly label: string;
+}
+
+interface Editing {
+  readonly schema: string;
+  readonly shape: Shape;
+  readonly draft: Draft;
+}
+
+export function RepairForm({ row: { topic, key }, repair, label }: Props): VNode {
+  const [editing, setEditing] = useState<Editing | undefined>(undefined);
+  const [problems, setProblems] = useState<Problems>(new Map());
+  const [failure, setFailure] = useState<string | undefined>(undefined);
+  const [isSaving, setSaving] = useState(false);
+  const form = useRef<HTMLFormElement>(null);
+  const isOpen = editing !== undefined;
+  useLayoutEffect(() => {
+    const inputs = [...(form.current?.querySelectorAll("input") ?? [])];
+    (inputs.find(({ value }) => value === "") ?? inputs[0])?.focus();
+  }, [isOpen]);
+
+  const toggle = (): void => {
+    setProblems(new Map());
+    setFailure(undefined);
+    setEditing(isOpen ? undefined : editingOf(repair));
+  };
+  const save = async (event: Event, { schema, shape, draft }: Editing): Promise<void> => {
+    event.preventDefault();
+    const { json, problems: found } = jsonOf(shape, draft);
+    setProblems(found);
+    if (found.size > 0) return;
+    setSaving(true);
+    try {
+      const sent = await command("send", {
+        topic,
+        json,
+        schema,
+        ...(key !== undefined && { key }),
+      });
+      setEditing(undefined);
+      setFailure(sent.warnings?.join("; "));
+      hurry("overview");
+    } catch (error) {
+      setFailure(error instanceof Error ? error.message : String(error));
+    }
+    setSaving(false);
+  };
+  const action = isOpen ? "Cancel" : "Change";
+  return (
+    <>
+      <button type="button" class="button" aria-label={`${action} ${label}`} onClick={toggle}>
+        {action}
+      </button>
+      {editing && (
+        <form ref={form} class="repair" onSubmit={(event) => void save(event, editing)}>
+          <fieldset class="form" aria-label={label}>
+            <Fields
+              shape={editing.shape}
+              draft={editing.draft}
+              problems={problems}
+              onChange={(pointer, text) =>
+                setEditing({ ...editing, draft: new Map(editing.draft).set(pointer, text) })
+              }
+            />
+          </fieldset>
+          <button type="submit" class="button go" disabled={isSaving}>
+            Save
+          </button>
+        </form>
+      )}
+      {failure !== undefined && (
+        <p class="tile-warning" role="alert">
+          {failure}
+        </p>
+      )}
+    </>
+  );
+}
+
+/** Starts with the stored members that still fit. A number in another unit is left for the user to enter. */
+function editingOf({ schema, json, storedSchema }: Repair): Editing | undefined {
+  const shape = shapeOf(schema);
+  if (shape === undefined) return undefined;
+  const storedUnits = new Map(unitsOf(shapeOf(storedSchema ?? "")));
+  const isChanged = (part: Shape): boolean =>
+    unitsOf(part).some(([path, unit]) => (storedUnits.get(path) ?? unit) !== unit);
+  if (shape.kind !== "object")
+    return { schema, shape, draft: (!isChanged(shape) && draftOf(shape, json)) || new Map() };
+  const members = membersOf(json);
+  const entries = shape.children.flatMap((child) => {
+    const member = members?.get(child.path.at(-1) ?? "");
+    return member === undefined || isChanged(child) ? [] : [...(draftOf(child, member) ?? [])];
+  });
+  return { schema, shape, draft: new Map(entries) };
+}
+
+function unitsOf(shape: Shape | undefined): [path: string, unit: string][] {
+  if (shape === undefined) return [];
+  const own: [string, string][] =
+    shape.unit === undefined ? [] : [[JSON.stringify(shape.path), shape.unit]];
+  return [...own, ...shape.children.flatMap(unitsOf)];
+}

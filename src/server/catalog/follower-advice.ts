@@ -1,0 +1,66 @@
+/** What the running followers of a type advise its writers. Any of them may be outdated, so none refuses a write. */
+import { readFields } from "../../codec/json-schema/fields.ts";
+import type { SchemaText } from "../../codec/schema.ts";
+import { idOfSchema } from "../../core/schema-identity.ts";
+import type { FollowerVersion } from "../../tools/network/why/followers.ts";
+import { listed } from "../../tools/network/why/topic-snapshot.ts";
+import { readUnits } from "../../tools/schemas/declared-units.ts";
+import { disputedIn, leavesOf } from "../../tools/schemas/leaves.ts";
+
+const depthMax = 6;
+/** References can make a short schema expand exponentially. */
+const sampleFieldsMax = 1_000;
+
+/**
+ * The newest schema of a follower that has every field of the store's, in the same units.
+ * @returns Undefined if a follower has the store's schema itself.
+ */
+export function successorOf(
+  stored: readonly SchemaText[],
+  versions: readonly FollowerVersion[],
+): SchemaText | undefined {
+  const ids = stored.map(idOfSchema);
+  if (versions.some(({ schema }) => schema && ids.includes(idOfSchema(schema)))) return undefined;
+  return versions
+    .filter(({ clients }) => clients.some(({ mayWrite }) => mayWrite === true))
+    .flatMap(({ schema }) => schema ?? [])
+    .findLast((schema) => stored.every((old) => continues(schema, old)));
+}
+
+/** Names the clients that follow a key; undefined if none does. @param key Undefined if it is unknown. */
+export function namesOf({ clients }: FollowerVersion, key: string | undefined): string | undefined {
+  const names = clients
+    .filter(({ keys }) => key === undefined || (keys?.includes(key) ?? true))
+    .map(({ name }) => name);
+  return names.length === 0 ? undefined : listed([...new Set(names)]);
+}
+
+function continues(schema: SchemaText, old: SchemaText): boolean {
+  try {
+    const [own, wanted] = [fieldNamesOf(schema), fieldNamesOf(old)];
+    if (wanted.length === 0 || !wanted.every((name) => own.includes(name))) return false;
+    const sample = sampleOf(readUnits(old), depthMax, { count: sampleFieldsMax });
+    return disputedIn([schema, old].map((each) => leavesOf(sample, readUnits(each)))).size === 0;
+  } catch {
+    // It is not a JSON Schema.
+    return false;
+  }
+}
+
+function fieldNamesOf(schema: SchemaText): string[] {
+  return Array.from(readFields(schema)?.fields() ?? [], ([name]) => name);
+}
+
+/** A value with a number in each field, so that each unit shows. */
+function sampleOf(
+  field: ReturnType<typeof readUnits>,
+  depth: number,
+  left: { count: number },
+): unknown {
+  const children = field === undefined || depth === 0 || left.count <= 0 ? [] : [...field.fields()];
+  left.count -= children.length;
+  if (children.length === 0) return 0;
+  return Object.fromEntries(
+    children.map(([name, child]) => [name, sampleOf(child, depth - 1, left)]),
+  );
+}
