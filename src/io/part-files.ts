@@ -1,5 +1,6 @@
 /** The file operations with which a recorder manages its parts. */
-import { access, constants, lstat, open, readdir, rm, statfs } from "node:fs/promises";
+import { closeSync, lstatSync, openSync, readSync } from "node:fs";
+import { access, constants, lstat, readdir, rm, statfs } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { hasErrorCode } from "./system-error.ts";
 
@@ -22,20 +23,26 @@ export async function exists(path: string): Promise<boolean> {
   return (await unlessMissing(lstat(path))) !== undefined;
 }
 
-/** The size of a regular file that starts with `magic`, or was cut within it; otherwise undefined. */
-export async function sizeIfStartsWith(
-  path: string,
-  magic: ArrayLike<number>,
-): Promise<number | undefined> {
-  const stats = await unlessMissing(lstat(path));
-  const file = stats?.isFile() ? await unlessMissing(open(path)) : undefined;
-  if (file === undefined) return undefined;
+/**
+ * The size of a regular file that starts with `magic`, or was cut within it; otherwise undefined.
+ * It blocks, because a logger checks each part at its start, and the thread pool costs five times as much.
+ */
+export function sizeIfStartsWith(path: string, magic: ArrayLike<number>): number | undefined {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (!stats?.isFile()) return undefined;
+  let descriptor: number;
   try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(magic.length), 0, magic.length, 0);
-    const matches = buffer.subarray(0, bytesRead).every((byte, index) => byte === magic[index]);
-    return matches ? stats?.size : undefined;
+    descriptor = openSync(path, "r");
+  } catch (error) {
+    if (hasErrorCode(error, "ENOENT")) return undefined;
+    throw error;
+  }
+  try {
+    const bytes = new Uint8Array(magic.length);
+    const start = bytes.subarray(0, readSync(descriptor, bytes, 0, bytes.length, 0));
+    return start.every((byte, index) => byte === magic[index]) ? stats.size : undefined;
   } finally {
-    await file.close();
+    closeSync(descriptor);
   }
 }
 

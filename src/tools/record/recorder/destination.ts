@@ -1,5 +1,6 @@
 /** The name that a recorder writes to: its lock, the numbering of its parts and their total size. */
 
+import { nextRealTask } from "../../../io/clock.ts";
 import { lockFileName } from "../../../io/file-name-lock.ts";
 import {
   checkDirectoryOf,
@@ -17,6 +18,9 @@ import { parsePartPath, partPath } from "../file/part-names.ts";
 import { DeletedDays } from "./deleted-days.ts";
 import { DiskShare, type Usage } from "./disk-share.ts";
 import { partBytesMin, type Settings } from "./options.ts";
+
+/** Each read blocks, and a slow card must not hold up the program. */
+const readsPerTaskMax = 100;
 
 export class Destination {
   /** As in the settings, or a tenth of a disk that is too small for the total limit. */
@@ -88,7 +92,7 @@ export class Destination {
     }
     const parts = (await findParts(path)).reverse();
     // Only the last ones: a gap in the numbers would look like a missing part.
-    while (parts[0] && (await sizeIfStartsWith(parts[0].path, magic)) === 0) {
+    while (parts[0] && sizeIfStartsWith(parts[0].path, magic) === 0) {
       await removeFile(parts[0].path);
       parts.shift();
     }
@@ -185,8 +189,10 @@ export class Destination {
 
   async #measure(parts: readonly { path: string }[]): Promise<Map<string, number>> {
     const sizes = new Map<string, number>();
+    let readCount = 0;
     for (const { path } of parts) {
-      const size = this.#sizes.get(path) ?? (await sizeIfStartsWith(path, magic));
+      if (!this.#sizes.has(path) && ++readCount % readsPerTaskMax === 0) await nextRealTask();
+      const size = this.#sizes.get(path) ?? sizeIfStartsWith(path, magic);
       if (size === undefined) continue;
       sizes.set(path, size);
       this.#sizes.set(path, size);
@@ -198,7 +204,7 @@ export class Destination {
 
 /** @returns False if the file is no longer a part. Months may have passed since it was measured. */
 async function removePart(path: string): Promise<boolean> {
-  if ((await sizeIfStartsWith(path, magic)) === undefined) return false;
+  if (sizeIfStartsWith(path, magic) === undefined) return false;
   await removeFile(path);
   return true;
 }
