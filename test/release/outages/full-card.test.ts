@@ -74,13 +74,16 @@ test("a card that is full for a minute, and at a restart, costs no day and no se
   await keepFull(20);
   await expectCoolsTo(thermostat, 12);
 
+  await expect.poll(() => save(1, `filler-${fillerCount++}`), { interval: 1 }).toBe(502);
+  // It takes effect, and is stored without a further write once there is room.
+  expect(await save(9)).toBe(502);
   rmSync(backup);
-  expect(await save(9)).toBe(202);
   await expect.poll(health).toBe(200);
   await serve.end("SIGKILL");
   await startServe();
   await expectCoolsTo(thermostat, 9);
   const { info } = await openRecording(log);
   expect(Math.abs(info.firstMs - firstMs)).toBeLessThan(1);
+  expect(await save(8)).toBe(202);
   expect(serve.stderr).not.toContain("deleted");
 });
