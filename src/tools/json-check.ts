@@ -25,6 +25,8 @@ export interface Misfit {
   readonly reason: string;
   /** True if the schema says that its program may accept the value all the same. */
   readonly isDoubt?: true;
+  /** True for a missing field that its program replaces, as with zod's `catch`. */
+  readonly hasFallback?: true;
 }
 
 export interface Verdict {
@@ -246,12 +248,15 @@ export class JsonCheck {
   #members(part: Keywords, value: Keywords, pointer: string): Misfit[] {
     const { required, properties, patternProperties, propertyNames: names } = part;
     const misfits: Misfit[] = [];
-    for (const key of Array.isArray(required) ? required.map(String) : []) {
-      if (!Object.hasOwn(value, key))
-        misfits.push({ pointer: child(pointer, key), reason: "is required" });
-    }
     // "as": `#check` ignores what is not a schema.
     const named = (properties ?? {}) as Readonly<Record<string, Part>>;
+    for (const key of Array.isArray(required) ? required.map(String) : []) {
+      if (Object.hasOwn(value, key)) continue;
+      const field = named[key];
+      const hasFallback = hasHint(field, "lenient") && memberOf(field, "default") !== undefined;
+      const misfit = { pointer: child(pointer, key), reason: "is required" };
+      misfits.push({ ...misfit, ...(hasFallback && { hasFallback }) });
+    }
     const patterned =
       patternProperties === undefined ? [] : [...partsByName(part, "patternProperties")];
     for (const key of Object.keys(value)) {

@@ -29,6 +29,7 @@ export interface Following {
 const versionsMax = 8;
 const clientsMax = 64;
 const keysMax = 32;
+const encryptedSuffix = "_xchacha20-poly1305";
 
 /** The limits of topics and of clients bound it. */
 const unlimited = { keysMax: Infinity, bytesMax: Infinity };
@@ -63,6 +64,8 @@ export class FollowerList {
   /** @returns A function that removes it. */
   add(following: Following): () => void {
     const { type } = following;
+    // Nothing about an encrypted type may travel in clear text.
+    if (type.topic.endsWith(encryptedSuffix)) return () => {};
     const versions = obtain(this.#byTopic, type.topic, () => new Map());
     const all = obtain(versions, type, () => new Set<Following>()).add(following);
     this.invalidate(type.topic);
@@ -135,16 +138,19 @@ export class FollowerList {
   /** Clients reveal no more than their server, and a reason may describe a value. */
   #permitted(refusals: readonly RefusedValue[]): readonly RefusedValue[] {
     if (this.#sender?.host.announcesSchemas) return refusals;
-    return refusals.map(({ key }) => ({ key, reason: "the server withholds schemas" }));
+    return refusals.length > 0 ? [{ key: "", reason: "the server withholds schemas" }] : [];
   }
 
-  #describeVersion({ schema, mismatch }: DeclaredType, all: Set<Following>): FollowerVersion {
+  #describeVersion(type: DeclaredType, all: Set<Following>): FollowerVersion {
+    const { schema, mismatch, isDurable } = type;
+    // Keys may name users, and only the advice on settings needs them.
+    const listsKeys = isDurable === true && this.#sender?.host.announcesSchemas === true;
     const refusing: Follower[] = [];
     const others: Follower[] = [];
     for (const following of all) {
       const refusals = this.#permitted(refusalsOf(following));
       const list = refusals.length > 0 ? refusing : others;
-      if (list.length < clientsMax) list.push(followerOf(following, refusals));
+      if (list.length < clientsMax) list.push(followerOf(following, refusals, listsKeys));
       if (refusing.length >= clientsMax) break;
     }
     return {
@@ -158,10 +164,11 @@ export class FollowerList {
 function followerOf(
   { name, keys, mayWrite }: Following,
   refusals: readonly RefusedValue[],
+  listsKeys: boolean,
 ): Follower {
   return {
     name,
-    keys: keys === "all" || keys.size > keysMax ? undefined : [...keys],
+    keys: !listsKeys || keys === "all" || keys.size > keysMax ? undefined : [...keys],
     mayWrite: mayWrite || undefined,
     refusals: refusals.length > 0 ? refusals : undefined,
   };

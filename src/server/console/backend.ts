@@ -118,6 +118,11 @@ export function createBackend(options: BackendOptions, isLocal: boolean): Backen
         ...(fileProblem !== undefined && { fileProblem }),
       };
     },
+    async plot(query) {
+      const isOpening = own?.isOpening;
+      const plot = await queries.handlers.plot(query);
+      return plot && isOpening ? { ...plot, isLoading: true } : plot;
+    },
     async type(query) {
       const detail = await queries.handlers.type(query);
       const served = options.network?.catalog?.find(query.topic);

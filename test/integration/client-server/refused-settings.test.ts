@@ -1,6 +1,16 @@
 /** A running program that refuses a stored setting is named by writes, on the card, and by `why`. */
+import { Neuron, Plexus } from "plexo";
+import { encryptedCodec } from "plexo/encrypted";
+import { jsonCodec } from "plexo/json";
+import { Network } from "plexo/network";
 import { expect, test } from "vitest";
-import { follow, startSite, topic, WithBatch } from "../../support/console/setting-site.ts";
+import {
+  follow,
+  startSite,
+  topic,
+  WithBatch,
+  WithFallback,
+} from "../../support/console/setting-site.ts";
 
 test("a client with a new required field is named, and its field repairs the value", async () => {
   const { served, warnings, post, why } = await startSite();
@@ -16,4 +26,24 @@ test("a client with a new required field is named, and its field repairs the val
   await expect.poll(() => state.get("A")).toMatchObject({ target: 6 });
   await expect.poll(warnings).toEqual([]);
   expect(await why()).toEqual([expect.stringMatching(/^(?:ok|note): thermostat (?:gets|follows)/)]);
+});
+
+test("a field with a fallback is no refusal, and only a setting's followed keys are listed", async () => {
+  const { url, served, warnings, post } = await startSite();
+  const secret = encryptedCodec(jsonCodec(), [{ id: 1, key: new Uint8Array(32).fill(1) }]);
+  const [Pin, Cart] = [secret, jsonCodec()].map(
+    (codec) => new Neuron("Private", "dev.shop", codec, { keep: "user" }),
+  );
+  const { client, state } = await follow(served, "panel", WithFallback);
+  for (const each of [Pin, Cart]) await client.state(each, { keys: ["alice"] }).ready;
+  await using viewer = await Plexus.open(url);
+  const network = new Network(viewer);
+  const described = ({ name }) => JSON.stringify([...network.samplesOf(name).values()]);
+  await expect.poll(() => described(Cart)).toContain('"name":"panel"');
+  expect(described(Cart) + described(Pin)).not.toContain("alice");
+  expect(described(Pin)).not.toContain("panel");
+
+  expect(state.get("A")).toMatchObject({ mode: "auto" });
+  expect(await post({ tank: "A", target: 7 })).toMatchObject({ warnings: [] });
+  expect(await warnings()).toEqual([]);
 });

@@ -16,6 +16,7 @@ const setPointWith = (fields: z.ZodRawShape) =>
 const degrees = (unit: string) => z.number().meta({ unit });
 export const Original = setPointWith({ target: degrees("°C") });
 export const WithBatch = setPointWith({ target: degrees("°C"), batch: z.string() });
+export const WithFallback = setPointWith({ target: degrees("°C"), mode: z.string().catch("auto") });
 export const InFahrenheit = setPointWith({ target: degrees("°F") });
 export const topic = Original.name;
 

@@ -1,6 +1,6 @@
 /** The name that a recorder writes to: its lock, the numbering of its parts and their total size. */
 
-import { nextRealTask } from "../../../io/clock.ts";
+import { nextRealTask, systemClock } from "../../../io/clock.ts";
 import { lockFileName } from "../../../io/file-name-lock.ts";
 import {
   checkDirectoryOf,
@@ -184,7 +184,8 @@ export class Destination {
   async #usageOf(sizes: ReadonlyMap<string, number>, partBytes: number): Promise<Usage> {
     const largestPartBytes = [...sizes.values()].reduce((one, other) => Math.max(one, other), 0);
     const freeBytes = await freeBytesBeside(this.#settings.path);
-    return { totalBytes: sum(sizes), largestPartBytes, partBytes, freeBytes };
+    const nowMs = systemClock.nowMs();
+    return { totalBytes: sum(sizes), largestPartBytes, partBytes, freeBytes, nowMs };
   }
 
   async #measure(parts: readonly { path: string }[]): Promise<Map<string, number>> {

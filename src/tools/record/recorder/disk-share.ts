@@ -3,6 +3,9 @@
 /** A small disk keeps room for three parts of at least this size. */
 const reserveBytes = 64e6;
 
+/** A disk that stays full for longer after a start is taken to be too small, so that the log rotates. */
+const fullStartMsMax = 3_600_000;
+
 /** The log and its disk, at one moment. */
 export interface Usage {
   readonly totalBytes: number;
@@ -10,6 +13,8 @@ export interface Usage {
   /** The size of the next part. */
   readonly partBytes: number;
   readonly freeBytes: number;
+  /** By the monotonic clock. */
+  readonly nowMs: number;
 }
 
 export interface Share {
@@ -25,8 +30,9 @@ export class DiskShare {
   #peakBytes = 0;
   /** The most room that the log has had in this run. */
   #bestRoomBytes = 0;
-  /** The size of a disk that was full at the start, until it has room. Otherwise 0. */
+  /** The size of a disk that was full at the start, until it has room or stays full. Otherwise 0. */
   #fullDiskBytes = 0;
+  #startMs = 0;
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
@@ -42,6 +48,7 @@ export class DiskShare {
    * may normally have the whole disk then.
    */
   start(usage: Usage, diskBytes: number): void {
+    this.#startMs = usage.nowMs;
     if (usage.freeBytes < wantedBytesOf(usage) / 3) this.#fullDiskBytes = diskBytes;
   }
 
@@ -50,7 +57,8 @@ export class DiskShare {
     const wantedBytes = wantedBytesOf(usage);
     this.#peakBytes = Math.max(this.#peakBytes, totalBytes);
     this.#bestRoomBytes = Math.max(this.#bestRoomBytes, totalBytes + freeBytes);
-    if (wantedBytes > 0 && freeBytes >= wantedBytes) this.#fullDiskBytes = 0;
+    const hasRoom = wantedBytes > 0 && freeBytes >= wantedBytes;
+    if (hasRoom || usage.nowMs > this.#startMs + fullStartMsMax) this.#fullDiskBytes = 0;
     const roomBytes = Math.max(this.#bestRoomBytes, this.#fullDiskBytes);
     // A small log has not filled the disk, and a program that keeps filling it must not cost all.
     const bytesMin = Math.max(Math.min(roomBytes, this.#limitBytes) / 10, this.#peakBytes / 2);

@@ -330,6 +330,18 @@ test.for(["while the logger runs", "before a restart"])(
   },
 );
 
+test("a disk that stays full for an hour after a start is too small, and gets room", async (context) => {
+  mountDisk(context, "3m");
+  await recordAll({ partMs: dayMs }, range(20).map(dayOfNoise));
+  fillDisk();
+  const destination = await startLogger({ totalBytesMax: 20e9 });
+  vi.spyOn(systemClock, "nowMs").mockReturnValue(systemClock.nowMs() + hourMs + 1);
+  await destination.prune(destination.partBytesMax);
+  const [{ sequence: firstDay }] = await messagesOf(path);
+  expect(firstDay).toBeOneOf([9, 10]);
+  expect(warnings.at(-1)).toContain(deleted(0, firstDay - 1));
+});
+
 test("a larger log shrinks to a tenth of its room, and names the days that it deletes", async (context) => {
   mountDisk(context, "1500k");
   await recordAll({ partMs: dayMs }, range(20).map(dayOfNoise));
