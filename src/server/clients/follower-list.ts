@@ -8,6 +8,7 @@ import type {
   FollowerVersion,
   RefusedValue,
 } from "../../tools/network/why/followers.ts";
+import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { obtain } from "../../util/collections/obtain.ts";
 import type { RefusingPrograms } from "../catalog/refusing-programs.ts";
 import type { Keys } from "./audience.ts";
@@ -29,7 +30,6 @@ export interface Following {
 const versionsMax = 8;
 const clientsMax = 64;
 const keysMax = 32;
-const encryptedSuffix = "_xchacha20-poly1305";
 
 /** The limits of topics and of clients bound it. */
 const unlimited = { keysMax: Infinity, bytesMax: Infinity };
@@ -65,7 +65,7 @@ export class FollowerList {
   add(following: Following): () => void {
     const { type } = following;
     // Nothing about an encrypted type may travel in clear text.
-    if (type.topic.endsWith(encryptedSuffix)) return () => {};
+    if (payloadFormatOf(type.topic).isEncrypted) return () => {};
     const versions = obtain(this.#byTopic, type.topic, () => new Map());
     const all = obtain(versions, type, () => new Set<Following>()).add(following);
     this.invalidate(type.topic);

@@ -21,7 +21,7 @@ async function startDevices({ url }) {
   const client = await connectAsync(url, { protocolVersion: 4, reconnectPeriod: 0 });
   onTestFinished(() => client.endAsync(true));
   const send = (topic, payload) => client.publish(topic, JSON.stringify(payload));
-  const commands = [];
+  const commands: string[] = [];
   let [POWER, output] = ["OFF", false];
   client.on("message", (topic, bytes) => {
     const text = String(bytes);

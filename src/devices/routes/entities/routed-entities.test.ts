@@ -146,7 +146,8 @@ describe("names", () => {
   const cardOf = async ({ kept }) => {
     const pick = ({ name, category }) => [name.replace(/^\S+ /, ""), category];
     const rows = Object.values({ ...(await kept(Reading, pick)), ...(await kept(Flag, pick)) });
-    const namesOf = (wanted) => rows.flatMap(([name, is]) => (is === wanted ? name : [])).sort();
+    const namesOf = (wanted) =>
+      rows.flatMap(([name, is]) => (is === wanted ? String(name) : [])).sort();
     return { main: namesOf(undefined), folded: namesOf("diagnostic") };
   };
 

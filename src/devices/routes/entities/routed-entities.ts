@@ -119,7 +119,10 @@ export class RoutedEntities {
     probe: string | undefined,
   ): PresentedEntity[] {
     const deviceId = `${family}/${reading.device}`;
-    const known = this.#probes.get(deviceId) ?? { numberedKeys: new Set(), names: new Map() };
+    const known: Probes = this.#probes.get(deviceId) ?? {
+      numberedKeys: new Set(),
+      names: new Map(),
+    };
     evictOldest(this.#probes.set(deviceId, known), entitiesMax);
     const { numberedKeys, names } = known;
     if (probe !== undefined) {
