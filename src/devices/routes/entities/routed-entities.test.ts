@@ -147,7 +147,10 @@ describe("names", () => {
     const pick = ({ name, category }) => [name.replace(/^\S+ /, ""), category];
     const rows = Object.values({ ...(await kept(Reading, pick)), ...(await kept(Flag, pick)) });
     const namesOf = (wanted) =>
-      rows.flatMap(([name, is]) => (is === wanted ? String(name) : [])).sort();
+      rows
+        .filter(([, category]) => category === wanted)
+        .map(([name]) => String(name))
+        .sort((one, other) => (one < other ? -1 : 1));
     return { main: namesOf(undefined), folded: namesOf("diagnostic") };
   };
 
