@@ -1,6 +1,6 @@
 /** A laptop with a cable to the Pi, so that it reaches the server while the Wi-Fi is down. */
 import { once } from "node:events";
-import { mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join, resolve } from "node:path";
 import process from "node:process";
@@ -23,6 +23,8 @@ export class Laptop {
 
   static async open(context: TestContext, brewery: Installation): Promise<Laptop> {
     brewery.start("pi", [process.execPath, resolve("test/release/outages/programs/forward.js")]);
+    // A request whose connection ends at once may never settle.
+    await context.expect.poll(() => existsSync(join(brewery.folder, "serve.sock"))).toBe(true);
     const cable = createServer((socket) => {
       pipeline(socket, connect(join(brewery.folder, "serve.sock")), socket, () => {});
     });
