@@ -1,6 +1,7 @@
 /** Reads the replies and errors of requests whose types the requester does not have. */
 import type { SchemaText } from "../../codec/schema.ts";
 import type { Plexus } from "../../plexus/plexus.ts";
+import type { Network } from "../../tools/network/network.ts";
 import { loadDecoder } from "../../tools/schemas/payload-decoder.ts";
 import { payloadFormatOf } from "../../tools/schemas/payload-format.ts";
 import { AnswerError } from "../../util/errors.ts";
@@ -13,15 +14,22 @@ export interface Reply {
   readonly schemaId: string | undefined;
 }
 
-/** The schema that a reply names or, if it has no id, the one that its responder announces. */
+/**
+ * The schema that a reply names or, if it has no id, the one that its responder announces.
+ * @param network For a type that lists only some of its responders.
+ */
 export async function schemaOfReply(
   plexus: Plexus,
   { responders }: ServedType,
   { topic, sender, schemaId }: Reply,
+  network?: Network,
 ): Promise<SchemaText | undefined> {
   // Replies have no units, so only a binary one is worth a wait.
   if (!payloadFormatOf(topic).needsSchema) return undefined;
-  if (schemaId === undefined) return responders.find(({ node }) => node === sender)?.answerSchema;
+  if (schemaId === undefined) {
+    const listed = responders.find(({ node }) => node === sender)?.answerSchema;
+    return listed ?? (sender === undefined ? undefined : network?.schemaOf(topic, sender));
+  }
   const { schemas } = await plexus.internals.control.load();
   await schemas.find(topic, schemaId, undefined, sender);
   return schemas.get(schemaId);

@@ -26,6 +26,13 @@ export interface Following {
   readonly refused: RefusedSettings | undefined;
 }
 
+/** The clients that declare a type in the same way. */
+interface Version {
+  readonly followings: Set<Following>;
+  /** How many of them share each list of refusals. */
+  readonly judges: Map<RefusedSettings | undefined, number>;
+}
+
 // These limit a description, whatever the number of clients.
 const versionsMax = 8;
 const clientsMax = 64;
@@ -44,7 +51,7 @@ export class FollowerList {
   readonly #refusing: RefusingPrograms;
   /** The settings that a plexus has followed. */
   readonly #judgedTopics = new Set<string>();
-  readonly #byTopic = new Map<string, Map<DeclaredType, Set<Following>>>();
+  readonly #byTopic = new Map<string, Map<DeclaredType, Version>>();
   readonly #outdated = new Set<string>();
   /** By topic, the JSON that was published last. */
   readonly #published = new Map<string, string>();
@@ -63,15 +70,20 @@ export class FollowerList {
 
   /** @returns A function that removes it. */
   add(following: Following): () => void {
-    const { type } = following;
+    const { type, refused } = following;
     // Nothing about an encrypted type may travel in clear text.
     if (payloadFormatOf(type.topic).isEncrypted) return () => {};
     const versions = obtain(this.#byTopic, type.topic, () => new Map());
-    const all = obtain(versions, type, () => new Set<Following>()).add(following);
+    const create = (): Version => ({ followings: new Set(), judges: new Map() });
+    const { followings, judges } = obtain(versions, type, create);
+    followings.add(following);
+    judges.set(refused, (judges.get(refused) ?? 0) + 1);
     this.invalidate(type.topic);
     return () => {
-      all.delete(following);
-      if (all.size === 0) versions.delete(type);
+      if (!followings.delete(following)) return;
+      judges.set(refused, (judges.get(refused) ?? 1) - 1);
+      if (judges.get(refused) === 0) judges.delete(refused);
+      if (followings.size === 0) versions.delete(type);
       if (versions.size === 0) this.#byTopic.delete(type.topic);
       this.invalidate(type.topic);
     };
@@ -121,7 +133,7 @@ export class FollowerList {
     if (versions === undefined && plexuses.length === 0) return undefined;
     const followers = [...(versions ?? [])]
       .slice(0, versionsMax)
-      .map(([type, all]) => this.#describeVersion(type, all));
+      .map(([type, version]) => this.#describeVersion(type, version));
     const server = this.#table.link.parentId;
     return {
       kind: "type",
@@ -141,17 +153,18 @@ export class FollowerList {
     return refusals.length > 0 ? [{ key: "", reason: "the server withholds schemas" }] : [];
   }
 
-  #describeVersion(type: DeclaredType, all: Set<Following>): FollowerVersion {
+  #describeVersion(type: DeclaredType, { followings, judges }: Version): FollowerVersion {
     const { schema, mismatch, isDurable } = type;
     // Keys may name users, and only the advice on settings needs them.
     const listsKeys = isDurable === true && this.#sender?.host.announcesSchemas === true;
     const refusing: Follower[] = [];
     const others: Follower[] = [];
-    for (const following of all) {
+    const hasRefusals = [...judges.keys()].some((refused) => refused?.reasons.size);
+    for (const following of followings) {
       const refusals = this.#permitted(refusalsOf(following));
       const list = refusals.length > 0 ? refusing : others;
       if (list.length < clientsMax) list.push(followerOf(following, refusals, listsKeys));
-      if (refusing.length >= clientsMax) break;
+      if ((hasRefusals ? refusing : others).length >= clientsMax) break;
     }
     return {
       schema: this.#sender?.host.announcesSchemas ? schema : undefined,

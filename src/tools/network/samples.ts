@@ -18,19 +18,22 @@ interface Sample {
 export type SampleSeries = readonly [Sample, ...Sample[]];
 
 export class Samples {
-  readonly #byTopic = new Map<string, ReadonlyMap<string, SampleSeries>>();
+  readonly #byTopic = new Map<string, Map<string, SampleSeries>>();
 
   /**
    * @param current The descriptions of the type, by node.
-   * @returns The samples of these nodes.
+   * @param changed If given, `current` covers only these nodes, and the others keep their samples.
+   * @returns The samples of the type, until its next change.
    */
   update(
     topic: string,
     current: ReadonlyMap<string, TypeDescription>,
     nowMs: number,
+    changed?: Iterable<string>,
   ): ReadonlyMap<string, SampleSeries> {
     const before = this.#byTopic.get(topic);
-    const byNode = new Map<string, SampleSeries>();
+    const byNode = (changed && before) ?? new Map<string, SampleSeries>();
+    for (const node of changed ?? []) if (!current.has(node)) byNode.delete(node);
     for (const [node, value] of current) {
       const known = before?.get(node);
       if (known?.length === 1 && known[0].value === value) {

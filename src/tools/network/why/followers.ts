@@ -42,11 +42,13 @@ export interface RefusedValue {
   readonly reason: string;
 }
 
-/** One for each server that has followers of the type. */
-export function followersOf(network: Network, topic: string): FollowersDescription[] {
-  return [...network.samplesOf(topic).values()]
-    .flatMap((samples) => samples.at(-1)?.value ?? [])
-    .filter(isFollowersDescription);
+/** One for each server that has followers of the type. @param nodes Where to look. Default: everywhere. */
+export function followersOf(
+  network: Network,
+  topic: string,
+  nodes?: readonly string[],
+): FollowersDescription[] {
+  return [...network.descriptionsOf(topic, nodes).values()].filter(isFollowersDescription);
 }
 
 /** A WebSocket server removes `kept` from the description of a program that may only read the type. */

@@ -207,8 +207,8 @@ export class LastValueKeeper {
 
   #noteType({ topic, sender, kept }: TypeEvent, observer: Observer): void {
     if (this.#log === undefined || sender === undefined || kept === undefined) return;
-    const senders = kept.isDurable ? observer.monitor.network.type(topic)?.senders : undefined;
-    if (senders?.some(({ node, isRaw }) => node === sender && !isRaw)) {
+    const type = kept.isDurable ? observer.monitor.network.typeAmong(topic, [sender]) : undefined;
+    if (type?.senders.some(({ isRaw }) => !isRaw)) {
       this.#table.describeSender(sender, { isOfProgram: true });
       this.#saver.saveSoon(this.#table.byteCount);
     }
