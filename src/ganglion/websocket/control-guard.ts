@@ -22,6 +22,7 @@ import type {
 } from "../../protocol/kept/control-messages.ts";
 import { networkTopic } from "../../protocol/kept/network-topic.ts";
 import { leaseMs } from "../../protocol/kept/peer-table.ts";
+import { onlyWanted } from "../../protocol/kept/wanted-keys.ts";
 import { sessionMemoryMs } from "../../protocol/requests/call-frame.ts";
 import { callKinds, isCallFrame } from "../../protocol/requests/call-kinds.ts";
 import { answersTopic } from "../../protocol/requests/control-priority.ts";
@@ -232,9 +233,11 @@ export class ControlGuard {
     const given = lastBeat?.bytes === bytes ? lastBeat.message : decodeKeptMessage(bytes);
     if (given?.kind === "beat") lastBeat = { bytes, message: given };
     if (given === undefined || !this.#mayReceive(given)) return undefined;
-    if (given.kind === "follow" && given.keys !== undefined) {
-      const keys = given.keys.filter((key) => this.#owner.grant.requests.has(key));
-      return encodeKeptMessage({ ...given, keys });
+    if (given.kind === "follow" && (given.keys ?? given.sought) !== undefined) {
+      const { grant, ids } = this.#owner;
+      // An untrusted client must not learn which other clients get requests.
+      const follow = ids === undefined ? given : { ...given, sought: undefined };
+      return encodeKeptMessage(onlyWanted(follow, (topic) => grant.requests.has(topic)));
     }
     if (!("to" in given)) return bytes;
     const message = given.kind === "told" ? this.#outgoingSnapshot(given) : given;

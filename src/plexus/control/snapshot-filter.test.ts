@@ -12,3 +12,10 @@ test("a filter removes its topics from the request types that a requester lists"
   expect(onlyPermitted(follow, (topic) => topic === "public").keys).toEqual(["public"]);
   expect(onlyPermitted(follow, () => false).keys).toEqual([]);
 });
+
+test("a filter removes the sought keys of its topics", () => {
+  const sought = { topic: "secret", keyHashes: [7] };
+  const follow = { kind: "follow", topic: answersTopic, sought } as unknown as Follow;
+  expect(onlyPermitted(follow, (topic) => topic === "secret").sought).toEqual(sought);
+  expect(onlyPermitted(follow, (topic) => topic === "public").sought).toBeUndefined();
+});

@@ -4,6 +4,7 @@
  */
 
 import type { KeptMessage } from "../../protocol/kept/control-messages.ts";
+import { onlyWanted } from "../../protocol/kept/wanted-keys.ts";
 import { readObject } from "./json-object.ts";
 import { isReserved } from "./reserved-topics.ts";
 
@@ -12,8 +13,8 @@ export function onlyPermitted<M extends KeptMessage>(
   message: M,
   isAllowed: (topic: string) => boolean,
 ): M {
-  if (message.kind === "follow" && message.keys !== undefined && isReserved(message.topic))
-    return { ...message, keys: message.keys.filter(isAllowed) };
+  if (message.kind === "follow" && isReserved(message.topic))
+    return { ...message, ...onlyWanted(message, isAllowed) };
   if (message.kind !== "told" || !isReserved(message.topic)) return message;
   const values = message.values.filter(({ payload }) => isPermitted(payload, isAllowed));
   return values.length === message.values.length ? message : { ...message, values };

@@ -109,6 +109,11 @@ export class InitialSync {
     return latest !== undefined && upTo >= latest && this.#incomplete.delete(from);
   }
 
+  /** When the sync last made progress. Undefined for a sender that has replied, so its snapshot is due. */
+  progressMsBefore(id: PlexusId): number | undefined {
+    return this.#incomplete.has(id) ? undefined : this.#lastProgressMs;
+  }
+
   /** The plexuses that have not replied or not completed their snapshot. Some may appear twice. */
   *#missing(channels: readonly Channel[]): Generator<string> {
     // A bridge may have forwarded the subscription back to this plexus.

@@ -418,3 +418,19 @@ test("a program that restarts during a repeated sync is no copy, and replaces it
   following.handleHeartbeat({ ...beat, from: "y" }, 6_600);
   expect([...following.view.keys]).toEqual([]);
 });
+
+test("while paced snapshots arrive, only a sender that has acknowledged is asked for its own", () => {
+  const asked = [];
+  const reader = { ...owner, isInternal: true, requestResync: (sender) => asked.push(sender) };
+  const following = new TopicSubscriber(new SubscriberView(10, () => {}), reader, 0);
+  const beatOf = (from) => ({ kind: "beat", from, number: 1, latest: 0, intervalMs: 1_000 });
+  following.expectPacedSnapshots();
+  following.handleFollowAck(
+    { kind: "here", from: "x", names: ["x"], others: ["y"], isSure: true, latest: 0 },
+    900,
+  );
+  for (const from of ["x", "y"]) following.handleHeartbeat(beatOf(from), 1_000);
+  expect(asked).toEqual(["x"]);
+  following.handleHeartbeat(beatOf("y"), 2_000);
+  expect(asked).toEqual(["x", "y"]);
+});

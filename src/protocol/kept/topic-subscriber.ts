@@ -89,6 +89,8 @@ export class TopicSubscriber<T> {
   #initialSync: InitialSync | undefined;
   /** True once a finished sync has been repeated. */
   #hasBeenReady = false;
+  /** See `expectPacedSnapshots`. */
+  #isPaced = false;
   #routeProbe: RouteProbe | undefined;
   /** The last probe for senders that seem late. */
   #clockProbe: Probe = { number: Number.POSITIVE_INFINITY, atMs: Number.NEGATIVE_INFINITY };
@@ -456,10 +458,15 @@ export class TopicSubscriber<T> {
     const { id, liveness, gaps } = sender;
     const isMissing = gaps.hasSnapshot
       ? gaps.upTo < (this.#isBack(sender) ? latest : due)
-      : latest >= 0 && nowMs >= this.#startedMs + headStartMs;
+      : latest >= 0 && nowMs >= this.#snapshotDueMs(id);
     if (isMissing && gaps.startResync(nowMs, liveness.intervalMs)) {
       this.#owner.requestResync(id, gaps.upTo);
     }
+  }
+
+  #snapshotDueMs(id: PlexusId): number {
+    const progressMs = this.#isPaced ? this.#initialSync?.progressMsBefore(id) : undefined;
+    return (progressMs ?? this.#startedMs) + headStartMs;
   }
 
   #checkGap({ id, liveness, gaps }: Sender, latest: number, nowMs: number): void {
@@ -546,6 +553,11 @@ export class TopicSubscriber<T> {
     this.#hasBeenReady ||= !this.isNew;
     this.outcome = undefined;
     this.#initialSync = new InitialSync(nowMs, this.#owner.isInternal);
+  }
+
+  /** A server sends the snapshots of its clients slowly, so their heartbeats arrive long before them. */
+  expectPacedSnapshots(): void {
+    this.#isPaced = true;
   }
 
   /** New neighbours are about to receive the subscription. */

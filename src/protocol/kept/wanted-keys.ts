@@ -3,6 +3,7 @@
  * neither snapshots nor heartbeats. Requesters use this for the offers of responders.
  */
 import type { Channel } from "./channel.ts";
+import type { Follow } from "./control-messages.ts";
 import type { TopicCache } from "./topic-cache.ts";
 
 const keysMax = 100;
@@ -13,6 +14,13 @@ const lengthMax = 4_096;
 export function limitKeys(keys: readonly string[]): readonly string[] | undefined {
   if (keys.length > keysMax) return undefined;
   return keys.reduce((sum, key) => sum + key.length, 0) > lengthMax ? undefined : keys;
+}
+
+/** Removes the request topics that may not pass from a subscription to offers. */
+export function onlyWanted(follow: Follow, isAllowed: (topic: string) => boolean): Follow {
+  const { keys, sought } = follow;
+  const mayName = sought !== undefined && isAllowed(sought.topic);
+  return { ...follow, keys: keys?.filter(isAllowed), sought: mayName ? sought : undefined };
 }
 
 /** What a remote subscriber wants, and whether this plexus has any of it. */

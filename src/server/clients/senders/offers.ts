@@ -21,6 +21,7 @@ import { CacheBudget, TopicCache } from "../../../protocol/kept/topic-cache.ts";
 import { isRequesterFrame, sessionMemoryMs } from "../../../protocol/requests/call-frame.ts";
 import { answersTopic } from "../../../protocol/requests/control-priority.ts";
 import { decodeNote, encodeNote, type Note } from "../../../protocol/requests/legacy/note-codec.ts";
+import { keyHashOf } from "../../../protocol/requests/sought-keys.ts";
 import { encodeUtf8 } from "../../../protocol/utf8.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { RawQuestion } from "../../catalog/raw-question.ts";
@@ -32,6 +33,8 @@ export interface Offer {
   readonly question: Question;
   readonly handlers: Handlers;
   readonly limits: EndpointOptions;
+  /** Of the keys that it has announced. */
+  keyHashes: readonly number[];
   /** Undefined until the sender has a responder. */
   endpoint?: EndpointHandle;
 }
@@ -79,6 +82,15 @@ export class Offers {
     return this.#handlers.questionOf(topic);
   }
 
+  takesAllKeys(topic: string): boolean {
+    return this.#byTopic.get(topic)?.handlers.has(undefined) === true;
+  }
+
+  /** @param keyHashes See `keyHashOf`. */
+  namesAnyKey(topic: string, keyHashes: ReadonlySet<number>): boolean {
+    return this.#byTopic.get(topic)?.keyHashes.some((hash) => keyHashes.has(hash)) === true;
+  }
+
   lastErrorOf(topic: string): string | undefined {
     return this.#sender.host.requestCounters.get(topic)?.lastError;
   }
@@ -119,7 +131,7 @@ export class Offers {
 
   #add(question: Question, handlers: Handlers, limits: EndpointOptions): EndpointHandle {
     const { name: topic } = question.asked;
-    const offer: Offer = { owner: this, question, handlers, limits };
+    const offer: Offer = { owner: this, question, handlers, limits, keyHashes: [] };
     this.#byTopic.set(topic, offer);
     const subscribed = this.#sender.table.requestTopics.add(topic, offer);
     return {
@@ -132,6 +144,9 @@ export class Offers {
     if (this.#byTopic.get(topic) !== offer) return;
     const { keyField, answered } = offer.question;
     const keys = !offer.handlers.has(undefined) && { keyField, keys: [...offer.handlers.keys()] };
+    offer.keyHashes = keys
+      ? keys.keys.flatMap((key) => (key === undefined ? [] : keyHashOf(key)))
+      : [];
     const root = this.#sender.host.outermost().origin.text;
     const json = JSON.stringify({ topic, answer: answered.name, hasSessions: true, root, ...keys });
     const { latest } = this.#cache;

@@ -2,7 +2,7 @@
 import { systemClock } from "../../../io/clock.ts";
 import { nextImmediate } from "../../../io/immediate.ts";
 import { networkTopic } from "../../../plexus/control/reserved-topics.ts";
-import type { Follow } from "../../../protocol/kept/control-messages.ts";
+import type { Follow, SoughtOffers } from "../../../protocol/kept/control-messages.ts";
 import { answersTopic } from "../../../protocol/requests/control-priority.ts";
 import { obtain } from "../../../util/collections/obtain.ts";
 import type { Link } from "./link.ts";
@@ -15,10 +15,14 @@ interface Subscriber {
   unconfirmed?: Follow | undefined;
   needsSnapshot: boolean;
   isBeingServed: boolean;
+  /** True from when a requester names the offers that it needs first, until its collection ends. */
+  isPaced?: boolean;
 }
 
 /** So that a new subscriber does not block the event loop. */
 const sendersPerTick = 25;
+/** A requester reads that many offers in less time, so that its replies do not queue behind them. */
+const pauseMs = 15;
 
 export class Subscribers {
   readonly #link: Link;
@@ -71,7 +75,21 @@ export class Subscribers {
     subscriber.follow = follow;
     subscriber.leaseEndsMs = systemClock.nowMs() + leaseMs;
     if (follow.isNew) subscriber.unconfirmed = follow;
+    if (!follow.isNew) subscriber.isPaced = false;
     if (!subscriber.isBeingServed) void this.#serve(subscriber);
+    // Otherwise it has all offers already.
+    if (subscriber.isBeingServed && follow.sought && topic === answersTopic)
+      this.#sendSought(subscriber, follow.sought);
+  }
+
+  #sendSought(subscriber: Subscriber, { topic, keyHashes }: SoughtOffers): void {
+    subscriber.isPaced = true;
+    const hashes = new Set(keyHashes);
+    for (const publication of this.#publications.of(answersTopic)) {
+      if (!publication.sender.offers?.namesAnyKey(topic, hashes)) continue;
+      this.#publications.sendSnapshot(publication, subscriber.follow.from, -1);
+      this.#publications.sendHeartbeat(publication);
+    }
   }
 
   async #serve(subscriber: Subscriber): Promise<void> {
@@ -79,12 +97,17 @@ export class Subscribers {
     while (subscriber.needsSnapshot || subscriber.unconfirmed) {
       const { follow, needsSnapshot, unconfirmed } = subscriber;
       const { topic } = follow;
-      const all = this.#publications.of(topic).filter((each) => wants(follow, each));
+      const wanted = this.#publications.of(topic).filter((each) => wants(follow, each));
+      const all = topic === answersTopic ? withKeysLast(wanted, follow) : wanted;
       subscriber.needsSnapshot = false;
       subscriber.unconfirmed = undefined;
       if (unconfirmed) this.#confirm(unconfirmed, this.#link.id, -1, all[0]);
       for (const [index, publication] of all.entries()) {
-        if ((index + 1) % sendersPerTick === 0) await nextImmediate();
+        if ((index + 1) % sendersPerTick === 0) {
+          await (subscriber.isPaced && needsSnapshot ? pause() : nextImmediate());
+          // The requester has added a topic, and has begun its collection again.
+          if (subscriber.isPaced && subscriber.needsSnapshot && subscriber.unconfirmed) break;
+        }
         const { sender, cache } = publication;
         const isLive = sender.publications.get(topic) === publication;
         if (isLive && needsSnapshot && topic === networkTopic) sender.description.update(true);
@@ -97,6 +120,7 @@ export class Subscribers {
       }
     }
     subscriber.isBeingServed = false;
+    subscriber.isPaced = false;
   }
 
   /** Each `here` names the next sender, so a subscriber notices a lost reply, and no message grows. */
@@ -119,4 +143,15 @@ export class Subscribers {
 /** A subscription to descriptions or offers can name topics as its keys. */
 function wants({ keys }: Follow, { sender }: Publication): boolean {
   return keys?.some((topic) => sender.host.synapses.has(topic)) ?? true;
+}
+
+/** A request cannot seek an offer without keys, so those must not wait behind the others. */
+function withKeysLast(offers: readonly Publication[], { keys: topics }: Follow): Publication[] {
+  const takesAllKeys = ({ sender }: Publication): boolean =>
+    topics?.some((topic) => sender.offers?.takesAllKeys(topic)) === true;
+  return [...offers.filter(takesAllKeys), ...offers.filter((each) => !takesAllKeys(each))];
+}
+
+function pause(): Promise<void> {
+  return new Promise((resolve) => systemClock.startTimer(pauseMs, resolve).unref());
 }
