@@ -7,6 +7,7 @@ import { encryptedCodec } from "plexo/encrypted";
 import { jsonCodec } from "plexo/json";
 import { expect, onTestFinished, test } from "vitest";
 import { ByteWriter } from "../../../src/protocol/byte-writer.ts";
+import { answersTopic } from "../../../src/protocol/requests/control-priority.ts";
 import { keyHashOf } from "../../../src/protocol/requests/sought-keys.ts";
 import { freePort } from "../../support/free-port.ts";
 import { brewery, Note, startServer } from "./wire.ts";
@@ -111,4 +112,29 @@ test.for([
   for (const number of [1, keyHashOf("private")]) field.varint(number);
   expect(link.sent().includes(Buffer.from(field.finish()))).toBe(isNamed);
   expect(link.sent().includes("private")).toBe(false);
+});
+
+test("`askAll` ends the pacing of the offers, and later keys do not start it again", async () => {
+  const Adjust = questionOf("Adjust");
+  const { plexus, requester } = await startFleet(Adjust);
+  const { router } = await plexus.internals.control.load();
+  const hints: string[] = [];
+  router.register({
+    subscriptionReceived: (topic, isNew, follow) => {
+      if (topic === answersTopic && !isNew) hints.push(follow?.sought ? "keys" : "all");
+    },
+  });
+  const askAll = async (id: string) => {
+    const replies = [];
+    for await (const reply of requester.askAll(Adjust, { id }, patient)) replies.push(reply);
+    return replies;
+  };
+
+  const first = requester.ask(Adjust, { id: last }, patient);
+  const [all, second] = [askAll("d200"), requester.ask(Adjust, { id: "d250" }, patient)];
+
+  expect(await Promise.all([first, second])).toEqual([{ id: last }, { id: "d250" }]);
+  expect(await all).toHaveLength(1);
+  expect(hints.slice(0, 2)).toEqual(["keys", "all"]);
+  expect(hints.slice(2)).not.toContain("keys");
 });
